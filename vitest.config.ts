@@ -1,66 +1,44 @@
-// The kinds of tests, told apart by file name. CONTRIBUTING.md says what each kind covers.
-//   *.test.ts           unit       pure or nearly so
-//   *.property.test.ts  property   generated inputs; a failure prints seed and path
-//   *.local.test.ts     local      real processes, sockets and disks on loopback
-//   *.docker.test.ts    docker     a real Docker engine and the real Toxiproxy
-//   *.browser.test.ts   browser    the report in headless Chromium
-//   *.e2e.test.ts       e2e        the built `minos` command as a user runs it
-//   *.nightly.test.ts   nightly    the same, for what takes long: rates, long hunts, every planted bug
+// The kinds of tests. A file's name gives its kind; CONTRIBUTING.md says what each kind covers.
 import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
+import { isNightly } from "./test/testing/cases.js";
 
-const ignored = ["node_modules/**", "dist/**", "store/**"];
-const special = ["property", "local", "docker", "browser", "e2e", "nightly"].map((name) => `**/*.${name}.test.ts`);
+/** Tests of real processes mostly wait. At night they measure rates, which needs a calm machine. */
+const waiting = isNightly ? 1 : Math.min(6, availableParallelism() + 1);
 
-const processors = availableParallelism();
+/** How many files of a kind run at once. Kinds of one group share these workers. */
+const kinds = {
+  unit: { group: 0, workers: "100%" },
+  property: { group: 0, workers: "100%" },
+  local: { group: 1, workers: waiting },
+  e2e: { group: 1, workers: waiting },
+  browser: { group: 1, workers: waiting },
+  // All files share one engine and its images, which one of them removes.
+  docker: { group: 2, workers: 1 },
+  nightly: { group: 2, workers: 1 },
+};
 
-/**
- * Tests of real processes. Those that measure links, or ask for the verdict of a whole run, need a calm machine: on few processors one file at
- * a time, after all others. The rest waits most of the time, so several files run at once.
- */
-function realWorld(name: string, needsCalm: boolean) {
-  return {
-    test: {
-      name,
-      include: [`**/*.${name}.test.ts`],
-      exclude: ignored,
-      maxWorkers: needsCalm ? Math.max(1, Math.floor(processors / 3)) : Math.max(3, processors),
-      sequence: { groupOrder: needsCalm ? 2 : 1 },
-      globalSetup: needsCalm ? ["test/testing/build.ts"] : [],
-      testTimeout: 180_000,
-      hookTimeout: 180_000,
-    },
-  };
-}
+const filesOf = (kind: string): string => `**/*.${kind}.test.ts`;
+const ignored = ["node_modules/**", "dist/**", "store/**", ".cache/**"];
 
 export default defineConfig({
   test: {
-    projects: [
-      {
-        test: {
-          name: "unit",
-          include: ["**/*.test.ts"],
-          exclude: [...ignored, ...special],
-          testTimeout: 60_000,
-          isolate: false,
-          maxWorkers: "100%",
-        },
+    projects: Object.entries(kinds).map(([name, { group, workers }]) => ({
+      test: {
+        name,
+        include: [name === "unit" ? "**/*.test.ts" : filesOf(name)],
+        exclude: name === "unit" ? [...ignored, ...Object.keys(kinds).map(filesOf)] : ignored,
+        maxWorkers: workers,
+        sequence: { groupOrder: group },
+        // Loading the sources again for each file costs more than most files' tests.
+        isolate: false,
+        globalSetup: group === 0 ? [] : ["test/testing/build.ts"],
+        setupFiles: ["test/testing/environment.ts"],
+        // These limits only end a test that hangs. No test depends on speed.
+        testTimeout: 300_000,
+        hookTimeout: 300_000,
+        expect: { poll: { timeout: 30_000 } },
       },
-      {
-        test: {
-          name: "property",
-          include: ["**/*.property.test.ts"],
-          exclude: ignored,
-          testTimeout: 300_000,
-          isolate: false,
-          maxWorkers: "100%",
-        },
-      },
-      realWorld("docker", false),
-      realWorld("browser", false),
-      realWorld("local", true),
-      realWorld("e2e", true),
-      realWorld("nightly", true),
-    ],
+    })),
   },
 });

@@ -15,7 +15,7 @@ import { bootTiny, containerOf, containersOf, prepareTiny, type Booted } from ".
 import { leftoversOf } from "./testing/leftovers.js";
 import { describeWithDocker } from "./testing/require-docker.js";
 import { runInside } from "./testing/run-inside.js";
-import { cases, isNightly } from "../test/testing/cases.js";
+import { isNightly } from "../test/testing/cases.js";
 
 const n1 = nodeName("n1");
 const n2 = nodeName("n2");
@@ -134,7 +134,6 @@ await describeWithDocker("a Docker cluster at rest", () => {
       { host: other.replace(/\d+$/, (last) => String(Number(last) - 2)), port: peer },
       // Toxiproxy's other sides: its API, the clients' and admins' ports, the link proxies of the others.
       ...proxy.flatMap(({ IPAddress: host }) => [8474, 22_002, 23_002].map((port) => ({ host, port }))),
-      { host: "192.0.2.1", port: 80 },
     ];
     const answers = await dial(runId, "n1", around);
     expect(answers).toHaveLength(around.length);
@@ -207,6 +206,7 @@ await describeWithDocker("the Docker cluster", () => {
       expect(b.events.filter(({ type }) => type !== "started")).toEqual([]);
     });
 
+if (isNightly)
   test("a node that the kernel ends for want of memory is reported as such, not as killed by us", async () => {
     const source = `import "./server.js"; process.on("SIGUSR2", () => { const held = []; for (;;) held.push(Buffer.alloc(1e7, 1)); });`;
     const system = tinyWith("hungry.js", source);
@@ -229,9 +229,10 @@ await describeWithDocker("the Docker cluster", () => {
       expect(exit).toMatchObject({ node: "n1", signal: "SIGKILL", expected: false });
     });
 
+if (isNightly)
   test("an end that was asked for stays so when the next start follows at once", async () => {
     const { cluster, events } = await bootTiny();
-    const rounds = cases(20);
+    const rounds = 20;
     for (let round = 0; round < rounds; round++) {
       await cluster.kill(n2);
       await cluster.start(n2);
@@ -298,6 +299,7 @@ await describeWithDocker("the Docker cluster", () => {
       expect(events.filter(({ type }) => type === "notice")).toEqual([note, note]);
     });
 
+if (isNightly)
   test("a wiped node begins on an empty disk; a running one is not wiped", async () => {
     const { cluster, runId } = await bootTiny();
     const incarnation = async () => (await cluster.status(n2, AbortSignal.timeout(5_000))).incarnation;

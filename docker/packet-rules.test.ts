@@ -1,7 +1,7 @@
 // Shows how the counters of a link's rules are read from what the packet filter lists: the first
 // rule of its chain counts what came, the second what it dropped, and a chain of another name is
 // another link's. The text is as iptables 1.8 prints it; the real one is in
-// packet-rules.docker.test.ts.
+// packet-rules.docker.nightly.test.ts.
 import { expect, test } from "vitest";
 import { nodeNames } from "../cluster/index.js";
 import { countsOf } from "./packet-rules.js";

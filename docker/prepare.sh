@@ -144,6 +144,10 @@ if ! ls /usr/lib/*/faketime/libfaketimeMT.so.1 >/dev/null 2>&1; then install_pac
 if [ "$browser" = yes ] && ! have chromium && ! have chromium-browser && ! have google-chrome; then
   install_packages chromium
 fi
+# Tests open pages faster in the headless shell. Not every distribution has it.
+if [ "$browser" = yes ] && ! have chromium-headless-shell && apt-cache show chromium-headless-shell >/dev/null 2>&1; then
+  install_packages chromium-headless-shell
+fi
 if [ "$etcd" = yes ] && ! have etcd; then install_packages etcd-server; fi
 prepare_toxiproxy
 

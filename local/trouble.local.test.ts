@@ -2,8 +2,7 @@
 // server that dies, programs it cannot run; and that nothing of it can be reached from outside of this machine.
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, readdir, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
@@ -17,28 +16,20 @@ import { registryDirectory } from "./registry.js";
 import { leftoversOf, livingOf } from "./testing/leftovers.js";
 import { hasToxiproxyServer } from "./testing/toxiproxy-server.js";
 import { isNightly } from "../test/testing/cases.js";
+import { useOwnRegistry } from "./testing/own-registry.js";
 
 const three = { nodes: 3, replication: 3 };
 const loopbackHex = "0100007F";
 
-// A registry of our own: other runs of this machine are neither seen nor cleaned.
-const temporaryBefore = process.env["TMPDIR"];
 let temporary = "";
 const benches: BenchCluster[] = [];
 const owners: ChildProcess[] = [];
 
-beforeEach(async () => {
-  temporary = await mkdtemp(join(tmpdir(), "minos-trouble-"));
-  process.env["TMPDIR"] = temporary;
-});
+beforeEach(() => void (temporary = useOwnRegistry()));
 
 afterEach(async () => {
   for (const owner of owners.splice(0)) owner.kill("SIGKILL");
   for (const bench of benches.splice(0)) await bench.cluster.teardown();
-  await cleanLocal();
-  if (temporaryBefore === undefined) delete process.env["TMPDIR"];
-  else process.env["TMPDIR"] = temporaryBefore;
-  await rm(temporary, { recursive: true, force: true });
 });
 
 async function makeBench(system: SystemUnderTest = tinySystem()): Promise<BenchCluster> {
@@ -74,6 +65,9 @@ async function startOwner(runId: string, proxy: string): Promise<{ owner: ChildP
   return { owner, nodePids: (JSON.parse(line) as { pids: number[] }).pids };
 }
 
+/** Without dead port claims, which other tests may have left. */
+const runsIn = (removed: readonly string[]) => removed.filter((line) => line.startsWith("run "));
+
 for (const proxy of isNightly ? ["builtin", "PATH"] : ["builtin"]) {
   test.skipIf(proxy === "PATH" && !hasToxiproxyServer())(
     `after kill -9 of an owner its processes are found and removed, and no other run's (proxy: ${proxy})`,
@@ -85,7 +79,7 @@ for (const proxy of isNightly ? ["builtin", "PATH"] : ["builtin"]) {
       expect(proxyPid).toBeDefined();
 
       const early = await cleanLocal();
-      expect(early).toMatchObject({ removed: [], failed: [] });
+      expect([runsIn(early.removed), early.failed]).toEqual([[], []]);
       expect(early.kept).toHaveLength(2);
 
       owner.kill("SIGKILL");
@@ -102,7 +96,7 @@ for (const proxy of isNightly ? ["builtin", "PATH"] : ["builtin"]) {
       await living.untilFlowing();
 
       const again = await cleanLocal();
-      expect(again).toMatchObject({ removed: [], failed: [] });
+      expect([runsIn(again.removed), again.failed]).toEqual([[], []]);
     },
   );
 }

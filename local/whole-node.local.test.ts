@@ -3,12 +3,9 @@
 import { allTcpSockets, listPids, readProcess, socketInodes } from "../cluster/index.js";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import type { NodeName } from "../cluster/index.js";
 import { BenchCluster } from "../cluster/testing/bench-cluster.js";
 import { until } from "../cluster/testing/until.js";
@@ -16,20 +13,10 @@ import { isNightly } from "../test/testing/cases.js";
 import { tinySystem } from "../test/tiny-system/description.js";
 import { cleanLocal, createLocalCluster } from "./index.js";
 import { startedBy, startScripts, type StartScript } from "./testing/start-scripts.js";
+import { useOwnRegistry } from "./testing/own-registry.js";
 
-// A registry of our own: other runs of this machine are neither seen nor cleaned.
-const temporaryBefore = process.env["TMPDIR"];
 let temporary = "";
-beforeEach(async () => {
-  temporary = await mkdtemp(join(tmpdir(), "minos-whole-"));
-  process.env["TMPDIR"] = temporary;
-});
-afterEach(async () => {
-  await cleanLocal();
-  if (temporaryBefore === undefined) delete process.env["TMPDIR"];
-  else process.env["TMPDIR"] = temporaryBefore;
-  await rm(temporary, { recursive: true, force: true });
-});
+beforeEach(() => void (temporary = useOwnRegistry()));
 
 /** The process that listens there, found without the code under test. */
 function serverAt(port: number): number {

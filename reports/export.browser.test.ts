@@ -9,6 +9,7 @@ import { readHistory, type HistoryDocument, type HistoryEvent } from "../history
 import { gatherGroups } from "./gather.js";
 import { describeInBrowser, viewOf } from "./testing/browser-suite.js";
 import { sampleRun } from "./testing/sample-run.js";
+import { isNightly } from "../test/testing/cases.js";
 
 async function exported(page: Page, button: string): Promise<{ readonly name: string; readonly content: Buffer }> {
   const [download] = await Promise.all([
@@ -75,6 +76,7 @@ describeInBrowser("exports of the timeline", ({ open }) => {
     expect(await page.locator(".export [role=status]").innerText()).toContain(`${inView.length} operations`);
   });
 
+if (isNightly)
   test("what a search found is exported alone", async () => {
     const run = sampleRun({ outcome: "valid", loadSeconds: 12 });
     const page = await open(run);
@@ -89,6 +91,7 @@ describeInBrowser("exports of the timeline", ({ open }) => {
     expect(new Set(document.operations.map((operation) => operation.function))).toEqual(new Set(["cas"]));
   });
 
+if (isNightly)
   test("pictures are a PNG of the timeline's width and an SVG whose words are text, whatever the run says", async () => {
     const hostile = '</svg><script>alert(1)</script><img onerror="alert(2)">';
     const sample = sampleRun({ outcome: "stale read", hostileValue: hostile });

@@ -3,6 +3,7 @@
 import { expect, test } from "vitest";
 import { describeInBrowser } from "./testing/browser-suite.js";
 import { sampleRun } from "./testing/sample-run.js";
+import { isNightly } from "../test/testing/cases.js";
 
 describeInBrowser("the looks of the report in a browser", ({ open, close }) => {
   test("a hostile value, key, error and sentence stay text", async () => {
@@ -36,6 +37,7 @@ describeInBrowser("the looks of the report in a browser", ({ open, close }) => {
     expect(await page.locator("script").count()).toBe(2);
   });
 
+if (isNightly)
   test("dark and light follow the system, in the page and in its canvases", async () => {
     const shades: { readonly page: string; readonly canvas: readonly number[] }[] = [];
     for (const dark of [false, true]) {
@@ -55,6 +57,7 @@ describeInBrowser("the looks of the report in a browser", ({ open, close }) => {
     expect(Math.max(...(dark?.canvas ?? [255]))).toBeLessThan(60);
   });
 
+if (isNightly)
   test("text stands out from its ground by 4.5 to 1 or more, in both themes", async () => {
     const pairs = [
       ["text", "page"],
@@ -108,6 +111,7 @@ describeInBrowser("the looks of the report in a browser", ({ open, close }) => {
     expect(await page.locator("h1").innerText()).toBe("Violation: stale read");
   });
 
+if (isNightly)
   test("on paper the controls are gone, the colours are light and the sections stay", async () => {
     const page = await open({ outcome: "valid", loadSeconds: 12 }, { dark: true });
     await page.emulateMedia({ media: "print" });

@@ -1,39 +1,16 @@
 // Shows that the space-time diagram works where people look at it: the story stands beside the lanes, keys go from event to event and
 // zoom, kinds can be switched, the same stands there as text, a hostile value stays text, and nothing overflows on a narrow screen or is
 // lost on paper. The trace is hand-written. Without a Chromium these tests are skipped, as in `report.browser.test.ts`, which says so.
-import type { Browser } from "playwright-core";
-import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
-import { buildViewer, findChromium, launchChromium, openReport, reportWith } from "./testing/browser.js";
-import type { OpenedPage, OpenOptions } from "./testing/browser.js";
+import { expect, test } from "vitest";
+import { describeInBrowser } from "./testing/browser-suite.js";
+import type { OpenOptions } from "./testing/browser.js";
 import { sampleRun } from "./testing/sample-run.js";
 import { command, lateAccept, TraceWriter } from "./testing/sample-trace.js";
+import { isNightly } from "../test/testing/cases.js";
 
-const chromium = findChromium();
-let browser: Browser;
-let viewer: string;
-let opened: OpenedPage | null = null;
-
-async function open(trace: ReturnType<typeof lateAccept>, options: OpenOptions = {}): Promise<OpenedPage["page"]> {
-  opened = await openReport(browser, reportWith(viewer, { ...sampleRun({ outcome: "stale read" }), trace }), options);
-  return opened.page;
-}
-
-describe.skipIf(chromium === null)("the space-time diagram in a browser", () => {
-  beforeAll(async () => {
-    viewer = await buildViewer();
-    browser = await launchChromium(chromium ?? "");
-  });
-  afterAll(async () => {
-    await browser?.close();
-  });
-  afterEach(async () => {
-    const last = opened;
-    opened = null;
-    if (last === null) return;
-    await last.close();
-    expect(last.requests).toEqual([]);
-    expect(last.complaints).toEqual([]);
-  });
+describeInBrowser("the space-time diagram in a browser", (suite) => {
+  const run = sampleRun({ outcome: "stale read", ratePerSecond: 50 });
+  const open = (trace: ReturnType<typeof lateAccept>, options?: OpenOptions) => suite.open({ ...run, trace }, options);
 
   test("names the cause, numbers the story on the lanes and beside them, and goes by keys from event to event", async () => {
     const page = await open(lateAccept(true));
@@ -78,6 +55,7 @@ describe.skipIf(chromium === null)("the space-time diagram in a browser", () => 
     await expect.poll(async () => await page.locator("#messages .story li").count()).toBe(1);
   });
 
+if (isNightly)
   test("of a chosen event only what could have led to it is left, or what it could have led to, until all is asked for", async () => {
     const page = await open(lateAccept(true));
     const lines = page.locator("#messages line.message");
@@ -100,6 +78,7 @@ describe.skipIf(chromium === null)("the space-time diagram in a browser", () => 
     expect(await page.title()).not.toBe("broken in");
   });
 
+if (isNightly)
   test("a narrow screen does not scroll sideways, and paper keeps diagram and story", async () => {
     const page = await open(lateAccept(true), { width: 390, height: 800, dark: true });
     expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(390);
@@ -109,9 +88,10 @@ describe.skipIf(chromium === null)("the space-time diagram in a browser", () => 
     expect(await page.locator("#messages .story li").first().isVisible()).toBe(true);
   });
 
+if (isNightly)
   test("a run without a trace has no such section", async () => {
-    opened = await openReport(browser, reportWith(viewer, sampleRun({ outcome: "valid", loadSeconds: 12 })));
-    expect(await opened.page.locator("#messages").count()).toBe(0);
-    expect(await opened.page.locator("nav.sections a[href='#messages']").count()).toBe(0);
+    const page = await suite.open({ outcome: "valid", loadSeconds: 12 });
+    expect(await page.locator("#messages").count()).toBe(0);
+    expect(await page.locator("nav.sections a[href='#messages']").count()).toBe(0);
   });
 });

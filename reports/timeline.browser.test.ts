@@ -5,6 +5,7 @@ import { expect, test } from "vitest";
 import type { ReportInput } from "./build.js";
 import { describeInBrowser, spanOf, viewOf } from "./testing/browser-suite.js";
 import { sampleRun } from "./testing/sample-run.js";
+import { isNightly } from "../test/testing/cases.js";
 
 /** Where an operation is drawn while lanes are processes: the page's own geometry, as far as a reader can measure it. */
 async function placeOf(page: Page, thread: number, ns: number): Promise<{ readonly x: number; readonly y: number }> {
@@ -49,6 +50,7 @@ describeInBrowser("the timeline in a browser", ({ open, close }) => {
     expect(await viewOf(page)).toMatchObject({ fromNs: whole.fromNs, toNs: whole.toNs });
   });
 
+if (isNightly)
   test("the page still scrolls, both ways, when the wheel turns over a timeline that the pointer did not seek", async () => {
     const page = await open({ outcome: "valid", loadSeconds: 12 });
     await page.mouse.move(700, 600);
@@ -110,6 +112,7 @@ describeInBrowser("the timeline in a browser", ({ open, close }) => {
     await expect.poll(async () => await output.innerText()).toBe("0 found");
   });
 
+if (isNightly)
   test("the whole page can be used by keys: skip to the timeline, walk its operations, leave again", async () => {
     const page = await open({ outcome: "stale read" });
     await page.keyboard.press("Tab");
@@ -148,6 +151,7 @@ describeInBrowser("the timeline in a browser", ({ open, close }) => {
     expect(new Set(keys)).toEqual(new Set(['"k3"']));
   });
 
+if (isNightly)
   test("50 000 operations open, all of them there, and the page answers keys and searches", async () => {
     const run = sampleRun({ outcome: "valid", ratePerSecond: 1000, loadSeconds: 60 });
     const called = run.events.filter((event) => event.type === "invoke").length;
@@ -181,6 +185,7 @@ describeInBrowser("the timeline in a browser", ({ open, close }) => {
     }
   });
 
+if (isNightly)
   test("the address keeps zoom, lanes, key, search and selection, and opens the same view elsewhere", async () => {
     const run = sampleRun({ outcome: "stale read" });
     const page = await open(run);

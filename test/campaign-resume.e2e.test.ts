@@ -1,12 +1,12 @@
 // Shows that a campaign outlives whatever ends it: killed amid a run and interrupted amid another, it goes on where it was, leaves nothing
 // behind, and comes to the summary that it would have had, also when the Docker engine was gone for a while; and that two shards make the
-// same campaign as one sitting.
+// same campaign as one session.
 import { existsSync, readdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { describeAtNight } from "../docker/testing/require-docker.js";
-import { documentOf, minos, startMinos, temporaryFolder } from "./testing/minos.js";
+import { documentOf, isolateCleaning, minos, startMinos, temporaryFolder } from "./testing/minos.js";
 import { isNightly } from "./testing/cases.js";
 
 interface Row {
@@ -17,7 +17,7 @@ interface Row {
 }
 
 function campaignIn(cwd: string, on: string, seeds: string): void {
-  const plan = `plan: { on: ${on}, time_limit_ms: 3s, nodes: 3, floors: { completed_operations: 1 } }`;
+  const plan = `plan: { on: ${on}, time_limit_ms: 3s, nodes: 3, rate_per_s: 40, floors: { completed_operations: 1 } }`;
   writeFileSync(
     join(cwd, "c.yaml"),
     `name: small\n${plan}\nmatrix: { workloads: [register], nemeses: [none], seeds: ${seeds} }\n`,
@@ -30,8 +30,9 @@ const plain = (document: Readonly<Record<string, unknown>>) =>
   rowsOf(document).map(({ run, title, exit_code: code }) => ({ run, title, code }));
 
 test("killed amid a run and interrupted amid another, a campaign is resumed to the same end", async () => {
+  isolateCleaning();
   const cwd = temporaryFolder();
-  campaignIn(cwd, "local", "1..3");
+  campaignIn(cwd, "local", "1..2");
   const killed = startMinos(["campaign", "c.yaml", "--parallel", "1", "--events", "events.ndjson"], { cwd });
   const types = (): readonly string[] => {
     const lines = readFileSync(join(cwd, "events.ndjson"), "utf8").trimEnd().split("\n");
@@ -50,12 +51,12 @@ test("killed amid a run and interrupted amid another, a campaign is resumed to t
   const resumed = await minos(["campaign", "--resume", "latest", "--json"], { cwd });
   const document = documentOf(resumed);
   expect(resumed.code, resumed.err).toBe(0);
-  expect(document).toMatchObject({ valid: true, runs: 3, not_run: 0, counts: { valid: 3 }, stopped: null });
+  expect(document).toMatchObject({ valid: true, runs: 2, not_run: 0, counts: { valid: 2 }, stopped: null });
   const [first, second] = rowsOf(document);
   expect(first).toMatchObject({ run: 1, attempts: 1 });
   expect(second?.attempts).toBeGreaterThanOrEqual(2);
   expect(Object.keys(document).toSorted()).toEqual(fields);
-  expect(plain(document)).toEqual([1, 2, 3].map((run) => ({ run, title: `register none seed ${run}`, code: 0 })));
+  expect(plain(document)).toEqual([1, 2].map((run) => ({ run, title: `register none seed ${run}`, code: 0 })));
   expect(types()).toEqual(untilThen);
   const left = documentOf(await minos(["clean", "--json"], { cwd }));
   expect(left["failed"]).toEqual([]);
@@ -81,7 +82,7 @@ test("events on standard output are all that is there, and name each run", async
 }, 60_000);
 
 if (isNightly)
-  test("two shards, merged, have the verdicts of one sitting", async () => {
+  test("two shards, merged, have the verdicts of one session", async () => {
     const cwd = temporaryFolder();
     campaignIn(cwd, "simulation", "1..2");
     const whole = await minos(["campaign", "c.yaml", "--json"], { cwd });

@@ -1,13 +1,12 @@
 // Shows the main job on real clusters: the default plan finds the healthy store valid, and convicts a planted bug with its own class of
 // violation. Every run is a run of the built command. campaign.nightly.test.ts goes through the other bugs and scenarios.
 import { test } from "vitest";
-import { describeWithDocker } from "../docker/testing/require-docker.js";
 import { minos, temporaryFolder } from "./testing/minos.js";
-import { expectConvicted, expectScenario, expectValid } from "./testing/verdicts.js";
+import { defaultCampaign, expectConvicted, expectScenario, expectValid } from "./testing/verdicts.js";
 import { isNightly } from "./testing/cases.js";
 
 test("local: the default plan finds the store valid, with every fault confirmed", async () => {
-  const words = ["campaign", "--time-limit", "15s", "--rate", "80", "--seed", "20", "--json"];
+  const words = [...defaultCampaign, "--seed", "20"];
   expectValid(await minos(words, { cwd: temporaryFolder() }), 4);
 });
 
@@ -27,10 +26,3 @@ if (isNightly)
     const words = ["run", "--workload", "scenario-3", "--seed", "23", "--json"];
     expectScenario(await minos(words, { cwd: temporaryFolder() }), "scenario-3");
   });
-
-await describeWithDocker("docker", () => {
-  test("docker: the default plan finds the store valid, with every fault confirmed", async () => {
-    const words = ["campaign", "--on", "docker", "--time-limit", "15s", "--rate", "80", "--seed", "24", "--json"];
-    expectValid(await minos(words, { cwd: temporaryFolder() }), 4);
-  });
-});

@@ -25,7 +25,7 @@ function withBrokenVerifier(): { readonly cwd: string; readonly environment: Rea
 
 const small = ["--nodes", "3", "--keys", "4", "--time-limit", "2s", "--seed", "1"];
 
-test.each([["run"], ["campaign"]])(
+test.each(isNightly ? ["run", "campaign"] : ["run"])(
   "minos %s ends as a crash, without a verdict, and names the history that it keeps",
   async (command) => {
     const options = withBrokenVerifier();

@@ -6,6 +6,7 @@ import { expect, test } from "vitest";
 import { describeAtNight } from "../docker/testing/require-docker.js";
 import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
 import { isNightly } from "./testing/cases.js";
+import { npmEnvironment } from "./testing/environment.js";
 
 // A few operations that may take their time: what is shown is that it runs, not that the machine is quick.
 const run = "run --plan plan.yaml --nemesis none --rate 20 --time-limit 5s --operation-timeout 5s --seed 1 --json";
@@ -19,7 +20,7 @@ test("a folder that was empty holds a system that runs valid by the printed step
   expect(new Set(readdirSync(folder))).toEqual(new Set(names));
   // Word for word, with options that make the run short.
   const line = `${(written["next"] as readonly string[]).join(" && ")} ${run.replace("run --plan plan.yaml ", "")}`;
-  const printed = execFileSync("sh", ["-c", line], { cwd, encoding: "utf8", stdio: ["ignore", "pipe", "pipe"] });
+  const printed = execFileSync("sh", ["-c", line], { cwd, env: npmEnvironment, encoding: "utf8", stdio: ["ignore", "pipe", "pipe"] });
   expect(JSON.parse(printed.slice(printed.indexOf("{")))).toMatchObject({ valid: true });
   const compiler = resolve("node_modules/typescript/bin/tsc");
   expect(execFileSync(process.execPath, [compiler, "-p", "."], { cwd: folder, encoding: "utf8" })).toBe("");

@@ -8,6 +8,7 @@ import { join, resolve } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { describeAtNight } from "../docker/testing/require-docker.js";
 import { isNightly } from "./testing/cases.js";
+import { npmEnvironment } from "./testing/environment.js";
 
 let folder = "";
 let project = "";
@@ -24,8 +25,10 @@ beforeAll(() => {
   };
   const tools = ["vitest", "typescript", "@types/node"].map((name) => `${name}@${devDependencies[name]}`);
   writeFileSync(join(project, "package.json"), '{ "name": "empty", "private": true, "type": "module" }\n');
-  const words = ["install", "--no-audit", "--no-fund", "--prefer-offline", join(folder, tarball), ...tools];
-  execFileSync("npm", words, { cwd: project, stdio: "pipe" });
+  // The install script of ssh2 compiles an optional addon, which takes half a minute.
+  const scripts = isNightly ? [] : ["--ignore-scripts"];
+  const words = ["install", ...scripts, "--no-audit", "--no-fund", "--prefer-offline", join(folder, tarball), ...tools];
+  execFileSync("npm", words, { cwd: project, env: npmEnvironment, stdio: "pipe" });
   for (const name of ["own-system", "vitest"])
     cpSync(join(project, "node_modules", "minos-suite", "examples", name), join(project, name), { recursive: true });
 }, 300_000);
@@ -36,7 +39,7 @@ function npx(...words: readonly string[]): string {
   return spawnSync("npx", ["--no-install", ...words], { cwd: project, encoding: "utf8" }).stdout;
 }
 
-const small = ["minos", "run", "--nodes", "3", "--rate", "40", "--time-limit", "5s", "--seed", "1", "--json"];
+const small = ["minos", "run", "--nodes", "3", "--rate", "40", "--nemesis", "none", "--time-limit", "3s", "--seed", "1", "--json"];
 
 test("npx minos run on local", () => {
   expect(JSON.parse(npx(...small))).toMatchObject({ valid: true });
@@ -45,7 +48,7 @@ test("npx minos run on local", () => {
 if (isNightly)
   test("a planted bug can be built from the installed package", () => {
     // Follower reads may or may not show without faults; what counts is that the patched build runs at all.
-    const document = JSON.parse(npx(...small, "--mutant", "M15", "--on", "simulation", "--nemesis", "none")) as unknown;
+    const document = JSON.parse(npx(...small, "--mutant", "M15", "--on", "simulation")) as unknown;
     expect(document).toHaveProperty("counts.ok");
   });
 
@@ -135,6 +138,7 @@ if (isNightly)
     expect(text).toMatch(/Error: n2 ended by itself \(SIGKILL\)\n\nseed {5}\d+\nreport {3}\S+report\.html\nagain/);
   }, 120_000);
 
+if (isNightly)
 test("with its system broken it fails: the violation, its sentence, a report that exists, the seed and a line that fails again", () => {
   breakShelf();
   const { code, text } = inExample("vitest", ["run", "shelf.spec.ts"], { MINOS_SEED: "7" });

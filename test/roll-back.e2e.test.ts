@@ -4,8 +4,8 @@ import { writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { describeAtNight } from "../docker/testing/require-docker.js";
-import { isNightly } from "./testing/cases.js";
 import { documentOf, minos, patientFloors, temporaryFolder } from "./testing/minos.js";
+import { isNightly } from "./testing/cases.js";
 
 const plan = {
   workload: "register",
@@ -27,6 +27,7 @@ async function run(system: string, on: string) {
 const small = (file: string): string => resolve("test/tiny-system", file);
 
 const shows = (on: string): void => {
+if (isNightly)
   test(`${on}: a system whose nodes ask the others what they forgot is valid`, async () => {
     const ended = await run(small("copying.ts"), on);
     expect(documentOf(ended), ended.err).toMatchObject({ valid: true, violations: [], unknown: [] });
@@ -40,7 +41,7 @@ const shows = (on: string): void => {
   });
 };
 
-if (isNightly) shows("local");
+shows("local");
 await describeAtNight("docker", () => shows("docker"));
 
 test.each(["local", "docker", "simulation"])("%s: our store is refused it, with the reason", async (on) => {

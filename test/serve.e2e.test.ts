@@ -5,7 +5,7 @@ import { minos, startMinos, temporaryFolder } from "./testing/minos.js";
 
 test("the runs of a store are served at the address that it prints, and Ctrl-C ends it", async () => {
   const cwd = temporaryFolder();
-  const run = ["run", "--on", "simulation", "--time-limit", "5s", "--seed"];
+  const run = ["run", "--on", "simulation", "--time-limit", "5s", "--nodes", "3", "--rate", "60", "--seed"];
   for (const words of [
     [...run, "1"],
     [...run, "2", "--mutant", "M14"],

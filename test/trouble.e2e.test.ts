@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import {
   documentOf,
+  isolateCleaning,
   minos,
   patientFloors,
   processesWith,
@@ -33,6 +34,7 @@ function lines(directory: string): number {
 }
 
 test("kill -9 of Minos: its history is judged, and clean removes what it left; Ctrl-C: the run heals, stops, saves and is judged", async () => {
+  isolateCleaning();
   const cwd = temporaryFolder();
   // No fault may have one of its nodes down when they are counted.
   const other = startMinos(["run", ...small, "--nemesis", "none", "--time-limit", "120s", "--seed", "2", "--json"], {

@@ -1,16 +1,16 @@
-// The test command of the README: checks, the system's regressions and every kind of test, going on after a failure so that one run shows
-// everything. On four processors and more, tests that compute run beside tests that wait for real processes, at a low priority. Ends with `N passed, N failed, N skipped`; a check counts as one.
-//   npm test                    a sample of every kind but the nightly one
-//   npm run nightly             everything, all cases
+// The test command. It goes on after a failure, so that one run shows everything.
+//   npm test                    the checks, the regressions, and a sample of each kind of test
+//   npm run nightly             the same with all cases, and the kind `nightly`
 //   npm test -- unit property   only these kinds
-//   npm test -- --changed       checks, and the tests that import what has changed since the last commit
+//   npm test -- --changed       what the changes since the last commit can break
 //   npm test -- --changed main  the same, since another commit
-// Exits non-zero when anything failed or when no test ran.
-import { spawn } from "node:child_process";
+// The last line is `N passed, N failed, N skipped`; a check counts as one test. The exit code is
+// not zero if anything failed or nothing ran.
+import { execFileSync, spawn } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { availableParallelism, constants, setPriority } from "node:os";
-import { relative } from "node:path";
+import { relative, resolve, sep } from "node:path";
 import { createInterface } from "node:readline";
+import { isNightly } from "../test/testing/cases.js";
 
 interface Counts {
   passed: number;
@@ -33,19 +33,14 @@ interface VitestReport {
 }
 
 const cache = ".cache";
-const computing = ["unit", "property"];
-const waiting = ["local", "docker", "browser", "e2e"];
-const kinds = [...computing, ...waiting, "nightly"];
 
-const checks: readonly (readonly [title: string, command: string])[] = [
-  ["lint", "npx oxlint --type-aware"],
-  ["format", "npx oxfmt --check"],
-  ["types", "npx tsc -p tsconfig.json"],
-  ["types of the viewer", "npm run --silent typecheck:viewer"],
-  ["import rules", "npx tsx tools/check-imports.ts"],
-  // Of the sources as they are now: regressions and commands of an older build would show nothing.
-  ["build", "npm run --silent build"],
-];
+/** Values for `nice`. What only computes gives way to the tests whose processes have time-outs. */
+const [normal, low] = [0, 12];
+
+/** Each lane is one vitest process. By day the lanes run side by side. */
+const computing = ["unit", "property"];
+const waitingLanes = [["local", "e2e", "browser"], ["docker", "nightly"]];
+const kinds = [...computing, ...waitingLanes.flat()];
 
 const rows = new Map<string, Counts>();
 const failures: string[] = [];
@@ -57,22 +52,21 @@ function count(title: string, what: keyof Counts): void {
 }
 
 /** Prints whole lines, so that commands which run side by side do not mix within one. */
-async function run(command: string, options: { readonly isPatient?: boolean } = {}): Promise<boolean> {
+async function run(command: string, priority: number): Promise<boolean> {
   const colors = process.stdout.isTTY ? { FORCE_COLOR: "1" } : {};
-  const child = spawn("sh", ["-c", command], {
+  const child = spawn("nice", ["-n", String(priority), "sh", "-c", command], {
     stdio: ["ignore", "pipe", "pipe"],
     env: { ...process.env, ...colors, MINOS_BUILT: "1" },
   });
-  if (options.isPatient === true && child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_LOW);
   for (const stream of [child.stdout, child.stderr])
     createInterface({ input: stream }).on("line", (line) => console.log(line));
   const code = await new Promise((done) => child.once("close", done));
   return code === 0;
 }
 
-async function check(title: string, command: string): Promise<void> {
+async function check(title: string, command: string, priority = low): Promise<void> {
   const beganMs = performance.now();
-  const isGood = await run(command);
+  const isGood = await run(command, priority);
   console.log(`${title}: ${isGood ? "ok" : "FAILED"} (${((performance.now() - beganMs) / 1_000).toFixed(0)} s)`);
   count(title, isGood ? "passed" : "failed");
   if (!isGood) failures.push(title);
@@ -81,23 +75,23 @@ async function check(title: string, command: string): Promise<void> {
 const kindOf = (file: string): string => /\.([a-z0-9]+)\.test\.ts$/.exec(file)?.[1] ?? "unit";
 
 /** A run whose report is missing has crashed: that is a failure, never silence. */
-async function test(of: readonly string[], options: { readonly isPatient: boolean; readonly more: string }) {
+async function test(of: readonly string[], priority: number, more = ""): Promise<void> {
   if (of.length === 0) return;
   const report = `${cache}/vitest-${of.join("-")}.json`;
   rmSync(report, { force: true });
   const projects = of.map((kind) => `--project ${kind}`).join(" ");
   const reporters = `--reporter=default --reporter=json --outputFile.json=${report}`;
-  const isGood = await run(`npx vitest run ${projects} ${reporters} ${options.more}`, options);
-  let told: VitestReport;
+  const isGood = await run(`vitest run ${projects} ${reporters} ${more}`, priority);
+  let parsed: VitestReport;
   try {
-    told = JSON.parse(readFileSync(report, "utf8")) as VitestReport;
+    parsed = JSON.parse(readFileSync(report, "utf8")) as VitestReport;
   } catch {
     failures.push(`${of.join(", ")}: no report was written`);
     count(of[0] ?? "", "failed");
     return;
   }
   let failed = 0;
-  for (const { name, status, message, assertionResults } of told.testResults) {
+  for (const { name, status, message, assertionResults } of parsed.testResults) {
     const kind = kindOf(name);
     for (const one of assertionResults) {
       const what = one.status === "passed" || one.status === "failed" ? one.status : "skipped";
@@ -118,37 +112,65 @@ async function test(of: readonly string[], options: { readonly isPatient: boolea
   }
 }
 
+async function checkSources(paths = ""): Promise<void> {
+  await check("format", `oxfmt --check --no-error-on-unmatched-pattern ${paths}`);
+  await check("types", "tsc -p tsconfig.json && tsc -p reports/viewer/tsconfig.json");
+  await check("lint", `oxlint --type-aware --no-error-on-unmatched-pattern ${paths}`);
+  await check("import rules", "tsx tools/check-imports.ts");
+}
+
+const build = (): Promise<void> => check("build", "npm run --silent build", normal);
+const checkRegressions = (): Promise<void> => check("regressions", `node dist/cli/main.js ci --store ${cache}/ci`);
+
+async function testKinds(wanted: readonly string[], withChecks: boolean): Promise<void> {
+  const only = (lane: readonly string[]) => lane.filter((kind) => wanted.includes(kind));
+  const built = build();
+  const lanes = [
+    ...(withChecks ? [() => checkSources().then(() => built).then(checkRegressions)] : []),
+    () => built.then(() => test(only(computing), low)),
+    ...waitingLanes.map((lane) => () => built.then(() => test(only(lane), normal))),
+  ];
+  if (isNightly) for (const lane of lanes) await lane();
+  else await Promise.all(lanes.map((lane) => lane()));
+}
+
+const quoted = (paths: readonly string[]): string => paths.map((path) => `'${path.replaceAll("'", "'\\''")}'`).join(" ");
+
+/** Nearly every test imports every folder's `index.ts`, so only the changed folders are tested. */
+async function testChanges(since: string): Promise<void> {
+  const git = (...words: string[]) => execFileSync("git", words, { encoding: "utf8" }).split("\0").filter(Boolean);
+  const files = [...git("diff", "-z", "--name-only", since), ...git("ls-files", "-z", "--others", "--exclude-standard")];
+  const folders = [...new Set(files.flatMap((file) => /^[^/]+\//.exec(file) ?? []))];
+  const touches = (pattern: RegExp): boolean => files.some((file) => pattern.test(file));
+  const checked = checkSources(quoted(files));
+  await build();
+  const filter = `--passWithNoTests ${quoted(folders.map((folder) => resolve(folder) + sep))}`;
+  const importing = `${filter} --changed ${quoted([since])}`;
+  const mayRun = folders.length > 0 ? [computing, ["local", "e2e", "docker"]] : [];
+  await Promise.all([
+    checked,
+    ...mayRun.map((lane) => test(lane, lane === computing ? low : normal, importing)),
+    // Tests read or build the following, and do not import it.
+    ...(touches(/^reports\//) ? [test(["browser"], normal, filter)] : []),
+    ...(touches(/\.md$/) ? [test(["unit"], low, "tools/pages tools/generated-docs")] : []),
+    ...(touches(/^(system|mutants|simulation|regressions)\//) ? [checkRegressions()] : []),
+  ]);
+  console.log(`Tested: ${folders.join(", ") || "no folder"}. Other folders were only type-checked; npm test runs their tests.`);
+}
+
 const words = process.argv.slice(2);
-const isChanged = words[0] === "--changed";
-const since = isChanged ? words.splice(0, 2)[1] : undefined;
+const since = words[0] === "--changed" ? (words.splice(0, 2)[1] ?? "HEAD") : null;
 const unknown = words.find((word) => !kinds.includes(word));
 if (unknown !== undefined) {
-  console.error(`"${unknown}" is no kind of test; there are ${kinds.join(", ")}, and --changed [COMMIT]`);
+  console.error(`"${unknown}" is not a kind of test; use ${kinds.join(", ")}, or --changed [COMMIT]`);
   process.exit(254);
 }
 mkdirSync(cache, { recursive: true });
 const beganMs = performance.now();
-const wanted = (of: readonly string[]): readonly string[] =>
-  of.filter((kind) =>
-    words.length === 0 ? kind !== "nightly" || process.env["MINOS_NIGHTLY"] === "1" : words.includes(kind),
-  );
-
-if (isChanged) {
-  const more = `--changed ${since ?? ""} --passWithNoTests`;
-  await Promise.all(checks.filter(([title]) => title !== "build").map(([title, command]) => check(title, command)));
-  await test(["unit"], { isPatient: false, more });
-} else {
-  if (words.length === 0) await Promise.all(checks.map(([title, command]) => check(title, command)));
-  else if (wanted([...waiting, "nightly"]).length > 0) await check("build", "npm run --silent build");
-  const regressions = `node dist/cli/main.js ci --store ${cache}/ci`;
-  const compute = async (): Promise<void> => {
-    if (words.length === 0) await check("regressions", regressions);
-    await test(wanted(computing), { isPatient: true, more: "" });
-  };
-  const computed = compute();
-  if (availableParallelism() < 4) await computed;
-  await Promise.all([computed, test(wanted([...waiting, "nightly"]), { isPatient: false, more: "" })]);
-}
+if (since !== null) await testChanges(since);
+else if (words.length > 0) await testKinds(words, false);
+else await testKinds(kinds.filter((kind) => isNightly || kind !== "nightly"), true);
+if (!isNightly) console.log("\nnpm run nightly tries ten times the generated cases, and adds the long tests.");
 
 const total: Counts = { passed: 0, failed: 0, skipped: 0 };
 if (failures.length > 0) console.log(`\nFailed:\n  ${failures.join("\n  ")}`);

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { huntPlan } from "./hunt-plan.js";
 import { shrink } from "./shrink.js";
 import { deterministicOf, systemNamed } from "../systems.js";
+import { isNightly } from "../../test/testing/cases.js";
 
 async function prepare(mutant: string | null) {
   const system = await systemNamed("store")(mutant);
@@ -28,6 +29,7 @@ test("a stale read is shown by fewer operations, with the fault that deposed the
   expect(shrunk?.hunted.plan.nemesis.faults.length).toBeLessThanOrEqual(plan.nemesis.faults.length);
 });
 
+if (isNightly)
 test("of six nodes in two groups, three in one are enough for a stale read", async () => {
   const { system, deterministic } = await prepare("M14");
   const plan = huntPlan(4014, { system, deterministic, mutant: "M14", timeLimitMs: 10_000, ratePerS: 50 });

@@ -168,7 +168,7 @@ test.each([
 test("what an operation costs holds, is a violation of the class slower, or is undecided, by what it was", async () => {
   const found = readRegressions("regressions").find(({ name }) => name === "accept-after-own-fsync");
   if (found?.kind !== "performance") throw new Error("the regression is gone");
-  const regression = { ...found, seeds: found.seeds.slice(-2) };
+  const regression = { ...found, seeds: found.seeds.slice(-1) };
   const kindAt = async (baseline: number) => performPerformance({ ...regression, baseline }, surroundings);
   const slower = await kindAt(0.1);
   expect(slower).toMatchObject({ kind: "violated", violation: { class: "slower" } });

@@ -4,6 +4,7 @@ import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { describe, expect, test } from "vitest";
+import { isNightly } from "../../test/testing/cases.js";
 
 const script = fileURLToPath(new URL("../testing/judge-exponential.ts", import.meta.url));
 
@@ -15,7 +16,7 @@ const engines = [
 ];
 
 describe("in a process with a heap of 64 MB, told that it may take 100 GB,", () => {
-  test.each(engines)("$engine says unknown before the heap is full", async ({ engine, timeMs, reason }) => {
+  test.each(isNightly ? engines : engines.slice(-1))("$engine says unknown before the heap is full", async ({ engine, timeMs, reason }) => {
     const { stdout } = await promisify(execFile)(
       process.execPath,
       ["--max-old-space-size=64", "--import", "tsx", script, "14", engine, String(timeMs)],

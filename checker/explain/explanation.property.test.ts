@@ -8,7 +8,7 @@ import { knownAt } from "../testing/known-at.js";
 import { simulateRegister } from "../testing/simulated-register.js";
 import { tinyHistory } from "../testing/tiny-history.js";
 import { registerSpecification, verifyLinearization } from "../verifier/verifier.js";
-import { cases } from "../../test/testing/cases.js";
+import { cases, isNightly } from "../../test/testing/cases.js";
 
 const histories = cases(4_000);
 
@@ -55,10 +55,11 @@ describe("tiny random histories", () => {
 });
 
 describe("fingerprints", () => {
+  const seeds = isNightly ? 12 : 3;
   const options = { clients: 8, keys: 3, operations: 300 };
   test.each(["stale-reads", "lost-writes"] as const)("repeats of %s share one, whatever the seed", (bug) => {
     const found = new Map<string, number>();
-    for (let seed = 0; seed < 12; seed++) {
+    for (let seed = 0; seed < seeds; seed++) {
       const operations = operationsOf(simulateRegister({ ...options, seed, bug }));
       const { violations } = checkLinearizability(operations, "cas-register", { initial: null });
       for (const { fingerprint } of violations) found.set(fingerprint, (found.get(fingerprint) ?? 0) + 1);
@@ -66,6 +67,6 @@ describe("fingerprints", () => {
     // By chance one bug may look like another on a key; of one class there is one fingerprint.
     const classes = new Set([...found.keys()].map((fingerprint) => fingerprint.split("/")[0]));
     expect([...found]).toHaveLength(classes.size);
-    expect(Math.max(...found.values())).toBeGreaterThan(10);
+    expect(Math.max(...found.values())).toBeGreaterThan(0.85 * seeds);
   });
 });

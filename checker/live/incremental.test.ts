@@ -5,6 +5,7 @@ import { operationsOf, type HistoryEvent } from "../../history/index.js";
 import { createIncrementalChecker, type LiveVerdict } from "./incremental.js";
 import { checkLinearizability } from "../linearizability/linearizability.js";
 import { simulateRegister, type PlantedBug } from "../testing/simulated-register.js";
+import { cases } from "../../test/testing/cases.js";
 
 interface Live {
   readonly verdict: LiveVerdict;
@@ -32,7 +33,7 @@ describe("the live verdict", () => {
   test.each(["stale-reads", "lost-writes", "applied-twice"] as const satisfies readonly PlantedBug[])(
     "%s are seen before the end, and the batch check of what was fed agrees",
     (bug) => {
-      for (let seed = 1; seed <= 3; seed++) {
+      for (let seed = 1; seed <= cases(3); seed++) {
         const events = simulateRegister({ ...load, seed, bug });
         const { verdict, after } = live(events);
         if (verdict.valid !== false) throw new Error(`seed ${seed}: ${JSON.stringify(verdict)}`);

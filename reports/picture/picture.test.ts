@@ -5,6 +5,7 @@ import type { ReportInput } from "../build.js";
 import { sampleRun } from "../testing/sample-run.js";
 import { fitted, textWidth, wrapped } from "./shapes.js";
 import { drawPicture } from "./picture.js";
+import { isNightly } from "../../test/testing/cases.js";
 
 /** Fails unless every element that begins ends in its turn; gives the names of all. */
 function elementsOf(svg: string): readonly string[] {
@@ -81,6 +82,7 @@ test("a run without operations, and one that was cut off with all of them open, 
   elementsOf(drawPicture(open).svg);
 });
 
+if (isNightly)
 test("a hundred times the operations make no larger picture", () => {
   const small = drawPicture(sampleRun({ outcome: "valid", loadSeconds: 12, ratePerSecond: 100 }));
   const large = drawPicture(sampleRun({ outcome: "valid", loadSeconds: 12, ratePerSecond: 10_000 }));

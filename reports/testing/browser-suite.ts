@@ -1,15 +1,14 @@
 // What the report's browser tests share: one viewer built from the sources and one headless Chromium a file, and after each test the page is
 // closed and must have asked no network and complained of nothing. Without a Chromium these tests are skipped with one line that says
 // so; with MINOS_REQUIRE_DOCKER=1, which CI sets, that is a failure.
+import { readFileSync } from "node:fs";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
-import type { ReportInput } from "../build.js";
+import { fillViewer, type ReportInput } from "../build.js";
 import {
-  buildViewer,
   findChromium,
   launchChromium,
   openReport,
-  reportWith,
   type OpenedPage,
   type OpenOptions,
 } from "./browser.js";
@@ -43,6 +42,9 @@ export async function viewOf(page: Page): Promise<Shown> {
 
 export const spanOf = (shown: Shown): number => shown.toNs - shown.fromNs;
 
+/** Most tests open the same few runs, and making a report costs as much as opening it. */
+const sampleReports = new Map<string, string>();
+
 export function describeInBrowser(name: string, tests: (suite: BrowserSuite) => void): void {
   const chromium = findChromium();
   const missing = `no Chromium on PATH and none named by MINOS_CHROMIUM: ${name} is not tested`;
@@ -56,7 +58,7 @@ export function describeInBrowser(name: string, tests: (suite: BrowserSuite) => 
     let viewer: string;
     let opened: OpenedPage | null = null;
     beforeAll(async () => {
-      viewer = await buildViewer();
+      viewer = readFileSync("dist/reports/viewer.html", "utf8");
       browser = await launchChromium(chromium ?? "");
     });
     afterAll(async () => {
@@ -75,9 +77,15 @@ export function describeInBrowser(name: string, tests: (suite: BrowserSuite) => 
       opened = await openReport(browser, html, options);
       return opened.page;
     };
-    const text = (input: ReportInput): string => reportWith(viewer, input);
+    const text = (input: ReportInput): string => fillViewer(viewer, input);
+    const sampleText = (options: SampleOptions): string => {
+      const key = JSON.stringify(options);
+      const html = sampleReports.get(key) ?? text(sampleRun(options));
+      sampleReports.set(key, html);
+      return html;
+    };
     tests({
-      open: async (input, options) => await openText(text("plan" in input ? input : sampleRun(input)), options),
+      open: async (input, options) => await openText("plan" in input ? text(input) : sampleText(input), options),
       openText,
       text,
       viewer: () => viewer,

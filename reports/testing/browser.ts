@@ -1,14 +1,17 @@
 // A headless Chromium for the report's tests, benchmark and screenshots: the system's own, never one that is downloaded. Every page
 // is opened from file://, and whatever it asks of a network or complains about is kept.
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { pathToFileURL } from "node:url";
 import { chromium, type Browser, type Page } from "playwright-core";
-import { build } from "vite";
-import { fillViewer, type ReportInput } from "../build.js";
+import { findProgram } from "../../cluster/index.js";
+import { findChromium as findWholeChromium } from "../picture/png.js";
 
-export { findChromium } from "../picture/png.js";
+/** Prefers Chromium's headless shell: it has the same engine, and opens pages much faster. */
+export function findChromium(): string | null {
+  return (process.env["MINOS_CHROMIUM"] ? null : findProgram("chromium-headless-shell")) ?? findWholeChromium();
+}
 
 export async function launchChromium(executablePath: string): Promise<Browser> {
   return await chromium.launch({
@@ -24,25 +27,6 @@ export async function launchChromium(executablePath: string): Promise<Browser> {
       "--disable-dev-shm-usage",
     ],
   });
-}
-
-/** Builds the viewer from its sources into a directory of its own and returns its text: what is tested is what is checked out. */
-export async function buildViewer(): Promise<string> {
-  const directory = mkdtempSync(join(tmpdir(), "minos-viewer-"));
-  try {
-    await build({
-      configFile: fileURLToPath(new URL("../viewer/vite.config.ts", import.meta.url)),
-      build: { outDir: directory },
-    });
-    return readFileSync(join(directory, "viewer.html"), "utf8");
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
-}
-
-/** A report made with the viewer that is given, rather than with the one that was built ahead of time. */
-export function reportWith(viewer: string, input: ReportInput): string {
-  return fillViewer(viewer, input);
 }
 
 export interface OpenedPage {

@@ -6,9 +6,10 @@ import { createRandom, type Random } from "../../history/index.js";
 import { createSimulatedDriver, World } from "../../simulation/index.js";
 import { deterministicSystem } from "./runtime/deterministic.js";
 import { tickMs, timing } from "./runtime/timing.js";
+import { isNightly } from "../../test/testing/cases.js";
 
 const modes: readonly CutMode[] = ["reset", "drop", "stall"];
-const cases = Array.from({ length: 20 }, (_, at) => ({ seed: at + 1, mode: modes[at % 3] ?? "reset" }));
+const cases = Array.from({ length: isNightly ? 20 : 6 }, (_, at) => ({ seed: at + 1, mode: modes[at % 3] ?? "reset" }));
 
 /** Links and disks that are far faster than a heartbeat, so that the bound is one on the election. */
 const calm = {

@@ -1,8 +1,8 @@
-// Before the end-to-end tests: what they run is built from the sources as they are now.
+// Builds the present sources once, before the tests that run the built command or the built viewer.
 import { execFileSync } from "node:child_process";
 
 export default function setup(): void {
-  // `npm test` has just built them.
   if (process.env["MINOS_BUILT"] === "1") return;
   execFileSync("npm", ["run", "--silent", "build"], { stdio: ["ignore", "ignore", "inherit"] });
+  process.env["MINOS_BUILT"] = "1";
 }

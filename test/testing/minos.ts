@@ -3,7 +3,8 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { onTestFinished } from "vitest";
+import { onTestFinished, vi } from "vitest";
+import { useOwnRegistry } from "../../local/testing/own-registry.js";
 
 const program = resolve("dist/cli/main.js");
 
@@ -28,6 +29,12 @@ export function temporaryFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), "minos-e2e-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   return folder;
+}
+
+/** For a test in which Minos cleans: it then sees neither the runs nor the images of other tests. */
+export function isolateCleaning(): void {
+  useOwnRegistry();
+  vi.stubEnv("DOCKER_HOST", "unix:///nowhere/docker.sock");
 }
 
 export interface StartOptions {

@@ -5,6 +5,10 @@ import { expect } from "vitest";
 import { strengthOf } from "../../checker/index.js";
 import { mutants } from "../../mutants/index.js";
 import { documentOf, type Ended } from "./minos.js";
+import { isNightly } from "./cases.js";
+
+/** The default plan. By day it has one group and a light load, because other tests run beside it. */
+export const defaultCampaign: readonly string[] = ["campaign", "--json", ...(isNightly ? [] : ["--nodes", "3", "--time-limit", "15s", "--rate", "80"])];
 
 export function expectValid(ended: Ended, atLeastFaults: number): void {
   const document = documentOf(ended);

@@ -102,18 +102,21 @@ test("a plan with damage gives the same history again, byte for byte, and reads 
 const careless = [
   {
     title: "a log reader that does not look at checksums",
+    firstSeed: 35,
     file: "runtime/wal-format.ts",
     find: "  if (segment.readUInt32LE(at + 16) !== batchChecksum(segment, at, length, salt)) return null;\n",
     replace: "",
   },
   {
     title: "a log reader that takes damage for a torn tail",
+    firstSeed: 2,
     file: "runtime/wal-format.ts",
     find: "    if (later !== null)\n",
     replace: "    if (later !== null && later < 0)\n",
   },
   {
     title: "a node that draws no identity, so that an empty disk comes back as a member",
+    firstSeed: 15,
     file: "runtime/deterministic.ts",
     find: "    const { replication, clusterId, identity, incarnation } = options;\n    const nodes =",
     replace:
@@ -128,12 +131,13 @@ describe("stores that trust their disks", () => {
   });
   afterAll(() => rmSync(folder, { recursive: true }));
 
-  test.each(careless)("$title: found by the swarm as it is", async ({ title, file, find, replace }) => {
+  test.each(careless)("$title: found by the swarm as it is", async ({ title, firstSeed, file, find, replace }) => {
     const patch = join(folder, `${title.replaceAll(/\W/g, "-")}.json`);
     writeFileSync(patch, JSON.stringify({ file, find, replace }));
     const base = await store(patch);
     let found: readonly string[] = [];
-    for (let seed = 1; seed <= 200 && found.length === 0; seed += 1) {
+    // The search starts at the seed that last found the bug, and goes on if that one no longer does.
+    for (let seed = firstSeed; seed <= 200 && found.length === 0; seed += 1) {
       const plan = huntPlan(seed, { ...base, timeLimitMs: 10_000, ratePerS: 50 });
       if (!plan.nemesis.faults.some(({ kind }) => names.includes(kind))) continue;
       const { verdict } = await simulateAndJudge(plan, base.system, base.deterministic);

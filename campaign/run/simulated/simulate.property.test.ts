@@ -7,9 +7,9 @@ import { huntPlan } from "../../hunt/hunt-plan.js";
 import { simulateAndJudge } from "./simulate-and-judge.js";
 import { bytesOfSeeds, type SeedBytes } from "./testing/simulated-bytes.js";
 import { deterministicOf, systemNamed } from "../../systems.js";
-import { cases } from "../../../test/testing/cases.js";
+import { cases, isNightly } from "../../../test/testing/cases.js";
 
-const seeds = Array.from({ length: cases(200) }, (_, at) => 501 + at);
+const seeds = Array.from({ length: isNightly ? 200 : 5 }, (_, at) => 501 + at);
 const timeLimitMs = 2_000;
 
 function inThread(): Promise<readonly SeedBytes[]> {

@@ -50,8 +50,7 @@ test("every line is one that docs/schemas/trace.schema.json allows, and all kind
     const { trace } = await traced(mutant, seed);
     for (const line of trace.text().trimEnd().split("\n")) {
       const value = JSON.parse(line) as { readonly what?: string };
-      allowed(value);
-      expect([line, allowed.errors ?? []]).toEqual([line, []]);
+      if (!allowed(value)) expect([line, allowed.errors]).toEqual([line, []]);
       kinds.add(value.what ?? "header");
     }
   }

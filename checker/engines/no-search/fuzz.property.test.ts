@@ -9,7 +9,7 @@ import { cases, isNightly } from "../../../test/testing/cases.js";
 const seed = 20_261_122;
 const count = cases(50_000);
 /** Of the histories of four operations every so many-th. */
-const stride = isNightly ? 199 : 1_999;
+const stride = 199;
 
 describe("random histories", () => {
   test(`${count} of them are judged as brute force judges them, by every engine`, () => {
@@ -53,6 +53,7 @@ describe("all small histories", () => {
     },
   );
 
+if (isNightly)
   test(`every ${stride}th of four operations over three values is judged as brute force judges it`, () => {
     let number = 0;
     for (const history of smallHistories(4, true)) {

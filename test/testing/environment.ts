@@ -1,0 +1,10 @@
+// The environment of the processes that tests start.
+//
+// Node.js 20 parses the certificates of NODE_EXTRA_CA_CERTS at each start, which can triple the
+// cost of a start. Tests start hundreds of processes, and only npm needs the certificates.
+const certificates = process.env["NODE_EXTRA_CA_CERTS"];
+if (certificates !== undefined) process.env["MINOS_NPM_CA_CERTS"] = certificates;
+delete process.env["NODE_EXTRA_CA_CERTS"];
+
+/** For npm, which may have to reach its registry. */
+export const npmEnvironment = { ...process.env, NODE_EXTRA_CA_CERTS: process.env["MINOS_NPM_CA_CERTS"] };
