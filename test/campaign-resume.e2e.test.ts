@@ -17,7 +17,7 @@ interface Row {
 }
 
 function campaignIn(cwd: string, on: string, seeds: string): void {
-  const plan = `plan: { on: ${on}, time_limit_ms: 3s, nodes: 3, rate_per_s: 40, floors: { completed_operations: 1 } }`;
+  const plan = `plan: { on: ${on}, time_limit_ms: 3s, nodes: 3, rate_per_s: 40, operation_timeout_ms: 5s, floors: { completed_operations: 1 } }`;
   writeFileSync(
     join(cwd, "c.yaml"),
     `name: small\n${plan}\nmatrix: { workloads: [register], nemeses: [none], seeds: ${seeds} }\n`,

@@ -6,7 +6,7 @@ import { closeSync, constants, openSync, readFileSync, writeFileSync, writeSync 
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import { join, resolve } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { documentOf, minos, startMinos, temporaryFolder } from "./testing/minos.js";
+import { documentOf, minos, patientFloors, startMinos, temporaryFolder } from "./testing/minos.js";
 
 const program = `${process.execPath} ${resolve("dist/cli/main.js")}`;
 
@@ -84,7 +84,7 @@ test("Ctrl-C amid many histories: the document has those that were judged, and a
   expect(ended.code).toBe(1);
 });
 
-/** The example of docs/own-system.md, whose client does something odd at its hundredth operation. */
+/** The example of docs/own-system.md, whose client does something odd at its tenth operation. */
 function oddSystem(cwd: string, name: string, odd: string): string {
   const good = resolve("examples/own-system/shelf.js");
   const file = join(cwd, name);
@@ -97,7 +97,7 @@ export default { ...good, connect: async (...given) => {
   const client = await good.connect(...given);
   return { close: () => client.close(), invoke: (...asked) => {
     count += 1;
-    if (count === 100) { ${odd} }
+    if (count === 10) { ${odd} }
     return client.invoke(...asked);
   } };
 } };`,
@@ -112,7 +112,7 @@ test("a run whose module fails, at once, beside its calls or by leaving, is unkn
   const chatty = oddSystem(cwd, "chatty.mjs", 'console.log("connected");');
   const broken = join(cwd, "broken.mjs");
   writeFileSync(broken, 'throw new Error("boom at once");');
-  const plan = { nodes: 3, replication: 3, time_limit_ms: "2s", nemesis: "none", concurrency: 9 };
+  const plan = { nodes: 3, replication: 3, time_limit_ms: "2s", rate_per_s: 50, nemesis: "none", concurrency: 9, floors: patientFloors };
   const matrix = [broken, failing, leaving, chatty].map((system) => ({ plan: { ...plan, system }, seeds: 1 }));
   writeFileSync(join(cwd, "four.json"), JSON.stringify({ matrix }));
   const ended = await minos(["campaign", "four.json", "--parallel", "1", "--json"], { cwd });

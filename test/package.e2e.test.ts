@@ -2,9 +2,9 @@
 // store valid on local and on docker, and the package's entries can be imported. The example of `minos-suite/vitest` passes and its types hold;
 // with the system broken it fails, and says what was violated, where the report lies and how to do it again.
 import { execFileSync, spawnSync } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { describeAtNight } from "../docker/testing/require-docker.js";
 import { isNightly } from "./testing/cases.js";
@@ -13,25 +13,42 @@ import { npmEnvironment } from "./testing/environment.js";
 let folder = "";
 let project = "";
 
+type Versions = Readonly<Record<string, string>>;
+const { dependencies, devDependencies } = JSON.parse(readFileSync("package.json", "utf8")) as Record<"dependencies" | "devDependencies", Versions>;
+const tools = ["vitest", "typescript", "@types/node"];
+
+function install(tarball: string): void {
+  const words = ["install", "--no-audit", "--no-fund", "--prefer-offline", tarball];
+  const pinned = tools.map((name) => `${name}@${devDependencies[name]}`);
+  execFileSync("npm", [...words, ...pinned], { cwd: project, env: npmEnvironment, stdio: "pipe" });
+}
+
+/** Like `install`, without a registry. A missing file or an undeclared dependency fails here too. */
+function unpack(tarball: string): void {
+  const own = join(project, "node_modules/minos-suite");
+  mkdirSync(own, { recursive: true });
+  execFileSync("tar", ["-xzf", tarball, "-C", own, "--strip-components=1"]);
+  for (const name of [...Object.keys(dependencies), ...tools, ".bin/tsc"]) {
+    const link = join(project, "node_modules", name);
+    mkdirSync(dirname(link), { recursive: true });
+    symlinkSync(resolve("node_modules", name), link);
+  }
+  execFileSync("npm", ["rebuild", "--ignore-scripts", "minos-suite"], { cwd: project, stdio: "pipe" });
+}
+
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), "minos-pack-"));
   project = join(folder, "project");
   mkdirSync(project);
-  execFileSync("npm", ["pack", "--ignore-scripts", "--pack-destination", folder], { cwd: resolve("."), stdio: "pipe" });
+  // From outside: in the clone, npm 10 would build dist/ again while other tests use it.
+  execFileSync("npm", ["pack", "--ignore-scripts", resolve(".")], { cwd: folder, stdio: "pipe" });
   const tarball = readdirSync(folder).find((name) => name.endsWith(".tgz"));
   if (tarball === undefined) throw new Error("npm pack made no tarball");
-  const { devDependencies } = JSON.parse(readFileSync("package.json", "utf8")) as {
-    readonly devDependencies: Readonly<Record<string, string>>;
-  };
-  const tools = ["vitest", "typescript", "@types/node"].map((name) => `${name}@${devDependencies[name]}`);
   writeFileSync(join(project, "package.json"), '{ "name": "empty", "private": true, "type": "module" }\n');
-  // The install script of ssh2 compiles an optional addon, which takes half a minute.
-  const scripts = isNightly ? [] : ["--ignore-scripts"];
-  const words = ["install", ...scripts, "--no-audit", "--no-fund", "--prefer-offline", join(folder, tarball), ...tools];
-  execFileSync("npm", words, { cwd: project, env: npmEnvironment, stdio: "pipe" });
+  (isNightly ? install : unpack)(join(folder, tarball));
   for (const name of ["own-system", "vitest"])
     cpSync(join(project, "node_modules", "minos-suite", "examples", name), join(project, name), { recursive: true });
-}, 300_000);
+});
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 /** What `npx` prints in the project, whatever its exit code. */
@@ -39,7 +56,7 @@ function npx(...words: readonly string[]): string {
   return spawnSync("npx", ["--no-install", ...words], { cwd: project, encoding: "utf8" }).stdout;
 }
 
-const small = ["minos", "run", "--nodes", "3", "--rate", "40", "--nemesis", "none", "--time-limit", "3s", "--seed", "1", "--json"];
+const small = ["minos", "run", "--nodes", "3", "--rate", "40", "--nemesis", "none", "--time-limit", "4s", "--operation-timeout", "5s", "--seed", "1", "--json"];
 
 test("npx minos run on local", () => {
   expect(JSON.parse(npx(...small))).toMatchObject({ valid: true });

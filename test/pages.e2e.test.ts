@@ -50,8 +50,7 @@ beforeAll(async () => {
   symlinkSync(resolve("."), join(template, "node_modules/minos-suite"));
   for (const folder of ["examples", "regressions"]) cpSync(folder, join(template, folder), { recursive: true });
   cpSync("docs/examples", template, { recursive: true });
-  const stale = "--system ./examples/own-system/shelf.js --nodes 3 --replication 3 --keys 2 --seed 2";
-  const run = await shell(`npx minos run ${stale} --nemesis none --time-limit 2s --on-violation continue`, template);
+  const run = await shell("npx minos run --mutant M15 --nodes 3 --seed 1", template);
   expect(run.code, run.text).toBe(1);
   const copies = {
     "history.edn": join(template, "store/latest/history.edn"),
