@@ -20,6 +20,9 @@ const notRun: readonly (readonly [command: RegExp, why: string])[] = [
 /** These start clusters, search, or need the result of such a command. */
 const slow = / (run(?! --help)|campaign(?!.*--dry-run)|hunt|replay|trace|check-system|ci(?! --only))\b|--png/;
 
+/** These use a planted bug, a lie, a faulty example, or the run with a violation from the template. */
+const mayViolate = /--mutant|--canary \w|shelf\.js|primary-backup|store\/latest| (check|replay|report|triage)( |$)/;
+
 const pages = ["README.md", ...readdirSync("docs").flatMap((name) => (name.endsWith(".md") ? [`docs/${name}`] : []))];
 
 function commandsOf(page: string): readonly string[] {
@@ -53,8 +56,8 @@ beforeAll(async () => {
   const run = await shell("npx minos run --mutant M15 --nodes 3 --seed 1", template);
   expect(run.code, run.text).toBe(1);
   const copies = {
-    "history.edn": join(template, "store/latest/history.edn"),
-    "history.jsonl": join(template, "store/latest/history.jsonl"),
+    "history.edn": "test/histories/public-reports/04-keyed-one-timeout.edn",
+    "history.jsonl": "test/histories/unknown-outcomes/forked.jsonl",
     "recorded.edn": "test/histories/public-reports/21-timeout-told-as-fail.edn",
     "etcd.log": "test/histories/public-reports/12-jepsen-gmt.log",
   };
@@ -67,8 +70,7 @@ test.each(pages.filter((page) => commandsOf(page).some(runsNow)))("the commands 
   if (!isNightly) isolateCleaning();
   for (const command of commandsOf(page).filter(runsNow)) {
     const { code, text } = await shell(command, cwd);
-    // 1 is a violation, which many pages show on purpose.
-    expect.soft([0, 1], text).toContain(code);
+    expect.soft(mayViolate.test(command) ? [0, 1] : [0], text).toContain(code);
   }
 });
 
