@@ -1,5 +1,5 @@
-// What `npm run bench:checker` runs in a process of its own: cold checks, the size of large ones, the live verdict. The task is the one argument, JSON;
-// the answer is one line of JSON.
+// The parts of `npm run bench:checker` that need their own process: cold checks, large histories
+// and the live verdict. The only argument is the task as JSON. The answer is one line of JSON.
 import { createIncrementalChecker, decide } from "../checker/index.js";
 import { eventsOf, registerHistory, type RegisterHistoryOptions } from "./checker-histories.js";
 import type { PeerHistory } from "./checker-peer.js";
@@ -36,7 +36,7 @@ export interface HeapAt {
   readonly heapMb: number;
 }
 
-/** After so many events the heap is looked at. */
+/** Events between two measurements of the heap. */
 const checkpoint = 1_000_000;
 
 function timed(history: PeerHistory): number {
@@ -65,7 +65,7 @@ function large(options: RegisterHistoryOptions, repeat: number): LargeAnswer {
     const began = performance.now();
     ({ valid, engine } = decide(operations, model, { initial, budget: { timeMs: 600_000, memoryMb: 8192 } }));
     ms.push(performance.now() - began);
-    // The first check's peak: later ones run on what it left.
+    // Only the first check's peak counts, because later checks reuse its memory.
     if (turn === 0) growthMb = Math.max(0, process.resourceUsage().maxRSS / 1024 - before / 2 ** 20);
   }
   return { valid, engine, ms, sortMs, growthMb };
@@ -74,7 +74,7 @@ function large(options: RegisterHistoryOptions, repeat: number): LargeAnswer {
 function live(options: RegisterHistoryOptions): LiveAnswer {
   const events = eventsOf(registerHistory(options));
   const checker = createIncrementalChecker("cas-register", { initial: null });
-  // Twice: what the first collection only finalises, the second frees.
+  // The second collection frees what the first only finalises.
   const heapMb = (): number => {
     globalThis.gc?.();
     globalThis.gc?.();

@@ -1,5 +1,5 @@
-// Seeded histories of one register for `npm run bench:checker`: clients that call, take effect somewhere inside their interval and
-// return; some are given up on, and take effect much later or never. Same options, same history.
+// Generates seeded register histories. Each operation takes effect inside its interval. One that
+// times out may take effect much later, or never. The same options give the same history.
 import { createRandom, type HistoryEvent, type JsonValue, type Operation, type Random } from "../history/index.js";
 
 export interface RegisterHistoryOptions {
@@ -9,10 +9,10 @@ export interface RegisterHistoryOptions {
   /** Values are written from a domain of this size, or never the same twice. */
   readonly values: number | "unique";
   readonly unknownShare: number;
-  /** One read in the last quarter answers a value that was certainly overwritten before it was called. */
+  /** One read in the last quarter returns a value that was overwritten before its call. */
   readonly staleRead?: boolean;
-  /** Whether a refused cas tells what it found. Default true. */
-  readonly tells?: boolean;
+  /** Whether a refused cas reports the value that it found. Default true. */
+  readonly reportsObserved?: boolean;
 }
 
 interface Call {
@@ -28,10 +28,10 @@ interface Call {
 
 const share = { get: 0.5, put: 0.3 };
 const meanNs = 1_000_000;
-/** An operation that was given up on takes effect up to so many times later than others. */
+/** An operation that timed out takes effect up to this many times later than others. */
 const lateness = 50;
 
-/** In order of call. */
+/** Generates a history's operations in order of call. */
 export function registerHistory(options: RegisterHistoryOptions): readonly Operation[] {
   const calls = new Clients(options).run();
   const operations = calls.map((call, index): Operation => ({
@@ -55,7 +55,7 @@ export function registerHistory(options: RegisterHistoryOptions): readonly Opera
 class Clients {
   readonly #random: Random;
   readonly #calls: Call[] = [];
-  /** Taking effect in the future; small, since it holds at most the clients' and the late ones. */
+  /** Calls that have yet to take effect: at most one for each client, plus the late ones. */
   readonly #pending: Call[] = [];
   #value: JsonValue = null;
   #next = 1;
@@ -119,7 +119,7 @@ class Clients {
     return this.options.values === "unique" ? seen : this.#random.chance(0.5) ? seen : this.#fresh();
   }
 
-  /** Lets everything take effect that does so before this moment, in order. */
+  /** Applies all calls that are due, in order. */
   #settle(now: number): void {
     const due = this.#pending.filter(({ effectNs }) => effectNs <= now);
     if (due.length === 0) return;
@@ -137,7 +137,7 @@ class Clients {
     else {
       const { expected, new: replacement } = call.input as { readonly expected: JsonValue; readonly new: JsonValue };
       const matches = expected === this.#value;
-      const observed = this.options.tells === false || matches ? {} : { observed: this.#value };
+      const observed = this.options.reportsObserved === false || matches ? {} : { observed: this.#value };
       call.output = { status: matches ? "ok" : "mismatch", ...observed };
       if (matches) this.#value = replacement;
     }
@@ -155,8 +155,9 @@ function sawOf({ function: name, input, output, returnNs }: Call): JsonValue | u
 }
 
 /**
- * Makes one read answer a value that was certainly overwritten before it was called, as late in the history as may be. Where so many writes
- * were given up on that every value may come back at any time, it is the initial value, which nobody writes.
+ * Makes a late read return a value that was certainly overwritten before its call.
+ * If writes of unknown outcome could restore every value, the read returns the initial value, which
+ * no operation writes.
  */
 function withStaleRead(operations: readonly Operation[]): readonly Operation[] {
   const reads = operations.filter(({ function: name, outcome }) => name === "get" && outcome === "ok");
@@ -174,7 +175,7 @@ function withOutput(operations: readonly Operation[], read: Operation, output: J
   return operations.map((one) => (one === read ? { ...one, output } : one));
 }
 
-/** What some read had answered well before, when another answer came in between and no write could have brought it back. */
+/** A value that an earlier read saw, that was then replaced, and that no write could restore. */
 function staleValue(
   operations: readonly Operation[],
   reads: readonly Operation[],
@@ -201,7 +202,7 @@ function writtenBy({ function: name, input }: Operation): JsonValue | undefined 
 /** How long after its call a client gives up. */
 const givenUpNs = 10_000_000;
 
-/** In order of time; calls before returns. */
+/** The events of these operations in order of time. At equal times, calls come first. */
 export function eventsOf(operations: readonly Operation[]): readonly HistoryEvent[] {
   const timed: { readonly time: number; readonly order: number; readonly event: HistoryEvent }[] = [];
   for (const { process, function: name, key, input, output, outcome, callNs, returnNs } of operations) {

@@ -12,7 +12,7 @@ interface PeerOperation {
   readonly return?: number;
 }
 
-/** JSON Lines. What certainly did not happen and reads without an answer are left out: they say nothing, and only cost time. */
+/** A history as JSON Lines. It omits failures and unanswered reads, which constrain nothing. */
 export function peerHistory(operations: readonly Operation[], model: string, initial: JsonValue): string {
   const isKv = model === "kv-append";
   const numbers = new Map<string, number>([[JSON.stringify(initial), 0]]);

@@ -1,4 +1,4 @@
-// Porcupine beside us: builds the Go program in bench/porcupine into a folder of its own and runs it over histories.
+// Builds the Go program in bench/porcupine in a temporary folder, and runs it on histories.
 import { execFile, spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -14,7 +14,7 @@ export interface PeerHistory {
 }
 
 export interface PeerResult {
-  /** `timeout` and `memory`: it was stopped there. */
+  /** `timeout` and `memory` name the limit that stopped it. */
   readonly verdict: "valid" | "invalid" | "timeout" | "memory";
   readonly ms: readonly number[];
   readonly peakMb: number;
@@ -40,13 +40,11 @@ export class Porcupine {
     readonly version: string,
   ) {}
 
-  /** Null, and a line that says so, where there is no Go or Porcupine cannot be had. */
+  /** Builds the program. Prints a notice and returns null if Go or Porcupine is missing. */
   static build(): Porcupine | null {
     const go = goCommand();
     if (go === null) {
-      console.error(
-        "NOTICE: there is no Go on this machine: Porcupine is not measured beside us (MINOS_GO names a go command)",
-      );
+      console.error("NOTICE: Go is not installed, so Porcupine is not measured (MINOS_GO names a go command)");
       return null;
     }
     const folder = mkdtempSync(join(tmpdir(), "minos-porcupine-"));
@@ -54,7 +52,7 @@ export class Porcupine {
     const built = spawnSync(go, ["build", "-o", join(folder, "peer"), "."], { cwd: source, encoding: "utf8" });
     if (built.status !== 0) {
       rmSync(folder, { recursive: true });
-      console.error(`NOTICE: Porcupine could not be built, so it is not measured beside us: ${built.stderr.trim()}`);
+      console.error(`NOTICE: Porcupine could not be built, so it is not measured: ${built.stderr.trim()}`);
       return null;
     }
     const listed = spawnSync(go, ["list", "-m", "-f", "{{.Version}}", "github.com/anishathalye/porcupine"], {
@@ -65,7 +63,7 @@ export class Porcupine {
     return new Porcupine(folder, `Porcupine ${listed.stdout.trim()}, ${release}`);
   }
 
-  /** All in one process, one after the other. */
+  /** Checks the histories one after another in one process. */
   async run(histories: readonly PeerHistory[], options: PeerOptions): Promise<readonly PeerResult[]> {
     const paths = histories.map(({ operations, model, initial }) => {
       const path = join(this.folder, `history-${this.#written++}.jsonl`);

@@ -1,4 +1,4 @@
-// The recorded histories of public projects that are no part of the repository: where their folder is missing, they are not measured.
+// Recorded histories of public projects. They are not in the repository and may be missing.
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { MalformedHistory, readHistory } from "../history/index.js";

@@ -1,4 +1,4 @@
-// The histories that runs of Minos left in their store, each judged once as `minos check` would: none of them may be unknown.
+// Judges the history of each stored run once, as `minos check` would. None should be unknown.
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { decide } from "../checker/index.js";
@@ -13,7 +13,7 @@ interface Judged {
   readonly ms: number;
 }
 
-/** Lines of Markdown. */
+/** Judges all runs in a folder and returns lines of Markdown. */
 export function judgeStoredRuns(folder: string): readonly string[] {
   const paths = existsSync(folder) ? historiesIn(folder) : [];
   if (paths.length === 0) return [`There are no stored runs in \`${folder}\`: none was judged.`];
@@ -31,14 +31,14 @@ export function judgeStoredRuns(folder: string): readonly string[] {
   const head = ["runs", "operations", "valid / invalid", "unknown", "time, sum", "slowest"];
   const doubtful = all.filter(({ verdict }) => verdict === "unknown" || verdict === "unreadable");
   return [
-    "Each judged once, with the default budget; reading the file is not in the time. A stored run may itself be of a planted bug, and then invalid.",
+    "Each history is judged once with the default budget. Times exclude reading the file. Runs with a planted bug may be invalid.",
     "",
     ...table(head, [row]),
     ...doubtful.map(({ path, verdict, reason }) => `- ${path}: ${verdict}, ${reason ?? "for no reason"}`),
   ];
 }
 
-/** The store links to its latest runs: links are not followed. */
+/** Finds the history files. It skips symbolic links, which would count the latest runs twice. */
 function historiesIn(folder: string): readonly string[] {
   const found: string[] = [];
   const entries = readdirSync(folder, { withFileTypes: true });

@@ -1,5 +1,5 @@
-// Our side of `npm run bench:checker`: one thread, the whole way from operations in memory to a verdict whose linearization the verifier has
-// replayed. Explaining a violation is not in it.
+// Times Minos' checker on one thread, from operations in memory to a verified verdict. The time
+// excludes the explanation of a violation.
 import { decide, type Decision, type EngineName } from "../checker/index.js";
 import type { PeerHistory } from "./checker-peer.js";
 
@@ -44,7 +44,7 @@ export function median(numbers: readonly number[]): number {
   return sorted.length % 2 === 1 ? upper : ((sorted[middle - 1] ?? Number.NaN) + upper) / 2;
 }
 
-/** For one verdict of each side: a contradiction ends the benchmark. */
+/** Throws if Minos and Porcupine give contradictory verdicts. */
 export function requireAgreement(name: string, ours: Decision, theirs: string): void {
   if (ours.valid === "unknown" || theirs === "timeout" || theirs === "memory") return;
   if (ours.valid !== (theirs === "valid"))

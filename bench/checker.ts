@@ -1,20 +1,17 @@
-// Measures the checker, and Porcupine (Go) beside it in the same run: `npm run bench:checker`. Prints Markdown; with --write it
-// replaces the checker's part of bench/RESULTS.md. What is being run is told on standard error. The whole of it takes about half an hour,
-// most of which is Porcupine's.
+// Compares the checker with Porcupine (Go) and prints Markdown: `npm run bench:checker`.
+// It takes about half an hour, mostly for Porcupine. Progress goes to standard error.
 //
-//   --repeat N       timings of each history, of which the median counts (default 7, after 5 to warm up; the recorded ones are short, and
-//                    are gone over 1,000 times before)
+//   --repeat N       timings of each history; the median counts (default 7, after a warm-up)
 //   --histories N    generated histories for each row (default 20)
-//   --timeout S      for one check by Porcupine (default 30 s); one that passes it, or 4 GiB, is run once
-//   --hopeless N     of the rows on which Porcupine gives no answer, as many seeds are shown to it (default 2)
-//   --largest N      operations of the largest history, of which there is one for each power of ten from 10,000 on, and events of the live
-//                    row (default 10000000)
-//   --runs DIR       where runs of Minos are stored, all of which are judged (default store)
+//   --timeout S      limit of one check by Porcupine (default 30 s); its memory limit is 4 GiB
+//   --hopeless N     seeds that Porcupine gets in rows that it cannot answer (default 2)
+//   --largest N      operations of the largest history, and live events (default 10000000)
+//   --runs DIR       the stored runs to judge (default store)
 //   --only A,B       sections: recorded, stored, generated, large, live
-//   --write          write bench/RESULTS.md
+//   --write          replace this part of bench/RESULTS.md
 //
-// One thread each: Go runs with GOMAXPROCS=1, and nothing of ours starts a thread. Reading files and explaining violations are not
-// in the figures; validating the input, and replaying the linearization by the verifier, are.
+// Both use one thread (GOMAXPROCS=1). The times include validating the input and verifying the
+// linearization. They exclude reading files and explaining violations.
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { parseArgs, promisify } from "node:util";
@@ -42,7 +39,7 @@ const { values: flags } = parseArgs({
 
 const repeat = Number(flags.repeat);
 const warmUp = 5;
-/** What only a few of the short histories need is compiled no sooner; Go's code is from the start. */
+/** The JIT needs this many rounds for rare paths in short histories. Go is compiled ahead. */
 const roundsOfRecorded = 1_000;
 const seeds = Array.from({ length: Number(flags.histories) }, (_, seed) => seed);
 const timeoutMs = Number(flags.timeout) * 1_000;
@@ -67,7 +64,7 @@ interface Beside {
 async function measureRecorded(names: readonly string[], porcupine: Porcupine | null): Promise<Beside> {
   const histories = names.map(recordedHistory);
   const results = porcupine === null ? null : await porcupine.run(histories, { repeat, warmUp, timeoutMs });
-  // The compiler is warm when every history was seen often: only then does a history's turn begin.
+  // Warm up the JIT on all histories before timing any.
   for (let round = 0; round < roundsOfRecorded; round++)
     for (const history of histories) runOurs(history, { ...own, warmUp: 0, repeat: 1 });
   const ours = histories.map((history, index) => {
@@ -120,7 +117,7 @@ function row(name: string, ours: number, theirs: number | null): string[] {
 interface GeneratedRow {
   readonly name: string;
   readonly options: Omit<RegisterHistoryOptions, "seed">;
-  /** Porcupine gives no answer here; it is asked a few times only. */
+  /** Porcupine cannot answer this row, so it gets only a few seeds. */
   readonly hopeless: boolean;
 }
 
@@ -157,7 +154,7 @@ async function generatedRow({ name, options, hopeless }: GeneratedRow, porcupine
   const ratios: number[] = [];
   const counts = { valid: 0, invalid: 0, unknown: 0, given: 0, stopped: 0 };
   const histories = seeds.map((seed) => generated(options, seed));
-  // As above: each history's turn begins when the compiler has seen them all.
+  // Warm up the JIT on all histories before timing any.
   for (const history of histories) runOurs(history, { ...own, warmUp: 0, repeat: warmUp });
   for (const [seed, history] of histories.entries()) {
     progress(`${name}, seed ${seed}`);
@@ -165,7 +162,7 @@ async function generatedRow({ name, options, hopeless }: GeneratedRow, porcupine
     counts[decision.valid === true ? "valid" : decision.valid === false ? "invalid" : "unknown"] += 1;
     ours.push(median(ms));
     if (porcupine === null || (hopeless && seed >= Number(flags.hopeless))) continue;
-    // One that takes a second or more, or is stopped, is not repeated.
+    // Repeat only checks that take less than a second.
     let [result] = await porcupine.run([history], { repeat: 1, warmUp: 0, timeoutMs });
     if (result !== undefined && (result.ms[0] ?? Infinity) < 1_000)
       [result] = await porcupine.run([history], { repeat, warmUp: 1, timeoutMs });
@@ -249,10 +246,10 @@ async function largeSection(): Promise<readonly string[]> {
   return [
     "### One key, 32 clients, unique values, 1 % unknown",
     "",
-    "From operations in memory to a linearization that the verifier has replayed. Memory is the growth of the resident set during the first check.",
+    "Times run from operations in memory to a verified linearization. Memory is the growth of the resident set during the first check.",
     "",
     ...table(["operations", "verdict", "median", "first", "each", "sorting as many doubles", "memory"], rows),
-    `Most over least time for each operation: ${(most / least).toFixed(2)}.`,
+    `Ratio of the highest to the lowest time per operation: ${(most / least).toFixed(2)}.`,
     "",
   ];
 }
@@ -265,7 +262,7 @@ async function liveSection(): Promise<readonly string[]> {
     const { valid, events, ms, heaps } = await inChild<LiveAnswer>({ task: "live", options }, 16_384);
     const first = heaps[0];
     const last = heaps.at(-1);
-    // Both of what came between the two looks at the heap.
+    // The growth between the first and the last measurement.
     const unknowns = (last?.unknowns ?? 0) - (first?.unknowns ?? 0);
     const slope = (last?.heapMb ?? 0) - (first?.heapMb ?? 0);
     rows.push([
@@ -283,7 +280,6 @@ async function liveSection(): Promise<readonly string[]> {
   return ["### Live verdict, one event at a time", "", ...table(head, rows)];
 }
 
-/** Every run of Minos that is stored below this folder. */
 function storedSection(folder: string): readonly string[] {
   progress(`stored runs in ${folder}`);
   return ["### Histories that `minos run` recorded", "", ...judgeStoredRuns(folder), ""];
@@ -294,8 +290,11 @@ function heading(porcupine: Porcupine | null): readonly string[] {
     "## The checker",
     "",
     `Command: \`npm run bench:checker\`. Machine: ${machine()}, ${porcupine?.version ?? "no Porcupine"}.`,
-    `${seeds.length} seeds; Porcupine is stopped after ${flags.timeout} s for one check, and asked for ${flags.hopeless} seeds of the rows on which it gives no answer; the largest history has ${largest.toLocaleString("en")} operations, the live row as many events.`,
-    `One thread each. Medians of ${repeat} after ${warmUp} to warm up (recorded histories: ${roundsOfRecorded.toLocaleString("en-US")} rounds over all of them), in one process each, unless it says cold: that is the first check in a new process.`,
+    "",
+    `- Generated rows have ${seeds.length} seeds. Porcupine gets only ${flags.hopeless} in rows that it cannot answer, and is stopped after ${flags.timeout} s.`,
+    `- The largest history has ${largest.toLocaleString("en")} operations. The live rows have that many events.`,
+    `- Both checkers use one thread. Times are medians of ${repeat} checks after ${warmUp} to warm up, in one process.`,
+    `- Recorded histories warm up for ${roundsOfRecorded.toLocaleString("en-US")} rounds. "Cold" is the first check in a new process.`,
     "",
   ];
 }

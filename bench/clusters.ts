@@ -1,6 +1,6 @@
-// Measures how long six nodes take to boot and to be torn down, on each cluster in turn: `npm run bench:clusters`. Ready means that
-// every node answers its admin port and says so. Where no Docker engine answers, its rows are left out, in so many words. Images are
-// made before the clock starts: a machine makes them once. Prints Markdown; with --write it replaces its part of bench/RESULTS.md.
+// Times the boot and teardown of six nodes on each cluster: `npm run bench:clusters`. A boot ends
+// when every node reports ready on its admin port. Images are built before the clock starts. Prints
+// Markdown, with a note if Docker is missing.
 //
 //   --rounds N      boots of each cluster (default 5)
 //   --write         write bench/RESULTS.md

@@ -1,4 +1,4 @@
-// A cluster of real node processes on loopback without proxies, for benchmarks and for tests of the store itself.
+// Real node processes on loopback without proxies, for benchmarks and the store's own tests.
 import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import * as fs from "node:fs/promises";
@@ -78,7 +78,7 @@ export class DirectCluster {
       clusterId: "direct",
     };
     const launch = this.system.launch(context);
-    if (launch.program.kind !== "node") throw new Error(`${this.system.name} is no Node.js program`);
+    if (launch.program.kind !== "node") throw new Error(`${this.system.name} is not a Node.js program`);
     const entry = join(launch.program.directory, launch.program.entry);
     const child = spawn(process.execPath, [...this.nodeFlags, entry, ...launch.args], {
       stdio: ["ignore", "ignore", "pipe"],
@@ -104,7 +104,7 @@ export class DirectCluster {
     return new Map(lines.map((line): [string, number] => [line.split(" ")[0] ?? "", Number(line.split(" ")[1])]));
   }
 
-  /** Ready and with a leader that a majority of its group can have agreed on. */
+  /** Waits until the node is ready and knows a leader. */
   async ready(node: NodeName): Promise<NodeStatus> {
     return eventually(`${node} is ready`, async () => {
       const status = await this.status(node).catch(() => null);

@@ -1,4 +1,4 @@
-// Three members of an installed etcd on loopback with its default durability, to measure beside the store.
+// Three members of the installed etcd on loopback, with its default durability.
 import { spawn, spawnSync } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import * as fs from "node:fs/promises";
@@ -62,7 +62,7 @@ export class EtcdCluster {
     }
   }
 
-  /** fdatasync calls since start, one number for each member: of its log, and of its backend's commits (two each). */
+  /** Each member's fdatasync calls so far: its log syncs, plus two for each backend commit. */
   async fdatasyncs(): Promise<readonly number[]> {
     return Promise.all(
       this.members.map(async ({ client }) => {

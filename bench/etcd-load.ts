@@ -1,12 +1,12 @@
-// A load of puts on one etcd member by gRPC, with the HTTP/2 frames made by hand: as lean as a client can be, so that what is measured is etcd
-// and not its client. It sends the same header block with every request, uses no compression state, and takes a response with a message for a
-// success (a gRPC error has none). Several times as fast as etcd's JSON gateway.
+// A load of puts on one etcd member over gRPC, several times faster than its JSON gateway. The
+// HTTP/2 frames are hand-made, so that the benchmark measures etcd and not a client. A response
+// with a message counts as a success, because a gRPC error has none.
 import * as net from "node:net";
 import type { Address } from "../cluster/index.js";
 import type { LoadResult } from "./latencies.js";
 import { loadPuts, type LoadOptions } from "./load.js";
 
-/** By gRPC over one HTTP/2 connection, which was faster than over several. */
+/** Loads etcd over one HTTP/2 connection, which was faster than several. */
 export async function loadEtcd(address: Address, options: LoadOptions): Promise<LoadResult> {
   const connection = await Http2Connection.open(address);
   try {
@@ -55,7 +55,7 @@ class Http2Connection {
     this.#headers = headerBlock(address);
     socket.on("data", (chunk: Buffer) => this.#receive(chunk));
     socket.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
-    // Receive windows so large that the server never waits for them: of each stream by a setting, of the connection by an update.
+    // Enlarge the receive windows of streams and connection, so that the server never waits.
     const window = Buffer.alloc(6);
     window.writeUInt16BE(4, 0);
     window.writeUInt32BE(largeWindow, 2);
@@ -165,7 +165,7 @@ class Http2Connection {
   }
 }
 
-/** The request's headers as HPACK literals without indexing (RFC 7541, 6.2.2), names and values as they are. */
+/** The request's headers as plain HPACK literals without indexing (RFC 7541, 6.2.2). */
 function headerBlock(address: Address): Buffer {
   const headers: readonly (readonly [string, string])[] = [
     [":method", "POST"],

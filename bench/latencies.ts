@@ -1,6 +1,5 @@
-// Latencies of one measurement, and what is told of them.
+// Collects and summarises the latencies of one measurement.
 
-/** What one row of a table says. */
 export interface LoadResult {
   readonly outstanding: number;
   readonly operations: number;

@@ -1,8 +1,9 @@
-// How soon the live verdict beside a run says that there is a violation.
+// Measures how soon the live checker reports a violation.
 //   npm run bench:live-delay -- [runs, default 50]
-// Each run is a simulated one with planted stale reads, told in real time to a worker thread that was already up: 12 clients on one key,
-// some thousand operations a second, 2 % of unknown outcome. Printed: the delay after the event that the verdict had to wait for, and
-// after the return that nothing explains. Beside it how late this process's own timers were, which is the machine and not the checker.
+// Each run feeds a generated history with a stale read to a running worker, in real time. It has
+// 12 clients on one key, a few thousand operations per second, and 2 % unknown outcomes.
+// Prints the delays after the deciding event and after the stale read's return. It also prints
+// this process's timer lag, which the machine causes and not the checker.
 import { setTimeout as elapse } from "node:timers/promises";
 import type { LiveVerdict } from "../checker/index.js";
 import { watchInWorker } from "../checker/index.js";
@@ -29,7 +30,7 @@ async function run(seed: number): Promise<Delays | null> {
   });
   for (const event of events.slice(0, 1)) live.feed(event);
   while (live.behind > 0) await elapse(1);
-  const toldAtMs = new Map<number, number>();
+  const fedAtMs = new Map<number, number>();
   const startedMs = performance.now();
   let latestTimerMs = 0;
   let at = 1;
@@ -42,14 +43,14 @@ async function run(seed: number): Promise<Delays | null> {
       if (event === undefined) break;
       const timeNs = "time" in event ? event.time : 0;
       if (timeNs / 1e6 > performance.now() - startedMs) break;
-      toldAtMs.set(timeNs, performance.now());
+      fedAtMs.set(timeNs, performance.now());
       live.feed(event);
     }
   }
   await live.end();
   const [found] = heard;
   if (found === undefined || found.verdict.valid !== false) return null;
-  const since = (timeNs: number): number => found.atMs - (toldAtMs.get(timeNs) ?? 0);
+  const since = (timeNs: number): number => found.atMs - (fedAtMs.get(timeNs) ?? 0);
   const afterReturnMs = since(found.verdict.violation.operation.returnNs ?? 0);
   return { afterEventMs: since(found.decidedByNs), afterReturnMs, latestTimerMs };
 }

@@ -1,4 +1,4 @@
-// A load of puts: as many sequential clients as writes are to be outstanding, each with the next put when its last is answered.
+// A closed-loop load of puts: each client sends its next put when the previous one is answered.
 import { Measurement, type LoadResult } from "./latencies.js";
 
 export interface LoadOptions {
@@ -12,7 +12,7 @@ export interface LoadOptions {
 /** Starts one put; calls back with whether it succeeded. */
 export type Put = (key: string, value: string, done: (succeeded: boolean) => void) => void;
 
-/** Puts on random keys. `putOf` gives what each client puts with. */
+/** Measures puts on random keys. `putOf` creates each client's put function. */
 export async function loadPuts(options: LoadOptions, putOf: (client: number) => Promise<Put>): Promise<LoadResult> {
   const { outstanding, warmUpMs, measureMs, valueBytes, keys } = options;
   const fromMs = performance.now() + warmUpMs;

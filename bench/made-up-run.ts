@@ -1,7 +1,6 @@
-// A made-up run of any size for the report's benchmark: 18 threads over six nodes in two groups and 16 keys ask a register that answers in
-// order, ten faults fail or hang some of them. Nothing here is judged; only the shape of the data matters: calls at random times, answers
-// that carry the system's index, for each key an order such as the checker gives. Same size, same run. The events come one by one, so that
-// a run of millions is never held.
+// A synthetic run of any size for the report's benchmark. Only the shape of its data matters, so it
+// is never judged. The same size gives the same run. Events are generated one by one, so that
+// millions need not fit in memory.
 import { createRandom, type HistoryEvent, type JsonValue } from "../history/index.js";
 import type { StreamedReport } from "../reports/index.js";
 
@@ -19,21 +18,21 @@ interface Client {
   answer: (HistoryEvent & { readonly type: "ok" | "fail" | "info" }) | null;
 }
 
-/** In each fault the clients of one node are refused or wait in vain. */
+/** During each fault, the clients of one node are refused or time out. */
 function outcomeAt(ns: number, thread: number, random: ReturnType<typeof createRandom>): "ok" | "fail" | "info" {
   const place = (ns / lengthNs) * faults;
   if (Math.floor(place) % 6 !== thread % 6 || place % 1 <= 0.4) return "ok";
   return random.chance(0.002) ? "info" : "fail";
 }
 
-/** Tells of each answered operation its key and index, in the order in which they took effect. */
-type Told = (key: number, operation: number) => void;
+/** Receives the key and index of each answered operation, in order of effect. */
+type OnAnswer = (key: number, operation: number) => void;
 
-function* operationEvents(wanted: number, told: Told): Generator<HistoryEvent> {
+function* operationEvents(wanted: number, onAnswer: OnAnswer): Generator<HistoryEvent> {
   const random = createRandom(1, "made-up-run");
   const state: (number | null)[] = Array.from({ length: keys }, () => null);
   const decided = Array.from({ length: groups }, () => 0);
-  // A little more often than is wanted: a thread that waits for an answer does not call.
+  // Call a little faster than the target rate, because a waiting thread does not call.
   const gap = (lengthNs * threads) / (wanted * 1.15);
   const clients = Array.from({ length: threads }, (_, thread): Client => ({
     thread,
@@ -80,7 +79,7 @@ function* operationEvents(wanted: number, told: Told): Generator<HistoryEvent> {
       decided[key % groups] = systemIndex;
       if (name !== "get") state[key] = operation;
       client.answer = { type: outcome, output, systemIndex, ...reply };
-      told(key, operation);
+      onAnswer(key, operation);
     } else {
       const error = outcome === "fail" ? "connect ECONNREFUSED" : "timed out after 500 ms";
       client.answer = { type: outcome, output: null, error, ...reply };
@@ -114,7 +113,7 @@ function* eventsOf(wanted: number): Generator<HistoryEvent> {
   yield* operationEvents(wanted, () => undefined);
 }
 
-/** Neighbours change places now and then: operations take effect between their call and their end. */
+/** A linearization for each key. Some neighbours are swapped, as in a real run. */
 function ordersOf(wanted: number): readonly (readonly number[])[] {
   const random = createRandom(2, "made-up-run");
   const orders = Array.from({ length: keys }, (): number[] => []);
@@ -129,7 +128,7 @@ function ordersOf(wanted: number): readonly (readonly number[])[] {
   return orders;
 }
 
-/** A run of so many operations in a minute, ready for `buildReport`. */
+/** A run of `wanted` operations in one minute, ready for `writeReport`. */
 export function madeUpRun(wanted: number): StreamedReport {
   return {
     plan: {

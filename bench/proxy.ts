@@ -1,8 +1,7 @@
-// Measures what a proxy costs: `npm run bench:proxy`. One connection through loopback, direct, through the built-in server and
-// through a real `toxiproxy-server` (left out, in so many words, where none is on PATH), without toxics, in one run and in
-// turns: the time of a 64-byte ping there and back, then bytes in bulk to a peer that reads and counts. Peer and proxy are
-// processes of their own; all share the machine and nothing is pinned. Prints Markdown; with --write it replaces the proxy's
-// part of bench/RESULTS.md.
+// Measures the cost of a proxy without toxics and prints Markdown: `npm run bench:proxy`. It
+// compares a direct loopback connection, the built-in proxy, and `toxiproxy-server` if that is on
+// PATH. Each turn times 64-byte pings and then a bulk transfer. Peer and proxy are separate,
+// unpinned processes.
 //
 //   --rounds N      turns (default 5); each figure is the median over them
 //   --pings N       pings in a turn, after 200 of warm-up (default 5000)
@@ -34,8 +33,9 @@ const pingBytes = 64;
 const warmUpPings = 200;
 
 /**
- * The peer. A connection's first byte says what it is for: after P every byte comes back; after B and a 64-bit number so many
- * bytes are read, and one answers the last.
+ * Runs the peer. A connection's first byte selects its mode:
+ * - P: echo every byte.
+ * - B and a 64-bit count: read that many bytes, then answer with one.
  */
 function runPeer(): void {
   const server = createServer({ noDelay: true }, (socket) => {
@@ -65,7 +65,7 @@ async function open(port: number): Promise<Socket> {
   return socket;
 }
 
-/** Microseconds of each ping there and back. */
+/** The round-trip time of each ping in microseconds. */
 async function ping(port: number, count: number): Promise<Float64Array> {
   const socket = await open(port);
   socket.write("P");

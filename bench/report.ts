@@ -1,12 +1,11 @@
-// What a report costs, at several sizes: the file, the time until it can be used, and the time to draw the timeline again while the
-// reader zooms and pans. Made-up runs, opened from a file in a headless Chromium without GPU.
+// Measures a report's size, load time and redraw time, in a headless Chromium without GPU.
 //   npm run bench:report                        10k, 100k and 500k operations
 //   npm run bench:report -- --sizes 1000000     these sizes instead, separated by commas
 //   npm run bench:report -- --many              a run of five million operations besides
 //   npm run bench:report -- --stored FOLDER     a stored run besides
 //   npm run bench:report -- --write             put the table into bench/RESULTS.md
-// Needs the viewer (npm run build:viewer) and a Chromium: /usr/bin/chromium, or the one that MINOS_CHROMIUM names. A redraw is timed from
-// the change of the view until its pixels are there: one of them is read back. Not measured: the screen's refresh, other browsers.
+// Needs the viewer (npm run build:viewer), and /usr/bin/chromium or MINOS_CHROMIUM. A redraw is
+// timed until a pixel can be read back. The screen's refresh is not measured.
 import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -18,7 +17,7 @@ import { writeReport, type StreamedReport } from "../reports/index.js";
 import { madeUpRun } from "./made-up-run.js";
 import { machine, quantile, writePart } from "./results.js";
 
-/** Of each kind of lanes, zooms and pans each. */
+/** The number of zooms, and of pans, for each kind of lane. */
 const redraws = 120;
 const opened = 5;
 const many = 5_000_000;
@@ -37,7 +36,7 @@ interface Measures {
   readonly worst: number;
 }
 
-/** In the page: from the whole run down to a thousandth of it at places all over the run, then across the run at every depth. */
+/** A script for the page. It zooms in to a thousandth of the run, then pans at each depth. */
 const drawing = `(() => {
   const times = [];
   const { endNs, draw } = window.minos;
@@ -65,7 +64,7 @@ const drawing = `(() => {
   return times;
 })()`;
 
-/** Opens a report that is there. */
+/** Opens a report and times its loading and redrawing. */
 async function measure(browser: Browser, path: string): Promise<Omit<Measures, "name" | "buildMs" | "residentMb">> {
   const ready: number[] = [];
   let times: readonly number[] = [];
@@ -151,8 +150,8 @@ async function main(): Promise<void> {
     await writePart(
       "report",
       `## The report\n\nCommand: \`npm run bench:report -- ${process.argv.slice(2).join(" ")}\`. Machine: ${machine()}, Chromium ${version} without GPU, 1400 × 1000.\n` +
-        `The runs are made up but for what is named: a minute, 18 threads, 16 keys, ten faults. A redraw lasts until its pixels can be read; ${redraws} zooms and ${redraws} pans\n` +
-        `with lanes by process, by key and by node. Resident memory is that of the whole command, which makes the run up as well.\n\n${table}`,
+        `Made-up runs last a minute and have 18 threads, 16 keys and ten faults. A redraw lasts until its pixels can be read. Each row times ${redraws} zooms and ${redraws} pans\n` +
+        `with lanes by process, by key and by node. Resident memory is that of the whole command, which also generates the run.\n\n${table}`,
     );
   } finally {
     await browser.close();

@@ -17,7 +17,7 @@ export async function writePart(name: string, text: string): Promise<void> {
   await writeFile(path, whole);
 }
 
-/** The value below which this share of all lies; 0.5: the median. */
+/** A quantile of the values. A share of 0.5 gives the median. */
 export function quantile(values: Iterable<number>, share: number): number {
   const sorted = [...values].sort((one, other) => one - other);
   return sorted[Math.min(sorted.length - 1, Math.floor(share * sorted.length))] ?? Number.NaN;

@@ -1,5 +1,5 @@
-// How fast simulated time goes: `npm run bench:simulation`, with `-- --write` to keep the result in bench/RESULTS.md. Five nodes and
-// ten clients under the hunt's own swarm, each seed run and judged as in a hunt: live verdict, invariants, final check of all.
+// Measures the speed of the simulation: `npm run bench:simulation`. `-- --write` updates
+// bench/RESULTS.md. Five nodes and ten clients run under the hunt's swarm, with the hunt's checks.
 import { execFileSync } from "node:child_process";
 import { cpus } from "node:os";
 import { parseArgs } from "node:util";
@@ -7,7 +7,7 @@ import type { HuntBase, Plan } from "../campaign/index.js";
 import { packageRoot } from "../system/index.js";
 import { machine, writePart } from "./results.js";
 
-// What is measured is what users run, not what a loader makes of the sources.
+// Measure the built code that users run, not the loader's version of the sources.
 const built = `${packageRoot()}/dist/campaign/index.js`;
 const { deterministicOf, huntPlan, simulate, simulateAndJudge, systemNamed } = (await import(
   built
@@ -51,13 +51,13 @@ type Checked = (typeof checkKinds)[number];
 
 function planOf(seed: number, load: Load, base: Omit<HuntBase, "timeLimitMs" | "ratePerS">): Plan {
   const { ratePerS, timeLimitMs, concurrency } = load;
-  // The swarm of a seed knows how many groups there are: seeds of one group are taken, with five nodes.
+  // A seed's swarm depends on its groups, so `measure` takes only seeds with one group of five.
   const plan = huntPlan(seed, { ...base, timeLimitMs, ratePerS });
   const nemesis = load.faults ? plan.nemesis : { name: "none", options: {}, faults: [] };
   return { ...plan, nodes: 5, replication: 5, concurrency, keys: load.faults ? plan.keys : 100, nemesis };
 }
 
-/** As a hunt soon has behind it: with fewer, much of the time is the compiler's. */
+/** With fewer runs, the JIT takes much of the time. A real hunt soon passes this number. */
 const warmUpRuns = 30;
 /** At full load a run has as many operations as ten of the others. */
 const warmUpRunsOf = (load: Load): number => (load.faults ? warmUpRuns : 6);
@@ -106,7 +106,7 @@ const perS = (amount: number, { processorMs }: Figures): string =>
 print("## Simulation\n");
 print(
   `Command: \`npm run bench:simulation\`; ${seeds} seeds after ${warmUpRuns} to warm up. Machine: ${machine()}. Five nodes; ten clients under the hunt's swarm, ` +
-    "1000 without faults at full load. All by second of processor time on one thread.\n",
+    "1000 without faults at full load. All figures are per second of processor time on one thread.\n",
 );
 print("| load | checked | simulated seconds | operations | messages | events |");
 print("| --- | --- | --: | --: | --: | --: |");
@@ -119,7 +119,7 @@ for (const load of loads) {
     print(`| ${load.name} | ${checked} | ${cells.join(" | ")} |`);
   }
 }
-/** Runs of a hunt of half a minute as users start it; on one processor the collector of garbage has no second one to go to. */
+/** Counts the runs of a 30 s hunt. Pinning also keeps the garbage collector on these cores. */
 function runsOfHunt(threads: number, processors: readonly number[]): number {
   const words = `hunt --seed 1 --search-time 30s --keep-going --threads ${threads} --json`.split(" ");
   const program = [process.execPath, `${packageRoot()}/dist/cli/main.js`, ...words];
@@ -129,16 +129,16 @@ function runsOfHunt(threads: number, processors: readonly number[]): number {
   const report: unknown = JSON.parse(text.toString());
   if (typeof report === "object" && report !== null && "runs" in report && typeof report.runs === "number")
     return report.runs;
-  throw new Error("the hunt told no number of runs");
+  throw new Error("the hunt did not report its number of runs");
 }
 
 if (flags.only === undefined && cpus().length > 1 && process.platform === "linux") {
   const rounds = [1, 2, 3].map(() => [runsOfHunt(1, [0]), runsOfHunt(2, [0, 1])] as const);
   const ratios = rounds.map(([one, two]) => two / one).toSorted((left, right) => left - right);
   print(
-    `\nA hunt with two threads on two processors makes ${ratios[1]?.toFixed(2)} times the runs of one on one processor ` +
+    `\nA hunt with two threads on two processors makes ${ratios[1]?.toFixed(2)} times as many runs as one thread on one processor ` +
       `(median of three pairs in turn, ${ratios.map((ratio) => ratio.toFixed(2)).join(", ")}; ` +
-      "`minos hunt --search-time 30s --keep-going`, held to processors by `taskset`).",
+      "`minos hunt --search-time 30s --keep-going`, pinned with `taskset`).",
   );
 }
 if (flags.write) await writePart("simulation", lines.join("\n"));

@@ -8,7 +8,7 @@ import { nodeNames, type Address, type Cluster, type ClusterOptions } from "../c
 import { shippedBuild, storeSystem } from "../system/index.js";
 import { eventually } from "./eventually.js";
 
-/** Boots it in a directory of its own for as long as `use` takes. Returns how long the boot and the teardown took. */
+/** Boots the store, calls `use` and tears it down. Returns the boot and teardown times. */
 export async function withStore(
   create: (options: ClusterOptions) => Cluster,
   count: number,

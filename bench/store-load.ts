@@ -1,13 +1,13 @@
-// A load of puts on one node of the store: sessions that share a few connections, as the clients of an etcd member share HTTP/2 connections.
+// A load of puts on one node of the store. Its sessions share connections, as etcd's clients do.
 import type { Address } from "../cluster/index.js";
 import { loadClient, shippedBuild } from "../system/index.js";
 import type { LoadResult } from "./latencies.js";
 import { loadPuts, type LoadOptions } from "./load.js";
 
-/** Connections that a load on the store shares: what was fastest. */
+/** The number of connections that was fastest. */
 const connectionsFor = (outstanding: number): number => (outstanding <= 100 ? 1 : 4);
 
-/** The store must be one group. */
+/** Loads the store, which must have only one group. */
 export async function loadStore(address: Address, options: LoadOptions): Promise<LoadResult> {
   const { PipelinedConnection } = await loadClient(await shippedBuild());
   const connections = await Promise.all(

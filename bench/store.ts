@@ -1,7 +1,6 @@
-// Measures the store: `npm run bench:store`. Three nodes on loopback with fdatasync, puts of 100-byte values, 1 to 1000 outstanding;
-// beside it, level by level in the same run, three members of the installed etcd with its default durability under the same
-// load; then the same store with every link and client behind a proxy of this suite; then a node's memory
-// after a million puts. Prints Markdown; with --write it replaces the store's part of bench/RESULTS.md.
+// Measures the store and prints Markdown: `npm run bench:store`. Three nodes on loopback, with
+// fdatasync, take puts of 100 bytes. At each level, three members of the installed etcd get the
+// same load. Then it measures the store behind proxies, and its memory after a million puts.
 //
 //   --seconds N     measured time of each cell (default 2, after 1 s of warm-up)
 //   --rounds N      turns through all cells (default 3); a cell shows its round with the median rate
@@ -9,7 +8,7 @@
 //   --no-etcd --no-proxies --no-memory    leave a part out
 //   --write         write bench/RESULTS.md
 //
-// All processes, loads included, share the machine. It does not pin them. All are warmed up before the first cell.
+// All processes share the machine unpinned, and are warmed up before the first cell.
 import { parseArgs } from "node:util";
 
 import type { NodeName } from "../cluster/index.js";
@@ -27,9 +26,9 @@ import { loadStore } from "./store-load.js";
 interface Row {
   readonly subject: string;
   readonly result: LoadResult;
-  /** fdatasync calls during warm-up and measurement, for each node; null where they are not counted. */
+  /** Each node's fdatasync calls, warm-up included; null if not counted. */
   readonly fdatasyncs: readonly number[] | null;
-  /** Processor time of each node, the leader first, and of the load for one operation, warm-up included; null where not measured. */
+  /** Processor time per operation of the leader, the followers and the load, warm-up included. */
   readonly processorMicros: readonly number[] | null;
 }
 
@@ -60,10 +59,10 @@ function options(outstanding: number): LoadOptions {
   return { outstanding, warmUpMs: 1_000, measureMs: Number(flags.seconds) * 1_000, valueBytes: 100, keys: 1_000 };
 }
 
-/** A load that warms the processes up before anything is measured: just-in-time compilers for the one, caches for both. */
+/** Warms up the store's JIT and the caches of both systems. */
 const warmUp: LoadOptions = { outstanding: 200, warmUpMs: 0, measureMs: 3_000, valueBytes: 100, keys: 1_000 };
 
-/** Of the rounds of each subject at each level, the one with the median rate. */
+/** The round with the median rate, for each subject and level. */
 function medians(rows: readonly Row[]): readonly Row[] {
   const groups = new Map<string, Row[]>();
   for (const row of rows) {
@@ -224,11 +223,12 @@ function report(beside: readonly Row[], proxied: readonly Row[], memory: readonl
   const lines = [
     "## The store",
     "",
-    `Command: \`npm run bench:store\` (${flags.seconds} s measured for each cell after 1 s of warm-up; of ${flags.rounds} rounds the one with the`,
-    `median rate). Machine: ${machine()}${flags["no-etcd"] ? "" : `, ${etcdVersion() ?? "no etcd"} (default durability)`}. Three nodes, the load and, in turn, etcd share the machine;`,
-    "each is loaded at its leader with puts of 100-byte values on 1000 keys. fdatasync calls are those of all three nodes, warm-up included:",
-    "the store counts its own calls, etcd's are its counters of log syncs plus two for each backend commit. Processor time is that of the",
-    "leader, the two followers and the load for one operation.",
+    `Command: \`npm run bench:store\`. Machine: ${machine()}${flags["no-etcd"] ? "" : `, ${etcdVersion() ?? "no etcd"} (default durability)`}.`,
+    "",
+    `- Each row measures ${flags.seconds} s after 1 s of warm-up, and shows the median of ${flags.rounds} rounds by rate.`,
+    "- The nodes, etcd and the load share the machine. Each leader in turn gets puts of 100 bytes on 1000 keys.",
+    "- fdatasync calls are per node and include the warm-up. For etcd they are its log syncs plus two per backend commit.",
+    "- Processor time is listed for the leader, the two followers and the load.",
     "",
     "| system | outstanding | operations/s | p50 ms | p99 ms | fdatasync calls | processor µs/operation | errors |",
     "|---|--:|--:|--:|--:|--:|--:|--:|",

@@ -1,5 +1,5 @@
-// Shows that a run's data cannot become markup, whatever it says, that a report is written whole, and that histories which are cut
-// off, empty or malformed still make one. The viewer is a stub here: the real one is opened in report.browser.test.ts.
+// Tests escaping, atomic writing, and reports of broken histories. The viewer is a stub here;
+// report.browser.test.ts opens the real one.
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -69,7 +69,7 @@ test("no word of a run is markup in the report: only escaped text and letters", 
   expect(payload.verdict.violations[0]?.sentence).toBe(hostile);
 });
 
-test("the data stands before the end of the body, and the viewer's own text is untouched", () => {
+test("the data comes before the end of the body, and the viewer's text is unchanged", () => {
   const html = fillViewer(shell, sampleRun({ outcome: "valid", loadSeconds: 12 }));
   expect(html).toContain("<script>const a = '</body>'.length;</script>");
   expect(html.endsWith("</script>\n</body></html>")).toBe(true);
@@ -81,7 +81,7 @@ test("a title says the class of the violation", () => {
   expect(html).toContain("<title>violation: stale read · register-default · Minos</title>");
 });
 
-test("the exact times of a violation's operations travel beside the rounded columns", () => {
+test("a violation's operations keep their exact times beside the rounded columns", () => {
   const run = sampleRun({ outcome: "stale read", loadSeconds: 12 });
   const { payload, sections } = payloadOf(fillViewer(shell, run));
   const operations = decodeOperations(sections, payload.operations);
@@ -92,7 +92,7 @@ test("the exact times of a violation's operations travel beside the rounded colu
   }
 });
 
-test("a history without any operation, one cut off and one malformed make a report", () => {
+test("empty, truncated and malformed histories each get a report", () => {
   const run = sampleRun({ outcome: "unknown", loadSeconds: 12 });
   const withEvents = (events: readonly HistoryEvent[]) => payloadOf(fillViewer(shell, { ...run, events })).payload;
   expect(withEvents([]).operations.count).toBe(0);

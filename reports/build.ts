@@ -1,5 +1,5 @@
-// Puts a run's data into the viewer that was built ahead of time. The data is deflated and in letters that hold no "<", so no value of any operation,
-// key, error or log line can end the script element that carries it, whatever it says.
+// Puts a run's data into the prebuilt viewer. The data is deflated and encoded without "<", so no
+// value, key, error or log line can end its script element.
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -18,7 +18,7 @@ class ViewerMissingError extends Error {
   }
 }
 
-/** From the built code, and from the sources. */
+/** The viewer's path, relative to the built code and to the sources. */
 const viewerPlaces = ["../reports/viewer.html", "../dist/reports/viewer.html"];
 
 let viewerText: string | null = null;
@@ -34,7 +34,7 @@ function viewer(): string {
 
 const words = { true: "valid", false: "violation", unknown: "unknown" } as const;
 
-/** The verdict in one line of plain text, for the window's title and for whoever opens the file without scripts. */
+/** The verdict in one line, for the window's title and for browsers without scripts. */
 function headline(input: StreamedReport): string {
   const { valid, violations } = input.verdict;
   const word = words[`${valid}`];
@@ -47,7 +47,7 @@ function buildReport(input: StreamedReport): string {
   return fillViewer(viewer(), input);
 }
 
-/** The same with the text of a viewer that is at hand. */
+/** Builds the report from the viewer's HTML. The result needs no network. */
 export function fillViewer(shell: string, input: StreamedReport): string {
   const end = shell.lastIndexOf("</body>");
   const title = /<title>[^<]*<\/title>/.exec(shell);
@@ -65,7 +65,7 @@ export function fillViewer(shell: string, input: StreamedReport): string {
   ].join("");
 }
 
-/** Writes a file whole or not at all: a reader never finds half a page. */
+/** Writes a file atomically, so that a reader never finds half a page. */
 export function writeFileWhole(path: string, text: string): void {
   mkdirSync(dirname(path), { recursive: true });
   const partial = `${path}.partial`;
@@ -78,7 +78,7 @@ export function writeFileWhole(path: string, text: string): void {
   }
 }
 
-/** Builds the report and writes it whole. */
+/** Writes the report of a run atomically. Throws if the viewer is not built. */
 export function writeReport(path: string, input: StreamedReport): void {
   writeFileWhole(path, buildReport(input));
 }

@@ -1,5 +1,5 @@
-// Shows that the bytes of a report say what was written, at the borders of each form, and that damaged bytes are refused rather than
-// read as something else. The numbers are chosen by hand; random ones are in columns.property.test.ts.
+// Tests the report's encodings at their boundaries and with damaged bytes. columns.property.test.ts
+// uses random numbers.
 import { expect, test } from "vitest";
 import { ByteReader, ByteWriter, signedLimit } from "./bytes.js";
 import { NumberReader, NumberWriter } from "./numbers.js";
@@ -23,7 +23,7 @@ test("signed numbers come back, on both sides of zero", () => {
   expect(values.map(() => reader.signed())).toEqual(values);
 });
 
-test("what is no number of the column is refused when written", () => {
+test("a column refuses to write a number that it cannot hold", () => {
   const writer = new ByteWriter();
   for (const value of [-1, 0.5, Number.NaN, Number.POSITIVE_INFINITY, 2 ** 53])
     expect(() => writer.unsigned(value)).toThrow(RangeError);
@@ -63,7 +63,7 @@ test("a section longer than a chunk comes back in one piece, whether it deflates
   expect(Buffer.compare(second ?? new Uint8Array(), Buffer.concat([noise, Uint8Array.of(1, 2)]))).toBe(0);
 });
 
-test("numbers in symbols and bits come back, on both sides of zero, and rounded ones to their precision", () => {
+test("positive and negative numbers survive as symbols and bits, within their precision", () => {
   const values = [...borders, 7, 8, 9, 15, 16, 1000, 65_535, 65_536, -1, -8, -9, -1_000_000];
   const exact = new NumberWriter();
   for (const value of values) exact.write(value);
@@ -78,5 +78,5 @@ test("numbers in symbols and bits come back, on both sides of zero, and rounded 
   rounded.bits.end();
   const near = new NumberReader(rounded.symbols.take(), rounded.bits.bytes.take(), 4);
   for (const value of borders) expect(Math.abs(near.read() - value)).toBeLessThanOrEqual(value / 32);
-  expect(() => exact.write(0.5)).toThrow("no safe integer");
+  expect(() => exact.write(0.5)).toThrow("not a safe integer");
 });

@@ -1,6 +1,5 @@
-// Bytes in, bytes out: the small binary alphabet that the report's columns are written in. Unsigned integers are LEB128, signed ones
-// zigzag over it; both carry safe integers rather than 32 bits, because times are nanoseconds. No Node and no DOM: the page reads
-// what the command wrote with this same file.
+// The binary encoding of the report's columns: LEB128, with zigzag for signed integers. It holds
+// all safe integers, because times are nanoseconds. The page imports this file: no Node, no DOM.
 
 const initialCapacity = 1024;
 
@@ -25,7 +24,7 @@ export class ByteWriter {
   }
 
   unsigned(value: number): void {
-    if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`${value} is no unsigned safe integer`);
+    if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`${value} is not an unsigned safe integer`);
     this.#reserve(8);
     let rest = value;
     // Shifts work on 32 bits only, so large values are divided down first.
@@ -57,12 +56,11 @@ export class ByteWriter {
     this.#length += value.length;
   }
 
-  /** Forgets what was written. */
   clear(): void {
     this.#length = 0;
   }
 
-  /** What was written so far. The array is a view: copy it or use it up before writing more. */
+  /** The bytes written so far, as a view. Use or copy it before you write more. */
   take(): Uint8Array {
     return this.#bytes.subarray(0, this.#length);
   }

@@ -1,4 +1,4 @@
-// Shows that a campaign's page has a mark for each run in its place, says first what is not valid, and that no word of a run is markup.
+// Tests the layout, order and escaping of a campaign's page.
 import { expect, test } from "vitest";
 import { campaignPage, type CampaignPageRun, type RunState } from "./campaign-page.js";
 
@@ -9,7 +9,7 @@ function run(
   state: RunState,
   more: Partial<CampaignPageRun> = {},
 ): CampaignPageRun {
-  const told = {
+  const common = {
     seed: place,
     mutant: null,
     violations: [],
@@ -27,7 +27,7 @@ function run(
     state,
     durationMs: 6_100,
     link: `run-${place}/report.html`,
-    ...told,
+    ...common,
     ...more,
   };
 }
@@ -48,7 +48,7 @@ const marksIn = (html: string): readonly string[] =>
     ([, sign]) => sign ?? "",
   );
 
-test("each run stands in its row and column, and leads to its report", () => {
+test("each run appears in its row and column, and links to its report", () => {
   const html = page([
     run(1, "set", "none", "valid"),
     run(2, "set", "brutal", "violation"),
@@ -75,7 +75,7 @@ test("each run stands in its row and column, and leads to its report", () => {
   expect(matrix).toContain('href="run-2/report.html"');
 });
 
-test("what is not valid comes first, violations before all, with the reason", () => {
+test("runs that are not valid are listed with their reasons, violations first", () => {
   const html = page(
     [
       run(1, "set", "none", "not run", { link: null }),
@@ -91,7 +91,7 @@ test("what is not valid comes first, violations before all, with the reason", ()
   expect(html).toContain('<header class="bad"><h1>Violation</h1>');
 });
 
-test("a campaign in which all is valid has no such list", () => {
+test("a valid campaign has no list of runs that are not valid", () => {
   const html = page([run(1, "set", "none", "valid")], true);
   expect(html).not.toContain("Not valid");
   expect(html).toContain('<header class="good"><h1>Valid</h1>');
@@ -140,7 +140,7 @@ test("a cell says how its worst runs ended, and names the seeds", () => {
   expect(html).not.toContain("<small>4000000000</small>");
 });
 
-test("violations stand together by fingerprint, each run once, the most frequent first", () => {
+test("violations are grouped by fingerprint, each run once, the most frequent first", () => {
   const part = sectionOf(
     page([
       run(1, "set", "none", "violation", { violations: [lost, stale] }),
@@ -162,14 +162,14 @@ test("a planted bug's score counts the runs that convicted it, and the headline 
     run(3, "set", "none", "valid", { mutant: "M3" }),
   ];
   const html = page(runs, false);
-  const part = sectionOf(html, "What the suite catches");
+  const part = sectionOf(html, "Planted bugs and lies caught");
   expect(part).toContain("convicted: 1 of 2");
   expect(part).toContain("missed in all</span>: 0 of 1");
-  expect(html).toContain("none is of the system as it is");
-  expect(page([...runs, run(4, "set", "none", "violation")], false)).not.toContain("none is of the system as it is");
+  expect(html).toContain("Only runs with a planted bug");
+  expect(page([...runs, run(4, "set", "none", "violation")], false)).not.toContain("Only runs with a planted bug");
 });
 
-test("the trend tells counts, runs that turned, and kinds of violations that came and went", () => {
+test("the trend shows counts, changed verdicts, and new and vanished kinds of violations", () => {
   const now = [run(1, "set", "none", "violation", { violations: [stale] }), run(2, "set", "brutal", "valid")];
   const before = [run(1, "set", "none", "valid"), run(2, "set", "brutal", "violation", { violations: [lost] })];
   const html = campaignPage({
@@ -181,7 +181,7 @@ test("the trend tells counts, runs that turned, and kinds of violations that cam
     canary: [{ lie: "stale-read", outcome: "missed", detail: "why" }],
     previous: { link: "../before/summary.html", stamp: "20250114T031207Z", runs: before, canary: { caught: 1, of: 1 } },
   });
-  const part = sectionOf(html, "Since the campaign before");
+  const part = sectionOf(html, "Since the previous campaign");
   expect(part).toContain('href="../before/summary.html"');
   expect(part).toContain("<td>violation</td><td>1</td><td>1</td><td>as before</td>");
   expect(part).toContain("<td>lies caught</td><td>1 of 1</td><td>0 of 1</td><td>▼ −1</td>");

@@ -1,5 +1,4 @@
-// The page of a campaign: which runs there were, how each ended, and what they are worth. One file without a script; each run is a link to
-// its own report.
+// The page of a campaign: its runs, their verdicts and their coverage. It has no script.
 import { htmlPage, markup, section, table, wide, type Content, type Html } from "./html.js";
 import { verdictTitles } from "./verdict-words.js";
 import { extremes, fingerprints, scores, trend, type CanaryRow, type PreviousCampaign } from "./campaign-sections.js";
@@ -10,7 +9,7 @@ export interface CampaignPageRun {
   /** Place in the campaign, from 1. */
   readonly run: number;
   readonly title: string;
-  /** What the table's rows and columns are called. */
+  /** The run's row and column in the matrix. */
   readonly row: string;
   readonly column: string;
   readonly state: RunState;
@@ -18,7 +17,7 @@ export interface CampaignPageRun {
   /** The planted bug; null: none. */
   readonly mutant: string | null;
   readonly violations: readonly { readonly fingerprint: string; readonly class: string; readonly sentence: string }[];
-  /** Of its operations, those that came to nothing or of which nobody knows; null: it has none. */
+  /** The share of operations that were not answered; null without operations. */
   readonly unknownShare: number | null;
   /** Why, in a sentence; empty for a valid run. */
   readonly detail: string;
@@ -26,19 +25,19 @@ export interface CampaignPageRun {
   readonly answered: number | null;
   readonly faults: number | null;
   readonly durationMs: number;
-  /** To its report, from the page; null: it has none. */
+  /** The link to its report, relative to the page; null without a report. */
   readonly link: string | null;
 }
 
 export interface CampaignPage {
   readonly name: string;
   readonly valid: boolean | "unknown";
-  /** Everything in one sentence. */
+  /** The result in one sentence. */
   readonly headline: string;
   readonly runs: readonly CampaignPageRun[];
-  /** Pairs and bound: as on a terminal, a line each. */
+  /** The lines about coverage and the bound on the violation rate, as a terminal shows them. */
   readonly lines: readonly string[];
-  /** Null: no lies were told. */
+  /** Null if the campaign had no canary. */
   readonly canary: readonly CanaryRow[] | null;
   readonly previous: PreviousCampaign | null;
 }
@@ -60,7 +59,7 @@ const kindOf: Readonly<Record<RunState, string>> = {
   "not run": "none",
 };
 
-/** From the worst on. */
+/** All states, the worst first. */
 const badness: readonly RunState[] = ["violation", "crash", "bad usage", "unknown", "not run", "valid"];
 
 export function campaignPage({ name, valid, headline, runs, lines, canary, previous }: CampaignPage): string {
@@ -80,17 +79,20 @@ export function campaignPage({ name, valid, headline, runs, lines, canary, previ
       trend({ runs, mark: seedMark }, previous, canary),
       scores({ runs, mark: seedMark }, canary),
       extremes({ runs, mark }),
-      section("What it is worth", markup`<ul class="lines">${lines.map((line) => markup`<li>${line}</li>`)}</ul>`),
+      section(
+        "Coverage and confidence",
+        markup`<ul class="lines">${lines.map((line) => markup`<li>${line}</li>`)}</ul>`,
+      ),
       section("Every run", everyRun(runs)),
     ],
   });
 }
 
-/** Whether it is the system that is wrong, or only what was made wrong on purpose. */
+/** A note for the headline if only runs with planted bugs have violations. */
 function planted(runs: readonly CampaignPageRun[]): string {
   const wrong = runs.filter(({ state }) => state === "violation");
   if (wrong.length === 0 || wrong.some(({ mutant }) => mutant === null)) return "";
-  return " Every violation is of a run with a planted bug; none is of the system as it is.";
+  return " Only runs with a planted bug have violations.";
 }
 
 const distinct = (words: readonly string[]): readonly string[] => [...new Set(words)];
@@ -113,10 +115,9 @@ function matrix(runs: readonly CampaignPageRun[]): Html {
   );
 }
 
-/** A campaign of one cell with a hundred seeds has no room for their numbers. */
+/** Longer seeds do not fit into a mark. */
 const seedDigitsMost = 6;
 
-/** With its seed, so that the cell tells which. */
 function seedMark(run: CampaignPageRun): Html {
   const digits = run.seed === null ? "" : String(run.seed);
   return mark(run, digits.length > seedDigitsMost ? "" : digits);

@@ -1,5 +1,5 @@
-// The lower half of a campaign's page: violations by fingerprint, what the canary and the planted bugs show of the suite itself, what was
-// slowest and worst, and what changed since the campaign of the same name before it.
+// The lower half of a campaign's page: violations by fingerprint, scores of the canary and the
+// planted bugs, the slowest and worst runs, and the changes since the previous campaign.
 import { grouped } from "../checker/index.js";
 import { markup, section, table, type Content, type Html } from "./html.js";
 import type { CampaignPageRun, RunState } from "./campaign-page.js";
@@ -12,7 +12,7 @@ export interface CanaryRow {
 
 /** The campaign of the same name before this one. */
 export interface PreviousCampaign {
-  /** From the page; null: it has none. */
+  /** The link to its page, relative to this one; null without a page. */
   readonly link: string | null;
   /** When it began. */
   readonly stamp: string;
@@ -31,7 +31,7 @@ const listed = 30;
 const marks = (runs: readonly CampaignPageRun[], mark: SectionsInput["mark"]): Html =>
   markup`<div class="marks">${runs.slice(0, listed).map((run) => mark(run))}</div>`;
 
-/** Violations of one fingerprint are of one kind, most often of one bug. */
+/** Groups violations by fingerprint. One fingerprint usually means one bug. */
 export function fingerprints({ runs, mark }: SectionsInput): Content {
   const seen = runs.flatMap((run) => run.violations.map((violation) => ({ ...violation, run })));
   const groups = [...grouped(seen, ({ fingerprint }) => fingerprint)].map(([fingerprint, all]) => ({
@@ -64,7 +64,7 @@ const canaryMarks: Readonly<Record<CanaryRow["outcome"], readonly [kind: string,
   "not applicable": ["none", "–"],
 };
 
-/** What the suite finds where it is known that there is something to be found. */
+/** Shows how many planted bugs and lies the suite caught. */
 export function scores({ runs, mark }: SectionsInput, canary: readonly CanaryRow[] | null): Content {
   const planted = runs.filter(({ mutant }) => mutant !== null);
   const mutants = grouped(planted, ({ mutant }) => mutant ?? "");
@@ -93,7 +93,7 @@ export function scores({ runs, mark }: SectionsInput, canary: readonly CanaryRow
       markup`<h3>Canary: ${caught} of ${told.length} lies caught</h3>${table(["outcome", "lie", "how"], rows)}`,
     );
   }
-  return parts.length > 0 && section("What the suite catches where something is wrong on purpose", parts);
+  return parts.length > 0 && section("Planted bugs and lies caught", parts);
 }
 
 export function extremes({ runs, mark }: SectionsInput): Content {
@@ -108,20 +108,20 @@ export function extremes({ runs, mark }: SectionsInput): Content {
     return rows.length > 0 && markup`<div><h3>${title}</h3>${table(["verdict", "run", unit], rows)}</div>`;
   };
   const slowest = most("Slowest", "seconds", ({ durationMs }) => durationMs / 1000);
-  const worst = most("Worst served", "not answered, %", ({ unknownShare }) => (unknownShare ?? 0) * 100);
+  const worst = most("Least available", "not answered, %", ({ unknownShare }) => (unknownShare ?? 0) * 100);
   return section("Slowest and worst", markup`<div class="columns">${slowest}${worst}</div>`);
 }
 
 const middle = (values: readonly number[]): number | null =>
   values.toSorted((one, other) => one - other)[Math.floor(values.length / 2)] ?? null;
 
-/** Null: there is no campaign of this name before it. */
+/** Compares the campaign with the previous one of the same name. */
 export function trend(
   { runs, mark }: SectionsInput,
   previous: PreviousCampaign | null,
   canary: readonly CanaryRow[] | null,
 ): Content {
-  const title = "Since the campaign before";
+  const title = "Since the previous campaign";
   if (previous === null)
     return section(title, markup`<p class="muted">No earlier campaign of this name is in the store.</p>`);
   const states: readonly RunState[] = ["valid", "violation", "unknown", "crash", "bad usage", "not run"];
@@ -162,7 +162,7 @@ export function trend(
 const ratio = (now: number, before: number): string =>
   before === 0 ? "" : `${now >= before ? "▲ +" : "▼ −"}${Math.abs(((now - before) / before) * 100).toFixed(0)} %`;
 
-/** Runs that ended otherwise than the same one did before, and kinds of violations that came or went. */
+/** Lists runs whose verdict changed, and kinds of violations that appeared or disappeared. */
 function changes({ runs, mark }: SectionsInput, previous: PreviousCampaign): Html {
   const before = new Map(previous.runs.map((run) => [run.title, run.state]));
   const turned = runs.filter(({ title, state }) => (before.get(title) ?? state) !== state);

@@ -1,5 +1,4 @@
-// Shows that operations come back from their columns as they went in, whatever their keys, values, processes and times: random
-// histories are encoded and decoded, and every field of every operation is compared with the events it was made from.
+// Encodes and decodes random histories, and compares every field with the original events.
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import {
@@ -47,7 +46,7 @@ const step = fc.record({
 });
 type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
 
-/** Each thread does its steps one after the other; after an unknown end it goes on as another process. */
+/** Each thread runs its steps in order. After an unknown outcome it becomes a new process. */
 function eventsOf(steps: readonly Step[]): readonly HistoryEvent[] {
   const events: (InvokeEvent | CompleteEvent)[] = [];
   const free = new Map<number, number>();
@@ -179,7 +178,7 @@ test("the order of calls and ends is exact, also of those in one microsecond", (
   );
 });
 
-test("times that run backwards and processes that call twice are told as they are", () => {
+test("times that run backwards and processes that call twice are preserved", () => {
   const wild = fc.record({
     type: fc.constantFrom("invoke", "ok", "fail", "info"),
     time: fc.integer({ min: -1_000_000, max: 1_000_000 }),
@@ -234,7 +233,7 @@ test("an order of a key's operations comes back, and one that mixes keys as well
   );
 });
 
-test("bytes come back from letters, whatever they are and however many, and no letter is markup", () => {
+test("any bytes survive base 91, and the encoding contains no markup", () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
       const letters = lettersOf(bytes);
@@ -243,5 +242,5 @@ test("bytes come back from letters, whatever they are and however many, and no l
     }),
     { numRuns: cases(1000) },
   );
-  expect(() => bytesOfLetters("a<")).toThrow("none of its alphabet");
+  expect(() => bytesOfLetters("a<")).toThrow("not in its alphabet");
 });

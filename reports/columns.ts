@@ -1,9 +1,8 @@
-// Operations as columns: what the page knows of a run's operations, and the names of the columns that it travels in. The events of the
-// run are told in the order in which they were recorded, calls and their ends, each field of all of them side by side.
-// `encode-operations.ts` writes them in the command, `decode-operations.ts` reads them in the page; the round trip is a property test.
+// The columnar format of a run's operations. Each column holds one field of all calls or ends, in
+// recorded order. `encode-operations.ts` writes it and `decode-operations.ts` reads it.
 import type { CompleteEvent, HistoryEvent, InvokeEvent } from "../history/index.js";
 
-/** What became of an operation; `open`: it was called and nothing more was ever heard, as after `kill -9` of Minos itself. */
+/** Outcomes of an operation. `open`: no end was recorded, as after `kill -9` of Minos. */
 export const outcomes = ["ok", "fail", "info", "open"] as const;
 export const outcomeOk = 0;
 export const outcomeFail = 1;
@@ -54,10 +53,10 @@ export function byColumn<Name extends string, Made>(
 
 export const sectionCount = byteColumns.length + 2 * numberColumns.length;
 
-/** Bits of a lag below its leading one: it is told to 3 %. */
+/** Bits kept below the leading one of a lag. They give a precision of 3 %. */
 export const lagPrecision = 4;
 
-/** Contexts of texts: what a function asks, how it is answered with an outcome, what is said of an outcome. */
+/** The context of a function's inputs. Its outputs have one context for each outcome. */
 export function askedContext(functionIndex: number): number {
   return functionIndex * 4 + outcomeOpen;
 }
@@ -65,7 +64,7 @@ export function answeredContext(functionIndex: number, outcome: number): number 
   return functionIndex * 4 + outcome;
 }
 
-/** The words and sizes that the columns refer to; they travel as JSON beside them. */
+/** The strings and sizes that the columns refer to. They are stored as JSON. */
 export interface Dictionaries {
   readonly count: number;
   readonly numbers: number;
@@ -86,8 +85,8 @@ export interface Pair {
 }
 
 /**
- * Calls in order with what ended them: position in the answer is `Operation.index`. A completion without a call is left out;
- * the checker reports it as malformed, and a report must open all the same.
+ * Pairs each call with its end. The position in the result is `Operation.index`.
+ * Skips an end without a call, because the report of a malformed history must open too.
  */
 export function pairs(events: readonly HistoryEvent[]): readonly Pair[] {
   const open = new Map<number, Pair>();
@@ -113,7 +112,7 @@ export interface Operations {
   readonly threads: number;
   /** Rounded down to whole microseconds, as `endNs` is. */
   readonly callNs: Float64Array;
-  /** When its client stopped waiting: the return of ok and fail, the giving up of info; NaN when it never did. */
+  /** When the client got its answer or gave up; NaN if it did neither. */
   readonly endNs: Float64Array;
   readonly thread: Int32Array;
   readonly process: Float64Array;
@@ -122,19 +121,19 @@ export interface Operations {
   readonly function: Int32Array;
   readonly key: Int32Array;
   readonly outcome: Uint8Array;
-  /** From the intended to the actual start, microseconds, to 3 %; 0 where the history does not say. */
+  /** Microseconds from the intended to the actual start, within 3 %; 0 if not recorded. */
   readonly lagUs: Float64Array;
   /** Index into `phases`, -1 for none. */
   readonly phase: Int8Array;
   /**
-   * Place of each call and of each end among all events of clients, as they were recorded: times are rounded, these are not. An end that
-   * never came has none: 4294967295.
+   * The exact position of each call and end among all client events, since times are rounded. A
+   * missing end has 4294967295.
    */
   readonly callPlace: Uint32Array;
   readonly endPlace: Uint32Array;
-  /** -1 where the history does not say. */
+  /** -1 if not recorded. */
   readonly attempts: Int32Array;
-  /** NaN where the history does not say. */
+  /** NaN if not recorded. */
   readonly systemIndex: Float64Array;
   readonly functions: readonly string[];
   readonly keys: readonly string[];

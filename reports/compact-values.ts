@@ -1,6 +1,6 @@
-// Values as text, small. The values of one run look alike: they differ in their numbers only (`17`, `{"expected":3,"new":9}`,
-// `"n2-118"`). A text is therefore split into a template, kept once, and its numbers. What is read, expected or compared was mostly
-// written to the same key not long before, so a number is said by its place among those lately seen on the key.
+// Compresses the JSON text of values. A run's values differ mostly in their numbers (`17`,
+// `{"expected":3,"new":9}`), so each is split into a shared template and its numbers. Most numbers
+// were recently written to the same key, and are stored as an index into the key's recent numbers.
 import { ByteReader, ByteWriter } from "./bytes.js";
 import { NumberWriter, type NumberReader } from "./numbers.js";
 import { Frequent, Recent } from "./recent.js";
@@ -13,10 +13,10 @@ const holesLimit = 16;
 /** Up to 15 digits and no leading zero: printed again, the number gives the same digits. */
 const number = /(?<!\d)(?:0|[1-9]\d{0,14})(?!\d)/g;
 
-/** How many numbers of a key are remembered; the place after the last says that it is none of them. */
+/** How many numbers of a key are remembered. As an index, this value announces a new number. */
 const remembered = 24;
 
-/** Numbers lately seen on each key, and the last that was none of those. One for the writer, one for the reader, fed alike. */
+/** The recent numbers of each key, and the last new number. Writer and reader each keep a copy. */
 class Memory {
   readonly #byKey = new Map<number, Recent>();
   fresh = 0;
@@ -36,9 +36,9 @@ function cut(text: string): string {
 
 /** What a text belongs to. */
 export interface TextPlace {
-  /** Texts of one context look alike: those that one function asks, or is answered when it succeeds. */
+  /** Groups strings that look alike, such as the inputs of one function. */
   readonly context: number;
-  /** Index of the key that its numbers are of. */
+  /** The index of the operation's key. */
   readonly key: number;
 }
 
@@ -48,23 +48,23 @@ function ofContext(contexts: Map<number, Frequent>, context: number): Frequent {
   return own;
 }
 
-/** Writes columns of texts that share one dictionary of templates and one memory. */
+/** Writes string columns that share their templates and recent numbers. */
 export class TextWriter {
   readonly #templates = new Map<string, number>();
   readonly #inContext = new Map<number, Frequent>();
   readonly #memory = new Memory();
   /** Numbers written so far, so that the reader can allocate once. */
   numbers = 0;
-  /** Where each number stands among those remembered of its key. */
+  /** The index of each number among the recent numbers of its key. */
   readonly places = new ByteWriter();
-  /** The others, as differences. */
+  /** New numbers, as differences. */
   readonly fresh = new NumberWriter();
 
   get templates(): readonly string[] {
     return [...this.#templates.keys()];
   }
 
-  /** `text` null: nothing there at all, which is not the same as the JSON value null. */
+  /** Appends a string. Null means that the field is absent; JSON's null is the string "null". */
   write(column: ByteWriter, text: string | null, place: TextPlace): void {
     if (text === null) {
       this.#template(column, 0, place.context);
@@ -81,7 +81,7 @@ export class TextWriter {
     this.numbers += numbers.length;
   }
 
-  /** `raw`: 0 for no text at all, else the template's index and one. */
+  /** `raw` is the template's index plus one, or 0 for an absent field. */
   #template(column: ByteWriter, raw: number, context: number): void {
     const own = ofContext(this.#inContext, context);
     const place = own.placeOf(raw);
@@ -105,7 +105,7 @@ export class TextWriter {
   }
 }
 
-/** A decoded column; texts are put together only when asked for. */
+/** A decoded column. Its strings are assembled on demand. */
 export interface TextColumn {
   /** Template + 1 of each row, 0 where there is no text. */
   readonly template: Uint32Array;
@@ -113,7 +113,7 @@ export interface TextColumn {
   readonly start: Uint32Array;
 }
 
-/** Reads such columns, in the order in which they were written. */
+/** Reads string columns in the order in which they were written. */
 export class TextReader {
   readonly #parts: readonly (readonly string[])[];
   readonly #inContext = new Map<number, Frequent>();

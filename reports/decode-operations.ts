@@ -1,5 +1,5 @@
-// Reads the columns of a run's operations in the page: the run's events once more, from first to last, with the same lists that the
-// writer kept.
+// Decodes the columns of a run's operations. It replays the events in order and keeps the same
+// prediction state as the encoder.
 import { ByteReader } from "./bytes.js";
 import {
   answeredContext,
@@ -39,7 +39,7 @@ function emptyColumns(count: number) {
 
 class OperationsDecoder {
   readonly columns: ReturnType<typeof emptyColumns>;
-  readonly texts: TextReader;
+  readonly values: TextReader;
   readonly errors: TextReader;
   readonly input;
   readonly output;
@@ -67,7 +67,7 @@ class OperationsDecoder {
       const first = byteColumns.length + 2 * place;
       return new NumberReader(section(first), section(first + 1), name === "lag" ? lagPrecision : undefined);
     });
-    this.texts = new TextReader(dictionaries.templates, dictionaries.numbers, this.#bytes.places, this.#numbers.fresh);
+    this.values = new TextReader(dictionaries.templates, dictionaries.numbers, this.#bytes.places, this.#numbers.fresh);
     this.errors = new TextReader(
       dictionaries.errorTemplates,
       dictionaries.errorNumbers,
@@ -114,7 +114,7 @@ class OperationsDecoder {
     columns.key[row] = key;
     columns.lagUs[row] = Math.max(0, numbers.lag.read() - 1);
     columns.phase[row] = bytes.phase.unsigned() - 1;
-    this.texts.readRow(bytes.input, this.input, row, { context: askedContext(code), key });
+    this.values.readRow(bytes.input, this.input, row, { context: askedContext(code), key });
     this.#under.push(row);
   }
 
@@ -137,7 +137,7 @@ class OperationsDecoder {
     columns.outcome[row] = outcome;
     const key = columns.key[row] ?? 0;
     const context = answeredContext(columns.function[row] ?? 0, outcome);
-    this.texts.readRow(bytes.output, this.output, row, { context, key });
+    this.values.readRow(bytes.output, this.output, row, { context, key });
     this.errors.readRow(bytes.error, this.error, row, { context: outcome, key });
     columns.attempts[row] = bytes.attempts.unsigned() - 1;
     const raw = numbers.systemIndex.read() - 1;
@@ -148,10 +148,10 @@ class OperationsDecoder {
   }
 }
 
-/** Throws a RangeError where the sections are not those of the dictionaries. */
+/** Decodes all operations. Throws a RangeError if the sections do not match the dictionaries. */
 export function decodeOperations(sections: readonly Uint8Array[], dictionaries: Dictionaries): Operations {
   const { count, threads, functions, keys, nodes, phases } = dictionaries;
-  const { columns, texts, errors, input, output, error } = new OperationsDecoder(sections, dictionaries);
+  const { columns, values, errors, input, output, error } = new OperationsDecoder(sections, dictionaries);
   return {
     count,
     threads,
@@ -160,8 +160,8 @@ export function decodeOperations(sections: readonly Uint8Array[], dictionaries: 
     nodes,
     phases,
     ...columns,
-    input: (row) => texts.text(input, row),
-    output: (row) => texts.text(output, row),
+    input: (row) => values.text(input, row),
+    output: (row) => values.text(output, row),
     error: (row) => errors.text(error, row),
   };
 }

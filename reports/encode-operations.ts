@@ -1,5 +1,5 @@
-// Writes the events of clients into columns, one event at a time, so that a history of any length passes through without being held:
-// what stays is the columns, some bytes for each operation, and they are packed as they grow.
+// Encodes client events into columns, one at a time, so that the history need not fit in memory.
+// Only a few bytes remain for each operation.
 import type { CompleteEvent, HistoryEvent, InvokeEvent, JsonValue, TimeNs } from "../history/index.js";
 import { ByteWriter, signedLimit } from "./bytes.js";
 import {
@@ -32,7 +32,7 @@ class Words {
   }
 }
 
-/** A report of a malformed history must open too: what is no safe integer is shown as the fallback. */
+/** The value if it is a safe integer, else the fallback. Malformed histories need a report too. */
 function safe(value: number | undefined, fallback: number): number {
   return Number.isSafeInteger(value) && Math.abs(value ?? 0) < signedLimit / 2 ? (value ?? fallback) : fallback;
 }
@@ -42,8 +42,8 @@ function natural(value: number | undefined): number {
 }
 
 /**
- * The columns keep whole microseconds: the nanoseconds below them are noise that no compression shrinks, half of the file for
- * nothing that can be seen. The order of events is kept, and the operations of a violation carry their exact times beside the columns.
+ * Rounds down to microseconds. Nanoseconds are incompressible noise and would double the file.
+ * Events keep their order, and the operations of a violation keep their exact times separately.
  */
 function microseconds(ns: TimeNs): number {
   return Math.floor(ns / 1000);
@@ -63,7 +63,7 @@ interface Open {
 export class OperationsEncoder {
   readonly #bytes: Readonly<Record<ByteColumn, ByteWriter>>;
   readonly #numbers: Readonly<Record<NumberColumn, NumberWriter>>;
-  readonly #texts = new TextWriter();
+  readonly #values = new TextWriter();
   readonly #errors = new TextWriter();
   readonly #functions = new Words();
   readonly #keys = new Words();
@@ -72,7 +72,7 @@ export class OperationsEncoder {
   readonly #lastProcess = new Map<number, number>();
   readonly #lastNode = new Map<number, number>();
   readonly #positions = new Positions();
-  /** Threads by when they were last answered; those that wait for an answer stand last. */
+  /** Threads, the most recently answered first. Threads that wait for an answer come last. */
   readonly #idle = new Recent(Number.POSITIVE_INFINITY);
   /** Operations under way in order of call, and which of them each process waits for. */
   readonly #under: number[] = [];
@@ -84,7 +84,7 @@ export class OperationsEncoder {
   #lastWasCall = false;
 
   constructor() {
-    const { places, fresh } = this.#texts;
+    const { places, fresh } = this.#values;
     const bytes: Partial<Record<ByteColumn, ByteWriter>> = { places, errorPlaces: this.#errors.places };
     const lag = new NumberWriter(lagPrecision);
     const numbers: Partial<Record<NumberColumn, NumberWriter>> = { lag, fresh, errorFresh: this.#errors.fresh };
@@ -100,7 +100,7 @@ export class OperationsEncoder {
   /** The index of the key of the operation that was called last. */
   lastKey = 0;
 
-  /** The index of the operation that the event begins or ends; null for all other events, and for an end without a call. */
+  /** Adds an event and returns its operation's index; null if it belongs to no operation. */
   add(event: HistoryEvent): number | null {
     if (event.type === "invoke") return this.#call(event);
     if (event.type === "ok" || event.type === "fail" || event.type === "info") return this.#end(event);
@@ -143,7 +143,7 @@ export class OperationsEncoder {
     const lagNs = call.intended === undefined ? null : safe(call.time, 0) - safe(call.intended, safe(call.time, 0));
     numbers.lag.write(lagNs === null ? 0 : Math.max(0, Math.round(lagNs / 1000)) + 1);
     bytes.phase.unsigned(call.phase === undefined ? 0 : this.#phases.of(call.phase) + 1);
-    this.#texts.write(bytes.input, jsonText(call.input), { context: askedContext(code), key });
+    this.#values.write(bytes.input, jsonText(call.input), { context: askedContext(code), key });
     this.#under.push(this.#count);
     this.#openOf.set(call.process, { operation: this.#count, function: code, key, thread });
     return this.#count++;
@@ -165,14 +165,14 @@ export class OperationsEncoder {
     const outcome = outcomes.indexOf(end.type);
     bytes.outcome.unsigned(outcome);
     const { key } = open;
-    this.#texts.write(bytes.output, end.type === "info" ? null : jsonText(end.output), {
+    this.#values.write(bytes.output, end.type === "info" ? null : jsonText(end.output), {
       context: answeredContext(open.function, outcome),
       key,
     });
     this.#errors.write(bytes.error, jsonText(end.error), { context: outcome, key });
     bytes.attempts.unsigned(end.attempts === undefined ? 0 : natural(end.attempts) + 1);
     const systemIndex = end.systemIndex === undefined ? undefined : natural(end.systemIndex);
-    // 0 says none; otherwise the zigzag of the difference, moved up by one.
+    // 0 means absent. Otherwise this is the zigzag of the difference, plus one.
     if (systemIndex === undefined) numbers.systemIndex.write(0);
     else {
       const step = systemIndex - this.#positions.expected(key);
@@ -182,7 +182,7 @@ export class OperationsEncoder {
     return open.operation;
   }
 
-  /** Every column with what was written since it was last cleared; bits that fill no byte yet stay behind. */
+  /** The writers of all columns. They lack the bits that do not yet fill a byte. */
   columns(): readonly ByteWriter[] {
     return [
       ...byteColumns.map((name) => this.#bytes[name]),
@@ -190,20 +190,20 @@ export class OperationsEncoder {
     ];
   }
 
-  /** What stands in none of the columns; add no more afterwards. */
+  /** Finishes the columns and returns their dictionaries. Add no events afterwards. */
   end(): Dictionaries {
     this.#bytes.ends.unsigned(this.#endsSinceCall);
     for (const name of numberColumns) this.#numbers[name].bits.end();
     return {
       count: this.#count,
-      numbers: this.#texts.numbers,
+      numbers: this.#values.numbers,
       errorNumbers: this.#errors.numbers,
       threads: this.#threads,
       functions: this.#functions.list,
       keys: this.#keys.list,
       nodes: this.#nodes.list,
       phases: this.#phases.list,
-      templates: this.#texts.templates,
+      templates: this.#values.templates,
       errorTemplates: this.#errors.templates,
     };
   }

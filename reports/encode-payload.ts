@@ -1,5 +1,5 @@
-// Everything that a report shows, as the data that travels in it. The run's events are gone through once: those of clients go into columns,
-// of the few others the records are made that the page draws. A history of millions of events can come from a generator and is never held.
+// Encodes the data of a report in one pass over the events. Client events become columns, the
+// others become records. Millions of events can come from a generator and are never all in memory.
 import type { HistoryEvent, JsonValue, TimeNs } from "../history/index.js";
 import { keepsBound, measureWords, type Verdict } from "../checker/index.js";
 import type { TraceDocument } from "../cluster/index.js";
@@ -26,11 +26,11 @@ export interface ReportInput {
   readonly logs?: readonly LogExcerpt[];
   /** What happened inside, where the run was simulated. */
   readonly trace?: TraceDocument;
-  /** The command line that does this run again. */
+  /** The command line that repeats this run. */
   readonly rerun: string;
 }
 
-/** The same with events that are gone through once. */
+/** A report's input whose events are iterated only once. */
 export type StreamedReport = Omit<ReportInput, "events"> & { readonly events: Iterable<HistoryEvent> };
 
 /** Sections of the payload; the columns of the operations follow from `firstColumn` on. */
@@ -38,21 +38,21 @@ const jsonSection = 0;
 const linearizationsSection = 1;
 const firstColumn = 2;
 
-/** How often it is looked whether a column is long enough to be packed. */
+/** Events between two checks for columns that are long enough to pack. */
 const drainEvery = 1 << 14;
 
 interface Gone {
   readonly dictionaries: Dictionaries;
-  /** Events of others than clients. */
+  /** Events that do not come from clients. */
   readonly others: readonly HistoryEvent[];
   readonly exact: readonly ExactTimes[];
   readonly places: KeyPlaces;
   readonly endNs: TimeNs;
-  /** Only where a diagram is drawn of them. */
+  /** Empty unless the run has a trace. */
   readonly operations: readonly Pair[];
 }
 
-/** Packs the columns of the events' operations and keeps what else is needed of them. */
+/** Packs the operations into columns and collects the other facts that the page needs. */
 function goThrough({ events, verdict, trace }: StreamedReport, packer: SectionPacker): Gone {
   const encoder = new OperationsEncoder();
   const columns = encoder.columns();

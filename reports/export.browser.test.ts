@@ -1,6 +1,5 @@
-// Shows that what is exported from the timeline is what was seen: the history file is read by the suite's own reader, holds the same events in
-// the same order and is judged as the run was, also where it ends in the middle of operations; pictures are whole files of their kind, and
-// no value of the run is markup in them.
+// Tests the timeline's exports. A history file keeps its events and verdict, even if it ends during
+// operations. Pictures are complete files in which no value is markup.
 import { readFileSync } from "node:fs";
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
@@ -28,7 +27,7 @@ async function exportedHistory(page: Page, button: string): Promise<HistoryDocum
 }
 
 /** What was recorded of clients, without times. */
-function told(events: readonly HistoryEvent[]): readonly unknown[] {
+function clientEvents(events: readonly HistoryEvent[]): readonly unknown[] {
   return events.flatMap((event): readonly unknown[] => {
     if (event.type === "invoke") {
       const { time: _time, intended: _intended, ...rest } = event;
@@ -46,7 +45,7 @@ describeInBrowser("exports of the timeline", ({ open }) => {
     const page = await open(run);
     await page.getByText("Export", { exact: true }).click();
     const document = await exportedHistory(page, "History to check");
-    expect(told(document.events)).toEqual(told(run.events));
+    expect(clientEvents(document.events)).toEqual(clientEvents(run.events));
     const recorded = await check(run.events, "cas-register", { initial: null });
     expect(recorded.valid).toBe(false);
     const judged = await check(document, document.model);

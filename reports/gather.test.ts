@@ -1,5 +1,4 @@
-// Shows that fault events become records with their four times and a state, that a node's samples become its changes only, and that
-// phases end where the next begins.
+// Tests how events and samples become records of faults, phases and leaders.
 import { expect, test } from "vitest";
 import type { FaultEvent, FaultStage, HistoryEvent, JsonValue } from "../history/index.js";
 import { nodeNames } from "../cluster/index.js";
@@ -42,7 +41,7 @@ test("a fault has four times, its evidence and a state", () => {
   ]);
 });
 
-test("a fault that was never seen, never ended or never carried out is told from a confirmed one", () => {
+test("a fault that was never seen, never ended or never carried out is not shown as confirmed", () => {
   const records = gatherFaults([
     stage(0, "requested", 1),
     stage(0, "unconfirmed", 2),
@@ -55,7 +54,7 @@ test("a fault that was never seen, never ended or never carried out is told from
   expect(records.map((record) => record.state)).toEqual(["unconfirmed", "void", "still on", "unconfirmed"]);
 });
 
-test("a fault's title says what was done; one of a kind that exists no more has its name", () => {
+test("a fault's title describes it, and a deleted kind keeps its name as title", () => {
   const lasts = { at_ms: 0, for_ms: 900 };
   const target = { by: "all" };
   const titleOf = (kind: string, fields: { readonly [name: string]: JsonValue }): string | undefined =>

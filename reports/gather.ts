@@ -1,5 +1,5 @@
-// From events and samples to the records that the page draws: faults with their four times, phases, who led which group, and the
-// marks on the time axis. Pure; every list has a limit, and what was left out is said in the list itself.
+// Turns events and samples into the records that the page draws: faults, phases, leaders and marks
+// on the time axis. Pure.
 import type { FaultEvent, HistoryEvent, TimeNs } from "../history/index.js";
 import { grouped } from "../checker/index.js";
 import { faultTitle } from "../nemesis/index.js";
@@ -9,7 +9,7 @@ import type { FaultRecord, GroupRecord, LeaderRecord, MarkRecord, PhaseRecord } 
 const marksLimit = 2000;
 const recordsLimit = 20_000;
 
-/** The latest moment that the run knows of. */
+/** The time of the latest event. */
 export function endOf(events: readonly HistoryEvent[]): TimeNs {
   let end = 0;
   for (const event of events) if (event.type !== "header") end = Math.max(end, event.time);
@@ -79,7 +79,7 @@ export function gatherMarks(events: readonly HistoryEvent[]): readonly MarkRecor
   return marks;
 }
 
-/** Only changes are kept: a node that says the same for a minute is one record. */
+/** The role of each node in each group over time. Only changes are kept. */
 export function gatherGroups(samples: readonly ReportStatusSample[]): readonly GroupRecord[] {
   const groups = new Map<number, Map<string, LeaderRecord[]>>();
   const groupsOf = new Map<string, Set<number>>();

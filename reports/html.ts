@@ -1,11 +1,11 @@
-// HTML by templates that escape: whatever is put into one is text, unless it is HTML already.
+// HTML templates that escape every value that is not already `Html`.
 
 /** Text that is HTML. */
 export class Html {
   constructor(readonly text: string) {}
 }
 
-/** Nothing for null and false; lists one after the other. */
+/** A value in a template. Null and false render nothing; lists are concatenated. */
 export type Content = Html | string | number | false | null | readonly Content[];
 
 export function escapeHtml(text: string): string {
@@ -30,14 +30,14 @@ export function markup(parts: TemplateStringsArray, ...contents: readonly Conten
 export const section = (title: string, body: Content): Html =>
   markup`<section>${title !== "" && markup`<h2>${title}</h2>`}${body}</section>`;
 
-/** Figures stand at the right, with thousands apart. */
+/** A table cell. Numbers are right-aligned, with thousands separators. */
 function cell(content: Content): Html {
   return typeof content === "number"
     ? markup`<td class="number">${content.toLocaleString("en-US", { maximumFractionDigits: 1 })}</td>`
     : markup`<td>${content}</td>`;
 }
 
-/** A table that scrolls by itself where it is too wide. */
+/** A table that scrolls sideways if it is too wide. */
 export function table(heads: readonly string[], rows: readonly (readonly Content[])[], kind = ""): Html {
   const head = heads.map((name) => markup`<th scope="col">${name}</th>`);
   return wide(
@@ -59,7 +59,7 @@ export interface HtmlPage {
   readonly links?: readonly (readonly [path: string, title: string])[];
 }
 
-/** A page without a script, that loads nothing. */
+/** A complete page that has no script and loads nothing. */
 export function htmlPage({ title, kind, heading, headline, main, links = [] }: HtmlPage): string {
   const navigation =
     links.length > 0 &&
@@ -101,7 +101,7 @@ h3{font-size:.95rem;margin:.8rem 0 .3rem}.columns{display:grid;grid-template-col
 thead th{color:var(--muted);font-size:.85rem}tbody th{font-weight:600;white-space:nowrap}
 ul{margin:0;padding-left:1.2rem}ul.runs{list-style:none;padding:0}ul.runs li{display:flex;gap:.7rem;margin:.35rem 0;align-items:baseline}`;
 
-/** Of the pages of `minos serve`. */
+/** Extra styles for the pages of `minos serve`. */
 const storeStyle = `
 nav{display:flex;gap:1.2rem;padding:.6rem 1.5rem;border-bottom:1px solid var(--line);background:var(--panel)}nav a,main a{color:inherit}
 .filter{display:flex;flex-wrap:wrap;gap:.6rem 1rem;align-items:end}label{display:inline-flex;flex-direction:column;font-size:.85rem;color:var(--muted)}

@@ -1,6 +1,6 @@
-// The report: one HTML file that a person opens at night to learn what broke, when and why. The viewer is built ahead of time from
-// `viewer/` (Vite, Preact, uPlot, and canvases of its own); this room puts a run's data into it. The file needs no network and no
-// server, and no value of a run can become markup in it.
+// The report: one HTML file that shows what broke, when and why. This folder puts a run's data into
+// the viewer, which is prebuilt from `viewer/` (Vite, Preact, uPlot, canvases). The file needs no
+// network, and no value of a run can become markup in it.
 export { writeReport, type ReportInput, type StreamedReport } from "./build.js";
 export {
   campaignsPage,

@@ -1,5 +1,6 @@
-// Bytes as letters that can stand in a script element: two of 91 printable characters carry 13 bits, so data grows by 23 % rather than by
-// base64's 33 %. The characters `<`, `>` and `&` are not among them: no data can end the element or begin a comment. No Node and no DOM.
+// Base 91 for data in a script element. Two characters hold 13 bits, so data grows by 23 % instead
+// of base64's 33 %. The alphabet lacks `<`, `>` and `&`, so no data can end the element or begin a
+// comment. The page imports this file: no Node, no DOM.
 
 const bitsOfPair = 13;
 const alphabet = Array.from({ length: 0x7f - 0x21 }, (_, place) => 0x21 + place).filter(
@@ -7,7 +8,7 @@ const alphabet = Array.from({ length: 0x7f - 0x21 }, (_, place) => 0x21 + place)
 );
 const base = alphabet.length;
 
-/** Letters that are made at once: a call of `fromCharCode` takes no more arguments than a stack holds. */
+/** Characters per call of `fromCharCode`, whose arguments must fit on the stack. */
 const lettersAtOnce = 0x4000;
 
 export function lettersOf(bytes: Uint8Array): string {
@@ -31,7 +32,7 @@ export function lettersOf(bytes: Uint8Array): string {
   const parts: string[] = [];
   for (let from = 0; from < codes.length; from += lettersAtOnce)
     parts.push(String.fromCharCode(...codes.subarray(from, from + lettersAtOnce)));
-  // Where the last pair has room for one byte more than there is, a letter that is no pair says so.
+  // An unpaired last character tells the reader to drop one byte of padding.
   return parts.join("") + (bytesIn(codes.length) > bytes.length ? surplus : "");
 }
 
@@ -41,13 +42,13 @@ function bytesIn(letters: number): number {
   return Math.floor((Math.floor(letters / 2) * bitsOfPair) / 8);
 }
 
-/** Throws a RangeError on anything that `lettersOf` does not write. */
+/** Decodes base 91. Throws a RangeError on a character outside the alphabet. */
 export function bytesOfLetters(text: string): Uint8Array<ArrayBuffer> {
   const valueOf = new Int16Array(128).fill(-1);
   for (const [value, code] of alphabet.entries()) valueOf[code] = value;
   const value = (place: number): number => {
     const found = valueOf[text.charCodeAt(place)] ?? -1;
-    if (found < 0) throw new RangeError(`letter ${place} of the report's data is none of its alphabet`);
+    if (found < 0) throw new RangeError(`letter ${place} of the report's data is not in its alphabet`);
     return found;
   };
   const bytes = new Uint8Array(bytesIn(text.length));

@@ -1,8 +1,8 @@
-// Orders that explain a key's answers, small: operations of a key take effect nearly in the order in which they were called, so an order is
-// told as steps through the key's own operations, most of them to the next one. No Node and no DOM: the page reads with this file.
+// Compresses linearizations. A key's operations take effect almost in order of call, so an order is
+// stored as small steps through them. The page imports this file: no Node, no DOM.
 import { ByteReader, ByteWriter } from "./bytes.js";
 
-/** Which operations each key has, by index, while they are counted one by one. */
+/** Records each operation's key, and its position among the operations of that key. */
 export class KeyPlaces {
   readonly #keyOf: number[] = [];
   readonly #placeOf: number[] = [];
@@ -15,7 +15,7 @@ export class KeyPlaces {
     this.#placeOf.push(place);
   }
 
-  /** The key of all these operations; null when they are of several, or of none. */
+  /** The key that all these operations share; null if there is none. */
   keyOf(operations: readonly number[]): number | null {
     const [first] = operations;
     const key = first === undefined ? undefined : this.#keyOf[first];

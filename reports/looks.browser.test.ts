@@ -1,5 +1,5 @@
-// Shows that the report can be read by everybody, wherever: in light and dark with enough contrast, on narrow screens, on paper, and that
-// whatever a run says stays text.
+// Tests that the report is readable in both themes, on narrow screens and on paper, and that a
+// run's values stay text.
 import { expect, test } from "vitest";
 import { describeInBrowser } from "./testing/browser-suite.js";
 import { sampleRun } from "./testing/sample-run.js";

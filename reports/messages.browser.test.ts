@@ -1,6 +1,4 @@
-// Shows that the space-time diagram works where people look at it: the story stands beside the lanes, keys go from event to event and
-// zoom, kinds can be switched, the same stands there as text, a hostile value stays text, and nothing overflows on a narrow screen or is
-// lost on paper. The trace is hand-written. Without a Chromium these tests are skipped, as in `report.browser.test.ts`, which says so.
+// Tests the space-time diagram in a browser, with a hand-written trace. Skipped without Chromium.
 import { expect, test } from "vitest";
 import { describeInBrowser } from "./testing/browser-suite.js";
 import type { OpenOptions } from "./testing/browser.js";
@@ -40,7 +38,7 @@ describeInBrowser("the space-time diagram in a browser", (suite) => {
     expect(await details.innerText()).toContain("n1 → n2, arrived after 50.0 ms (held by a cut): Accept 1.n1");
   });
 
-  test("kinds are switched, the story is not, and the same stands there as text", async () => {
+  test("topics can be hidden, the story stays, and the text shows the same events", async () => {
     const page = await open(lateAccept(true));
     const lines = page.locator("#messages line.message");
     expect(await lines.count()).toBe(2);
@@ -48,15 +46,15 @@ describeInBrowser("the space-time diagram in a browser", (suite) => {
     await expect.poll(async () => await lines.count()).toBe(1);
     await page.getByRole("checkbox", { name: "agreement" }).check();
     await page.getByText("The same as text").click();
-    // A browser tells of an opened section in a task of its own, after the click has been answered.
+    // The browser fires the toggle event in a later task than the click.
     await expect.poll(async () => await page.locator("#messages pre").innerText()).toContain("n2   ← n1  Accept 1.n1");
-    // A step brings its moment closer; what is out of sight is not in the story's column.
+    // Clicking a step zooms to it. Steps out of view leave the story's column.
     await page.locator("#messages .story button").last().click();
     await expect.poll(async () => await page.locator("#messages .story li").count()).toBe(1);
   });
 
 if (isNightly)
-  test("of a chosen event only what could have led to it is left, or what it could have led to, until all is asked for", async () => {
+  test("the diagram shows only the causes or effects of a chosen event, until it is reset", async () => {
     const page = await open(lateAccept(true));
     const lines = page.locator("#messages line.message");
     expect(await lines.count()).toBe(2);

@@ -1,5 +1,4 @@
-// Shows that the nodes' section works in a browser: what every node was at a moment follows a click, a key and the times in the logs, and a
-// hostile line of a log stays text.
+// Tests the section about nodes in a browser: choosing a moment, and hostile log lines.
 import { expect, test } from "vitest";
 import { describeInBrowser } from "./testing/browser-suite.js";
 import { sampleRun } from "./testing/sample-run.js";
@@ -40,14 +39,14 @@ describeInBrowser("the nodes in a browser", ({ open }) => {
   });
 
 if (isNightly)
-  test("whatever scrolls sideways on a narrow screen takes the focus, and nothing that does not", async () => {
+  test("exactly the elements that scroll sideways on a narrow screen are focusable", async () => {
     const counts = `(() => {
       const all = [...document.querySelectorAll(".scroll-x")];
       const wide = all.filter((one) => one.scrollWidth > one.clientWidth);
       return [wide.length, wide.filter((one) => one.tabIndex === 0).length, all.filter((one) => one.tabIndex === 0).length];
     })()`;
     const page = await open((sampleRun({ outcome: "stale read" })), { width: 390 });
-    // Asked from outside: the page's policy lets no text be run inside it.
+    // Poll from outside, because the page's policy forbids evaluating strings.
     const scrollers = async (): Promise<readonly number[]> => await page.evaluate<readonly number[]>(counts);
     const reachedOnNarrow = async (): Promise<boolean> => {
       const [wide = 0, , focusable] = await scrollers();

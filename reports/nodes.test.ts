@@ -1,5 +1,4 @@
-// Shows what becomes of status samples: the boot's are left out, a long run is thinned without losing a silence, CPU is a share between two
-// samples of one process, and two logs of one length with two hashes are told once.
+// Tests how status samples become time series and forks.
 import { expect, test } from "vitest";
 import { nodeNames, type NodeName } from "../cluster/index.js";
 import { gatherForks, gatherNodes, sinceLoad, type ReportStatusSample } from "./nodes.js";
@@ -34,7 +33,7 @@ test("an hour is thinned to some hundred points, and a silence of one sample is 
   expect(series?.stepsMs.reduce((sum, step) => sum + step, 0)).toBe(3_599_900);
 });
 
-test("CPU is told between two samples of one process, memory in MB, and neither where nobody looked", () => {
+test("CPU is computed between samples of one process, memory is in MB, and both are null if not measured", () => {
   const samples = [
     sample(n1, 0, 1, { cpu_time_ms: 10, resident_bytes: 40_000_000 }),
     sample(n1, 100, 2, { cpu_time_ms: 35, resident_bytes: 41_250_000 }),
@@ -47,7 +46,7 @@ test("CPU is told between two samples of one process, memory in MB, and neither 
   expect([other?.cpuPercent, other?.memoryMb]).toEqual([null, null]);
 });
 
-test("a node that answers and tells no decided entries is not shown as silent, and nothing is compared", () => {
+test("a node that reports no decided entries is not shown as silent, and nothing is compared", () => {
   const status = { node: n1, ready: true, groups: [{ group: 0, members: [n1, n2] }] };
   const samples = [n1, n2].flatMap((node) => [
     { time_ns: 0, node, status: { ...status, node } },
@@ -67,7 +66,7 @@ test("a node that answers and tells no decided entries is not shown as silent, a
   expect(gatherForks(samples)).toEqual([]);
 });
 
-test("different hashes of logs of one length are a fork, told once; equal ones are none", () => {
+test("logs of equal length are reported as one fork only if their hashes differ", () => {
   const forked = sample(n2, 20, 7);
   const status =
     forked.status === null
@@ -78,7 +77,7 @@ test("different hashes of logs of one length are a fork, told once; equal ones a
   expect(gatherForks([sample(n1, 10, 7), sample(n2, 20, 7), sample(n1, 30, 8)])).toEqual([]);
 });
 
-test("at a moment each node is what it last said, and behind what any of its group had decided by then", () => {
+test("a node's state at a moment is its latest sample, and its lag is relative to its group", () => {
   const all = readSeries(
     gatherNodes([sample(n1, 0, 5), sample(n1, 100, 9), sample(n2, 50, 5), sample(n2, 150, 6), sample(n2, 250, null)]),
   );

@@ -1,30 +1,30 @@
-// What each node said of itself over time, from the status samples, thinned so that an hour is no larger than a minute; and moments at which
-// two nodes of a group told different logs of equal length. Pure.
+// Turns status samples into a time series for each node, downsampled to a fixed size. Also finds
+// forks: two nodes of a group that report different logs of equal length. Pure.
 import { ReasonTally, type CountedReason, type TimeNs } from "../history/index.js";
 import { grouped } from "../checker/index.js";
 import type { StatusSample } from "../cluster/index.js";
 
-/** One line of `nodes/<n>/status.jsonl`, as far as the report needs it; CPU time and memory where they were looked at. */
+/** The fields of a line in `nodes/<n>/status.jsonl` that the report needs. */
 export type ReportStatusSample = Pick<StatusSample, "time_ns" | "node" | "status"> &
   Partial<Pick<StatusSample, "error" | "cpu_time_ms" | "resident_bytes">>;
 
-/** Columns, one place a sample. Times are whole milliseconds, each as the difference from the one before. */
+/** A node's samples as columns. Times are whole milliseconds since the previous sample. */
 export interface NodeSeries {
   readonly node: string;
   readonly group: number | null;
   readonly stepsMs: readonly number[];
-  /** Places of the samples to which it gave no answer. */
+  /** Indices of the samples that the node did not answer. */
   readonly silentAt: readonly number[];
-  /** Why it gave none, over all samples. */
+  /** Why it did not answer, counted over all samples. */
   readonly silences: readonly CountedReason[];
-  /** Entries that it knew to be decided; null where it did not say. Null for all: the system tells no such number. */
+  /** Decided entries. An item, or the whole column, is null if the system did not report it. */
   readonly decided: readonly (number | null)[] | null;
-  /** Share of one processor since the sample before, in percent; null where nobody looked. */
+  /** Percent of one processor since the previous sample; null if not measured. */
   readonly cpuPercent: readonly (number | null)[] | null;
   readonly memoryMb: readonly (number | null)[] | null;
 }
 
-/** Two nodes of a group had decided equally many entries, and not the same ones. */
+/** Two nodes of a group decided the same number of entries, but different ones. */
 export interface ForkRecord {
   readonly group: number;
   readonly decided: number;
@@ -36,7 +36,7 @@ export interface ForkRecord {
 const pointsWanted = 400;
 const forksLimit = 20;
 
-/** Before the load begins the clock has another zero: such samples would stand at moments that they are not of. */
+/** Drops the samples from before the load, because their clock had another origin. */
 export function sinceLoad<Sample extends Pick<StatusSample, "time_ns" | "node">>(
   samples: readonly Sample[],
 ): readonly Sample[] {
@@ -65,7 +65,7 @@ function silencesOf(samples: readonly ReportStatusSample[]): NodeSeries["silence
   return tally.rows;
 }
 
-/** Every so many, and wherever a node falls silent or answers again. */
+/** Keeps every nth sample, and those at which a node falls silent or answers again. */
 function thinned(samples: readonly ReportStatusSample[]): readonly ReportStatusSample[] {
   const step = Math.ceil(samples.length / pointsWanted);
   return samples.filter((sample, at) => {
@@ -98,7 +98,7 @@ function seriesOf(node: string, samples: readonly ReportStatusSample[]): Omit<No
   };
 }
 
-/** A new process begins at zero: what it used before its first sample is not known. */
+/** Percent of a processor between two samples; null across a restart, which resets the counter. */
 function cpuShare(before: ReportStatusSample | undefined, sample: ReportStatusSample): number | null {
   const [from, to] = [before?.cpu_time_ms, sample.cpu_time_ms];
   if (before === undefined || typeof from !== "number" || typeof to !== "number" || to < from) return null;
@@ -106,7 +106,7 @@ function cpuShare(before: ReportStatusSample | undefined, sample: ReportStatusSa
   return ms <= 0 ? null : Math.round(((to - from) / ms) * 1000) / 10;
 }
 
-/** Samples are far apart: none found is no proof. The agreement checker compares the logs themselves. */
+/** Finds forks in the samples. It can miss some; the agreement checker compares whole logs. */
 export function gatherForks(samples: readonly ReportStatusSample[]): readonly ForkRecord[] {
   const seen = new Map<string, { readonly node: string; readonly hash: string }>();
   const forks = new Map<string, ForkRecord>();

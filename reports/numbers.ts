@@ -1,10 +1,10 @@
-// Numbers of very different sizes, small: each is a symbol, which says how large it is to a quarter of its power of two, and the bits
-// below, which nothing can predict. Symbols repeat and deflate well; the bits are noise and are kept apart, as they are.
+// Compresses numbers of very different sizes. Each becomes a symbol (its exponent and next two
+// bits) and its low bits. Symbols deflate well. The low bits are noise, so they are stored apart.
 import { ByteReader, ByteWriter } from "./bytes.js";
 
 /** Below this a number is its own symbol. */
 const plain = 8;
-/** Stands before the symbol of a number below zero. */
+/** Precedes the symbol of a negative number. */
 const negative = 255;
 /** How many bits are written or read at once, so that shifts stay within 32. */
 const bitsAtOnce = 16;
@@ -65,11 +65,11 @@ class BitReader {
   }
 }
 
-/** Writes safe integers, most of them not below zero. */
+/** Writes safe integers. Negative ones cost an extra byte. */
 export class NumberWriter {
   readonly symbols = new ByteWriter();
   readonly bits = new BitWriter();
-  /** Bits kept below the leading one: all, or so many that the number is rounded. */
+  /** Bits kept below the leading one. Longer numbers are rounded. */
   readonly #precision: number;
 
   constructor(precision = 53) {
@@ -77,7 +77,7 @@ export class NumberWriter {
   }
 
   write(value: number): void {
-    if (!Number.isSafeInteger(value)) throw new RangeError(`${value} is no safe integer`);
+    if (!Number.isSafeInteger(value)) throw new RangeError(`${value} is not a safe integer`);
     if (value < 0) {
       this.symbols.byte(negative);
       this.write(-value - 1);
@@ -96,7 +96,7 @@ export class NumberWriter {
     this.bits.write(Math.floor(low / 2 ** dropped), below - dropped);
   }
 
-  /** For numbers on both sides of zero. */
+  /** Writes in zigzag form, for columns in which negative numbers are common. */
   signed(value: number): void {
     this.write(value >= 0 ? value * 2 : -value * 2 - 1);
   }
@@ -107,7 +107,7 @@ function exponentOf(value: number): number {
   return 31 + exponentOf(Math.floor(value / 0x80000000));
 }
 
-/** Reads what a NumberWriter of the same precision wrote. A rounded number is in the middle of those that it may have been. */
+/** Reads what a NumberWriter of the same precision wrote. Rounded numbers return as midpoints. */
 export class NumberReader {
   readonly #symbols: ByteReader;
   readonly #bits: BitReader;

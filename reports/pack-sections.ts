@@ -1,5 +1,5 @@
-// Packs sections as they grow: whatever is longer than a chunk is deflated at once, so that a long history costs the memory of what it
-// deflates to. Each chunk is deflated twice, with matches and by the frequency of its bytes alone: noise has matches that cost more than they save.
+// Deflates sections chunk by chunk as they grow, so that a long history needs little memory. It
+// also tries Huffman coding alone, because matches in noise cost more than they save.
 import { constants, deflateRawSync, inflateRawSync } from "node:zlib";
 import { ByteWriter } from "./bytes.js";
 import { deflatedChunk, joinChunks, readChunks, storedChunk } from "./sections.js";
@@ -29,7 +29,6 @@ export class SectionPacker {
     return this.#sections[section] ?? { chunks: [] };
   }
 
-  /** Adds to a section. */
   add(section: number, raw: Uint8Array): void {
     const { chunks } = this.#packed(section);
     for (let at = 0; at < raw.length; at += chunkBytes) {
@@ -38,7 +37,7 @@ export class SectionPacker {
     }
   }
 
-  /** Empties the writers that are as long as a chunk; with `all`, every one. Their sections are counted from `first`. */
+  /** Packs and clears the writers that hold a full chunk, or all. Sections count from `first`. */
   drain(writers: readonly ByteWriter[], first: number, all: boolean): void {
     for (const [place, writer] of writers.entries()) {
       if (!all && writer.length < chunkBytes) continue;
@@ -47,7 +46,6 @@ export class SectionPacker {
     }
   }
 
-  /** The whole data. */
   join(): Uint8Array {
     const writer = new ByteWriter();
     writer.unsigned(this.#sections.length);
@@ -64,7 +62,7 @@ export class SectionPacker {
   }
 }
 
-/** The sections of a report's data, for tests and tools: the page inflates by itself. */
+/** Inflates the sections of a report's data in Node. The page uses `read-page.ts`. */
 export function unpackSections(data: Uint8Array): readonly Uint8Array[] {
   return readChunks(data).map((chunks) =>
     joinChunks(chunks.map((chunk) => ({ chunk, bytes: chunk.deflated ? inflateRawSync(chunk.bytes) : chunk.bytes }))),

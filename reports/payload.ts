@@ -1,5 +1,5 @@
-// What travels into the page: one JSON document (small) and the sections of the operation columns (large), each deflated, joined and in
-// letters (`letters.ts`). The page is told everything through this value and nothing else.
+// All the data that the page gets: a small JSON document and the large columns of operations. Each
+// section is deflated; then they are joined and encoded by `letters.ts`.
 import type { JsonValue, Reading, TimeNs } from "../history/index.js";
 import type { CheckerResult, KeyResult, Measure, MeasureWords, Verdict } from "../checker/index.js";
 import type { Fault } from "../nemesis/index.js";
@@ -11,7 +11,7 @@ export const payloadVersion = 3;
 /** Id of the script element that carries the payload. */
 export const payloadElement = "minos-data";
 
-/** What the report needs of a plan; `Plan` of campaign/ is one. */
+/** The part of campaign/'s `Plan` that the report needs. */
 export interface ReportPlan {
   readonly name: string;
   readonly system: string;
@@ -37,18 +37,18 @@ export interface ReportPlan {
 
 /** How the page's nanoseconds stand for the times of a history: `time = origin + ns / scale`. */
 export interface PageClock {
-  /** Of the history: nanoseconds, or numbers of lines or of events. */
+  /** The history's unit: nanoseconds, line numbers or event numbers. */
   readonly unit: Reading["clock"];
   readonly scale: number;
   readonly origin: number;
 }
 
-/** What is known of a history that came as a file: not how it came about. */
+/** Replaces the plan for a history that was read from a file. */
 export interface RecordedFile {
   readonly on: "file";
   readonly name: string;
   readonly build: null;
-  /** On what the verdict rests, a few words each. */
+  /** The assumptions behind the verdict, a few words each. */
   readonly assumed: readonly string[];
   readonly clock: PageClock;
 }
@@ -57,7 +57,7 @@ export function isRecorded(plan: ReportPlan | RecordedFile): plan is RecordedFil
   return "assumed" in plan;
 }
 
-/** One fault of the run, its events gathered. Times are null where that stage was never reached. */
+/** One fault with its events. A time is null if the fault never reached that stage. */
 export interface FaultRecord {
   readonly fault: number;
   readonly kind: string;
@@ -79,12 +79,12 @@ export interface PhaseRecord {
   readonly toNs: TimeNs;
 }
 
-/** What a node said of one of its groups from a moment on, until its next record. */
+/** A node's reported role in a group, valid until its next record. */
 export interface LeaderRecord {
   readonly timeNs: TimeNs;
   /** `leader`: it says it leads; `follower`: it does not; `silent`: it gave no answer. */
   readonly role: "leader" | "follower" | "silent";
-  /** Whom it believes to lead. */
+  /** The leader according to this node. */
   readonly leader: string | null;
   readonly ballot: string;
 }
@@ -119,11 +119,11 @@ export interface LogExcerpt {
   readonly node: string;
   readonly title: string;
   readonly lines: readonly string[];
-  /** When each line was written, on the run's clock; absent where nobody knows. */
+  /** When each line was written, on the run's clock; absent if unknown. */
   readonly timesNs?: readonly TimeNs[];
 }
 
-/** A key's result; its linearization travels as a section of its own, and only its length stands here. */
+/** A key's result. Its linearization is stored in a separate section. */
 export interface PayloadKeyResult extends Omit<KeyResult, "linearization"> {
   readonly linearizationLength: number | null;
 }

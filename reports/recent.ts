@@ -1,4 +1,5 @@
-// What was lately seen is likely to be seen again: lists that writer and reader keep alike, so that a place in them says a number.
+// Predictors for compression. Writer and reader update them in the same way, so a small index or
+// difference can replace a number.
 
 /** Numbers by when they were last used, the latest first. */
 export class Recent {
@@ -13,7 +14,7 @@ export class Recent {
     return this.#numbers.length;
   }
 
-  /** -1 where it is not among them. */
+  /** The index of a number, or -1. */
   placeOf(number: number): number {
     return this.#numbers.indexOf(number);
   }
@@ -24,7 +25,7 @@ export class Recent {
     return number;
   }
 
-  /** Puts a new one first; the one that was not used for longest leaves a full list. */
+  /** Puts a new number first. A full list drops its least recently used number. */
   add(number: number): void {
     this.#numbers.unshift(number);
     if (this.#numbers.length > this.#limit) this.#numbers.pop();
@@ -44,7 +45,7 @@ export class Recent {
   }
 }
 
-/** Numbers that change places with the one before them whenever they are used: soon the most frequent stand first, and stay there. */
+/** A list in which each use moves a number one place forward, so frequent numbers come first. */
 export class Frequent {
   readonly #numbers: number[] = [];
   readonly #places = new Map<number, number>();
@@ -62,7 +63,7 @@ export class Frequent {
     this.#numbers.push(number);
   }
 
-  /** The number at a place, which is one place nearer to the front from now on. */
+  /** Returns the number at an index and moves it one place forward. */
   use(place: number): number {
     const number = this.#numbers[place];
     if (number === undefined) throw new RangeError("the report's data points past the end of a list");
@@ -82,8 +83,9 @@ const farOff = 100;
 const missLimit = 1e6;
 
 /**
- * Positions in a few logs, told by key: keys of one replication group count along one log, but nobody says which keys those are. Each key
- * follows the slot that came nearest to its positions so far; slots that many keys follow are nearer, so keys of a group come together.
+ * Predicts the next log position of a key.
+ * The keys of a replication group share a log, but the groups are unknown. Each key follows the
+ * slot that has predicted it best. Shared slots predict better, so a group's keys converge.
  */
 export class Positions {
   readonly #heads = new Float64Array(slots);
@@ -98,7 +100,7 @@ export class Positions {
   #of(key: number): Float64Array {
     let missed = this.#missed.get(key);
     if (missed === undefined) {
-      // Keys start apart: from one slot for all, no two groups would ever part.
+      // Keys start in different slots. Groups that started in one slot would never separate.
       missed = new Float64Array(slots).fill(farOff);
       missed[key % slots] = 0;
       this.#missed.set(key, missed);

@@ -1,5 +1,5 @@
-// The page of a history that came as a file says of times only what the file says, and gives the operations back as they were: lines where
-// it has no times, steps that are too short for a run's clock, a clock that began long before.
+// Tests that the report of a history file keeps the file's own times: line numbers, very short
+// steps, or a distant origin.
 import { expect, test } from "vitest";
 import { judge, type Verdict } from "../checker/index.js";
 import { readHistory, type HistoryDocument } from "../history/index.js";
@@ -43,7 +43,7 @@ test.each([
     "2.00 s",
     "7002 s",
   ],
-])("%s: the page tells them as they are, and its export is judged as the file", (_, text, certain, apart, tick) => {
+])("%s: the page prints them unchanged, and its export gets the file's verdict", (_, text, certain, apart, tick) => {
   const document = read(text);
   const verdict = judged(document);
   const { events, model, initial, reading } = document;

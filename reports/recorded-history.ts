@@ -1,5 +1,6 @@
-// A recorded history as a report. The page thinks in nanoseconds since a run began; a file may know lines only, or have a clock that began
-// long before or counts in steps of its own. So its times are stretched for the page, which prints them as the file has them.
+// Turns a recorded history into a report. The page counts nanoseconds from the start of a run, but
+// a file may have only line numbers, or another origin or unit. So its times are shifted and
+// scaled, and the page converts them back when it prints them.
 import type { HeaderEvent, HistoryEvent, JsonValue, Reading, TimeNs } from "../history/index.js";
 import type { Verdict } from "../checker/index.js";
 import type { ReportInput } from "./encode-payload.js";
@@ -8,11 +9,11 @@ import type { PageClock, RecordedFile } from "./payload.js";
 export interface RecordedHistory {
   /** The file's name. */
   readonly name: string;
-  /** On what the verdict rests, a few words each. */
+  /** The assumptions behind the verdict, a few words each. */
   readonly assumed: readonly string[];
   readonly clock: Reading["clock"];
   readonly events: readonly HistoryEvent[];
-  /** Null: none judged it. */
+  /** Null if no model judged it. */
   readonly model: string | null;
   readonly initial: JsonValue;
   readonly keyed: boolean;
@@ -21,7 +22,7 @@ export interface RecordedHistory {
   readonly rerun: string;
 }
 
-/** The page tells moments apart that are a microsecond from each other. */
+/** Nanoseconds on the page for one step of the file. The page resolves only microseconds. */
 const perStep = 1e6;
 
 function clockOf(unit: Reading["clock"], events: readonly HistoryEvent[]): PageClock {

@@ -1,5 +1,4 @@
-// Shows that the report tells in a browser what happened: verdict, reasons, faults, keys, test strength, opened from a file, without a network. The
-// viewer is built from the sources and filled with made-up runs.
+// Opens reports of synthetic runs in a browser, from a file and offline, and checks their sections.
 import { expect, test } from "vitest";
 import { describeInBrowser } from "./testing/browser-suite.js";
 import { sampleRun } from "./testing/sample-run.js";
@@ -51,7 +50,7 @@ describeInBrowser("the report in a browser", ({ open, openText, text, viewer, cl
     expect(items[0]).toMatch(/^(get|put|cas)/);
   });
 
-  test("each fault tells its four times and opens its evidence", async () => {
+  test("each fault shows its four times and opens its evidence", async () => {
     const page = await open({ outcome: "valid", loadSeconds: 12 });
     const row = page.locator("#faults tbody tr").first();
     const cells = await row.locator("td.number").allInnerTexts();
@@ -60,7 +59,7 @@ describeInBrowser("the report in a browser", ({ open, openText, text, viewer, cl
     await expect.poll(async () => await page.locator(".evidence").innerText()).toContain('"signal": "SIGKILL"');
   });
 
-  test("each confirmed heal tells how long clients waited after it", async () => {
+  test("each confirmed heal shows how long clients waited after it", async () => {
     const run = sampleRun({ outcome: "valid", loadSeconds: 12 });
     const page = await open(run);
     const rows = await page.locator("#recovery tbody tr").allInnerTexts();

@@ -1,5 +1,5 @@
-// The sections of a report's data on their way into the page: each is a list of chunks, deflated where that makes them smaller. Read here
-// without Node and without the DOM; `pack-sections.ts` writes them.
+// Reads the sections that `pack-sections.ts` writes. Each is a list of chunks, deflated if that
+// makes them smaller. The page imports this file: no Node, no DOM.
 import { ByteReader } from "./bytes.js";
 
 export const storedChunk = 0;
@@ -7,9 +7,9 @@ export const deflatedChunk = 1;
 
 export interface Chunk {
   readonly deflated: boolean;
-  /** As it travels. */
+  /** The stored bytes. */
   readonly bytes: Uint8Array;
-  /** Of what it stands for, bytes. */
+  /** The inflated length in bytes. */
   readonly length: number;
 }
 
@@ -29,7 +29,7 @@ export function readChunks(data: Uint8Array): readonly (readonly Chunk[])[] {
   return sections;
 }
 
-/** A section in one piece, from chunks that were inflated meanwhile. */
+/** Joins inflated chunks into one section. */
 export function joinChunks(chunks: readonly { readonly chunk: Chunk; readonly bytes: Uint8Array }[]): Uint8Array {
   const whole = new Uint8Array(chunks.reduce((sum, { chunk }) => sum + chunk.length, 0));
   let at = 0;

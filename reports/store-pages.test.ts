@@ -1,5 +1,5 @@
-// Shows that the pages of a store tell what is asked for and no more, and that no value of a run can become markup in them. Pure; the pages are
-// looked at in a browser by campaign/store-server.browser.test.ts.
+// Tests the filters, content and escaping of a store's pages. test/serve.browser.test.ts opens them
+// in a browser.
 import { expect, test } from "vitest";
 import { boundOf, measurePart, measureRun } from "../checker/index.js";
 import {
@@ -71,7 +71,7 @@ test.each([
   expect(filterRuns(runs, { ...anything, ...asked }).map(({ id }) => id)).toEqual(ids);
 });
 
-test("a list is cut into pages that lead to one another with what was asked for", () => {
+test("a long list has pages whose links keep the filters", () => {
   const many = Array.from({ length: 250 }, (_, at) => run(`a/${at}`));
   const page = runsPage(many, { ...anything, workload: "register" }, 2);
   expect(page.match(/<input type="checkbox"/g)).toHaveLength(100);
@@ -81,7 +81,7 @@ test("a list is cut into pages that lead to one another with what was asked for"
   expect(runsPage(many, anything, 99)).toContain("page 3 of 3");
 });
 
-test("an empty list says whether the store or the question is why", () => {
+test("an empty list says whether the store is empty or no run matches", () => {
   expect(runsPage([], anything, 1)).toContain("The store holds no run yet.");
   expect(runsPage(runs, { ...anything, seed: "77" }, 1)).toContain("No run matches these filters.");
 });
@@ -101,7 +101,7 @@ const page = (more: Partial<ListedRun>) => ({
   files: [{ path: "report.html", bytes: 10 }],
 });
 
-test("a run tells its floors and latencies, and leads to its report only where there is one", () => {
+test("a run shows its floors and latencies, and links to its report if it has one", () => {
   const text = runPage(page({}));
   expect(text).toContain("5,474 (at least 1,500)");
   expect(text).toContain("12 (at most 2,000)");
@@ -112,7 +112,7 @@ test("a run tells its floors and latencies, and leads to its report only where t
   expect(runPage({ ...page({}), files: [] })).not.toContain(">Report<");
 });
 
-test("two runs are told side by side, and only what differs is marked", () => {
+test("two runs appear side by side, and only differences are marked", () => {
   const text = comparePage(page({}), { ...page({ seed: 7 }), latencies: { put: { p50_ms: 2.5, p99_ms: 40 } } });
   expect(text).toMatch(/<tr class="differs"><th scope="row">seed<\/th><td>1<\/td><td>7<\/td>/);
   expect(text).toMatch(/<tr class="differs"><th scope="row">put, p99 \(ms\)<\/th><td>30<\/td><td>40<\/td>/);
@@ -143,7 +143,7 @@ test("no value of a run becomes markup", () => {
   ];
   for (const text of pages) {
     expect(text).not.toContain("<script");
-    // It stands there, as text.
+    // The value appears, as text.
     expect(text).toMatch(/&lt;script&gt;|%3Cscript%3E/);
   }
 });

@@ -1,5 +1,5 @@
-// The pages of `minos serve`: the runs of a store, one run, two runs side by side, its campaigns, and its violations. Pure: values in, HTML out.
-// Forms and links alone, no script.
+// The pages of `minos serve`: all runs, one run, a comparison, campaigns and violations. Pure. They
+// use only forms and links.
 import { measureWords, type Measure } from "../checker/index.js";
 import { htmlPage, markup, section, table, wide, type Content, type Html } from "./html.js";
 
@@ -8,7 +8,7 @@ type Valid = boolean | "unknown" | null;
 export interface ListedRun {
   /** Its path in the store, with `/`: `register/20261122T194530.123Z`. */
   readonly id: string;
-  /** Milliseconds since 1970; null: its folder's name is no time. */
+  /** Milliseconds since 1970; null if the folder's name is not a time. */
   readonly startedMs: number | null;
   /** Null: it has no verdict. It is under way, or ended before it was judged. */
   readonly valid: Valid;
@@ -29,12 +29,12 @@ export interface ListedRun {
     readonly fail: number;
     readonly info: number;
   } | null;
-  /** The campaign that it is of, by its path in the store. */
+  /** The path of its campaign in the store. */
   readonly campaign: string | null;
 }
 
 export const filterNames = ["verdict", "workload", "nemesis", "on", "mutant", "seed", "campaign", "text"] as const;
-/** What is asked of the list; empty: everything. */
+/** Filters of the list. An empty string matches every run. */
 export type RunFilter = Readonly<Record<(typeof filterNames)[number], string>>;
 const runsAPage = 100;
 
@@ -51,7 +51,7 @@ const looks: Readonly<Record<string, Look>> = {
 };
 const lookOf = (valid: Valid): Look => looks[String(valid)] ?? noVerdict;
 
-/** What can be asked of a run, by the names of the filter. */
+/** A run's value for each filter. */
 const answers: Readonly<Record<Exclude<keyof RunFilter, "text">, (run: ListedRun) => string>> = {
   verdict: ({ valid }) => lookOf(valid).word,
   workload: ({ workload }) => workload,
@@ -62,7 +62,7 @@ const answers: Readonly<Record<Exclude<keyof RunFilter, "text">, (run: ListedRun
   campaign: ({ campaign }) => campaign ?? "none",
 };
 
-/** The runs that agree with all that is asked; `text` is looked for in everything that the list shows. */
+/** The runs that match all filters. `text` searches the id, the title and the summary. */
 export function filterRuns<Run extends ListedRun>(runs: readonly Run[], filter: RunFilter): readonly Run[] {
   const text = filter.text.toLowerCase();
   return runs.filter(
@@ -156,7 +156,7 @@ export function runPage({ run, violations, unknown, warnings, strength, latencie
       violations.map((one) => `${one.class}: ${one.sentence}`),
     ),
     list(
-      "Why nothing is known",
+      "Why the verdict is unknown",
       unknown.map(({ sentence }) => sentence),
     ),
     list("Warnings", warnings),
@@ -213,7 +213,7 @@ function latencyFigures({ latencies }: ComparedRun): Figures {
   return Object.fromEntries(all) as Figures;
 }
 
-/** What is told fault by fault has no counterpart in another run. */
+/** The measures of test strength, except those of single faults, which differ between runs. */
 function strengthFigures({ strength }: ComparedRun): Figures {
   return Object.fromEntries(
     strength
@@ -222,7 +222,7 @@ function strengthFigures({ strength }: ComparedRun): Figures {
   );
 }
 
-/** One column a run; with two, a line whose figures differ is marked. */
+/** A table with one column for each run. Rows that differ are marked. */
 function figuresOf(runs: readonly ComparedRun[]): Html {
   const body = (title: string, figures: (run: ComparedRun) => Figures): Content => {
     const all = runs.map(figures);
@@ -237,7 +237,7 @@ function figuresOf(runs: readonly ComparedRun[]): Html {
   const heads = runs.map(({ run }) => markup`<th scope="col"><a href="/runs/${pathOf(run.id)}">${run.id}</a></th>`);
   return wide(
     "Figures",
-    markup`<table class="figures"><thead><tr><th></th>${heads}</tr></thead>${body("plan and outcome", planFigures)}${body("latency", latencyFigures)}${body("how hard it looked (what was asked)", strengthFigures)}</table>`,
+    markup`<table class="figures"><thead><tr><th></th>${heads}</tr></thead>${body("plan and outcome", planFigures)}${body("latency", latencyFigures)}${body("test strength (required value)", strengthFigures)}</table>`,
   );
 }
 

@@ -1,5 +1,4 @@
-// Shows that the timeline can be used by wheel, mouse and keys, that operations are found, and that runs of all sizes open: without an
-// operation, with one, cut off in the middle, with many. Made-up runs in headless Chromium.
+// Tests the timeline in Chromium: wheel, mouse, keys, search, and runs of all sizes.
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
 import type { ReportInput } from "./build.js";
@@ -7,7 +6,7 @@ import { describeInBrowser, spanOf, viewOf } from "./testing/browser-suite.js";
 import { sampleRun } from "./testing/sample-run.js";
 import { isNightly } from "../test/testing/cases.js";
 
-/** Where an operation is drawn while lanes are processes: the page's own geometry, as far as a reader can measure it. */
+/** Where an operation is drawn when the lanes are processes. */
 async function placeOf(page: Page, thread: number, ns: number): Promise<{ readonly x: number; readonly y: number }> {
   const box = await page.locator(".scroller canvas").first().boundingBox();
   if (box === null) throw new Error("the timeline is not shown");
@@ -51,7 +50,7 @@ describeInBrowser("the timeline in a browser", ({ open, close }) => {
   });
 
 if (isNightly)
-  test("the page still scrolls, both ways, when the wheel turns over a timeline that the pointer did not seek", async () => {
+  test("the wheel keeps scrolling the page when the timeline slides under the pointer", async () => {
     const page = await open({ outcome: "valid", loadSeconds: 12 });
     await page.mouse.move(700, 600);
     const whole = await viewOf(page);

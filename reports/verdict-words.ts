@@ -1,10 +1,10 @@
-// A verdict in words for its first line: what a valid or unknown one means, without the word that stands above it anyway.
+// The names, signs and headline sentences of verdicts.
 import type { CheckerResult, UnknownReason, Verdict } from "../checker/index.js";
 
-/** What each kind of reason means; the reasons themselves stand below it. */
+/** The headline for each reason of an unknown verdict. */
 const meanings: Readonly<Record<UnknownReason["code"], string>> = {
   vacuous: "Nothing wrong was found, but the run did not see what it had to see: it proves nothing.",
-  weak: "Nothing wrong was found, but the run asked too little for that to mean much.",
+  weak: "Nothing wrong was found, but the test was too weak for that to mean much.",
   budget: "Nothing wrong was found so far: the checker ran out of its budget before it had judged everything.",
   starved: "The machine had no time for this run: it says nothing about the system.",
   interrupted: "Nothing wrong was found before the run was cut short.",
@@ -16,8 +16,8 @@ const meanings: Readonly<Record<UnknownReason["code"], string>> = {
   "not-applicable": "The model does not fit this history.",
 };
 
-/** Its checkers may have lost what a report does not show. */
-type Told = Pick<Verdict, "valid" | "unknown" | "counts" | "summary"> & {
+/** The fields that a verdict and its copy in a report share. */
+type Summarized = Pick<Verdict, "valid" | "unknown" | "counts" | "summary"> & {
   readonly checkers: readonly (Pick<CheckerResult, "details"> & { readonly keys?: readonly unknown[] })[];
 };
 
@@ -26,8 +26,8 @@ function sentenceIn(details: CheckerResult["details"]): string | null {
   return typeof details.sentence === "string" ? details.sentence : null;
 }
 
-/** Of a verdict without a violation. */
-export function meaningOf({ valid, unknown, counts, checkers, summary }: Told): string {
+/** The headline of a verdict without a violation. */
+export function meaningOf({ valid, unknown, counts, checkers, summary }: Summarized): string {
   const [first] = unknown;
   if (valid !== true) return first === undefined ? summary : meanings[first.code];
   const keys = Math.max(0, ...checkers.map((checker) => checker.keys?.length ?? 0));
@@ -37,17 +37,17 @@ export function meaningOf({ valid, unknown, counts, checkers, summary }: Told): 
   return [`${counts.operations} operations${on} are consistent.`, ...own].join(" ");
 }
 
-/** A verdict's sign in a box of 48: a disc with a tick, an octagon with a cross, a triangle with a question mark. */
+/** The verdicts' signs, 48 units wide: a tick, a cross and a question mark, each on a shape. */
 export const signPaths = {
   true: { shape: "M2 24 a22 22 0 1 0 44 0 a22 22 0 1 0 -44 0 z", mark: "M14 25 l7 7 l14 -15" },
   false: { shape: "M15 2 h18 l13 13 v18 l-13 13 h-18 l-13 -13 v-18 z", mark: "M16 16 l16 16 M32 16 l-16 16" },
   unknown: { shape: "M24 3 L46 43 H2 z", mark: "M19 22 c0 -7 11 -7 11 -0.5 c0 4 -5.5 4.5 -5.5 9 M24.5 36.5 v0.01" },
 } as const;
 
-/** The name of a verdict, as it stands at the beginning of a page. */
+/** The name of a verdict in a heading. */
 export const verdictTitles = { true: "Valid", false: "Violation", unknown: "Unknown" } as const;
 
-/** Classes of what broke, or kinds of reasons why the verdict is unknown; each once. */
+/** The distinct classes of the violations, or else the reason codes of an unknown verdict. */
 export function kindsOf({
   valid,
   violations,

@@ -1,5 +1,4 @@
-// Shows that the report lets a reader go through the order that explains a key's answers until one has no place in it, and says which weaker
-// promises the key still kept. The run is made up; its explanation is what the checker would give of it.
+// Tests stepping through a partial linearization, and the table of weaker guarantees.
 import { expect, test } from "vitest";
 import type { Explanation } from "../checker/index.js";
 import type { ReportInput } from "./index.js";
@@ -59,7 +58,7 @@ describeInBrowser("why", ({ open }) => {
     await expect.poll(async () => (await viewOf(page)).pinned).toBe(newer);
   });
 
-  test("tells which weaker promises held, were broken, or are not known, each in words", async () => {
+  test("shows which weaker guarantees held, were broken or are unknown", async () => {
     const page = await open(explained());
     expect(await page.locator(".promises h4").innerText()).toBe("What still held on this key: monotonic writes");
     const rows = await page.locator(".promises tbody tr").allInnerTexts();

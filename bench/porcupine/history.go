@@ -11,8 +11,8 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// A history file is JSON Lines: a header, then one operation a line. Values of registers are small integers (the initial value is
-// 0), those of kv strings (initially empty).
+// A history file is JSON Lines: a header, then one operation per line. Registers hold small
+// integers (initially 0). kv holds strings (initially empty).
 type header struct {
 	Model string `json:"model"`
 }
@@ -28,7 +28,7 @@ type operation struct {
 	Text string `json:"text"`
 	// Nanoseconds, or positions; only their order counts.
 	Call int64 `json:"call"`
-	// Absent: nobody knows whether it happened.
+	// Absent if the outcome is unknown.
 	Return *int64 `json:"return"`
 }
 
@@ -66,7 +66,7 @@ func readHistory(path string) (history, error) {
 		if err != nil {
 			return history{}, err
 		}
-		// An operation of unknown outcome stays open to the end; there it changes nothing that anybody sees.
+		// An operation of unknown outcome stays open to the end, where it has no visible effect.
 		end := int64(math.MaxInt64)
 		if one.Return != nil {
 			end = *one.Return

@@ -1,10 +1,9 @@
-// Runs Porcupine over history files, for `npm run bench:checker` to put beside this project's checker. The models are our own; only
-// Porcupine itself is imported.
+// Runs Porcupine on history files, for `npm run bench:checker`. The models are our own.
 //
 //	go run . -timeout 30s -limit-mb 4096 -repeat 5 FILE…
 //
-// prints one JSON document: for each file the verdict, the milliseconds of each repetition (reading the file excluded) and the most
-// memory that the process held. A file that passes a limit is not repeated, and past the memory limit the process ends.
+// prints one JSON document with each file's verdict, times in ms (without reading) and peak memory.
+// A file that exceeds a limit is not repeated. Exceeding the memory limit ends the process.
 package main
 
 import (
@@ -110,7 +109,7 @@ func watchMemory(stop <-chan struct{}, peak *atomic.Uint64, report func(megabyte
 	}
 }
 
-// look returns the megabytes that the Go runtime holds now, what it gave back to the kernel not counted.
+// look returns the megabytes that the Go runtime holds and has not returned to the kernel.
 func look(peak *atomic.Uint64) float64 {
 	samples := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
 	metrics.Read(samples)

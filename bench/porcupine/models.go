@@ -8,8 +8,8 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// A register of small integers with get, put and compare-and-set, as etcd's keys are. `not` is a compare-and-set that was refused
-// without saying what it found.
+// A register of small integers with get, put and compare-and-set, like a key of etcd. `not` is a
+// refused compare-and-set that did not report the value.
 type registerKind uint8
 
 const (

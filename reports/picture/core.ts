@@ -1,5 +1,5 @@
-// The counterexample in a picture: its operations on a time axis that is shortened where nothing happens, an arrow where one had ended before
-// the next began, and a dashed one where one saw what another wrote.
+// Draws the counterexample on a time axis with shortened gaps. A solid arrow shows real-time order.
+// A dashed arrow leads from a write to an operation that saw its value.
 import type { HistoryEvent } from "../../history/index.js";
 import type { Violation } from "../../checker/index.js";
 import type { ReportInput } from "../build.js";
@@ -12,11 +12,11 @@ import { labelOf, operationOf, runOf, whoOf, type Run } from "../viewer/src/load
 import { shortAxis, type ShortAxis } from "../viewer/src/short-axis.js";
 import { box, colours, fitted, number, text } from "./shapes.js";
 
-/** More would be a wall; the report has them all. */
+/** More would be unreadable. The report shows them all. */
 const operationsShown = 9;
 const rowHeight = 44;
 
-/** The run as its report holds it, with the operations of a violation alone. */
+/** The run as the viewer holds it, reduced to the operations of one violation. */
 function onlyCore(input: ReportInput, violation: Violation, operations: readonly Pair[]): Run {
   const indices = [...new Set(violation.operations)].toSorted((one, other) => one - other);
   const events = indices.flatMap((index): HistoryEvent[] => {
@@ -38,14 +38,14 @@ export interface Drawn {
   readonly height: number;
 }
 
-/** Null: the violation names no operations, as when a node crashed. */
+/** Draws the first violation; null if it names no operations, as after a node's crash. */
 export function drawCore(input: ReportInput, operations: readonly Pair[], top: number, width: number): Drawn | null {
   const [named] = input.verdict.violations;
   if (named === undefined || named.operations.length === 0) return null;
   const run = onlyCore(input, named, operations);
   const [violation = named] = run.payload.verdict.violations;
   const all = coreOperations(run, violation);
-  // The last ones are those that could not be.
+  // The last operations are the impossible ones.
   const core = all.slice(-operationsShown);
   if (core.length === 0) return null;
   const left = 250;
@@ -56,7 +56,7 @@ export function drawCore(input: ReportInput, operations: readonly Pair[], top: n
   const bottom = top + head + core.length * rowHeight + 10;
   const some = all.length > core.length ? `the last ${core.length} of ${all.length} operations` : "operations";
   const key = violation.key === null ? "" : ` on key ${JSON.stringify(violation.key)}`;
-  const legend = `${some}${key} that no single order explains; an arrow: had ended before the other began; dashed: saw what it wrote`;
+  const legend = `${some}${key} that no single order explains; solid arrow: ended before; dashed arrow: was read by`;
   const parts = [
     text(40, top + 10, fitted(`${legend.slice(0, 1).toUpperCase()}${legend.slice(1)}`, width - 80, { size: 12 }), {
       size: 12,
@@ -82,7 +82,7 @@ interface Frame {
   readonly y: (own: CoreOperation) => number;
 }
 
-/** `wrong`: its answer is the one that cannot be. */
+/** Draws one operation. `wrong` marks the impossible answer. */
 function operation(own: CoreOperation, wrong: boolean, { run, axis, y: yOf, left, right }: Frame): string {
   const y = yOf(own);
   const x = axis.x(own.callNs);

@@ -1,5 +1,5 @@
-// A whole run in a picture: for each node how many of its clients' operations were answered in each stretch of time, how many came to
-// nothing, and which faults acted meanwhile. Drawn by density: as large for a million operations as for ten.
+// Draws a whole run as histograms of answered and unanswered operations for each node, with the
+// faults above. The picture's size does not depend on the number of operations.
 import type { Pair } from "../columns.js";
 import type { FaultRecord } from "../payload.js";
 import { faultShort, faultSpans, mergedSpans, targetText, type FaultSpan } from "../viewer/src/faults.js";
@@ -13,7 +13,7 @@ const columnWidths = [4, 6, 8, 12, 16];
 const operationsPerColumn = 3;
 const rowHeight = 24;
 const laneHeight = 18;
-/** More nodes than this are drawn as one row, more lanes of faults than that are said to be left out. */
+/** More nodes share one row. Faults in further lanes are only counted. */
 const nodesShown = 16;
 const lanesShown = 8;
 
@@ -72,7 +72,7 @@ function rowsOf(operations: readonly Pair[], endNs: number, columns: number): re
     const row = shared ? only : byName.get(call.node ?? "no node");
     if (row === undefined) continue;
     const lost = end === null || end.type !== "ok";
-    // What was answered stands where it was answered; what never was, where it was asked.
+    // An answered operation counts at its answer, any other at its call.
     const at = Math.min(columns - 1, Math.floor(((lost ? call.time : end.time) / endNs) * columns));
     const counts = lost ? row.lost : row.ok;
     counts[at] = (counts[at] ?? 0) + 1;
@@ -85,7 +85,7 @@ interface RowScale {
   readonly columnPx: number;
 }
 
-/** A height that all but the rarest columns stay below, or one burst would flatten all the rest. */
+/** The 98th percentile of the columns. With the maximum, one burst would flatten the rest. */
 function usualMost(rows: readonly Row[]): number {
   const values = rows
     .flatMap(({ ok, lost }) => Array.from(ok, (value, at) => value + (lost[at] ?? 0)))
@@ -132,7 +132,7 @@ const labelOf = ({ record }: FaultSpan): string => {
   return `${state}${faultShort(record)}${targets === "" ? "" : ` · ${targets}`}`;
 };
 
-/** Faults that would cover each other, or each other's names, come below one another. */
+/** Assigns faults to lanes so that their bars and labels do not overlap. */
 function lanesOf(spans: readonly FaultSpan[], x: (ns: number) => number): readonly Lane[] {
   const lanes: Lane[] = [];
   for (const span of spans.toSorted((one, other) => one.fromNs - other.fromNs)) {

@@ -1,5 +1,4 @@
-// Shows that the picture of each kind of run is whole and harmless: made-up runs are drawn, and the SVG is read as the XML that it
-// must be (every element ends, no value is markup, no character that XML forbids) and for the words that a reader needs.
+// Draws synthetic runs, and checks that each SVG is well-formed, escaped and has the needed words.
 import { expect, test } from "vitest";
 import type { ReportInput } from "../build.js";
 import { sampleRun } from "../testing/sample-run.js";
@@ -7,7 +6,7 @@ import { fitted, textWidth, wrapped } from "./shapes.js";
 import { drawPicture } from "./picture.js";
 import { isNightly } from "../../test/testing/cases.js";
 
-/** Fails unless every element that begins ends in its turn; gives the names of all. */
+/** Checks that the elements nest properly, and returns their names. */
 function elementsOf(svg: string): readonly string[] {
   const open: string[] = [];
   const names: string[] = [];
@@ -45,7 +44,7 @@ test("a violation is drawn with its class, its sentence, its operations, the fau
   expect(said).toContain("planted bug M14");
 });
 
-test("a valid run has no counterexample, an unknown one tells why", () => {
+test("a valid run has no counterexample, and an unknown one gives its reasons", () => {
   const valid = words(drawPicture(sampleRun({ outcome: "valid", loadSeconds: 12 })).svg);
   expect(valid).toContain("Valid");
   expect(valid).not.toContain("no single order");

@@ -1,5 +1,5 @@
-// A run in one picture, for chat and pull requests: the verdict, its class and its sentence, the counterexample, the whole run by density
-// with its faults, and the command that does it again. Drawn from the verdict and the history, as SVG, without a browser.
+// A run as one SVG picture for chat and pull requests, drawn without a browser. It shows the
+// verdict, the counterexample, the whole run with its faults, and the command that repeats it.
 import type { ReportInput } from "../build.js";
 import { pairs } from "../columns.js";
 import { endOf, gatherFaults } from "../gather.js";
@@ -25,7 +25,7 @@ const looks = {
   unknown: { strong: colours.unsure, soft: colours.unsureSoft },
 } as const;
 
-/** What was judged in how much of a run. */
+/** The run's operations, faults and length in one line. */
 function factsOf(input: ReportInput): string {
   const { counts } = input.verdict;
   const faults = gatherFaults(input.events);
@@ -50,7 +50,7 @@ function planOf({ plan }: ReportInput): string {
   ].join(" · ");
 }
 
-/** The sentences under the verdict: what happened, or why nobody knows. */
+/** The sentences under the verdict: what happened, or why the verdict is unknown. */
 function sentencesOf({ verdict }: ReportInput): readonly string[] {
   const [first] = verdict.violations;
   if (first !== undefined) {
@@ -121,7 +121,7 @@ const markers = ["arrow", "arrow-reads"]
   .join("");
 
 function legendOf(some: boolean): string {
-  return some ? "answered (blue), failed or nobody knows (brown), by node and time; faults above" : "";
+  return some ? "answered (blue), failed or unknown (brown), by node and time; faults above" : "";
 }
 
 function drawHead(input: ReportInput, title: string): { readonly svg: string; readonly height: number } {

@@ -1,5 +1,4 @@
-// Shows that a picture becomes a PNG of its own size by the system's Chromium, and that without one there is an error that says what to do,
-// and no file.
+// Tests the conversion to PNG, with and without a working Chromium.
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

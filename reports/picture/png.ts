@@ -1,5 +1,5 @@
-// A picture as PNG: the system's own Chromium draws the SVG, without a network and in a profile that is thrown away. Nothing is downloaded:
-// without a browser this is an error that says what to do.
+// Converts a picture to PNG with the installed Chromium, offline and in a temporary profile. Minos
+// never downloads a browser.
 import { spawn } from "node:child_process";
 import {
   accessSync,
@@ -43,7 +43,7 @@ export class NoPictureError extends Error {
   override readonly name = "NoPictureError";
 }
 
-/** Draws the picture into a PNG file, whole or not at all. */
+/** Writes the picture as a PNG file, atomically. */
 export async function writePng(path: string, drawn: Picture): Promise<void> {
   const chromium = findChromium();
   if (chromium === null)
@@ -64,7 +64,7 @@ export async function writePng(path: string, drawn: Picture): Promise<void> {
       "--disable-sync",
       "--disable-dev-shm-usage",
       "--hide-scrollbars",
-      // Chromium refuses to run as root with a sandbox; what it draws is our own file, in which no value is markup.
+      // Chromium refuses to run as root with a sandbox. It opens only our own, escaped file.
       ...(process.getuid?.() === 0 ? ["--no-sandbox"] : []),
       `--user-data-dir=${join(directory, "profile")}`,
       `--window-size=${drawn.width},${drawn.height}`,
@@ -85,7 +85,7 @@ function moveInto(from: string, to: string): void {
   renameSync(partial, to);
 }
 
-/** Null when it ended well, else what it said last. */
+/** Runs a program. Resolves to null on success, otherwise to its last error output. */
 function run(program: string, words: readonly string[]): Promise<string | null> {
   return new Promise((resolve) => {
     const child = spawn(program, words, { stdio: ["ignore", "ignore", "pipe"] });

@@ -1,5 +1,5 @@
-// The few shapes that a picture is made of, as SVG text. Nothing here can measure a letter, so widths are estimated, rather too wide than
-// too narrow, and no value can end the element or the document that it stands in.
+// The shapes of a picture as SVG, with all text escaped. Text cannot be measured here, so widths
+// are generous estimates.
 import { escapeHtml } from "../html.js";
 
 export const colours = {
@@ -25,7 +25,7 @@ export const colours = {
 export const sans = "system-ui, 'Segoe UI', Helvetica, Arial, 'DejaVu Sans', sans-serif";
 const mono = "ui-monospace, SFMono-Regular, Menlo, Consolas, 'DejaVu Sans Mono', monospace";
 
-/** Not all characters may stand in XML: a NUL in a value would make the whole picture unreadable. */
+/** Replaces characters that XML forbids. One NUL would make the picture unreadable. */
 function legal(text: string): string {
   return text.replaceAll(/[\p{Cc}\p{Cs}\uFFFE\uFFFF]/gu, "\uFFFD");
 }
@@ -67,16 +67,16 @@ function widthOf(letter: string): number {
   return letter.charCodeAt(0) > 0x2e80 ? 1.05 : 0.6;
 }
 
-/** About as wide as the widest of the usual fonts sets it. */
+/** Estimates the width of a text in the widest common font. */
 export function textWidth(value: string, { size, mono: fixed = false }: Pick<TextStyle, "size" | "mono">): number {
   if (fixed) return Array.from(value).length * size * 0.61;
   return Array.from(value).reduce((sum, letter) => sum + widthOf(letter), 0) * size;
 }
 
-/** No line of a picture holds more; what follows is not even measured. */
+/** No line holds more characters, so the rest is not measured. */
 const lettersMost = 400;
 
-/** As much of it as fits, with a sign that there is more. */
+/** Cuts a text to a width, with an ellipsis. */
 export function fitted(value: string, width: number, style: Pick<TextStyle, "size" | "mono">): string {
   const letters = Array.from(value.slice(0, lettersMost));
   if (value.length <= lettersMost && textWidth(value, style) <= width) return value;
@@ -88,7 +88,7 @@ export function fitted(value: string, width: number, style: Pick<TextStyle, "siz
   return `${kept.trimEnd()}…`;
 }
 
-/** Lines that fit, broken at spaces where there are any, and no more of them than `most`. */
+/** Wraps a text at spaces into at most `most` lines. */
 export function wrapped(
   value: string,
   width: number,

@@ -1,6 +1,6 @@
-// What the report's browser tests share: one viewer built from the sources and one headless Chromium a file, and after each test the page is
-// closed and must have asked no network and complained of nothing. Without a Chromium these tests are skipped with one line that says
-// so; with MINOS_REQUIRE_DOCKER=1, which CI sets, that is a failure.
+// Shared setup of the report's browser tests: one viewer and one Chromium for each file. No page
+// may use the network or log an error. Without Chromium the tests are skipped, or fail if
+// MINOS_REQUIRE_DOCKER=1.
 import { readFileSync } from "node:fs";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
@@ -32,7 +32,7 @@ export interface BrowserSuite {
   text(input: ReportInput): string;
   /** The viewer without a run. */
   viewer(): string;
-  /** Before another page is opened in the same test. */
+  /** Call this before a test opens another page. */
   close(): Promise<void>;
 }
 

@@ -1,5 +1,5 @@
-// A headless Chromium for the report's tests, benchmark and screenshots: the system's own, never one that is downloaded. Every page
-// is opened from file://, and whatever it asks of a network or complains about is kept.
+// Runs the installed Chromium headless, for tests and screenshots. It opens pages from file:// and
+// records their network requests and errors.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -44,7 +44,7 @@ export interface OpenOptions {
   readonly dark?: boolean;
   /** Part of the address after the file, `#` included. */
   readonly address?: string;
-  /** What is there once the page is ready; by default what the viewer says itself. Pages without a script have a `main`. */
+  /** The selector that marks a ready page. Defaults to the viewer's; static pages use `main`. */
   readonly ready?: string;
 }
 

@@ -1,4 +1,4 @@
-// The eight faults of a made-up run, their events, and what its nodes said of their leaders meanwhile.
+// The eight faults of a synthetic run, their events, and the nodes' status samples.
 import type { FaultEvent, JsonValue } from "../../history/index.js";
 import type { NodeName } from "../../cluster/index.js";
 import type { Fault } from "../../nemesis/index.js";

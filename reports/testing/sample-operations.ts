@@ -1,5 +1,5 @@
-// The operations of a made-up run: who asks what when, how long the faults make it wait, and what it therefore sees. Each takes effect
-// at a drawn moment of its interval, in order, so the history is linearizable by construction.
+// The operations of a synthetic run, delayed by its faults. Each takes effect at a random moment of
+// its interval, so the history is linearizable by construction.
 import type { JsonValue, Phase } from "../../history/index.js";
 import type { NodeName } from "../../cluster/index.js";
 import { name, second, window, type SampleFault } from "./sample-faults.js";
@@ -124,7 +124,7 @@ export function drafts(draw: Draw, ratePerSecond: number, loadNs: number, concur
     while (intended < loadNs) {
       run("load", null);
       intended += -Math.log(1 - random()) * mean;
-      // An open loop that fell behind drops what it cannot start any more, so that a hung thread does not start thousands at once.
+      // Drop overdue calls, so that a thread that hung does not start thousands at once.
       if (intended < free - 0.3 * second) intended = free;
     }
     intended = loadNs + 2.5 * second + thread * 3e6;

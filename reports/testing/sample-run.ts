@@ -1,6 +1,6 @@
-// Made-up runs for the report's tests, screenshots and benchmarks: six nodes in two groups, twelve threads, eight faults. Values are
-// right by construction (each operation takes effect at a drawn moment of its interval, in order), so the valid run is one that a
-// checker would accept; the violation is planted by answering one read with the value before the last. Same options, same run.
+// Synthetic runs for tests and screenshots: six nodes in two groups, twelve threads, eight faults.
+// The valid run is linearizable, and the violation is one stale read. The same options give the
+// same run.
 import { createRandom, type HistoryEvent } from "../../history/index.js";
 import { nodeNames } from "../../cluster/index.js";
 import type { ReportInput, ReportPlan } from "../index.js";
@@ -18,7 +18,7 @@ export interface SampleOptions {
   readonly hostileValue?: string;
 }
 
-/** A whole made-up run, ready for `buildReport`. */
+/** A whole synthetic run, ready for `writeReport`. */
 export function sampleRun(options: SampleOptions): ReportInput {
   const generator = createRandom(options.seed ?? 42, "sample");
   const random = (): number => generator.unit();

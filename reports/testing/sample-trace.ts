@@ -1,4 +1,4 @@
-// Hand-written traces for tests: three nodes, one group, and the few events that a rule needs, written as they would be recorded.
+// Hand-written traces for tests: three nodes in one group, with only the events that a rule needs.
 import type { TracedCommand, TracedChange, TraceDocument, TraceEvent } from "../../cluster/index.js";
 
 /** Milliseconds, so that a test reads like its story. */
@@ -111,7 +111,7 @@ export const membership: ReadonlyMap<string, readonly string[]> = new Map(
   ["n1", "n2", "n3"].map((node) => [node, ["n1", "n2", "n3"]]),
 );
 
-/** A cut holds back what n1 sends to n2 as leader of 1.n1; n3 leads 2.n3 meanwhile; then it arrives. `obeys`: n2 takes it. */
+/** A cut delays a message from leader n1 to n2 until n3 leads. With `obeys`, n2 accepts it. */
 export function lateAccept(obeys: boolean): TraceDocument {
   const old = command("put a = 1", "1/1");
   const writer = new TraceWriter()

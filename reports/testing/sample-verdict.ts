@@ -1,4 +1,4 @@
-// The verdicts of made-up runs: valid, a stale read that is planted here, or unknown for three reasons at once.
+// The verdicts of synthetic runs: valid, a planted stale read, or unknown for three reasons.
 import {
   boundOf,
   measureRun,

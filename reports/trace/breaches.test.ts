@@ -1,6 +1,5 @@
-// Shows that each rule of agreement convicts a hand-written trace that breaks it, with a sentence that names who did what, and acquits its
-// twin that keeps it. That no rule convicts the store as shipped, and that each planted bug is convicted, is shown on simulated runs in
-// `campaign/run/simulated/trace.property.test.ts`.
+// Tests each rule of consensus with a hand-written trace that breaks it and one that keeps it.
+// `campaign/run/simulated/trace.property.test.ts` tests the rules on the store and its bugs.
 import { describe, expect, test } from "vitest";
 import type { TraceDocument } from "../../cluster/index.js";
 import { command, lateAccept, membership, TraceWriter } from "../testing/sample-trace.js";
@@ -10,7 +9,7 @@ const a1 = command("put a = 1", "1/1");
 const a2 = command("put a = 2", "2/1", "n2/1/1/1");
 const read = command("get a", "3/1", "n3/1/1/1");
 
-const told = ({ events }: TraceDocument): readonly string[] =>
+const breachLines = ({ events }: TraceDocument): readonly string[] =>
   findBreaches(events, membership).map(({ rule, steps }) => `${rule}: ${steps.at(-1)?.text ?? ""}`);
 
 /** Three nodes that follow n1. */
@@ -37,17 +36,17 @@ describe("a follower that obeys a deposed leader", () => {
   });
 
   test("is acquitted when it ignores the message, or took it before it promised", () => {
-    expect(told(lateAccept(false))).toEqual([]);
+    expect(breachLines(lateAccept(false))).toEqual([]);
     const early = led()
       .message(1, 2, "n1", "n2", "Accept", "1.n1", { commands: [a1] })
       .append(2, "n2", 0, a1)
       .state(3, "n2", "follower", "2.n3", 1, 0);
-    expect(told(early.document)).toEqual([]);
+    expect(breachLines(early.document)).toEqual([]);
   });
 });
 
 describe("a leader that decides", () => {
-  test("on fewer disks than a majority's is convicted, and whoever told it of an entry that it has not", () => {
+  test("without a majority of disks is convicted, with any node that falsely acknowledged the entry", () => {
     const wrong = led()
       .append(1, "n1", 0, a1)
       .append(2, "n2", 0, a2)
@@ -62,25 +61,25 @@ describe("a leader that decides", () => {
 
   test("on a majority's disks is acquitted, its own among them or not", () => {
     const own = led().append(1, "n1", 0, a1).append(2, "n2", 0, a1).state(4, "n1", "leader", "1.n1", 1, 1);
-    expect(told(own.document)).toEqual([]);
+    expect(breachLines(own.document)).toEqual([]);
     const others = led()
       .append(1, "n2", 0, a1)
       .append(2, "n3", 0, a1)
       .state(4, "n1", "leader", "1.n1", 1, 1)
       .append(4, "n1", 0, a1);
-    expect(told(others.document)).toEqual([]);
+    expect(breachLines(others.document)).toEqual([]);
   });
 });
 
 test("two nodes that decide different commands for one place are convicted, once they differ", () => {
   const everywhere = led().append(1, "n1", 0, a1).append(1, "n2", 0, a1).append(1, "n3", 0, a2);
   everywhere.state(2, "n1", "leader", "1.n1", 1, 1).state(3, "n3", "follower", "1.n1", 1, 1);
-  expect(told(everywhere.document)).toEqual([
+  expect(breachLines(everywhere.document)).toEqual([
     "decided two different commands: n3 decides “put a = 2” as entry 1, where n1 has “put a = 1”: the logs differ from here on.",
   ]);
 });
 
-test("of two logs that part it is told what should have come to the place, and what came in its stead", () => {
+test("diverged logs are explained by the missed command and the one that replaced it", () => {
   const parted = led()
     .message(1, null, "n1", "n3", "Accept", "1.n1", { commands: [a1] })
     .append(1, "n1", 0, a1)
@@ -98,49 +97,49 @@ test("of two logs that part it is told what should have come to the place, and w
   ]);
 });
 
-test("a log that has forgotten whose request a command was is no other log", () => {
+test("a log that lacks a command's attempt id has not diverged", () => {
   const same = led()
     .append(1, "n1", 0, a1)
     .append(1, "n2", 0, a1)
     .append(1, "n3", 0, { ...a1, id: null })
     .state(2, "n1", "leader", "1.n1", 1, 1)
     .state(3, "n3", "follower", "1.n1", 1, 1);
-  expect(told(same.document)).toEqual([]);
+  expect(breachLines(same.document)).toEqual([]);
 });
 
 describe("an answer", () => {
   test("to a write that is on too few disks is convicted", () => {
     const early = led().asks(1, 0, "n1", a1).append(2, "n1", 0, a1).answers(3, 0, "n1", a1, "done");
-    expect(told(early.document)).toEqual([
+    expect(breachLines(early.document)).toEqual([
       "answered without a quorum: n1 answers “put a = 1” (done), though it is on the disk of n1 only; 2 of 3 are needed.",
     ]);
     const none = led().asks(1, 0, "n1", a1).answers(3, 0, "n1", a1, "done");
-    expect(told(none.document)).toEqual([
+    expect(breachLines(none.document)).toEqual([
       "answered without a quorum: n1 answers “put a = 1” (done) before it is on any disk; 2 of 3 are needed.",
     ]);
   });
 
-  test("to a read that stands in no log is convicted, and told how far its copy was behind", () => {
+  test("to a read that is in no log is convicted, with the lag of the node's copy", () => {
     const local = led()
       .append(1, "n1", 0, a1)
       .append(1, "n2", 0, a1)
       .state(2, "n1", "leader", "1.n1", 1, 1)
       .asks(3, 4, "n3", read)
       .answers(4, 4, "n3", read, "read nothing");
-    expect(told(local.document)).toEqual([
+    expect(breachLines(local.document)).toEqual([
       "answered without the log: n3 answers “get a” (read nothing) from its own copy, without asking the others: it has decided 0 entries, n1 already 1.",
     ]);
   });
 
   test("that refuses, or comes after a majority has it on disk, is acquitted", () => {
     const refused = led().asks(1, 0, "n1", a1).answers(2, 0, "n1", a1, "refused: no-leader", "refusal");
-    expect(told(refused.document)).toEqual([]);
+    expect(breachLines(refused.document)).toEqual([]);
     const right = led()
       .asks(1, 0, "n1", a1)
       .append(2, "n1", 0, a1)
       .append(3, "n2", 0, a1)
       .answers(4, 0, "n1", a1, "done");
-    expect(told(right.document)).toEqual([]);
+    expect(breachLines(right.document)).toEqual([]);
   });
 });
 
@@ -152,7 +151,7 @@ test("a new leader whose log lacks what was acknowledged is convicted, when it f
     .answers(3, 0, "n1", a1, "done")
     .state(5, "n3", "leader", "2.n3", 0, 0)
     .message(5, 6, "n3", "n1", "AcceptSync", "2.n3", { commands: [] });
-  expect(told(lost.document)).toEqual([
+  expect(breachLines(lost.document)).toEqual([
     "lost what was acknowledged: n3 leads ballot 2.n3 with a log that lacks “put a = 1”: what was acknowledged is lost.",
   ]);
 });
@@ -165,15 +164,12 @@ test("an invariant's complaint names the message that it is about and says what 
       node: "n2",
       what: "violation",
       invariant: "claims are durable",
-      text: "n2 told of its promise of 2.0.3 before it was durable",
+      text: "n2 sent its promise of 2.0.3 before it was durable",
     })
     .message(2, 3, "n2", "n3", "Promise", "2.n3");
   const [breach] = findBreaches(trace.document.events, membership);
   expect(breach?.steps.map(({ text, messages }) => [text, messages])).toEqual([
     ["n2 receives from n3: Prepare 2.n3.", [1]],
-    [
-      "n2 told of its promise of 2.0.3 before it was durable. No write of it is under way: were it to crash now, it would have forgotten it.",
-      [2],
-    ],
+    ["n2 sent its promise of 2.0.3 before it was durable. No write is under way, so a crash now would lose it.", [2]],
   ]);
 });

@@ -1,5 +1,6 @@
-// Where a traced run broke the rules of agreement: each breach with the moments that led to it, a sentence beside each. These are rules of
-// any leader-based log with ballots, in the terms of `cluster/trace.ts`; no planted bug is known here.
+// Finds where a traced run broke the rules of consensus, and describes the steps that led there.
+// The rules hold for any leader-based log with ballots (see `cluster/trace.ts`). This file knows
+// nothing about planted bugs.
 import type { TracedCommand, TracedMessage, TraceEvent } from "../../cluster/index.js";
 import { compareBallots, Replicas, sameCommand, type Asking, type Replica } from "./replicas.js";
 import { Complaints } from "./complaints.js";
@@ -11,7 +12,7 @@ type SendEvent = Of<"send">;
 /** A group's members, by node. */
 export type Membership = ReadonlyMap<string, readonly string[]>;
 
-/** The first breaches of one rule say all, and those of the requests that are asked about. */
+/** Breaches kept for each rule. Those that involve the violation's requests are always kept. */
 const eachMax = 3;
 
 export function findBreaches(
@@ -42,7 +43,7 @@ class Search {
   readonly #replicas = new Replicas();
   readonly #sends = new Map<number, SendEvent>();
   readonly #arrived = new Map<number, number>();
-  /** By node: the messages that brought it a command, and what it had promised as they came. */
+  /** By node: the messages that brought it a command, with its promise at their arrival. */
   readonly #brought = new Map<string, { readonly event: Of<"receive">; readonly promised: string }[]>();
   /** When a node first had this promise. */
   readonly #promises = new Map<string, number>();
@@ -51,7 +52,7 @@ class Search {
   readonly #checked = new Map<string, number>();
   readonly #acknowledged: { readonly command: TracedCommand; readonly node: string; readonly timeNs: number }[] = [];
   readonly #answered = new Set<string>();
-  /** By sender and receiver: the last messages that told of accepted entries. */
+  /** By sender and receiver: the latest messages that reported accepted entries. */
   readonly #claimed = new Map<string, SendEvent[]>();
   readonly #waiting = new Map<string, (() => void)[]>();
 
@@ -94,8 +95,8 @@ class Search {
   }
 
   /**
-   * What a node does to its log in a turn is seen when it writes, at the end of that turn or, with a busy disk, after the next fsync.
-   * Whoever looks at the log of a turn waits for that.
+   * Defers an action until the node's log is up to date in the trace.
+   * Changes appear when the node writes: at the end of its turn, or after a pending fsync.
    */
   #whenWritten(node: string, action: () => void): void {
     const waiting = this.#waiting.get(node);
@@ -142,7 +143,7 @@ class Search {
     this.#brought.set(event.node, brought.slice(-200));
   }
 
-  /** A follower appended what only came under a smaller ballot than the one it had promised. */
+  /** Detects a follower that appends a command sent only under ballots below its promise. */
   #obeyed(event: Of<"write">): void {
     if (event.node === null) return;
     const replica = this.#replicas.of(event.node);
@@ -158,12 +159,12 @@ class Search {
           ({ event: { id }, promised }) => compareBallots(this.#message(id)?.ballot ?? "none", promised) < 0,
         );
         if (last === undefined || !late) continue;
-        this.#tellObeyed(event, replica, command, last.event, last.promised);
+        this.#reportObeyed(event, replica, command, last.event, last.promised);
       }
     }
   }
 
-  #tellObeyed(
+  #reportObeyed(
     event: Of<"write">,
     { node }: Replica,
     command: TracedCommand,
@@ -201,7 +202,7 @@ class Search {
     return this.#sends.get(id)?.message;
   }
 
-  /** Whoever decides first does so on a quorum's disks; all decide the same. */
+  /** Checks that a newly decided entry is on a quorum's disks, and that all nodes agree on it. */
   #decides({ node, time_ns: timeNs, state }: Of<"state">): void {
     if (node === null) return;
     const before = this.#checked.get(`decided ${node}`) ?? 0;
@@ -235,7 +236,7 @@ class Search {
     this.#claimed.set(name, last.slice(-50));
   }
 
-  /** What others told a leader of an entry that they have not. */
+  /** Finds nodes that acknowledged an entry to the leader without having it on disk. */
   #falseClaims(node: string, ballot: string, length: number, command: TracedCommand, untilNs: number): readonly Step[] {
     return this.#members(node).flatMap((member): Step[] => {
       const send = (this.#claimed.get(`${member} ${node}`) ?? []).find(
@@ -258,11 +259,11 @@ class Search {
       const name = `${group}/${place}`;
       const other = this.#decided.get(name);
       if (other === undefined) this.#decided.set(name, { command, node, timeNs });
-      else if (!sameCommand(other.command, command)) this.#tellDiverged(node, place, command, other, timeNs);
+      else if (!sameCommand(other.command, command)) this.#reportDiverged(node, place, command, other, timeNs);
     }
   }
 
-  /** What should have come to that place of its log and did not, and what came in its stead. */
+  /** Explains a diverged entry: the command that the node missed, and the one it took instead. */
   #howItCame(node: string, place: number, command: TracedCommand, instead: TracedCommand): readonly Step[] {
     const ways = (this.#brought.get(node) ?? []).filter(({ event: { id } }) =>
       this.#message(id)?.commands?.some((one) => sameCommand(one, command)),
@@ -292,7 +293,7 @@ class Search {
         ]);
   }
 
-  #tellDiverged(node: string, place: number, command: TracedCommand, other: Decided, timeNs: number): void {
+  #reportDiverged(node: string, place: number, command: TracedCommand, other: Decided, timeNs: number): void {
     const first = `${other.node} decides ${quoted(other.command)} as entry ${place + 1} of the log.`;
     const text = `${node} decides ${quoted(command)} as entry ${place + 1}, where ${other.node} has ${quoted(other.command)}: the logs differ from here on.`;
     const decides = place + 1;
@@ -304,7 +305,7 @@ class Search {
     this.#add("decided two different commands", at, [command, other.command], steps, text);
   }
 
-  /** A result is told: its command must be decided, hence on a quorum's disks. */
+  /** Checks that an answered command is on a quorum's disks. */
   #answers(
     event: { readonly node: string | null; readonly time_ns: number },
     commands: readonly TracedCommand[],
@@ -338,11 +339,11 @@ class Search {
     }
   }
 
-  /** How far its copy is, and who is further. */
+  /** Describes how far a node is behind its group. */
   #howFar(node: string, members: readonly string[]): string {
     const decided = (name: string): number => this.#replicas.of(name).state?.decided ?? 0;
     const furthest = members.toSorted((a, b) => decided(b) - decided(a))[0] ?? node;
-    if (decided(furthest) === decided(node)) return ": nothing tells it whether they have decided more";
+    if (decided(furthest) === decided(node)) return ": it cannot know whether they have decided more";
     return `: it has decided ${decided(node)} entries, ${furthest} already ${decided(furthest)}`;
   }
 
@@ -350,7 +351,7 @@ class Search {
     return this.#replicas.all.flatMap(({ node, disk }) => (mayHold(disk, command) ? [node] : []));
   }
 
-  /** The first time that a leader speaks under its ballot, all that was acknowledged is in its log. */
+  /** Checks at a leader's first accept message that its log has every acknowledged command. */
   #leads(event: SendEvent): void {
     const { node, message } = event;
     if (node === null || (message.kind !== "AcceptSync" && message.kind !== "Accept")) return;

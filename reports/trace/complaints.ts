@@ -1,19 +1,19 @@
-// What an invariant complained of while a run went (`simulation/invariants.ts`), as breaches with what led there: what the node was asked,
-// the message that it is about, how it came to lead twice.
+// Turns violated invariants (`simulation/invariants.ts`) into breaches, with the message or the
+// election that led to each.
 import type { TraceEvent } from "../../cluster/index.js";
 import { step, type Breach, type Step } from "./steps.js";
 
 type Of<What extends TraceEvent["what"]> = Extract<TraceEvent, { readonly what: What }>;
 
-/** The first few say all. */
+/** Later breaches add nothing new. */
 const mostBreaches = 3;
-/** What was heard longer ago is not what a node answers. */
+/** A node's message does not answer anything older than this. */
 const heardNs = 100e6;
 
 interface Known {
-  /** The latest message of agreement that came. */
+  /** The latest consensus message that it received. */
   heard?: Of<"receive">;
-  /** When it first led under the ballot under which it led last. */
+  /** The start of its latest term as leader. */
   led?: { readonly timeNs: number; readonly ballot: string };
   /** Its write whose fsync has not returned. */
   pending?: number | undefined;
@@ -22,7 +22,7 @@ interface Known {
 export class Complaints {
   readonly found: Breach[] = [];
   readonly #known = new Map<string, Known>();
-  /** Places in `found` of breaches that wait for the message that they are about, by moment and node. */
+  /** By time and node: the index in `found` of a breach whose message has not appeared yet. */
   readonly #waiting = new Map<string, number>();
 
   take(event: TraceEvent): void {
@@ -50,13 +50,13 @@ export class Complaints {
         return;
       }
       case "violation":
-        this.#tell(event, known);
+        this.#report(event, known);
         return;
       default:
     }
   }
 
-  #tell({ time_ns: timeNs, node, invariant, text }: Of<"violation">, known: Known): void {
+  #report({ time_ns: timeNs, node, invariant, text }: Of<"violation">, known: Known): void {
     if (this.found.length >= mostBreaches) return;
     const ofMessage = invariant === "claims are durable" || invariant === "promises are kept";
     const before = ofMessage
@@ -68,14 +68,14 @@ export class Complaints {
       invariant !== "claims are durable"
         ? ""
         : known.pending === undefined
-          ? " No write of it is under way: were it to crash now, it would have forgotten it."
-          : ` Its write ${known.pending} is still under way: were it to crash now, it could have forgotten it.`;
+          ? " No write is under way, so a crash now would lose it."
+          : ` Its write ${known.pending} is still under way, so a crash now could lose it.`;
     const wrong: Step = { ...step(timeNs, node, `${text}.${how}`), kind: "wrong" };
     if (ofMessage) this.#waiting.set(`${timeNs} ${node ?? ""}`, this.found.length);
     this.found.push({ rule: "an invariant", timeNs, node, commands: [], steps: [...before, wrong] });
   }
 
-  /** Invariants complain of messages just before they are sent. */
+  /** Links a message to its breach. Invariants fail just before the message is sent. */
   #blame({ id, time_ns: timeNs, node, message }: Of<"send">): void {
     const name = `${timeNs} ${node ?? ""}`;
     const place = this.#waiting.get(name);
@@ -94,7 +94,7 @@ function lastHeard({ heard }: Known, timeNs: number): readonly Step[] {
   return [step(heard.time_ns, heard.node, text, [heard.id])];
 }
 
-/** That it led before; its crash and its start are told as faults. */
+/** The node's earlier election. Its crash and restart appear as faults. */
 function lastLed(node: string | null, { led }: Known): readonly Step[] {
   if (led === undefined) return [];
   const text = `${node ?? ""} becomes leader: a majority has promised its ballot ${led.ballot}.`;

@@ -1,5 +1,4 @@
-// Shows what of a trace comes into a report: the story with what led to the breach, clients' operations and faults in order of time, the
-// events nearest to it where there are too many, and the lines that the filters of the command let through.
+// Tests the story of a trace, the selection of its events, and the trace filters.
 import { expect, test } from "vitest";
 import type { TraceEvent } from "../../cluster/index.js";
 import type { Violation } from "../../checker/index.js";
@@ -62,7 +61,7 @@ test("the story has fault, sending, promise, election and breach in order, and i
   expect(diagram?.leftOut).toBe(0);
 });
 
-test("the operations of a violation's core are told from the client's asking to its answer, and get lanes", () => {
+test("a violation's operations get lanes, and steps from request to answer", () => {
   const asked = command("get a", "3/1", "n3/1/1/1");
   const trace = new TraceWriter()
     .state(0, "n3", "follower", "1.n1", 0, 0)
@@ -83,12 +82,12 @@ test("the operations of a violation's core are told from the client's asking to 
   expect(diagram?.story?.threads).toEqual([4]);
   expect(diagram?.story?.steps.map(({ kind, text }) => `${kind}: ${text}`)).toEqual([
     "client: Client 4 asks n3: “get a”.",
-    "wrong: n3 answers “get a” (read nothing) from its own copy, without asking the others: nothing tells it whether they have decided more.",
+    "wrong: n3 answers “get a” (read nothing) from its own copy, without asking the others: it cannot know whether they have decided more.",
     "client: Client 4 has its answer to “get a”: read nothing.",
   ]);
 });
 
-test("an answer belongs to whom it was given, though every client numbers its requests from one", () => {
+test("an answer is matched to its client, though every client numbers its requests from one", () => {
   const own = command("get a", "1", "1");
   const others = command("get b", "1", "1");
   const trace = new TraceWriter()
@@ -107,7 +106,7 @@ test("an answer belongs to whom it was given, though every client numbers its re
   const diagram = drawTrace({ trace, violations: [violation([0])], operations, faults: [], groups });
   expect(diagram?.story?.steps.map(({ text }) => text)).toEqual([
     "Client 4 asks n3: “get a”.",
-    "n3 answers “get a” (read nothing) from its own copy, without asking the others: nothing tells it whether they have decided more.",
+    "n3 answers “get a” (read nothing) from its own copy, without asking the others: it cannot know whether they have decided more.",
     "Client 4 has its answer to “get a”: read nothing.",
   ]);
   const lines = filterTrace(trace.events, { key: "b" }).map((event) => traceText(event).trim());
@@ -115,11 +114,11 @@ test("an answer belongs to whom it was given, though every client numbers its re
     "1.000000  n3   client 5 asks  get b",
     "1.100000  n3   ← client 5  get b",
     "3.500000  n3   → client 5  read 7",
-    "3.600000  n3   client 5 is told  read 7",
+    "3.600000  n3   client 5 receives  read 7",
   ]);
 });
 
-test("of many reads that were answered wrongly the cause names the one that the violation rests on, not the first", () => {
+test("the cause names the violation's read, not the first wrongly answered read", () => {
   const writer = new TraceWriter().state(0, "n3", "follower", "1.n1", 0, 0);
   const operations = Array.from({ length: 9 }, (_, thread) => {
     const at = 10 + thread * 100;
@@ -137,7 +136,7 @@ test("of many reads that were answered wrongly the cause names the one that the 
   expect(diagram?.fromNs).toBeGreaterThan(500e6);
 });
 
-test("of a group that served nothing it says who waited for what, whom it asked in vain, and what came before", () => {
+test("an unavailable group's story names the waiting node, its repeated message and the trigger", () => {
   const writer = new TraceWriter()
     .state(0, "n1", "leader", "2.n1", 0, 0)
     .message(1, 10, "n3", "n2", "Accept", "1.n3")
@@ -161,8 +160,8 @@ test("of a group that served nothing it says who waited for what, whom it asked 
     diagram?.story?.steps.filter(({ kind }) => kind !== "fault").map(({ kind, text }) => `${kind}: ${text}`),
   ).toEqual([
     "step: n2 receives from n3: Accept 1.n3, of a ballot that is over: n2 has promised 2.n1.",
-    "wrong: n2 waits in phase “recover” from here to the end. It sends PrepareReq to n3 6 times, in vain, though it takes n1 for its leader.",
-    "step: n1 leads 2.n1: from here on its log grows to 9 entries, but no more than 2 are ever decided, for a majority of its 3 nodes does not accept them.",
+    "wrong: n2 waits in phase “recover” from here to the end. It sends PrepareReq to n3 6 times without success, though it takes n1 for its leader.",
+    "step: n1 leads 2.n1: from here on its log grows to 9 entries, but no more than 2 are ever decided, because a majority of its 3 nodes does not accept them.",
   ]);
 });
 
@@ -184,13 +183,13 @@ const heartbeat = (at: number): TraceEvent => ({
 });
 
 test("where there are too many events the nearest stay, in order, and heartbeats only in the room that is left", () => {
-  const telling = Array.from({ length: 10 }, (_, at): TraceEvent => ({
+  const important = Array.from({ length: 10 }, (_, at): TraceEvent => ({
     time_ns: at,
     node: "n1",
     what: "durable",
     write: at,
   }));
-  const events = telling.flatMap((event) => [event, heartbeat(event.time_ns)]);
+  const events = important.flatMap((event) => [event, heartbeat(event.time_ns)]);
   const four = select(events, 6, 7, 4);
   expect(four.map(({ time_ns: at }) => at)).toEqual([5, 6, 7, 8]);
   expect(four.some(isChatter)).toBe(false);
@@ -219,7 +218,7 @@ test("filters let through what they name: time, node, key, and heartbeats only w
     "4.000000  n1   → n3  Accept 1.n1",
     "5.000000  n3   ← n1  Accept 1.n1",
     "6.000000  n1   → client 0  done",
-    "6.100000  n1   client 0 is told  done",
+    "6.100000  n1   client 0 receives  done",
   ]);
   expect(lines({ fromNs: 3e6, toNs: 5e6 }).map((line) => line.slice(0, 12))).toEqual([
     "3.000000  n2",

@@ -1,22 +1,22 @@
-// What of a run's trace travels into its report: the story, and the events around it, as many as there is room for.
+// Selects the part of a trace that goes into the report: the story and the events around it.
 import type { TraceDocument, TraceEvent } from "../../cluster/index.js";
 import type { Violation } from "../../checker/index.js";
 import type { Pair } from "../columns.js";
 import type { FaultRecord, GroupRecord } from "../payload.js";
 import { findBreaches } from "./breaches.js";
-import { requestsOf, tellStory, type Story } from "./story.js";
+import { requestsOf, storyOf, type Story } from "./story.js";
 
-/** Events that a report carries, and of them at most so many messages that only tell that nodes live. */
+/** The most events in a report, and the most heartbeats among them. */
 const eventsMax = 12_000;
 const chatterMax = 3_000;
-/** Where nothing went wrong, a look at how it worked is enough. */
+/** A valid run needs only a sample. */
 const eventsMaxOfValid = 3_000;
 
 export interface Diagram {
   readonly nodes: readonly string[];
   readonly events: readonly TraceEvent[];
   readonly story: Story | null;
-  /** What is looked at first. */
+  /** The initial view. */
   readonly fromNs: number;
   readonly toNs: number;
   /** Events of the trace that are not here. */
@@ -45,7 +45,7 @@ export function drawTrace(input: DiagramInput): Diagram | null {
     groups.flatMap(({ nodes }) => nodes.map(({ node }) => [node, nodes.map((one) => one.node)] as const)),
   );
   const breaches = violations.length === 0 ? [] : findBreaches(events, members, requestsOf({ ...input, events }));
-  const story = tellStory({ ...input, events, breaches, groups: members });
+  const story = storyOf({ ...input, events, breaches, groups: members });
   const { fromNs, toNs } = story ?? usualWindow(input);
   const kept = select(events, fromNs, toNs, violations.length === 0 ? eventsMaxOfValid : eventsMax);
   const nodes = [...new Set(events.flatMap(({ node }) => (node === null ? [] : [node])))];
@@ -59,7 +59,7 @@ export function drawTrace(input: DiagramInput): Diagram | null {
   };
 }
 
-/** Around the first fault of which the trace still knows, or else the first operations. A long trace keeps its end only. */
+/** A window around the first fault or operation that the trace has. Long traces lack a start. */
 function usualWindow({ faults, operations, trace }: DiagramInput): { readonly fromNs: number; readonly toNs: number } {
   const begin = trace.events[0]?.time_ns ?? 0;
   const fault = faults.find(({ state, confirmedOnNs }) => state === "confirmed" && (confirmedOnNs ?? 0) >= begin);
@@ -67,7 +67,7 @@ function usualWindow({ faults, operations, trace }: DiagramInput): { readonly fr
   return { fromNs: at - 10e6, toNs: at + 50e6 };
 }
 
-/** Those nearest to the window, in order; chatter only as far as there is room left. */
+/** The events nearest to the window, in order. Heartbeats get only the remaining room. */
 export function select(
   events: readonly TraceEvent[],
   fromNs: number,
@@ -77,11 +77,11 @@ export function select(
   const distance = ({ time_ns: ns }: TraceEvent): number => (ns < fromNs ? fromNs - ns : ns > toNs ? ns - toNs : 0);
   const nearest = (from: readonly TraceEvent[], count: number): readonly TraceEvent[] =>
     from.length <= count ? from : from.toSorted((a, b) => distance(a) - distance(b)).slice(0, count);
-  const telling = nearest(
+  const important = nearest(
     events.filter((event) => !isChatter(event)),
     most,
   );
-  const chatter = nearest(events.filter(isChatter), Math.min(chatterMax, most - telling.length));
-  const kept = new Set([...telling, ...chatter]);
+  const chatter = nearest(events.filter(isChatter), Math.min(chatterMax, most - important.length));
+  const kept = new Set([...important, ...chatter]);
   return events.filter((event) => kept.has(event));
 }

@@ -1,4 +1,4 @@
-// Which events of a trace are wanted: by time, node and key, and whether heartbeats are among them. Pure.
+// Filters the events of a trace by time, node, key and kind. Pure.
 import type { TraceEvent } from "../../cluster/index.js";
 import { isChatter } from "./diagram.js";
 
@@ -7,9 +7,9 @@ export interface TraceFilter {
   readonly toNs?: number;
   /** Empty: all. */
   readonly nodes?: readonly string[];
-  /** Only what carries a command on this key, and what was done to nodes and links. */
+  /** Keeps only events with a command on this key, and faults of nodes and links. */
   readonly key?: string;
-  /** Heartbeats of failure detector and election too. */
+  /** Also keeps the heartbeats of the failure detector and the election. */
   readonly all?: boolean;
 }
 
@@ -35,12 +35,12 @@ function nodesOf(event: TraceEvent): readonly string[] {
   return own;
 }
 
-/** Answers and arrivals do not name the key: they are known by what they answer, and by what was sent. */
+/** A test for events about a key. Answers and arrivals lack the key, so they are matched by id. */
 function concernsKey(events: readonly TraceEvent[], key: string): (event: TraceEvent) => boolean {
   const attempts = new Set<string>();
   const messages = new Set<number>();
   const writes = new Set<string>();
-  /** What clients asked on this key and were told. Ids of two clients, or of two connections, may be equal. */
+  /** Client events on this key. Two clients or connections may use the same id. */
   const own = new Set<TraceEvent>();
   const asking = new Map<string, boolean>();
   const isOn = (command: { readonly id: string | null; readonly key: unknown }): boolean =>

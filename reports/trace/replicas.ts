@@ -1,4 +1,5 @@
-// Follows a trace event by event and knows at each moment what every node has: its log in memory and on disk, and its state. Everything is read from what the nodes wrote and said; nothing is guessed, and what the trace does not tell is null.
+// Replays a trace and tracks each node's state, and its log in memory and on disk. It does not
+// guess: anything that the trace omits is null.
 import type { TracedChange, TracedCommand, TracedState, TraceEvent } from "../../cluster/index.js";
 
 /** A log's entries by place, from 0. Null: something that the trace does not name. */
@@ -23,7 +24,7 @@ const nameOf = ({ node, thread }: Asking): string => `${thread} ${node ?? ""}`;
 
 export class Replicas {
   readonly #byName = new Map<string, Replica>();
-  /** Requests by the id of an attempt, then by who asked whom: systems may number each client's requests, or each connection's, from one. */
+  /** Requests by attempt id, then by client and node. Ids may repeat across connections. */
   readonly #requests = new Map<string, Map<string, TracedCommand>>();
 
   get all(): readonly Replica[] {
@@ -40,8 +41,8 @@ export class Replicas {
   }
 
   /**
-   * What was asked with this attempt: of this node by this client, or, where the trace does not tell between whom, by the only one who used
-   * that id. Null where that is not certain.
+   * The request with this attempt id; null if it is unknown or ambiguous.
+   * Without `between`, the id must belong to only one request.
    */
   asked(id: string | null, between: Asking | null = null): TracedCommand | null {
     const known = id === null ? undefined : this.#requests.get(id);
@@ -105,19 +106,19 @@ function apply(log: TracedLog, changes: readonly TracedChange[]): void {
   }
 }
 
-/** Whether two logs hold the same there. A log may have forgotten whose attempt a command was; then its request tells. */
+/** Whether two log entries are the same. If one has lost its attempt id, the request decides. */
 export function sameCommand(one: TracedCommand, other: TracedCommand): boolean {
   if (one.text !== other.text) return false;
   return one.id === other.id || ((one.id === null || other.id === null) && one.request === other.request);
 }
 
-/** Whether both are of one request. An id or a name alone may be another client's too. */
+/** Whether two commands belong to one request. Another client may use the same id or name. */
 export function sameRequest(one: TracedCommand, other: TracedCommand): boolean {
   if (one.text !== other.text) return false;
   return (one.id !== null && one.id === other.id) || (one.request !== null && one.request === other.request);
 }
 
-/** By their numbers, as `cluster/trace.ts` says that ballots are written; `none` is the least. */
+/** Compares ballots in the notation of `cluster/trace.ts`. `none` is the smallest. */
 export function compareBallots(left: string, right: string): number {
   const numbers = (text: string): readonly number[] => {
     const parts = text === "none" ? [] : text.split(".").map((part) => Number(part.replace(/^n/, "")));

@@ -1,4 +1,4 @@
-// The moments of a story, and the words in which they are told.
+// The steps of a story, and helpers for their sentences.
 import type { TracedCommand } from "../../cluster/index.js";
 import type { TracedLog } from "./replicas.js";
 
@@ -14,7 +14,7 @@ export interface Step {
   readonly messages: readonly number[];
   /** The entry of the log that its node decides here. */
   readonly decides?: number;
-  /** Of kind `client`: whose. */
+  /** The client's thread, for the kind `client`. */
   readonly thread?: number;
 }
 
@@ -54,7 +54,7 @@ export function onDisk(holders: readonly string[]): string {
   return holders.length === 0 ? "it is on no disk" : `it is on the disk of ${listed(holders)} only`;
 }
 
-/** Whether a log has this request; one that holds what the trace does not name may. */
+/** Whether a log may hold this request. An entry that the trace omits could be any request. */
 export const mayHold = (log: TracedLog, { request, text }: TracedCommand): boolean =>
   log.findLastIndex((entry) => entry === null || (entry.request === request && entry.text === text)) !== -1;
 

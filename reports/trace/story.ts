@@ -1,6 +1,5 @@
-// The story of a violation: the few moments of a trace from which a reader who never saw it understands what went wrong. It begins with
-// the breaches of the rules (`breaches.ts`), the one that the violation rests on first, and adds what a reader needs to follow: the
-// clients' operations, who led when, and the faults that acted meanwhile.
+// The story of a violation: the few steps of a trace that explain it. It starts from the breaches
+// (`breaches.ts`) and adds the clients' operations, the elections and the active faults.
 import type { TracedCommand, TraceEvent } from "../../cluster/index.js";
 import type { Violation } from "../../checker/index.js";
 import { faultStory } from "../../nemesis/index.js";
@@ -13,9 +12,9 @@ import { stuckSteps } from "./stuck.js";
 
 const stepsMax = 16;
 const faultsMax = 3;
-/** An invariant that never broke the clients' view needs this much around it. */
+/** The margin around a story. */
 const quietNs = 20e6;
-/** What ended so long before may still be the reason. */
+/** A fault that ended this recently may still be the cause. */
 const justBeforeNs = 100e6;
 
 export interface StoryInput {
@@ -38,16 +37,16 @@ export interface Story {
   readonly threads: readonly number[];
 }
 
-/** Null when there is no violation. */
-export function tellStory(input: StoryInput): Story | null {
-  const violation = toldOf(input.violations);
+/** Builds the story of the main violation; null without a violation. */
+export function storyOf(input: StoryInput): Story | null {
+  const violation = mainViolation(input.violations);
   if (violation === undefined) return null;
-  const told = askedFor(violation.operations, input);
+  const traced = askedFor(violation.operations, input);
   const culprit = violation.culprit === undefined ? [] : askedFor([violation.culprit], input);
-  const commandsOf = (all: readonly ToldOperation[]): readonly TracedCommand[] =>
+  const commandsOf = (all: readonly TracedOperation[]): readonly TracedCommand[] =>
     all.flatMap(({ commands }) => commands);
-  const breaches = related(input.breaches, commandsOf(told), commandsOf(culprit));
-  const clients = clientSteps(told, input.events);
+  const breaches = related(input.breaches, commandsOf(traced), commandsOf(culprit));
+  const clients = clientSteps(traced, input.events);
   const stuck = violation.class === "unavailable" ? stuckSteps(input.events, input.groups, lastCalm(input.faults)) : [];
   const broken = breaches.flatMap(({ steps }) => steps);
   const own = stuck.length === 0 ? [...broken, ...clients] : [...broken, ...stuck, ...clients.slice(0, 1)];
@@ -62,7 +61,7 @@ export function tellStory(input: StoryInput): Story | null {
   const faults = input.faults.filter(({ targets }) =>
     targets.some((target) => target.split(">").some((node) => nodes.has(node))),
   );
-  // What began long before is seen behind the whole picture: a sentence of its own would only push the rest together.
+  // A much earlier fault is already drawn as background. Its step would compress the time axis.
   const longBeforeNs = fromNs - 2 * Math.max(toNs - fromNs, justBeforeNs);
   const around = [
     ...leaderSteps(input.events, fromNs, toNs).filter(({ node }) => node !== null && nodes.has(node)),
@@ -71,25 +70,27 @@ export function tellStory(input: StoryInput): Story | null {
   const steps = shortened(unique([...around, ...own]));
   const begin = Math.min(fromNs, ...steps.map(({ timeNs }) => timeNs));
   const margin = Math.min(Math.max((toNs - begin) * 0.04, quietNs / 10), quietNs);
-  const threads = [...new Set(told.flatMap(({ pair, commands }) => (commands.length === 0 ? [] : [pair.call.thread])))];
+  const threads = [
+    ...new Set(traced.flatMap(({ pair, commands }) => (commands.length === 0 ? [] : [pair.call.thread]))),
+  ];
   const cause = (breaches[0]?.steps ?? stuck.slice(0, 2)).findLast(({ kind }) => kind === "wrong")?.text ?? null;
   return { steps, cause, fromNs: begin - margin, toNs: toNs + margin, threads };
 }
 
-/** All nodes of the groups of which the story tells; faults and leaders elsewhere have no part in it. */
+/** The nodes of all groups in the story. Faults and leaders of other groups are irrelevant. */
 function concerned(groups: Membership, steps: readonly Step[]): ReadonlySet<string> {
   return new Set(steps.flatMap(({ node }) => (node === null ? [] : [node, ...(groups.get(node) ?? [])])));
 }
 
-/** The violation that a story is told of. */
-function toldOf(violations: readonly Violation[]): Violation | undefined {
+/** The violation that the story explains. */
+function mainViolation(violations: readonly Violation[]): Violation | undefined {
   return violations.find(({ operations }) => operations.length > 0) ?? violations[0];
 }
 
 type AskEvent = Extract<TraceEvent, { readonly command: TracedCommand }>;
 type Asked = Pick<StoryInput, "events" | "operations">;
 
-function askedFor(indices: readonly number[], { events, operations }: Asked): readonly ToldOperation[] {
+function askedFor(indices: readonly number[], { events, operations }: Asked): readonly TracedOperation[] {
   return indices.flatMap((index) => {
     const pair = operations[index];
     if (pair === undefined) return [];
@@ -99,10 +100,10 @@ function askedFor(indices: readonly number[], { events, operations }: Asked): re
   });
 }
 
-/** Names of the requests that the violation is about, as they stand in messages and logs. */
+/** The names of the violation's requests, as messages and logs have them. */
 export function requestsOf(input: Asked & Pick<StoryInput, "violations">): ReadonlySet<string> {
-  const told = askedFor(toldOf(input.violations)?.operations ?? [], input);
-  return new Set(told.flatMap(({ commands }) => commands.flatMap(({ request }) => request ?? [])));
+  const traced = askedFor(mainViolation(input.violations)?.operations ?? [], input);
+  return new Set(traced.flatMap(({ commands }) => commands.flatMap(({ request }) => request ?? [])));
 }
 
 /** When the last fault was over. */
@@ -110,7 +111,7 @@ function lastCalm(faults: readonly FaultRecord[]): number {
   return Math.max(0, ...faults.map(({ healRequestedNs, confirmedOffNs }) => confirmedOffNs ?? healRequestedNs ?? 0));
 }
 
-/** What a client asked for one operation, whose thread went on to the next at `nextNs`: its attempts, as they stand in messages and logs. */
+/** The attempts of one operation. Its thread began the next operation at `nextNs`. */
 function attemptsOf({ call, end }: Pair, events: readonly TraceEvent[], nextNs: number): readonly AskEvent[] {
   const untilNs = end?.time ?? nextNs;
   const asks: AskEvent[] = [];
@@ -123,12 +124,12 @@ function attemptsOf({ call, end }: Pair, events: readonly TraceEvent[], nextNs: 
   return asks;
 }
 
-/** Breaches of these harm the one who was answered: somebody else's explain nothing. */
+/** These breaches affect only one answer, so they explain nothing about other requests. */
 const ofOneAnswer: readonly Breach["rule"][] = ["answered without the log", "answered without a quorum"];
 
 /**
- * Breaches worth telling: of those about the violation's operations, or else of all, the first of each rule; before them the one that
- * first led there, by a command that they share.
+ * Chooses the breaches for the story, at most one for each rule.
+ * It prefers those about the culprit, then about the violation, then about diverged entries.
  */
 function related(
   breaches: readonly Breach[],
@@ -151,7 +152,7 @@ function related(
     return best === undefined ? [] : [best];
   });
   const sorted = picked.toSorted((a, b) => a.timeNs - b.timeNs);
-  // What comes long after the logs have parted is a consequence that explains nothing.
+  // Breaches after the logs have diverged are only consequences.
   const last = ["decided two different commands", ...(about.length === 0 ? ["an invariant"] : [])];
   const parted = sorted.findIndex(({ rule }) => last.includes(rule));
   if (parted !== -1) return sorted.slice(0, parted + 1);
@@ -160,19 +161,19 @@ function related(
   return sorted.slice(0, lastAbout + 1);
 }
 
-interface ToldOperation {
+interface TracedOperation {
   readonly pair: Pair;
   readonly asks: readonly AskEvent[];
   readonly commands: readonly TracedCommand[];
 }
 
-function clientSteps(told: readonly ToldOperation[], events: readonly TraceEvent[]): readonly Step[] {
+function clientSteps(traced: readonly TracedOperation[], events: readonly TraceEvent[]): readonly Step[] {
   const steps: Step[] = [];
   const replicas = new Replicas();
   const isOf = (command: TracedCommand, entry: TracedCommand | null): boolean =>
     entry !== null && sameRequest(entry, command);
-  /** Whom an answer is for: what the client last asked that node with the same id. */
-  const waiting = new Map<string, ToldOperation | undefined>();
+  /** By client, node and attempt id: the operation that waits for the answer. */
+  const waiting = new Map<string, TracedOperation | undefined>();
   const ordered = new Set<TracedCommand>();
   for (const event of events) {
     replicas.follow(event);
@@ -180,7 +181,7 @@ function clientSteps(told: readonly ToldOperation[], events: readonly TraceEvent
     if (node === null) continue;
     if (event.what === "state" && event.state.role === "leader") {
       const { log } = replicas.of(node);
-      for (const { commands } of told) {
+      for (const { commands } of traced) {
         const [command] = commands;
         if (command === undefined || ordered.has(command)) continue;
         const place = log.findIndex((entry) => isOf(command, entry));
@@ -195,7 +196,7 @@ function clientSteps(told: readonly ToldOperation[], events: readonly TraceEvent
     if (event.what === "ask")
       waiting.set(
         name,
-        told.find(({ asks }) => asks.includes(event)),
+        traced.find(({ asks }) => asks.includes(event)),
       );
     const own = waiting.get(name);
     if (own === undefined) continue;
@@ -213,7 +214,7 @@ function clientSteps(told: readonly ToldOperation[], events: readonly TraceEvent
   return steps;
 }
 
-/** Whoever came to lead meanwhile. */
+/** The elections within a time span. */
 function leaderSteps(events: readonly TraceEvent[], fromNs: number, toNs: number): readonly Step[] {
   const leading = new Map<string, string>();
   return events.flatMap((event): Step[] => {
@@ -227,7 +228,7 @@ function leaderSteps(events: readonly TraceEvent[], fromNs: number, toNs: number
   });
 }
 
-/** The latest faults that acted on it. */
+/** The latest faults that were active in a time span. */
 function faultSteps(faults: readonly FaultRecord[], fromNs: number, toNs: number): readonly Step[] {
   const acting = faults.flatMap((record) => {
     const onNs = record.confirmedOnNs ?? record.requestedNs;
@@ -246,7 +247,7 @@ function faultSteps(faults: readonly FaultRecord[], fromNs: number, toNs: number
 
 function unique(steps: readonly Step[]): readonly Step[] {
   const seen = new Set<string>();
-  /** A breach says what the plain step of the same moment says, and more. */
+  /** A breach replaces the plain step about the same decision. */
   const saidBetter = ({ kind, timeNs, node, decides }: Step): boolean =>
     kind === "step" &&
     decides !== undefined &&
@@ -259,7 +260,7 @@ function unique(steps: readonly Step[]): readonly Step[] {
 
 const rank: readonly Step["kind"][] = ["wrong", "client", "step", "fault"];
 
-/** The most telling ones, in order of time. */
+/** The most important steps, in order of time. */
 function shortened(steps: readonly Step[]): readonly Step[] {
   if (steps.length <= stepsMax) return steps;
   const kept = new Set(steps.toSorted((a, b) => rank.indexOf(a.kind) - rank.indexOf(b.kind)).slice(0, stepsMax));

@@ -1,4 +1,5 @@
-// Why a group served nothing though every fault was over: what each of its nodes was waiting for at the end, and whom it asked in vain.
+// Explains why a group stayed unavailable after all faults had ended: what each node waited for,
+// and which messages it repeated without success.
 import type { TraceEvent } from "../../cluster/index.js";
 import type { Membership } from "./breaches.js";
 import { compareBallots } from "./replicas.js";
@@ -6,19 +7,19 @@ import { step, type Step } from "./steps.js";
 
 type Of<What extends TraceEvent["what"]> = Extract<TraceEvent, { readonly what: What }>;
 
-/** So often must a message be repeated to be told as vain. */
-const vainTimes = 5;
-const toldMax = 4;
-/** What arrived so long before a change may be its reason. */
+/** A message counts as unsuccessful if it is sent this often. */
+const repeatsMin = 5;
+const nodesMax = 4;
+/** A message that arrived this recently may have caused a change. */
 const reasonNs = 1e6;
 
 interface Last {
   readonly event: Of<"state">;
-  /** The latest change of role, phase, promise or leader; what came later only let the log grow. */
+  /** The time of the latest change of role, phase, promise or leader. */
   readonly sinceNs: number;
 }
 
-/** Steps of the group that served nothing; none where all its nodes seem to work. */
+/** The steps that explain an unavailable group; empty if all nodes seem to work. */
 export function stuckSteps(events: readonly TraceEvent[], groups: Membership, calmNs: number): readonly Step[] {
   const last = lastStates(events);
   const waiting = [...last.values()].filter(
@@ -26,7 +27,7 @@ export function stuckSteps(events: readonly TraceEvent[], groups: Membership, ca
   );
   const steps = waiting
     .toSorted((a, b) => a.sinceNs - b.sinceNs)
-    .slice(0, toldMax)
+    .slice(0, nodesMax)
     .flatMap((one, at) => [...(at === 0 ? reasonOf(events, one) : []), waits(events, one, calmNs)]);
   const leaders = [...last.values()].filter(({ event: { state } }) => state.role === "leader");
   return [...steps, ...leaders.flatMap((one) => leads(one, events, groups))];
@@ -77,14 +78,14 @@ function waits(events: readonly TraceEvent[], { event, sinceNs }: Last, calmNs: 
     const name = `${one.to} ${one.message.kind}`;
     asked.set(name, [...(asked.get(name) ?? []), one]);
   }
-  const [vain] = [...asked.values()]
-    .filter((sends) => sends.length >= vainTimes)
+  const [repeated] = [...asked.values()]
+    .filter((sends) => sends.length >= repeatsMin)
     .toSorted((a, b) => b.length - a.length);
-  const [first] = vain ?? [];
+  const [first] = repeated ?? [];
   const whom =
-    first === undefined || vain === undefined
+    first === undefined || repeated === undefined
       ? ""
-      : ` It sends ${first.message.kind} to ${first.to} ${vain.length} times, in vain` +
+      : ` It sends ${first.message.kind} to ${first.to} ${repeated.length} times without success` +
         `${state.leader === null || state.leader === first.to ? "" : `, though it takes ${state.leader} for its leader`}.`;
   const text = `${node ?? ""} waits in phase “${state.phase}” from here to the end.${whom}`;
   return { ...step(sinceNs, node, text, first === undefined ? [] : [first.id]), kind: "wrong" };
@@ -95,7 +96,7 @@ function leads({ event }: Last, events: readonly TraceEvent[], groups: Membershi
   if (node === null || state.decided >= state.length) return [];
   const members = groups.get(node)?.length;
   const of = members === undefined ? "" : ` of its ${members} nodes`;
-  // Told where it begins: at the first entry after which nothing was decided any more.
+  // Place the step at the first entry that was never decided.
   const begins = events.find(
     (one) =>
       one.what === "state" &&
@@ -106,6 +107,6 @@ function leads({ event }: Last, events: readonly TraceEvent[], groups: Membershi
   );
   const text =
     `${node} leads ${state.promised}: from here on its log grows to ${state.length} entries, but no more than ` +
-    `${state.decided} are ever decided, for a majority${of} does not accept them.`;
+    `${state.decided} are ever decided, because a majority${of} does not accept them.`;
   return [step((begins ?? event).time_ns, node, text)];
 }

@@ -1,4 +1,4 @@
-// One event of a trace as one line of text: time in ms, the node, what happened. Aligned, so that an eye can run down a column.
+// Prints a trace event as one aligned line: the time in ms, the node, and what happened.
 import type { TracedChange, TraceEvent } from "../../cluster/index.js";
 
 function changeText(change: TracedChange): string {
@@ -12,8 +12,8 @@ function changeText(change: TracedChange): string {
     case "decided":
       return `decided ${change.length}`;
     case "append": {
-      const texts = change.commands.map(({ text }) => text);
-      const shown = texts.slice(0, 4).join("; ");
+      const commands = change.commands.map(({ text }) => text);
+      const shown = commands.slice(0, 4).join("; ");
       const many = change.count > 4 ? `${shown}; and ${change.count - 4} more` : shown;
       return `${change.count > 1 ? `entries ${change.index + 1} to ${change.index + change.count}` : `entry ${change.index + 1}`}: ${many}`;
     }
@@ -38,14 +38,14 @@ function eventText(event: TraceEvent): string {
     case "answer":
       return `→ client ${event.thread}  ${event.command.text}`;
     case "answered":
-      return `client ${event.thread} is told  ${event.command.text}`;
+      return `client ${event.thread} receives  ${event.command.text}`;
     case "write":
       return `write ${event.write}  ${changesText(event.changes)}`;
     case "durable":
       return `write ${event.write} is durable`;
     case "state": {
       const { role, phase, promised, length, decided, leader } = event.state;
-      return `is ${role} ${phase}, promised ${promised}, log ${length}, decided ${decided}, leader ${leader ?? "nobody"}`;
+      return `is ${role} ${phase}, promised ${promised}, log ${length}, decided ${decided}, leader ${leader ?? "none"}`;
     }
     case "crash": {
       const lost = event.batch === undefined ? "" : `; write ${event.write ?? "?"} under way: ${event.batch}`;

@@ -1,5 +1,5 @@
-// Builds the report's viewer into one file, dist/reports/viewer.html: scripts and styles inlined, nothing loaded from anywhere. The script is
-// deflated, which halves what every report weighs before it says anything; a few lines of plain script inflate it (src/boot.ts).
+// Builds the viewer into one self-contained file, dist/reports/viewer.html. Its script is deflated,
+// which halves the fixed size of a report. src/boot.ts inflates it.
 import { fileURLToPath } from "node:url";
 import { deflateRawSync } from "node:zlib";
 import { buildSync } from "esbuild";
@@ -15,7 +15,7 @@ function bootScript(): string {
   return outputFiles.map(({ text }) => text.trim()).join("");
 }
 
-/** After the script was inlined: puts its deflated text beside the script that inflates it. */
+/** Replaces the inlined script with its deflated form and the boot script. */
 function deflateScript(): Plugin {
   return {
     name: "minos-deflate-script",
@@ -46,7 +46,7 @@ export default defineConfig({
   oxc: { jsx: { runtime: "automatic", importSource: "preact" } },
   build: {
     outDir: fileURLToPath(new URL("../../dist/reports", import.meta.url)),
-    // The same directory holds the compiled room.
+    // The directory also holds compiled code.
     emptyOutDir: false,
     target: "es2022",
     rollupOptions: { input: fileURLToPath(new URL("viewer.html", import.meta.url)) },

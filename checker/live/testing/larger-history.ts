@@ -86,7 +86,7 @@ export function clientsHistory(random: Random): LargerHistory {
     clients: random.integer(2, 6),
     values: random.integer(2, 5),
     unknownShare: 0.2 + 0.4 * random.unit(),
-    tells: random.chance(0.5),
+    reportsObserved: random.chance(0.5),
   });
   return { operations, initial: null };
 }

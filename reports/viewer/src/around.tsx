@@ -1,12 +1,11 @@
-// Operations as a table with a small bar for each on a common time axis: around a selected operation, around a violation, and the
-// text alternative of the timeline.
+// A table of operations, each with a small bar on a common time axis.
 import { outcomeFail, outcomeInfo, outcomeOk, outcomes } from "../../columns.js";
 import { duration, seconds } from "./format.js";
 import { describe, operationOf, type Run } from "./load.js";
 import { Table } from "./parts.js";
 import type { Viewed, ViewStore } from "./view.js";
 
-/** Outcomes are told by a sign as well as by colour. */
+/** Signs of the outcomes, so that they differ by more than colour. */
 export const outcomeSigns = ["✓", "✕", "?", "…"] as const;
 
 function OutcomeSign({ outcome }: { readonly outcome: number }) {
@@ -49,10 +48,15 @@ export function jumpToTimeline(): void {
 }
 
 export function OperationsTable({ run, store, rows, caption, marked, selected = null, showKey = false }: Properties) {
-  const told = rows.map((row) => ({ row, number: marked?.get(row), ...operationOf(run, row), ...describe(run, row) }));
-  type One = (typeof told)[number];
-  const from = Math.min(...told.map(({ callNs }) => callNs));
-  const span = Math.max(1000, ...told.map(({ endNs }) => (endNs ?? 0) - from));
+  const described = rows.map((row) => ({
+    row,
+    number: marked?.get(row),
+    ...operationOf(run, row),
+    ...describe(run, row),
+  }));
+  type One = (typeof described)[number];
+  const from = Math.min(...described.map(({ callNs }) => callNs));
+  const span = Math.max(1000, ...described.map(({ endNs }) => (endNs ?? 0) - from));
   const bar = ({ callNs, endNs, outcome, function: name, number }: One) => {
     const left = ((callNs - from) / span) * 100;
     const open = outcome >= outcomeInfo;
@@ -70,7 +74,7 @@ export function OperationsTable({ run, store, rows, caption, marked, selected = 
     <Table
       kind="operations"
       caption={caption}
-      rows={told}
+      rows={described}
       lookOf={({ row, number }) => `${number === undefined ? "" : "core"}${row === selected ? " selected" : ""}`}
       columns={[
         {
@@ -107,7 +111,7 @@ export function OperationsTable({ run, store, rows, caption, marked, selected = 
   );
 }
 
-/** These operations of one key, and so many on the key before and after the last of them, in order of call. */
+/** These operations plus the last one's neighbours on its key, in order of call. */
 export function around({ operations }: Run, rows: readonly number[], before: number, after: number): readonly number[] {
   const last = Math.max(...rows);
   const found = new Set(rows);

@@ -1,4 +1,4 @@
-// The only script of a report that is plain text: it inflates the viewer, which is most of a small report, and starts it.
+// Inflates and starts the viewer. The viewer is deflated because it is most of a small report.
 import { bytesOfLetters } from "../../letters.js";
 
 async function start(): Promise<void> {

@@ -1,4 +1,4 @@
-// A canvas that fits its element at the screen's resolution, and a frame that is drawn at most once per refresh.
+// Canvas helpers: sizing for the screen's resolution, shared marks, and one redraw per frame.
 import type { FaultSpan } from "./faults.js";
 import type { Run } from "./load.js";
 import type { Palette } from "./palette.js";
@@ -43,7 +43,7 @@ export function fillSpan(context: Pen, scale: TimeScale, { fromNs, toNs }: Span,
 /** With more violations than this, lines would only hide the rest. */
 const violationLines = 50;
 
-/** A line wherever a violation became certain, the same in every picture of time. */
+/** Draws a line at each moment when a violation became certain. */
 export function drawViolationLines(context: Pen, scale: TimeScale, run: Run, colours: Palette, height: number): void {
   context.fillStyle = colours.bad;
   context.globalAlpha = 0.7;
@@ -72,7 +72,7 @@ export class Frame {
     });
   }
 
-  /** At once: for the printer, which does not wait for a frame. */
+  /** Draws at once. Printing does not wait for a frame. */
   now(): void {
     if (!this.#ended) this.#draw();
   }

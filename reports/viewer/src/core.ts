@@ -1,5 +1,5 @@
-// The operations of a violation: their exact intervals, which had ended before which began, and which saw what another wrote. These are
-// the orders that no single history of the key can keep all at once.
+// The operations of a violation and the constraints between them: real-time order and reads-from.
+// No linearization satisfies all these constraints.
 import { outcomeFail, outcomeInfo, outcomeOk, outcomeOpen } from "../../columns.js";
 import type { Violation } from "../../../checker/index.js";
 import { duration } from "./format.js";
@@ -9,7 +9,7 @@ export interface CoreOperation {
   readonly operation: number;
   readonly number: number;
   readonly callNs: number;
-  /** Infinity while nobody knows. */
+  /** Infinity if the outcome is unknown. */
   readonly endNs: number;
 }
 
@@ -26,7 +26,7 @@ export function coreOperations(run: Run, violation: Violation): readonly CoreOpe
   );
 }
 
-/** As exact as the page knows; Infinity where the operation has no end that anybody knows. */
+/** An operation's interval, exact if the page has it. An unknown outcome ends at Infinity. */
 export function intervalOf(run: Run, operation: number): { readonly callNs: number; readonly endNs: number } {
   const { operations } = run;
   const exact = run.payload.exact.find((times) => times.operation === operation);
@@ -53,7 +53,7 @@ type Names = Pick<Run["operations"], "functions" | "function">;
 const nameOf = ({ functions, function: own }: Names, operation: number): string => functions[own[operation] ?? 0] ?? "";
 const isRead = (name: string): boolean => name === "get" || name === "read";
 
-/** JSON text of the value that an operation wrote, or may have written; null for one that certainly wrote nothing. */
+/** The JSON of the value that an operation may have written; null if it wrote nothing. */
 export function written({ operations }: Run, operation: number): string | null {
   const name = nameOf(operations, operation);
   const outcome = operations.outcome[operation] ?? outcomeFail;
@@ -63,7 +63,7 @@ export function written({ operations }: Run, operation: number): string | null {
   return status === null || status === '"ok"' ? jsonField(operations.input(operation), "new") : null;
 }
 
-/** JSON text of the value that an operation found there. */
+/** The JSON of the value that an operation observed. */
 export function observed({ operations }: Run, operation: number): string | null {
   const name = nameOf(operations, operation);
   if (operations.outcome[operation] !== outcomeOk) return null;
@@ -72,10 +72,10 @@ export function observed({ operations }: Run, operation: number): string | null 
   return isRead(name) ? operations.output(operation) : null;
 }
 
-/** Earlier operations among which another writer of the same value is looked for. */
+/** How many earlier operations are searched for another write of the same value. */
 const lookedBack = 2000;
 
-/** Whether a value can only come from this write: it certainly happened, and no other on the key wrote or may have written the same. */
+/** Whether this write succeeded and is the only possible source of the value. */
 function onlyWriter(run: Run, writer: number, reader: number, value: string): boolean {
   const { operations } = run;
   if (operations.outcome[writer] !== outcomeOk) return false;
@@ -88,7 +88,7 @@ function onlyWriter(run: Run, writer: number, reader: number, value: string): bo
   return true;
 }
 
-/** Direct precedences (none that follows from two others) and who read whose write. */
+/** The edges of real-time order, without transitive ones, and the edges of reads-from. */
 export function edgesOf(run: Run, core: readonly CoreOperation[]): readonly Edge[] {
   const before = (a: CoreOperation, b: CoreOperation): boolean => a.endNs < b.callNs;
   const edges: Edge[] = [];
@@ -121,7 +121,6 @@ export function phraseOf(run: Run, operation: number): string {
   return isDone ? asked : `${asked} (refused: ${refusal ?? answered})`;
 }
 
-/** What each edge says. */
 export function edgeSentence(run: Run, { kind, from, to }: Edge): string {
   const a = phraseOf(run, from.operation);
   if (kind === "precedes")
@@ -132,7 +131,7 @@ export function edgeSentence(run: Run, { kind, from, to }: Edge): string {
     : `${saw}, which ${a} may have written.`;
 }
 
-/** When the core's operations were under way; what never ended counts until its call. */
+/** The time span of the core. An operation without an end counts only with its call. */
 export function coreSpan(core: readonly CoreOperation[]): { readonly fromNs: number; readonly toNs: number } {
   const ends = core.map(({ callNs, endNs }) => (Number.isFinite(endNs) ? endNs : callNs));
   return { fromNs: Math.min(...core.map(({ callNs }) => callNs)), toNs: Math.max(...ends) };

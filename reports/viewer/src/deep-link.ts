@@ -1,10 +1,10 @@
-// The address of the page remembers what is looked at: `#timeline?from=1.25&to=1.5&lanes=key&op=17` shows the same to whoever opens it. The
-// part before the question mark is the section, as in any link into the page. Times are seconds of the run.
+// Keeps the view in the URL so that it can be shared: `#timeline?from=1.25&to=1.5&lanes=key&op=17`.
+// The part before the question mark names the section. Times are seconds of the run.
 import type { Run } from "./load.js";
 import { laneKinds, type View, type ViewStore } from "./view.js";
 
 const nsPerSecond = 1e9;
-/** Changes of the view that follow one another faster are one. Browsers refuse a page that changes its address too often. */
+/** The debounce delay. Browsers limit how often a page may change its URL. */
 const quietMs = 300;
 const queryLimit = 500;
 
@@ -31,7 +31,7 @@ function below(text: string | null, limit: number): number | null {
   return text !== null && /^\d{1,9}$/.test(text) && Number(text) < limit ? Number(text) : null;
 }
 
-/** What such a part asks for; what makes no sense in this run is left out. */
+/** Parses the parameters of a link, and ignores those that do not fit this run. */
 export function viewOfLink(text: string, run: Run): Partial<Linked> {
   const words = new URLSearchParams(text);
   const [from, to] = [words.get("from"), words.get("to")].map((word) => (word === null ? Number.NaN : Number(word)));
@@ -51,7 +51,7 @@ export function viewOfLink(text: string, run: Run): Partial<Linked> {
   };
 }
 
-/** Shows what the address asks for, and keeps it true to the view from then on. Returns how to stop. */
+/** Applies the URL to the view and keeps both in sync. Returns a function that stops this. */
 export function followAddress(run: Run, store: ViewStore): () => void {
   const off = new AbortController();
   let written = "";
@@ -59,7 +59,7 @@ export function followAddress(run: Run, store: ViewStore): () => void {
     const [section = "", words] = location.hash.slice(1).split("?", 2);
     if (words === written) return;
     if (words === undefined) {
-      // A link to a section goes there and keeps what is looked at.
+      // A link to a section keeps the current view.
       if (written !== "") history.replaceState(null, "", `#${section}?${written}`);
       return;
     }

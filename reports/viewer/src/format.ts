@@ -1,5 +1,5 @@
-// Numbers and times in the form in which the page prints them. Times are seconds since the run began; durations take the unit that
-// keeps them short. A thin space groups thousands.
+// Formats numbers and times. Times are seconds since the run began, and durations use the shortest
+// unit. A thin space groups thousands.
 
 import type { PageClock } from "../../payload.js";
 
@@ -8,7 +8,7 @@ const thin = "\u2009";
 const clockOfRuns: PageClock = { unit: "times", scale: 1, origin: 0 };
 let clock = clockOfRuns;
 
-/** Whose times are printed from now on; a page shows one history. */
+/** Sets the clock for all printed times. A page shows only one history. */
 export function printTimesOf(shown: PageClock = clockOfRuns): void {
   clock = shown;
 }
@@ -17,14 +17,14 @@ export function count(value: number): string {
   return String(Math.round(value)).replaceAll(/\B(?=(\d{3})+(?!\d))/g, thin);
 }
 
-/** A moment: `12.345 s`; of a history without times `line 17`. */
+/** A moment: `12.345 s`, or `line 17` if the history has no times. */
 export function seconds(ns: number, digits = 3): string {
   const time = clock.origin + ns / clock.scale;
   if (clock.unit !== "times") return `${clock.unit === "lines" ? "line" : "event"} ${Math.round(time)}`;
   return clock.scale === 1 ? `${(time / 1e9).toFixed(digits)} s` : `${count(time)}${thin}ns`;
 }
 
-/** How far two moments are apart: `12.4 ms`; of a history without times `3 lines`. */
+/** A duration: `12.4 ms`, or `3 lines` if the history has no times. */
 export function duration(ns: number): string {
   const length = ns / clock.scale;
   if (clock.unit === "times") return elapsed(length);
@@ -67,7 +67,7 @@ function niceStep(span: number, wanted: number): number {
   return (lead <= 1 ? 1 : lead <= 2 ? 2 : lead <= 5 ? 5 : 10) * power;
 }
 
-/** Ticks of a time axis with their texts: enough digits that neighbours differ. */
+/** The ticks of a time axis. Labels have enough digits to differ from their neighbours. */
 export function timeTicks(
   fromNs: number,
   toNs: number,

@@ -1,15 +1,15 @@
-// A canvas that is as wide as the element around it, and is drawn again when that width or the colours change.
+// A canvas as wide as its parent. It is redrawn when the width or the colours change.
 import { useEffect, useRef } from "preact/hooks";
 import { Frame, surface, type Surface } from "./canvas.js";
 import { onPalette } from "./palette.js";
 
 export interface KeptDrawn {
   readonly draw: (target: Surface, width: number) => void;
-  /** Asks the frame when something else that is drawn has changed; gives what ends each of its listeners. */
+  /** Subscribes the frame to other changes. Returns the functions that unsubscribe. */
   readonly listen: (frame: Frame) => readonly (() => void)[];
 }
 
-/** Places for a canvas and its holder. `make` is called again when `inputs` change. */
+/** Returns refs for a canvas and its parent. `make` is called again when `inputs` change. */
 export function useDrawn(make: (holder: HTMLElement) => KeptDrawn, inputs: readonly unknown[]) {
   const canvas = useRef<HTMLCanvasElement>(null);
   const holder = useRef<HTMLDivElement>(null);

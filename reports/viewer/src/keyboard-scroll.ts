@@ -1,7 +1,6 @@
-// What scrolls sideways must be reachable by keys, too: a table that is wider than its place takes the focus, and only then. Watched rather
-// than written into each table, for which of them are too wide depends on the screen.
+// Makes overflowing elements focusable, so that the keyboard can scroll them. They are observed
+// because overflow depends on the screen.
 
-/** Tables and texts that scroll inside the page. */
 const scrollers = ".scroll-x, pre";
 
 function nameOf(element: Element): string {
@@ -22,7 +21,7 @@ function settle(element: HTMLElement): void {
   element.setAttribute("aria-label", nameOf(element));
 }
 
-/** Watches all of the page, also what is opened or drawn later. */
+/** Watches the whole page, including elements that appear later. */
 export function watchScrollers(root: HTMLElement): void {
   const sizes = new ResizeObserver((entries) => {
     for (const { target } of entries) if (target instanceof HTMLElement) settle(target);

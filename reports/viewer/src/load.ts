@@ -1,4 +1,4 @@
-// The run as the page holds it: the payload's JSON, the decoded columns, and the words in which an operation is described.
+// The run as the page holds it, and the descriptions of its operations.
 import { ByteReader } from "../../bytes.js";
 import { outcomeOk, outcomes, sectionCount, type Operations } from "../../columns.js";
 import { decodeOperations } from "../../decode-operations.js";
@@ -66,18 +66,18 @@ export function runOf(sections: readonly Uint8Array[]): Run {
 
 const none: ReadonlyMap<number, number> = new Map();
 
-/** The numbered operations of the violation that is looked at. */
+/** The numbered operations of the selected violation. */
 export function coreIn(run: Run, view: { readonly violation: number }): ReadonlyMap<number, number> {
   return run.cores[view.violation] ?? none;
 }
 
-/** The operations of a violation in order of call, numbered alike in its picture, its table and the timeline. */
+/** A violation's operations in order of call. All pictures and tables number them this way. */
 export function coreOf(violation: Violation): readonly number[] {
   return [...new Set(violation.operations)].sort((a, b) => a - b);
 }
 
 /** One operation, with names for the columns' numbers. */
-export interface Told {
+export interface NamedOperation {
   readonly function: string;
   /** JSON text. */
   readonly key: string;
@@ -90,7 +90,7 @@ export interface Told {
   readonly outcome: number;
 }
 
-export function operationOf({ operations }: Run, row: number): Told {
+export function operationOf({ operations }: Run, row: number): NamedOperation {
   const endNs = operations.endNs[row] ?? Number.NaN;
   return {
     function: operations.functions[operations.function[row] ?? 0] ?? "?",
@@ -104,7 +104,7 @@ export function operationOf({ operations }: Run, row: number): Told {
 }
 
 /** `process 17 on n2`; a recorded history may know no nodes. */
-export function whoOf({ process, node }: Told): string {
+export function whoOf({ process, node }: NamedOperation): string {
   return `process ${process}${node === null ? "" : ` on ${node}`}`;
 }
 
@@ -112,9 +112,9 @@ export function whoOf({ process, node }: Told): string {
 export interface Description {
   readonly asked: string;
   readonly answered: string;
-  /** Why the system did not do what was asked, where it said so; null: it did, or that is unknown. */
+  /** The system's reason for a refusal; null if it did not refuse or the outcome is unknown. */
   readonly refusal: string | null;
-  /** The system did what was asked, and its answer says no more than that. */
+  /** The operation succeeded, and its answer holds no result. */
   readonly isDone: boolean;
 }
 

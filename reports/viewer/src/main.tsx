@@ -1,4 +1,4 @@
-// The page: decode the run, put the sections together, remember in the address what is looked at.
+// The page's entry: decodes the run, renders the sections and keeps the view in the URL.
 import { render, type FunctionComponent } from "preact";
 import { useEffect, useMemo, useRef } from "preact/hooks";
 import "uplot/dist/uPlot.min.css";
@@ -32,11 +32,11 @@ import type { TimelineController } from "./timeline/controller.js";
 import { Timeline } from "./timeline/timeline.js";
 import { ViewStore, type Viewed } from "./view.js";
 
-/** For the benchmark and the tests: what a script may ask of the page. */
+/** The page's interface for the benchmark and the tests. */
 export interface PageHandle {
   readonly operations: number;
   readonly readyMs: number;
-  /** Draws the timeline at once with this span in view; milliseconds. */
+  /** Draws this span of the timeline at once. Returns the milliseconds that it took. */
   draw(fromNs: number, toNs: number): number;
   readonly view: () => ViewStore["view"];
   readonly endNs: number;
@@ -55,8 +55,8 @@ interface PartProperties extends Viewed {
 type Part = readonly [id: string, title: string, Component: FunctionComponent<PartProperties>];
 
 /**
- * The sections in their order. Without a violation the messages explain nothing, so what happened comes first. What a file cannot tell is
- * left out: whoever recorded it may have had nodes and faults all the same.
+ * The sections of the page, in order. Messages come early only if they explain a violation.
+ * A history file says nothing about nodes and faults, so their sections are omitted.
  */
 function partsOf({ payload }: Run): readonly Part[] {
   const { plan, verdict, diagram } = payload;

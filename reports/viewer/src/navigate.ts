@@ -1,20 +1,21 @@
 // Moving about in time with wheel, drag, touch and keys: the same in every picture.
 import { timeScale, type ViewStore } from "./view.js";
 
-interface Hand {
+interface PointerHandlers {
   /** The pointer went down and up without moving. */
   click(x: number, y: number): void;
   hover(x: number, y: number): void;
   leave(): void;
-  /** Dragged up or down by so many pixels. */
+  /** The pointer was dragged vertically. */
   scroll?(byPx: number): void;
 }
 
 /** Moves of fewer pixels than this are a click. */
 const clickSlackPx = 4;
 /**
- * The wheel zooms only after the pointer itself was moved: a page that is scrolled by the wheel is not caught by a picture that
- * slides under the pointer. Browsers send moves for that too, with the pointer where it was.
+ * The wheel zooms only if the pointer has moved since the page last scrolled.
+ * Otherwise a chart that slides under the pointer would stop the scrolling. Browsers also send move
+ * events while scrolling, with unchanged screen coordinates.
  */
 let lastPageScroll = 0;
 let lastPointerMove = 0;
@@ -32,8 +33,8 @@ export function watchPageScroll(): void {
   );
 }
 
-/** Attaches all of it to an element; returns how to take it off. */
-export function navigate(element: HTMLElement, store: ViewStore, hand: Hand): () => void {
+/** Adds zooming and panning to an element. Returns a function that removes them. */
+export function navigate(element: HTMLElement, store: ViewStore, handlers: PointerHandlers): () => void {
   const off = new AbortController();
   const { signal } = off;
   const at = (event: MouseEvent): { readonly x: number; readonly y: number } => {
@@ -79,7 +80,7 @@ export function navigate(element: HTMLElement, store: ViewStore, hand: Hand): ()
       const now = at(event);
       const before = pointers.get(event.pointerId);
       if (before === undefined) {
-        hand.hover(now.x, now.y);
+        handlers.hover(now.x, now.y);
         return;
       }
       if (pointers.size === 2) {
@@ -95,7 +96,7 @@ export function navigate(element: HTMLElement, store: ViewStore, hand: Hand): ()
         if (travelled > clickSlackPx) {
           element.classList.add("dragging");
           store.pan((before.x - now.x) * scale().nsPerPx);
-          if (event.pointerType === "mouse") hand.scroll?.(before.y - now.y);
+          if (event.pointerType === "mouse") handlers.scroll?.(before.y - now.y);
         }
       }
       pointers.set(event.pointerId, now);
@@ -106,18 +107,18 @@ export function navigate(element: HTMLElement, store: ViewStore, hand: Hand): ()
     if (!pointers.delete(event.pointerId)) return;
     element.classList.remove("dragging");
     const now = at(event);
-    if (clicked && travelled <= clickSlackPx) hand.click(now.x, now.y);
+    if (clicked && travelled <= clickSlackPx) handlers.click(now.x, now.y);
   };
   element.addEventListener("pointerup", (event) => up(event, true), { signal });
   element.addEventListener("pointercancel", (event) => up(event, false), { signal });
-  element.addEventListener("pointerleave", () => hand.leave(), { signal });
+  element.addEventListener("pointerleave", () => handlers.leave(), { signal });
   element.addEventListener("dblclick", (event) => store.zoom(event.shiftKey ? 4 : 0.25, scale().ns(at(event).x)), {
     signal,
   });
   return () => off.abort();
 }
 
-/** What the keys do that move in time. */
+/** The keys that zoom and pan. */
 export function moves(store: ViewStore, isFast: boolean): Readonly<Record<string, () => void>> {
   const { fromNs, toNs, hoverNs } = store.view;
   const step = (toNs - fromNs) * (isFast ? 0.5 : 0.1);

@@ -1,5 +1,4 @@
-// Shows that the moments drawn in an order are ones at which it could have happened: each inside its own interval, and none before the one
-// above it; and that what a refused write would have written is taken for nobody's value.
+// Tests that the drawn linearization points are possible, and that a refused write sets no value.
 import { expect, test } from "vitest";
 import { encodePayload } from "../../encode-payload.js";
 import { unpackSections } from "../../pack-sections.js";

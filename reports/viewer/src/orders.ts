@@ -1,5 +1,5 @@
-// How far an order of a key's operations goes before one has no place in it: where in its interval each may have taken effect, and what was
-// there afterwards. Pure: times and shares of a width, no pixels.
+// Lays out a partial linearization: a possible linearization point for each operation, and the
+// value after it. Pure: it uses times and percentages, not pixels.
 import type { Explanation, PartialLinearization } from "../../../checker/index.js";
 import { intervalOf, observed, written } from "./core.js";
 import type { Run } from "./load.js";
@@ -9,9 +9,9 @@ export interface OrderRow {
   readonly operation: number;
   /** Place in the order, from 1; null: it has none. */
   readonly place: number | null;
-  /** Why it has none. */
+  /** Why it has no place. */
   readonly reason: string | null;
-  /** JSON text of what was there once it had taken effect; null where the page cannot tell. */
+  /** The JSON of the value after it took effect; null if unknown. */
   readonly value: string | null;
   /** Its interval and the moment at which it may have taken effect, in percent of the axis. */
   readonly from: number;
@@ -20,10 +20,10 @@ export interface OrderRow {
   readonly open: boolean;
 }
 
-/** Registers only: what other objects hold cannot be told from one operation. */
+/** Only a register's value follows from a single operation. */
 const registerFunctions = new Set(["get", "read", "put", "write", "cas"]);
 
-/** The last `most` steps of an order, and what has no place in it. */
+/** The last `most` steps of an order, and the operations that cannot be placed. */
 export function orderRows(run: Run, partial: PartialLinearization, most: number): readonly OrderRow[] {
   const { operations } = run;
   const { notPlaced } = partial;
@@ -40,7 +40,8 @@ export function orderRows(run: Run, partial: PartialLinearization, most: number)
     const { callNs = 0, endNs = 0 } = intervals.get(operation) ?? {};
     return { from: x(callNs), to: x(endNs), open: !Number.isFinite(endNs) };
   });
-  // No earlier than those before it began, no later than those after it ended: half-way between, so that the moments are in order too.
+  // Each point lies midway between the latest call up to it and the earliest end from it on. This
+  // keeps the points in order.
   let earliest = 0;
   const lows = spans.map(({ from }) => (earliest = Math.max(earliest, from)));
   let latest = 100;
@@ -78,7 +79,7 @@ const meanings: Readonly<Record<string, string>> = {
   "read your writes": "a process reads its own writes, or newer ones",
 };
 
-/** The promises that the operations on the key keep or break, from the strongest. */
+/** The guarantees that the key's operations keep or break, the strongest first. */
 export function promisesOf({ weaker }: Explanation): readonly KeptPromise[] {
   return [
     {

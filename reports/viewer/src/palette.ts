@@ -1,4 +1,4 @@
-// Colours of the canvases, read from the style sheet's custom properties so that light, dark and print are decided in one place.
+// Reads the canvases' colours from CSS, so that one place defines light, dark and print.
 
 const names = [
   "page",
@@ -55,14 +55,14 @@ export type Theme = "auto" | "light" | "dark";
 const system = (): MediaQueryList => matchMedia("(prefers-color-scheme: dark)");
 let chosen: Theme = "auto";
 
-/** `auto`: as the system's; `viewer.html` begins with that. */
+/** Sets the theme. `auto` follows the system, as `viewer.html` does at first. */
 export function setTheme(theme: Theme): void {
   chosen = theme;
   document.documentElement.dataset["theme"] = theme === "auto" ? (system().matches ? "dark" : "light") : theme;
   changed();
 }
 
-/** Watches the system's theme and the printer. The canvases are drawn in light colours for print, and back afterwards. */
+/** Follows the system's theme, and switches to light colours while printing. */
 export function watchPalette(): void {
   system().addEventListener("change", () => setTheme(chosen));
   addEventListener("beforeprint", () => {
@@ -86,7 +86,7 @@ export function functionColour(name: string, colours: Palette): string {
         : colours.other;
 }
 
-/** What is legible on a bar of that colour. */
+/** The text colour for a bar of this function. */
 export function inkOn(name: string, colours: Palette): string {
   return name === "get" || name === "read" ? colours["on-get"] : name === "cas" ? colours["on-cas"] : colours["on-put"];
 }

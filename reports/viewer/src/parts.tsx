@@ -1,11 +1,11 @@
-// What the sections of the page are made of.
+// Components that the page's sections share.
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Validity } from "../../../checker/index.js";
 import type { JsonValue } from "../../../history/index.js";
 import { plural } from "./format.js";
 
-/** A section of the page; `about` stands beside its title. */
+/** A section of the page. `about` appears beside its title. */
 export function Section({
   id,
   title,
@@ -30,12 +30,12 @@ export function Section({
 
 export interface Column<Row> {
   readonly name: ComponentChildren;
-  /** Classes of its cells; what begins with `number` stands at the right. */
+  /** Classes of its cells. If they begin with `number`, the column is right-aligned. */
   readonly look?: string;
-  /** It names the row. */
+  /** Its cells are the row headers. */
   readonly isHead?: boolean;
   readonly of: (row: Row) => ComponentChildren;
-  /** Where readers may sort by it. */
+  /** Makes the column sortable. */
   readonly order?: (a: Row, b: Row) => number;
 }
 
@@ -45,20 +45,20 @@ interface TableProperties<Row> {
   readonly kind?: string;
   readonly id?: string;
   readonly caption?: ComponentChildren;
-  /** Tells rows apart that may change places. */
+  /** Identifies rows when their order changes. */
   readonly idOf?: (row: Row) => string | number;
   readonly lookOf?: (row: Row) => string;
-  /** What a button at the end of a row shows below it; null: nothing. */
+  /** Details that a button expands below a row; null for a row without details. */
   readonly more?: { readonly name: string; readonly of: (row: Row) => ComponentChildren };
   /** The column by which it is sorted at first. */
   readonly sortedBy?: number;
-  /** So many rows are shown before all are asked for; `what` they are. */
+  /** How many rows are shown at first, and the noun for a row. */
   readonly first?: { readonly rows: number; readonly what: string };
 }
 
 const isNumber = (look: string | undefined): boolean => look?.startsWith("number") === true;
 
-/** A table that scrolls by itself where it is too wide. */
+/** A table that scrolls sideways if it is too wide. */
 export function Table<Row>(properties: TableProperties<Row>) {
   const { rows, columns, kind, id, caption, idOf, more, sortedBy = -1, first } = properties;
   const [by, setBy] = useState({ column: sortedBy, descending: false });
@@ -158,7 +158,7 @@ function Line<Row>({ row, columns, lookOf, more }: TableProperties<Row> & { read
   );
 }
 
-/** The same as text or as a table; made only while it is open. */
+/** A picture's text alternative. It is rendered only while it is open. */
 export function Alternative({
   title,
   id,
@@ -204,7 +204,7 @@ export function Json({ value }: { readonly value: JsonValue | object }) {
   return <pre class="json">{JSON.stringify(value, null, 2)}</pre>;
 }
 
-/** A holder, and how wide it is. */
+/** A ref for an element, and the element's current width. */
 export function useWidth(): readonly [{ readonly current: HTMLDivElement | null }, number] {
   const holder = useRef<HTMLDivElement>(null);
   const [width, setWidth] = useState(0);

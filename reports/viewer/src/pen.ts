@@ -1,5 +1,5 @@
-// What the timeline is drawn with: the part of a canvas' context that it uses, and the same as SVG, so that a picture to keep is drawn by the
-// code that draws the page.
+// The part of the canvas API that the timeline uses, and an SVG implementation of it. The same code
+// therefore draws the page and the exported picture.
 
 export type Pen = Pick<
   CanvasRenderingContext2D,
@@ -38,14 +38,14 @@ function escaped(text: string): string {
     .replaceAll(/\p{Cc}/gu, "\u2400");
 }
 
-/** Gradients and patterns are not drawn with. */
+/** The timeline uses no gradients or patterns. */
 function plainColour(style: CanvasRenderingContext2D["fillStyle"]): string {
   return typeof style === "string" ? escaped(style) : "none";
 }
 
 const short = (value: number): string => String(Math.round(value * 100) / 100);
 
-/** Draws into SVG. Boxes of one colour that follow one another become one path: a picture by density has thousands. */
+/** Draws into SVG. It joins consecutive boxes of one colour, because there may be thousands. */
 export class SvgPen implements Pen {
   fillStyle: CanvasRenderingContext2D["fillStyle"] = "#000";
   strokeStyle: CanvasRenderingContext2D["strokeStyle"] = "#000";
@@ -70,7 +70,7 @@ export class SvgPen implements Pen {
     this.#measure = measure;
   }
 
-  /** Everything from here on is this much lower, until the next `down`. */
+  /** Sets the vertical offset of everything until the next `down`. */
   down(by: number): void {
     this.#flush();
     this.#parts.push(`${this.#parts.length === 0 ? "" : "</g>"}<g transform="translate(0 ${short(by)})">`);
@@ -155,7 +155,7 @@ export class SvgPen implements Pen {
     this.#path += `M${short(x)} ${short(y)}h${short(width)}v${short(height)}h${short(-width)}z`;
   }
 
-  /** Whole circles only: nothing else is drawn. */
+  /** Draws a whole circle. The timeline needs no other arcs. */
   arc(x: number, y: number, radius: number): void {
     const size = `${short(radius)} ${short(radius)} 0 1 0`;
     this.#path += `M${short(x - radius)} ${short(y)}a${size} ${short(radius * 2)} 0a${size} ${short(-radius * 2)} 0z`;

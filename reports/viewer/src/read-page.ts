@@ -1,4 +1,4 @@
-// Takes the run out of the page that carries it.
+// Reads the run's data from the page.
 import { bytesOfLetters } from "../../letters.js";
 import { payloadElement } from "../../payload.js";
 import { joinChunks, readChunks } from "../../sections.js";
@@ -28,7 +28,7 @@ export async function loadRun(): Promise<Run> {
   const element = document.querySelector(`#${payloadElement}`);
   if (element === null) throw new Error("this page carries no run: it is the empty viewer");
   const bytes = bytesOfLetters((element.textContent ?? "").trim());
-  // The text of the payload is of no more use, and it is the largest string of the page.
+  // Free the largest string of the page.
   element.remove();
   return runOf(await sectionsOf(bytes));
 }

@@ -1,11 +1,11 @@
-// Finds operations by what they carry. A query is words, all of which must fit: `key:k3`, `process:17`, `node:n2`, `outcome:info`,
-// `get`, `value:17`, or just `17`, which is sought as a whole number in what was written and read.
+// Searches operations. All terms of a query must match: `key:k3`, `process:17`, `node:n2`,
+// `outcome:info`, `get`, `value:17`, or just `17`.
 import { outcomes } from "../../columns.js";
 import type { Run } from "./load.js";
 
 type Test = (row: number) => boolean;
 
-/** A number is found whole (17 is not in 170); any other text wherever it stands. */
+/** Matches a number as a whole (17 is not in 170), and other text as a substring. */
 function inText(word: string): (text: string | null) => boolean {
   if (/^-?\d+(\.\d+)?$/.test(word)) {
     const whole = new RegExp(`(?<![\\d.-])${word.replaceAll(".", "\\.")}(?![\\d.])`);
@@ -15,7 +15,7 @@ function inText(word: string): (text: string | null) => boolean {
   return (text) => text !== null && text.toLowerCase().includes(lower);
 }
 
-/** For dictionaries: decide each word once, then look rows up. */
+/** Tests each word of a dictionary once, and then only looks rows up. */
 function byWord(
   words: readonly string[],
   column: { readonly [row: number]: number },
@@ -65,8 +65,8 @@ function testOf(run: Run, term: string): Test {
 const sliceRows = 20_000;
 
 /**
- * Looks through all operations in slices, yielding to the page between them. Calls back with the matches in order of call, or
- * with null when `signal` ended the search first.
+ * Finds the matching operations in order of call; null if `signal` aborts the search.
+ * It yields regularly, so that the page stays responsive.
  */
 export async function search(run: Run, query: string, signal: AbortSignal): Promise<Int32Array | null> {
   const terms = query

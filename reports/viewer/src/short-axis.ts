@@ -1,9 +1,9 @@
-// Operations of a counterexample lie close together and far apart: waits between them may be a thousand times longer than they are. So the
-// axis under them is shortened where nothing happens, and says by how much.
+// The time axis of a counterexample. Gaps may be a thousand times longer than the operations, so
+// the axis shortens and labels them.
 
 interface Timed {
   readonly callNs: number;
-  /** Infinity while nobody knows. */
+  /** Infinity if the outcome is unknown. */
   readonly endNs: number;
 }
 
@@ -14,7 +14,7 @@ export interface ShortAxis {
   x(ns: number): number;
 }
 
-/** Piecewise: each gap between two moments gets room by its logarithm. */
+/** Builds a piecewise linear axis. Each gap gets a width by the logarithm of its length. */
 export function shortAxis(core: readonly Timed[], left: number, right: number): ShortAxis {
   const times = [
     ...new Set(core.flatMap(({ callNs, endNs }) => (Number.isFinite(endNs) ? [callNs, endNs] : [callNs]))),
@@ -39,7 +39,7 @@ export function shortAxis(core: readonly Timed[], left: number, right: number): 
   return { stops, shortened, x: (ns) => (Number.isFinite(ns) ? interpolated(points, ns) : right + 18) };
 }
 
-/** Even between two points, and as at the nearest one outside of them. */
+/** Interpolates linearly between points, and clamps outside them. */
 export function interpolated(points: readonly (readonly [from: number, to: number])[], value: number): number {
   const after = points.findIndex(([from]) => from >= value);
   const next = points.at(after);

@@ -1,4 +1,4 @@
-// A run has a few measures of its own, and some for each fault and each node. The latter are clearer as tables.
+// Sorts measures by subject: the run, a fault or a node. The last two become tables.
 import type { PayloadMeasure } from "../../payload.js";
 
 /** Measures of each fault or each node, as the rows and columns of one table. */

@@ -1,5 +1,5 @@
-// What the reader is looking at: one value that every picture of the page shares, so that zooming one zooms all. Drawing listens to
-// it directly, outside of Preact: a pan changes sixty times a second, and no component has to be rendered for it.
+// The view that all charts share, so that zooming one zooms all. Canvases listen to it outside of
+// Preact, because a pan changes it sixty times a second.
 import { useEffect, useState } from "preact/hooks";
 import type { Run } from "./load.js";
 
@@ -13,7 +13,7 @@ export interface View {
   /** Show only this key (its index), or null. */
   readonly key: number | null;
   readonly query: string;
-  /** Which violation the numbers in the pictures are of. */
+  /** The violation whose operations are numbered. */
   readonly violation: number;
   /** Operation whose details stay open. */
   readonly pinned: number | null;
@@ -27,7 +27,7 @@ export interface Viewed {
   readonly store: ViewStore;
 }
 
-/** No closer than this: times are kept in microseconds. */
+/** The limit of the zoom. Times have a resolution of a microsecond. */
 const spanMinNs = 20_000;
 
 /** The whole run, with a little room on both sides. */
@@ -73,7 +73,7 @@ export class ViewStore {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Calls back when other operations are to be drawn: those of another time or key. */
+  /** Calls back when the time span or the key changes. */
   listenToSpan(listener: () => void): () => void {
     return this.listen((view, before) => {
       if (view.fromNs !== before.fromNs || view.toNs !== before.toNs || view.key !== before.key) listener();
@@ -126,7 +126,7 @@ export function useView<Picked>(store: ViewStore, pick: (view: View) => Picked):
   return picked;
 }
 
-/** Where the plots lie on the page: the same gutter everywhere, so that their time axes stand below one another. */
+/** All plots have the same margins, so that their time axes align. */
 export const plotRight = 14;
 export function gutterWidth(width: number): number {
   return width < 640 ? 64 : 128;

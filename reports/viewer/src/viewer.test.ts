@@ -1,6 +1,5 @@
-// Shows what the viewer computes before it draws: lanes whose rows hold no two operations at once, searches that find whole numbers and
-// fields, the orders that a violation's operations force, rates and quantiles, and the words for faults and numbers. The runs are the
-// made-up ones, passed through the same bytes as in a report; drawing itself is tested in a browser.
+// Tests what the viewer computes before it draws. The synthetic runs pass through the report's
+// encoding. Browser tests cover the drawing.
 import { expect, test } from "vitest";
 import { boundOf, keepsBound, measurePart, measureRun, type Measure } from "../../../checker/index.js";
 import { outcomeOk } from "../../columns.js";
@@ -69,9 +68,9 @@ test("lowerBound finds the first place that is not less", () => {
 
 test("a number is found whole, in what was written and in what was read", async () => {
   const found = await search(run, "17", never);
-  const texts = [...(found ?? [])].map((row) => `${operations.input(row)} ${operations.output(row)}`);
-  expect(texts.length).toBeGreaterThan(0);
-  for (const text of texts) expect(text).toMatch(/(^|\D)17($|\D)/);
+  const values = [...(found ?? [])].map((row) => `${operations.input(row)} ${operations.output(row)}`);
+  expect(values.length).toBeGreaterThan(0);
+  for (const text of values) expect(text).toMatch(/(^|\D)17($|\D)/);
   const missed = Array.from({ length: operations.count }, (_, row) => row).filter(
     (row) => !found?.includes(row) && /(^|\D)17($|\D)/.test(`${operations.input(row)} ${operations.output(row)}`),
   );
@@ -96,7 +95,7 @@ test("an empty search finds nothing, and letters that mean something to a regula
   expect(await search(run, ".* ( [", never)).toHaveLength(0);
 });
 
-test("a violation's operations are told with the order that each forces", () => {
+test("a violation's operations are described with the order that each forces", () => {
   const [violation] = run.payload.verdict.violations;
   if (violation === undefined) throw new Error("the sample has no violation");
   const core = coreOperations(run, violation);
@@ -219,7 +218,7 @@ test("measures of faults and nodes become tables, in the order of their numbers,
   expect(sorted.byNode.rows.map(([row]) => row)).toEqual(["n1"]);
 });
 
-test("a measure stands on the right side of its floor or its limit, and nowhere without either", () => {
+test("a measure is shown as above or below its bound, if it has one", () => {
   const standing = (value: number, kind: "at-least" | "at-most", bound?: number) =>
     standingOf(shown(measureRun("runner_lag_ms", value, boundOf(kind, bound))));
   expect([standing(1, "at-least", 2), standing(2, "at-least", 2)]).toEqual(["▼ below", "✓ above"]);
@@ -258,7 +257,7 @@ test("neighbouring ticks of a time axis never read the same", () => {
   }
 });
 
-test("an address brings back what was looked at, and one that fits no run asks for nothing", () => {
+test("a link restores the view, and parameters that do not fit the run are ignored", () => {
   const looked = {
     fromNs: 1_250_000_000,
     toNs: 1_500_001_000,

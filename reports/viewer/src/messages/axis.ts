@@ -1,6 +1,6 @@
-// The diagram's time axis, downwards. Microseconds of a message and seconds of waiting stand in one picture, so the axis is shortened
-// where nothing that is told happens: between two stops time runs evenly, and each stretch gets room by its logarithm, at least as much as
-// the sentence beside its first stop needs. Pure.
+// The diagram's vertical time axis. It must show both microseconds and seconds, so each gap between
+// two stops gets logarithmic height, and at least enough for its sentence. Time is linear within a
+// gap. Pure.
 import { interpolated } from "../short-axis.js";
 
 export interface Stop {
@@ -19,7 +19,7 @@ export interface MessageAxis {
 }
 
 const finestNs = 20_000;
-/** So much more time a pixel than in the finest stretch is told to the reader. */
+/** A gap is labelled if its scale is this much coarser than the finest one. */
 const shortenedFactor = 60;
 const shortenedMinPx = 16;
 
@@ -55,13 +55,13 @@ export function messageAxis(fromNs: number, toNs: number, wanted: readonly Stop[
   return { height, stops, shortened, y: (ns) => interpolated(down, ns), ns: (y) => interpolated(up, y) };
 }
 
-/** So many of these times, evenly by place, beside those that must be. */
+/** Picks at most `most` times, evenly by index. */
 export function sampled(times: readonly number[], most: number): readonly number[] {
   if (times.length <= most) return times;
   return Array.from({ length: most }, (_, at) => times[Math.floor((at * times.length) / most)] ?? 0);
 }
 
-/** How tall a sentence is in a column of that width, pixels: reckoned, for the axis must know before it is drawn. */
+/** Estimates a sentence's height in pixels. The axis needs it before anything is rendered. */
 export function sentenceHeight(text: string, widthPx: number): number {
   const perLine = Math.max(12, Math.floor(widthPx / 6.9));
   return Math.ceil(text.length / perLine) * 18 + 12;

@@ -1,4 +1,4 @@
-// Beside the diagram: what its signs mean, and the same events as text.
+// The diagram's legend, and its events as text.
 import type { Diagram } from "../../../trace/diagram.js";
 import { traceText } from "../../../trace/text.js";
 import { duration } from "../format.js";
@@ -8,7 +8,7 @@ import { topics, type InView } from "./in-view.js";
 
 const linesMax = 400;
 
-/** The events in view as lines of text: those of the kinds that are shown. */
+/** The visible events as lines of text. */
 function linesOf({ events }: Diagram, { shown, fromNs, toNs }: InView): readonly string[] {
   const isHidden = (topic: string): boolean => topics.some((one) => one.topic === topic && !shown.has(one.topic));
   const lines: string[] = [];

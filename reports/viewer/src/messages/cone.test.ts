@@ -1,5 +1,4 @@
-// Shows that the causal cone of an event holds what could have led to it and nothing else: what was sent to its node in time, over as many
-// nodes as it took, but neither what arrived later nor what happened elsewhere unheard.
+// Tests that an event's causal cone holds exactly the events that messages connect to it.
 import { expect, test } from "vitest";
 import { TraceWriter } from "../../../testing/sample-trace.js";
 import { drawTrace } from "../../../trace/diagram.js";
@@ -38,6 +37,6 @@ test("forwards it holds what was sent after it, lost messages too, and what thes
   expect(kinds(withinCone(shapes(), fromStart, "effects"))).toContain("Lost");
 });
 
-test("of some nodes only what stays among them is kept", () => {
+test("a filter by nodes keeps only the messages between them", () => {
   expect(kinds(onNodes(shapes(), new Set(["n1", "n2"])))).toEqual(["First"]);
 });

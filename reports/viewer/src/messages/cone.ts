@@ -1,14 +1,13 @@
-// What could have led to an event, and what it could have led to: everything before it on its own node, all that had been sent there by
-// then, and so on backwards; forwards the same. Whatever lies outside can have had no part in it, whatever the clocks say. Pure.
+// The causal past and future of an event, by the happened-before relation. Pure.
 import type { DrawnMessage, Item, Moment, Shapes } from "./shapes.js";
 
 export type ConeWay = "causes" | "effects";
 
-/** By lane: until when (`causes`) or from when on (`effects`) what happened there belongs to it. Lanes that are missing have no part. */
+/** By lane: the last time in the cone (`causes`) or the first (`effects`), if there is one. */
 export function coneOf({ messages, requests }: Shapes, origin: Moment, way: ConeWay): ReadonlyMap<string, number> {
   const edge = new Map([[origin.lane, origin.timeNs]]);
   const arrived = [...messages, ...requests].filter(({ receivedNs }) => receivedNs !== null);
-  // A message arrives after it was sent, so that in this order one pass sees every edge in its final place.
+  // A message arrives after it was sent, so one pass in this order is enough.
   if (way === "causes") {
     const least = Number.NEGATIVE_INFINITY;
     for (const { began, ended } of arrived.toSorted((a, b) => b.ended.timeNs - a.ended.timeNs))
@@ -23,7 +22,7 @@ export function coneOf({ messages, requests }: Shapes, origin: Moment, way: Cone
   return edge;
 }
 
-/** Only what is in the cone; messages that never arrived led to nothing, but something led to them. */
+/** The shapes in the cone. A lost message can be an effect, but not a cause. */
 export function withinCone(shapes: Shapes, cone: ReadonlyMap<string, number>, way: ConeWay): Shapes {
   const has = ({ began, ended }: Item): boolean => {
     const { lane, timeNs } = way === "causes" ? ended : began;

@@ -1,7 +1,7 @@
 // Zooming and dragging the diagram by wheel and mouse; its keys and buttons do the same.
 import { useEffect, useRef } from "preact/hooks";
 
-/** A mouse moves so far before it drags. */
+/** The mouse must move this far to start a drag. */
 const dragSlackPx = 3;
 
 export interface Gestures {
@@ -10,7 +10,7 @@ export interface Gestures {
   drag(fromY: number, toY: number): void;
 }
 
-/** Wheel with Ctrl or Shift zooms, for a wheel alone scrolls the page; a mouse drags. */
+/** The mouse drags. The wheel zooms with Ctrl or Shift, because alone it scrolls the page. */
 export function useGestures(holder: { readonly current: HTMLDivElement | null }, gestures: Gestures): void {
   const latest = useRef(gestures);
   latest.current = gestures;

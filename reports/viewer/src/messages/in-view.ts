@@ -1,5 +1,5 @@
-// Which of a diagram's shapes are drawn for a stretch of time and a choice of kinds: the story always, of the rest as much as can be told
-// apart. Pure.
+// Selects the shapes to draw for a time span and a set of topics. The story is always drawn, the
+// rest only as far as it stays readable. Pure.
 import type { Step } from "../../../trace/steps.js";
 import type { Diagram } from "../../../trace/diagram.js";
 import { sentenceHeight } from "./axis.js";
@@ -15,7 +15,7 @@ export const topics: readonly { readonly topic: Topic; readonly title: string }[
   { topic: "liveness", title: "heartbeats" },
 ];
 
-/** More lines than this are a smear. */
+/** More lines would be unreadable. */
 const messagesMax = 260;
 const marksMax = 400;
 const requestsMax = 16;
@@ -25,9 +25,9 @@ export interface InView extends Shapes {
   readonly fromNs: number;
   readonly toNs: number;
   readonly steps: readonly { readonly step: Step; readonly number: number }[];
-  /** By number of a step: how far its sentence is moved down for those of the same moment above it. */
+  /** By step number: how far its sentence moves down below others of the same moment. */
   readonly shift: ReadonlyMap<number, number>;
-  /** Of everything drawn, in order. */
+  /** The times of all drawn shapes, in order. */
   readonly times: readonly number[];
   /** Messages in this stretch that are not drawn. */
   readonly leftOut: number;
@@ -41,7 +41,7 @@ export function inView(
   shown: ReadonlySet<Topic>,
   fromNs: number,
   toNs: number,
-  /** Where there is not room for all, those nearest to this moment are drawn; null: nearest to the story. */
+  /** If there are too many shapes, prefer those near this time; null: near the story. */
   aboutNs: number | null = null,
 ): InView {
   const within = (ns: number | null): boolean => ns !== null && ns >= fromNs && ns <= toNs;
@@ -89,15 +89,15 @@ function topicOf(topic: string): Topic {
   return topics.find((one) => one.topic === topic)?.topic ?? "agreement";
 }
 
-/** Those of the story, and those nearest in time to it. */
+/** The story's messages, and the others nearest to these times. */
 function strongest(messages: readonly DrawnMessage[], timesNs: readonly number[]): readonly DrawnMessage[] {
-  const told = messages.filter(({ step }) => step !== null);
+  const inStory = messages.filter(({ step }) => step !== null);
   const others = messages.filter(({ step }) => step === null);
-  const kept = new Set([...told, ...nearest(others, timesNs, messagesMax - told.length)]);
+  const kept = new Set([...inStory, ...nearest(others, timesNs, messagesMax - inStory.length)]);
   return messages.filter((message) => kept.has(message));
 }
 
-/** So many messages, nearest to these moments. */
+/** At most `most` messages, the nearest to these times. */
 function nearest(all: readonly DrawnMessage[], timesNs: readonly number[], most: number): readonly DrawnMessage[] {
   if (all.length <= most) return all;
   const distance = ({ began, ended }: DrawnMessage): number =>

@@ -1,5 +1,4 @@
-// Shows what the space-time diagram computes before it draws: both ends of each message and what became of it, stretches of a node's life,
-// writes with their end, a time axis that keeps order and gives sentences room, and which shapes are in view.
+// Tests the shapes, the time axis and the visible part of the space-time diagram.
 import { expect, test } from "vitest";
 import { drawTrace, type Diagram } from "../../../trace/diagram.js";
 import { lateAccept, TraceWriter } from "../../../testing/sample-trace.js";
@@ -36,8 +35,8 @@ test("a message has both its ends, its fate, and its place in the story; one tha
     ["Decide", 2e6, 3e6, "sent", false],
     ["Accepted", 4e6, null, "sent", false],
   ]);
-  const told = shapesOf(diagramOf(lateAccept(true))).messages;
-  expect(told.map(({ kind, step }) => [kind, step])).toEqual([
+  const drawn = shapesOf(diagramOf(lateAccept(true))).messages;
+  expect(drawn.map(({ kind, step }) => [kind, step])).toEqual([
     ["Accept", 1],
     ["Prepare", null],
   ]);
@@ -86,7 +85,7 @@ test("the axis keeps order, gives each sentence its room, inverts, and says wher
   expect(sentenceHeight("x".repeat(200), 350)).toBeGreaterThan(sentenceHeight("x", 350));
 });
 
-test("in view are the story, whatever kinds are chosen, and of the rest the chosen kinds in that stretch of time", () => {
+test("the view always has the story, and other messages only of the chosen topics and time span", () => {
   const diagram = diagramOf(lateAccept(true));
   const shapes = shapesOf(diagram);
   const kinds = (shown: readonly Topic[], fromNs: number, toNs: number): readonly string[] =>
@@ -103,7 +102,7 @@ test("in view are the story, whatever kinds are chosen, and of the rest the chos
   );
 });
 
-test("of very many messages the story's and those nearest to it are drawn, and the others counted", () => {
+test("a crowded view draws the story and the nearest messages, and counts the rest", () => {
   const writer = new TraceWriter();
   for (const event of lateAccept(true).events) writer.add(event);
   for (let at = 0; at < 600; at += 1)

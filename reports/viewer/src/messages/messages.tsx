@@ -1,5 +1,5 @@
-// Messages: the space-time diagram of a simulated run around its cause, the story beside it sentence by sentence, filters, and the same
-// as text. It has a time of its own, apart from the other pictures: here microseconds matter.
+// The space-time diagram of a simulated run, with its story and filters. It has its own time
+// window, because microseconds matter here.
 import { useMemo, useState } from "preact/hooks";
 import type { Diagram } from "../../../trace/diagram.js";
 import { faultsDuring } from "../faults.js";
@@ -26,7 +26,7 @@ interface Window {
   readonly toNs: number;
 }
 
-/** No closer than this. */
+/** The limit of the zoom. */
 const spanMinNs = 20_000;
 
 export function Messages({ run }: { readonly run: Run }) {
@@ -46,7 +46,7 @@ export function Messages({ run }: { readonly run: Run }) {
   );
 }
 
-/** What is shown of causes or effects, from one event. */
+/** The event whose causes or effects are shown. */
 interface Cone {
   readonly way: ConeWay;
   readonly at: Moment;
@@ -58,7 +58,7 @@ const ways: readonly (readonly [ConeWay, string, string])[] = [
   ["effects", "Only what it led to", "e"],
 ];
 
-/** The nodes of the groups in which the story plays; null where that is all, or there is no story. */
+/** The nodes of the story's groups; null if these are all nodes or there is no story. */
 function nodesOfStory(run: Run, { story, nodes }: Diagram): readonly string[] | null {
   const named = new Set(story?.steps.map(({ node }) => node));
   const own = new Set(
@@ -72,10 +72,10 @@ function nodesOfStory(run: Run, { story, nodes }: Diagram): readonly string[] | 
 
 function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }) {
   const whole = useMemo(() => shapesOf(diagram), [diagram]);
-  const told = useMemo(() => nodesOfStory(run, diagram), [run, diagram]);
+  const inStory = useMemo(() => nodesOfStory(run, diagram), [run, diagram]);
   const [elsewhere, setElsewhere] = useState(false);
   const [cone, setCone] = useState<Cone | null>(null);
-  const nodes = elsewhere || told === null ? diagram.nodes : told;
+  const nodes = elsewhere || inStory === null ? diagram.nodes : inStory;
   const shapes = useMemo(() => {
     const own = cone === null ? whole : withinCone(whole, coneOf(whole, cone.at, cone.way), cone.way);
     return onNodes(own, new Set(nodes));
@@ -200,7 +200,7 @@ function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }
               {title}
             </label>
           ))}
-          {told !== null && (
+          {inStory !== null && (
             <label>
               <input type="checkbox" checked={elsewhere} onChange={() => setElsewhere(!elsewhere)} /> other groups
             </label>
@@ -212,7 +212,7 @@ function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }
         ref={holder}
         tabIndex={0}
         role="group"
-        aria-label={`Space-time diagram, ${plural(items.length, "event")} in view. Arrow keys go from event to event, plus and minus zoom, 0 shows the cause; the story stands beside it in sentences.`}
+        aria-label={`Space-time diagram, ${plural(items.length, "event")} in view. Arrow keys go from event to event, plus and minus zoom, 0 shows the cause; the story is listed beside it.`}
         onKeyDown={onKeyDown}
       >
         {width > 0 && (
@@ -313,7 +313,7 @@ function lanesOf({ story }: Diagram, nodes: readonly string[], left: number, rig
   return names.map((lane, at) => ({ ...lane, x: left + 16 + gap * (at + 0.5) }));
 }
 
-/** Moments that the axis holds apart: the story's, with room for its sentences, or else a sample of what there is. */
+/** The stops of the axis: the story's steps with room for their sentences, and sampled events. */
 function stopsOf(view: InView, narrow: boolean): readonly Stop[] {
   const stops: Stop[] = [];
   for (const { step } of view.steps) {
@@ -323,8 +323,8 @@ function stopsOf(view: InView, narrow: boolean): readonly Stop[] {
     if (before === undefined) stops.push({ ns: step.timeNs, room });
     else stops[same] = { ns: before.ns, room: before.room + room };
   }
-  const told = view.messages.filter(({ step }) => step !== null);
-  for (const { sentNs, receivedNs } of told) {
+  const inStory = view.messages.filter(({ step }) => step !== null);
+  for (const { sentNs, receivedNs } of inStory) {
     stops.push({ ns: sentNs, room: 20 });
     if (receivedNs !== null) stops.push({ ns: receivedNs, room: 20 });
   }

@@ -1,5 +1,5 @@
-// The space-time diagram itself: a lane for each node (and for the clients of the story), time downwards, messages as slanted lines from
-// their sending to their arrival. What the story is about is drawn in full ink and numbered; the rest is faint.
+// Draws the space-time diagram. Each node and each client of the story has a lane, time runs down,
+// and messages are slanted lines. The story is bold and numbered; the rest is faint.
 import { targetText, type FaultSpan } from "../faults.js";
 import { duration } from "../format.js";
 import type { MessageAxis } from "./axis.js";
@@ -23,17 +23,17 @@ export interface PictureProperties extends InView {
   /** The step that is pointed at. */
   readonly active: number | null;
   select(key: string | null): void;
-  /** Selected until something else is chosen, wherever the pointer goes. */
+  /** Keeps an item selected while the pointer moves on. */
   hold(key: string): void;
 }
 
 export const headHeight = 34;
 const footHeight = 14;
 
-/** Where a message that never arrived breaks off: so far to its receiver, and so far down. */
+/** Where a lost message ends: the share of the way to its receiver, and the pixels down. */
 const lostShare = 0.45;
 const lostDownPx = 12;
-/** Labels on one lane stay so far apart. */
+/** The least distance between labels on a lane. */
 const labelGapPx = 12;
 
 export function Picture(properties: PictureProperties) {
@@ -127,7 +127,7 @@ export function Picture(properties: PictureProperties) {
       <Marks {...properties} x={x} y={y} pick={pick} />
       {properties.steps.map(({ step, number }, index) => {
         const name = step.thread === undefined ? (step.node ?? "") : clientLane(step.thread);
-        // Several of one moment and lane stand side by side.
+        // Steps with the same time and lane are drawn side by side.
         const before = properties.steps
           .slice(0, index)
           .filter(({ step: other }) => other.timeNs === step.timeNs && other.node === step.node).length;
@@ -173,8 +173,8 @@ function Message({ message, x, y, pick, active, toNs }: MessageProperties) {
   const x2 = lost ? x1 + (x(to) - x1) * lostShare : x(to);
   const y2 = lost ? y1 + lostDownPx : y(receivedNs);
   const ends = { x1, y1, x2, y2 };
-  const told = step !== null || topic === "clients";
-  const style = `message${topic === "clients" ? " client" : ""}${told ? " told" : ""}${step !== null && step === active ? " on" : ""}${fate === "held by a cut" ? " held" : ""}`;
+  const bold = step !== null || topic === "clients";
+  const style = `message${topic === "clients" ? " client" : ""}${bold ? " bold" : ""}${step !== null && step === active ? " on" : ""}${fate === "held by a cut" ? " held" : ""}`;
   const late = fate === "held by a cut" && !lost ? ` (held ${duration(receivedNs - sentNs)})` : "";
   const label = `${kind}${late}${overtaken && late === "" ? " (overtaken)" : ""}`;
   return (
@@ -184,7 +184,7 @@ function Message({ message, x, y, pick, active, toNs }: MessageProperties) {
         {...ends}
         {...messageLook(topic)}
         class={style}
-        marker-end={lost ? undefined : told ? "url(#tip)" : "url(#tip-faint)"}
+        marker-end={lost ? undefined : bold ? "url(#tip)" : "url(#tip-faint)"}
       />
       {lost && (
         <path
@@ -194,7 +194,7 @@ function Message({ message, x, y, pick, active, toNs }: MessageProperties) {
           fill="none"
         />
       )}
-      {(told || overtaken) && (receivedNs ?? 0) <= toNs && (
+      {(bold || overtaken) && (receivedNs ?? 0) <= toNs && (
         <text x={(x1 + x2) / 2} y={(y1 + y2) / 2 - 4} class="line-label" text-anchor="middle">
           {label.slice(0, 44)}
         </text>
@@ -282,7 +282,7 @@ function Shortened({ axis, left }: PictureProperties) {
   );
 }
 
-/** Times beside the stops: whole ones first, as differences from the first. */
+/** Labels the stops with their times in milliseconds. */
 function Ticks({ axis, left, right, y }: PictureProperties & { y(ns: number): number }) {
   let last = Number.NEGATIVE_INFINITY;
   return (

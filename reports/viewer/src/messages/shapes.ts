@@ -1,5 +1,5 @@
-// What the diagram draws, from the events of a trace: messages with both of their ends, the stretches of each node's life, and the marks
-// on its lane. Pure: times and lanes, no pixels.
+// Turns trace events into the diagram's shapes: messages, node states, writes and marks. Pure: it
+// uses times and lanes, not pixels.
 import type { TraceEvent, TracedState } from "../../../../cluster/index.js";
 import type { Diagram } from "../../../trace/diagram.js";
 import { changesText } from "../../../trace/text.js";
@@ -11,18 +11,18 @@ export interface Moment {
   readonly timeNs: number;
 }
 
-/** What can be pointed at; `key` is unique. */
+/** A selectable shape. `key` is unique. */
 export interface Item {
   readonly key: string;
   readonly timeNs: number;
   readonly title: string;
   readonly text: string;
-  /** Where and when it began and ended: what it led to begins at the first, what led to it ends at the other. */
+  /** Its effects are traced from `began`, its causes from `ended`. */
   readonly began: Moment;
   readonly ended: Moment;
 }
 
-/** Between two nodes, or a client and its node. */
+/** A message between two nodes, or between a client and its node. */
 export interface DrawnMessage extends Item {
   readonly from: string;
   readonly to: string;
@@ -35,14 +35,14 @@ export interface DrawnMessage extends Item {
   readonly fate: string;
   /** Sent earlier than another that arrived before it. */
   readonly overtaken: boolean;
-  /** Place in the story, from 1; null: only around it. */
+  /** Its step in the story, from 1; null if it is not in the story. */
   readonly step: number | null;
 }
 
 /** Name of a client's lane. */
 export const clientLane = (thread: number): string => `client ${thread}`;
 
-/** A stretch of a node's life, until its next one. */
+/** A time span in which a node keeps its state and ballot. */
 export interface LaneStretch {
   readonly node: string;
   readonly fromNs: number;
@@ -59,7 +59,7 @@ export interface DrawnWrite extends Item {
   readonly end: "durable" | "kept" | "lost" | "torn" | "under way";
 }
 
-/** Something of one moment on a lane. */
+/** A point event on a lane. */
 export interface DrawnMark extends Item {
   readonly node: string;
   readonly what: "promised" | "decided" | "crash" | "start" | "wrong";
@@ -105,7 +105,7 @@ function fateText(message: Pick<DrawnMessage, "sentNs" | "receivedNs" | "fate" |
 function messagesOf(events: readonly TraceEvent[], steps: ReadonlyMap<number, number>): readonly DrawnMessage[] {
   const arrivals = new Map<number, number>();
   for (const event of events) if (event.what === "receive") arrivals.set(event.id, event.time_ns);
-  /** By link: when the latest arrival so far of any message sent later, going backwards. */
+  /** By link: the earliest arrival of any message that was sent later. */
   const soonest = new Map<string, number>();
   const drawn: DrawnMessage[] = [];
   for (const event of events.toReversed()) {

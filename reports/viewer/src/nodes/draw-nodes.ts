@@ -1,5 +1,4 @@
-// One strip for each node: a chosen number over time, the stretches in which it gave no answer, when it said that it leads, and the faults that
-// were aimed at it.
+// Draws a strip for each node: a metric over time, its silences, its terms as leader, its faults.
 import { drawViolationLines, fillSpan } from "../canvas.js";
 import { mergedSpans } from "../faults.js";
 import type { Run } from "../load.js";
@@ -17,7 +16,7 @@ export interface NodesPicture {
   readonly all: readonly Series[];
   readonly metric: Metric;
   readonly colours: Palette;
-  /** The moment that the table tells of. */
+  /** The moment that the table shows. */
   readonly momentNs: number;
 }
 
@@ -49,7 +48,7 @@ export function drawNodes(picture: NodesPicture): void {
   if (momentNs >= scale.fromNs && momentNs <= scale.toNs) context.fillRect(Math.round(scale.x(momentNs)), 0, 2, height);
 }
 
-/** A column a pixel: the highest value of the samples in it, so that a short peak is not lost. */
+/** Draws a column for each sample, at least a pixel wide so that short peaks stay visible. */
 function drawStrip(picture: NodesPicture, series: Series, top: number, highest: number): void {
   const { context, scale, run, metric, colours } = picture;
   const values = valuesOf(series, metric);
@@ -90,7 +89,7 @@ function hatch(
   context.strokeStyle = colours.fail;
   context.lineWidth = 1;
   context.beginPath();
-  // Fixed to the page, not to the sample: neighbours join.
+  // Align the lines to the page, so that those of neighbouring samples join.
   for (let x = Math.floor((left - tall) / 6) * 6; x < right; x += 6) {
     context.moveTo(x, top + tall);
     context.lineTo(x + tall, top);

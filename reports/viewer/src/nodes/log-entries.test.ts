@@ -1,8 +1,8 @@
-// Shows how a log's line is put into words: JSON by its message and its fields, without the time that stands beside it; anything else as it is.
+// Tests how log lines are formatted.
 import { expect, test } from "vitest";
 import { lineText } from "./log-entries.js";
 
-test("a line of JSON is told by its message and fields, every other line as it is", () => {
+test("a JSON line is shown as its message and fields, and other lines stay unchanged", () => {
   expect(lineText('{"time":"2026-12-18T02:14:24Z","event":"listening","node":"n1","pid":8}')).toBe(
     "listening node=n1 pid=8",
   );

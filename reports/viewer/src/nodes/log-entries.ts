@@ -1,4 +1,4 @@
-// The lines of all nodes' logs and what Minos recorded between them, in order of time and in words. Pure.
+// Merges the nodes' logs with the events that Minos recorded, in order of time. Pure.
 import type { FaultRecord, MarkRecord } from "../../../payload.js";
 import { targetText } from "../faults.js";
 import type { Run } from "../load.js";
@@ -11,9 +11,9 @@ export interface LogEntry {
   readonly look: "line" | "ours" | "cause";
 }
 
-/** What Minos saw so much later belongs to it, too. */
+/** Minos' events are included up to this long after the last line. */
 const afterNs = 2e9;
-/** The nearest to the cause. */
+/** Only the entries nearest to the violation are kept. */
 const entriesMax = 300;
 
 const stages: Readonly<Record<string, string>> = {
@@ -23,11 +23,11 @@ const stages: Readonly<Record<string, string>> = {
   "confirmed-off": "confirmed: it is over",
 };
 
-/** Of all nodes; between the first line and the last what Minos recorded, but for its own small delays. */
+/** The log lines of all nodes, and Minos' events in the same span, except its lag marks. */
 export function logEntries(run: Run): readonly LogEntry[] {
   const { faults, marks, verdict, logs } = run.payload;
-  const lines = logs.flatMap(({ node, lines: texts, timesNs }) =>
-    texts.flatMap((text, at): readonly LogEntry[] => {
+  const lines = logs.flatMap(({ node, lines: own, timesNs }) =>
+    own.flatMap((text, at): readonly LogEntry[] => {
       const timeNs = timesNs?.[at];
       return timeNs === undefined ? [] : [{ timeNs, who: node, text: lineText(text), look: "line" }];
     }),
@@ -65,7 +65,7 @@ function faultEntries(fault: FaultRecord): readonly LogEntry[] {
 
 function markEntry({ timeNs, node, what, detail }: MarkRecord): LogEntry {
   const { live_violation: live } = fieldsOf(detail);
-  const seen = live === undefined ? what.replaceAll("-", " ") : "the checker that runs along has seen a violation";
+  const seen = live === undefined ? what.replaceAll("-", " ") : "the live checker found a violation";
   const text = what === "leader-change" ? leaderText(detail) : node === null ? seen : `${node} ${seen}`;
   return { timeNs, who: "Minos", text, look: "ours" };
 }
@@ -80,14 +80,14 @@ function leaderText(detail: unknown): string {
   const { group, from, to, to_ballot: ballot } = fieldsOf(detail);
   if (to === undefined) return "leader change";
   const before = from === undefined || from === null ? "" : ` after ${plain(from)}`;
-  return `${to === null ? "nobody" : plain(to)} leads group ${plain(group)}${before}${ballot === undefined ? "" : `, ballot ${plain(ballot)}`}`;
+  return `${to === null ? "no node" : plain(to)} leads group ${plain(group)}${before}${ballot === undefined ? "" : `, ballot ${plain(ballot)}`}`;
 }
 
-/** Said beside the line already. */
+/** The time is already shown beside the line. */
 const timeFields = new Set(["time", "ts", "timestamp", "@timestamp"]);
 const nameFields = ["event", "msg", "message"] as const;
 
-/** A line of JSON as its message and its fields: `listening node=n1 pid=8`; any other as it is. */
+/** Formats a JSON log line as `listening node=n1 pid=8`. Other lines stay unchanged. */
 export function lineText(line: string): string {
   if (!line.startsWith("{")) return line;
   let fields: Readonly<Record<string, unknown>>;

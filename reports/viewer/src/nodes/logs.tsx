@@ -1,10 +1,10 @@
-// What the nodes wrote into their logs around the cause, all in order of time, between the faults and the marks that Minos recorded then.
+// The nodes' log lines around the violation, between the faults and marks of that time.
 import { useMemo, useState } from "preact/hooks";
 import { duration, plural, seconds } from "../format.js";
 import type { Run } from "../load.js";
 import { logEntries } from "./log-entries.js";
 
-/** Lines that are shown before more are asked for, most of them before the cause. */
+/** Lines shown at first, before and after the violation. */
 const shownBefore = 14;
 const shownAfter = 6;
 
@@ -16,7 +16,7 @@ export function Logs({ run, onMoment }: { readonly run: Run; readonly onMoment: 
     return (
       <p class="muted">
         {run.payload.plan.on === "simulation"
-          ? "Nodes of a simulated run write no logs; its messages tell what happened inside."
+          ? "Nodes of a simulated run write no logs; its messages show what happened inside."
           : "No logs of this run's nodes."}
       </p>
     );

@@ -1,5 +1,4 @@
-// The nodes: a strip each with one of their numbers over time, a table of what all of them were at one moment, and what they wrote into their
-// logs around the cause. Every moment here leads to the same moment in the table and the timeline.
+// The section about nodes: a strip for each, a table of their states at one moment, and their logs.
 import { useMemo, useState } from "preact/hooks";
 import { jumpToTimeline } from "../around.js";
 import { fit } from "../canvas.js";
@@ -25,7 +24,7 @@ import {
 
 const aroundNs = 1e9;
 
-/** When it went wrong, else the end. */
+/** The time of the first violation, or else the end of the run. */
 function causeOf(run: Run): number {
   return run.payload.verdict.violations.find(({ timeNs }) => timeNs !== null)?.timeNs ?? run.endNs;
 }
@@ -36,9 +35,7 @@ export function Nodes({ run, store }: Viewed) {
   const shown = metrics.filter((metric) => all.some((series) => valuesOf(series, metric) !== null));
   const [metric, setMetric] = useState<Metric>(shown[0] ?? "behind");
   const about =
-    all.length === 0
-      ? "no status samples in this run"
-      : "as each said of itself; hatched: it gave no answer; dark bar: it said that it leads";
+    all.length === 0 ? "no status samples in this run" : "as each node reported; hatched: no answer; dark bar: leader";
   const show = (ns: number): void => {
     setMoment(ns);
     store.show(ns - aroundNs, ns + aroundNs);
@@ -88,7 +85,7 @@ function Strips({ run, store, all, metric, momentNs, onMoment }: StripsPropertie
       <canvas
         ref={canvas}
         role="img"
-        aria-label={`${metricNames[metric]} of each node over time; the table below tells the same for one moment`}
+        aria-label={`${metricNames[metric]} of each node over time; the table below shows the same for one moment`}
         onClick={(event) => {
           const box = event.currentTarget.getBoundingClientRect();
           const ns = timeScale(store.view, box.width).ns(event.clientX - box.left);
@@ -99,7 +96,7 @@ function Strips({ run, store, all, metric, momentNs, onMoment }: StripsPropertie
   );
 }
 
-/** A node may be silent because it is down, or because its description cannot read its answers: the reasons tell. */
+/** Lists why nodes were silent. A node may be down, or its answers may be unreadable. */
 function Silences({ all }: { readonly all: readonly Series[] }) {
   const silent = all.filter(({ silences }) => silences.length > 0);
   if (silent.length === 0) return null;
@@ -189,7 +186,7 @@ function Moment({ run, store, all, momentNs, onMoment }: Omit<StripsProperties, 
         ]}
       />
       <p class="muted">
-        {missing.length > 0 && `Not looked at in this run: ${missing.join(", ")}. `}
+        {missing.length > 0 && `Not measured in this run: ${missing.join(", ")}. `}
         Disks are not sampled.
       </p>
     </>

@@ -1,11 +1,10 @@
-// The nodes' samples as the page reads them: times in nanoseconds again, how far each node was behind its group, and what all of them
-// were at one moment.
+// Decodes the nodes' samples, and derives each node's lag and its state at a given moment.
 import type { GroupRecord, LeaderRecord } from "../../../payload.js";
 import type { NodeSeries } from "../../../nodes.js";
 
 export interface Series extends NodeSeries {
   readonly timesNs: readonly number[];
-  /** Entries that some node of the group knew to be decided by then, and this one did not; null where the system tells no such number. */
+  /** How many decided entries it lags behind its group; null if the system does not report it. */
   readonly behind: readonly (number | null)[] | null;
 }
 
@@ -58,7 +57,7 @@ export function readSeries(all: readonly NodeSeries[]): readonly Series[] {
   });
 }
 
-/** What a node had decided by then, whether or not it still answers. */
+/** The running maximum of a node's decided entries, which also covers its silences. */
 function highestOf({
   timesNs,
   decided,
@@ -77,7 +76,7 @@ export interface NodeState {
   readonly values: Readonly<Record<Metric, number | null>>;
 }
 
-/** The last that each node had said at a moment. */
+/** The latest reported state of each node at a moment. */
 export function statesAt(all: readonly Series[], groups: readonly GroupRecord[], ns: number): readonly NodeState[] {
   return all.map((series) => {
     const at = placeAt(series.timesNs, ns);

@@ -11,16 +11,15 @@ export interface Buckets {
   readonly p95: readonly (number | null)[];
   readonly p99: readonly (number | null)[];
   readonly max: readonly (number | null)[];
-  /** Ended in the slice, a second. */
+  /** Operations per second that ended in the slice. */
   readonly ok: readonly number[];
   readonly fail: readonly number[];
-  /** Given up in the slice, a second. */
   readonly info: readonly number[];
-  /** Answered in the slice, a second, by function. */
+  /** Answered operations per second, by function. */
   readonly byFunction: readonly (readonly number[])[];
 }
 
-/** From the moment it should have started, so that a stall of the runner's own loop is not hidden. */
+/** Latency from the intended start, so that a stall of the runner is not hidden. */
 export function latencyNs(operations: Operations, row: number): number {
   return (operations.endNs[row] ?? Number.NaN) - (operations.callNs[row] ?? 0) + (operations.lagUs[row] ?? 0) * 1000;
 }
@@ -52,7 +51,7 @@ export function bucketsOf(
   const add = (to: number[] | undefined, bucket: number): void => {
     if (to !== undefined) to[bucket] = (to[bucket] ?? 0) + perSecond;
   };
-  // Calls are in order, ends are not: an operation that ends in view was called at most its own duration before.
+  // Only calls are sorted. Look back by the longest duration to find all ends in view.
   const from = lowerBound(operations.count, fromNs - longest(operations), (row) => operations.callNs[row] ?? 0);
   for (let row = from; row < operations.count; row++) {
     if ((operations.callNs[row] ?? 0) > toNs) break;

@@ -1,4 +1,4 @@
-// How much each node and group answered over time: full where it answered all that it was asked, low or bare where it did not.
+// The availability of each node and group over time: the share of requests that it answered.
 import { useMemo } from "preact/hooks";
 import { drawViolationLines, fillSpan, fit } from "../canvas.js";
 import { mergedSpans } from "../faults.js";
@@ -11,7 +11,7 @@ import { askedOf, serviceOf, serviceSlices, type Asked } from "./service.js";
 
 const rowHeight = 24;
 const slicePx = 5;
-/** Counting five million operations anew takes longer than a frame. */
+/** The debounce delay. Counting five million operations takes longer than a frame. */
 const settleMs = 90;
 
 export function ByNode({ run, store }: Viewed) {
@@ -20,7 +20,7 @@ export function ByNode({ run, store }: Viewed) {
   return (
     <>
       <div class="chart-head">
-        <h3>Availability: answered of what each node was asked</h3>
+        <h3>Availability: the share of requests that each node answered</h3>
         <ul class="legend">
           <li>
             <Swatch colour="get" /> answered

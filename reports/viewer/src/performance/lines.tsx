@@ -10,7 +10,7 @@ export interface Line {
   readonly label: string;
   readonly values: (buckets: Buckets) => readonly (number | null)[];
   readonly colour: (colours: Palette) => string;
-  /** Lines are told apart by their dashes as well. */
+  /** Dashes distinguish lines without colour. */
   readonly dash?: readonly number[];
   readonly fill?: boolean;
 }
@@ -190,7 +190,7 @@ export function Lines(properties: Properties) {
       store.listenToSpan(() => {
         plot?.setScale("x", range());
         clearTimeout(timer);
-        // Slices are counted anew once the view rests.
+        // Count the slices again when the view stops changing.
         timer = setTimeout(() => {
           plot?.setData(dataOf(compute(), lines), false);
           plot?.setScale("x", range());

@@ -1,4 +1,4 @@
-// Latency and rates on one time axis, with the faults behind them and the numbers in words before them.
+// The section about latency and rates. Its charts share a time axis and show the faults.
 import { useMemo } from "preact/hooks";
 import { duration } from "../format.js";
 import type { Run } from "../load.js";

@@ -1,4 +1,4 @@
-// After each confirmed heal: how long until clients were answered again, by anyone and by every node.
+// The table of recovery times: how soon the first node and all nodes answered after each heal.
 import { useMemo } from "preact/hooks";
 import { targetText } from "../faults.js";
 import { duration, seconds } from "../format.js";

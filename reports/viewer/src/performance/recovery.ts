@@ -1,5 +1,5 @@
-// How long clients waited after each heal. Only operations that were sent after the fault was confirmed off count: an answer to one
-// that was already under way says nothing of what the system did for new requests.
+// Measures how long clients waited after each heal. Only operations sent after the confirmed heal
+// count, because earlier ones do not show that the system takes new requests.
 import { outcomeOk, type Operations } from "../../../columns.js";
 import type { FaultSpan } from "../faults.js";
 
@@ -7,11 +7,11 @@ import type { FaultSpan } from "../faults.js";
 export interface Recovery {
   readonly fault: FaultSpan;
   readonly healNs: number;
-  /** Until any node answered an operation sent after the heal. */
+  /** The time until any node answered. */
   readonly firstAnswerNs: number | null;
-  /** Until each node that ever answered in this run had done so. */
+  /** The time until all nodes answered, except those that never answered in this run. */
   readonly everyNodeNs: number | null;
-  /** Nodes that answered at some time, and no operation sent after this heal. */
+  /** Nodes that answered earlier operations, but none sent after this heal. */
   readonly silent: readonly string[];
   /** Faults that acted at the moment of this heal, or began before every node had answered. */
   readonly others: readonly number[];
@@ -43,13 +43,13 @@ function recoveryOf(
   };
 }
 
-/** One for each fault that was confirmed off, in the order of the faults. One pass over the operations, from the last to the first. */
+/** The recovery after each confirmed heal, in fault order. It scans the operations backwards. */
 export function recoveries(operations: Operations, faults: readonly FaultSpan[], endNs: number): readonly Recovery[] {
   const healed = faults.flatMap((fault) => {
     const healNs = fault.record.state === "void" ? null : fault.record.confirmedOffNs;
     return healNs === null ? [] : [{ fault, healNs }];
   });
-  // For each node the earliest end of an answered operation among those that were called at `row` or later.
+  // By node: the earliest answer to an operation called at `row` or later.
   const answers = new Map<number, number>();
   for (let row = 0; row < operations.count; row++) {
     const node = operations.node[row] ?? -1;

@@ -1,5 +1,6 @@
-// Every operation as a point: when it ended and how long it took, on a logarithmic scale. Answered ones are dots, painted as pixels
-// so that a million cost no more than a pass over them; failures are crosses and unknowns triangles, at most one in each small cell.
+// Plots each operation's latency at its end, on a logarithmic scale. Answered operations are
+// painted as pixels, which stays fast for millions. Failures are crosses and unknown outcomes are
+// triangles, at most one in each small cell.
 import { useRef } from "preact/hooks";
 import { outcomeFail, outcomeOk } from "../../../columns.js";
 import { drawViolationLines, fillSpan, fit, type Surface } from "../canvas.js";
@@ -236,7 +237,7 @@ export function Scatter({ run, store }: Viewed) {
       <canvas
         ref={canvas}
         role="img"
-        aria-label={`Latency of ${count(run.operations.count)} operations over time, logarithmic. The quantiles below tell the same in numbers.`}
+        aria-label={`Latency of ${count(run.operations.count)} operations over time, logarithmic. The quantiles below show the same in numbers.`}
       />
       <div ref={cursor} class="cursor" hidden />
     </div>

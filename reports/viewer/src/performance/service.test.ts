@@ -1,5 +1,4 @@
-// Shows what is counted as a node's service: what was asked of it in the slice of its call, whether it was answered, and the longest time that
-// clients went without any answer, which a single slow operation beside quick ones is not.
+// Tests a node's counts and longest wait. One slow operation among fast ones is not a long wait.
 import { expect, test } from "vitest";
 import { encodePayload } from "../../../encode-payload.js";
 import { unpackSections } from "../../../pack-sections.js";
@@ -13,7 +12,7 @@ const sample = sampleRun({ outcome: "valid", loadSeconds: 12 });
 
 type Events = ReportInput["events"];
 
-/** Operations of one node each: call, end and outcome in milliseconds; an end of null never came. */
+/** Operations with call and end in milliseconds. A null end means that none came. */
 function made(...all: readonly (readonly [number, number | null, "ok" | "fail"])[]): Run {
   const common = { function: "get", key: "k0" } as const;
   const events = all.flatMap(([call, end, type], process): Events => [
@@ -24,7 +23,7 @@ function made(...all: readonly (readonly [number, number | null, "ok" | "fail"])
   return load({ ...sample, events: [...sample.events.slice(0, 1), ...timed], status: [] });
 }
 
-test("each group stands before its nodes, and together they were asked everything", () => {
+test("each group precedes its nodes, and their counts add up to all operations", () => {
   const run = load(sample);
   const all = askedOf(run.operations, run.payload.groups);
   expect(all.map(({ name }) => name)).toEqual(["group 0", "n1", "n2", "n3", "group 1", "n4", "n5", "n6"]);

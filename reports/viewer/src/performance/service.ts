@@ -1,4 +1,4 @@
-// What each node and group gave its clients: how much of what it was asked it answered, and how long they waited for any answer at all.
+// The service of each node and group: the share of answered requests, and the longest wait.
 import { outcomeOk, type Operations } from "../../../columns.js";
 import type { GroupRecord } from "../../../payload.js";
 import { lowerBound } from "../timeline/rows.js";
@@ -28,12 +28,12 @@ export function askedOf({ nodes }: Operations, groups: readonly GroupRecord[]): 
 }
 
 export interface ServiceSlices {
-  /** Operations that were called in each slice, by index of the node, and how many of them were answered. */
+  /** By node index: the operations called in each slice, and the answered ones among them. */
   readonly asked: readonly Uint32Array[];
   readonly answered: readonly Uint32Array[];
 }
 
-/** Operations count where they were called: what was asked while a node was down is missing there, not later. */
+/** Counts operations at their call, so that an outage appears when it happened. */
 export function serviceSlices(
   operations: Operations,
   fromNs: number,
@@ -64,14 +64,14 @@ export function serviceSlices(
 export interface Service {
   readonly asked: number;
   readonly answered: number;
-  /** Longest time from a call until any answer from there; Infinity: none came any more. Null: nothing was asked. */
+  /** The longest time from a call to any answer. Infinity: none followed. Null: no calls. */
   readonly longestWaitNs: number | null;
-  /** From the moment at which it should have been called, answered operations only. */
+  /** The latency of answered operations, from their intended start. */
   readonly medianNs: number | null;
   readonly p99Ns: number | null;
 }
 
-/** Of the whole run. */
+/** The service of these nodes over the whole run. */
 export function serviceOf(operations: Operations, nodes: ReadonlySet<number>): Service {
   const isOwn = (row: number): boolean => nodes.has(operations.node[row] ?? -1);
   let asked = 0;

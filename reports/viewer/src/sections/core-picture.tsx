@@ -1,6 +1,4 @@
-// The operations of a violation as a small picture: their intervals on one time axis, which of them had ended before which began, and
-// which read what another wrote. Waits between them may be a thousand times longer than they are, so the axis is shortened where
-// nothing happens; the true times stand below it.
+// Draws the operations of a violation: their intervals, real-time order and reads-from edges.
 import { coreOperations, coreSpan, edgesOf, type CoreOperation } from "../core.js";
 import { labelOf, operationOf, whoOf, type Run } from "../load.js";
 import { faultsDuring, mergedSpans, targetText, type FaultSpan } from "../faults.js";
@@ -30,7 +28,7 @@ const bottomOf = (core: readonly CoreOperation[], bands: readonly FaultSpan[]): 
 export function CorePicture({ run, violation }: { readonly run: Run; readonly violation: Violation }) {
   const [holder, width] = useWidth();
   const core = coreOperations(run, violation);
-  // As high from the start as it will be: a link to a place further down must not slide away from it.
+  // Reserve the final height, so that link targets further down do not move.
   const height = core.length === 0 ? 0 : bottomOf(core, bandsOf(run, core)) + footHeight;
   return (
     <div ref={holder} class="core-picture" style={{ minHeight: `${height}px` }}>

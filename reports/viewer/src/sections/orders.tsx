@@ -1,4 +1,4 @@
-// How far an order of the operations goes: step by step, each inside its interval with what was there afterwards, until one has no place.
+// Steps through a partial linearization, up to the operation that cannot be placed.
 import { useMemo, useState } from "preact/hooks";
 import type { Explanation, PartialLinearization } from "../../../../checker/index.js";
 import { showOperation } from "../around.js";
@@ -9,7 +9,6 @@ import { orderRows, promisesOf, type OrderRow } from "../orders.js";
 import { State, Table } from "../parts.js";
 import type { Viewed } from "../view.js";
 
-/** Steps that are shown before more are asked for. */
 const shownAtFirst = 8;
 
 interface Properties extends Viewed {
@@ -135,7 +134,7 @@ function StepText({ run, row }: { readonly run: Run; readonly row: OrderRow }) {
   );
 }
 
-/** The interval with the moment in it, joined to the one above: the line only ever goes on in time. */
+/** An operation's interval and linearization point, joined to the point above. */
 function Moment({ row, before, last }: { row: OrderRow; before: OrderRow | undefined; last: boolean }) {
   const from = before?.at ?? row.at;
   return (

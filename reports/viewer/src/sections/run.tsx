@@ -29,7 +29,7 @@ export function Leaders({ run, store }: Viewed) {
   const about =
     groups.length === 0
       ? "no status samples in this run"
-      : "as each node itself said, sampled; two at once are not yet an error";
+      : "sampled from each node's status; two at once are not yet an error";
   return (
     <Section id="leaders" title="Leaders" about={about}>
       {changes.length > 0 && (

@@ -1,4 +1,4 @@
-// How much the run could have shown, against the plan's floors; what each fault met; and what no such run can show.
+// The section about test strength: measures against their floors, and the run's blind spots.
 import type { PayloadMeasure } from "../../../payload.js";
 import { targetText } from "../faults.js";
 import { measure } from "../format.js";
@@ -42,7 +42,7 @@ function askedOf({ bound, unit }: PayloadMeasure): string {
   return `${bound.kind === "at-most" ? "≤ " : ""}${measure(bound.value, unit)}`;
 }
 
-/** Floors that the preset's faults cannot bring about, or that were not made for such a run: none is left out in silence. */
+/** Lists the floors that do not apply to this run, each with its reason. */
 function NotAsked({ strength }: { readonly strength: readonly PayloadMeasure[] }) {
   const left = strength.flatMap(({ name, bound }) =>
     bound?.kind === "not-asked" ? [{ name, why: bound.reason }] : [],

@@ -1,4 +1,4 @@
-// The first screen: the verdict in words, colour and shape; the reason; the plan in one line; the command that does it again.
+// The first screen: the verdict, its reason, the plan, and the command that repeats the run.
 import { useState } from "preact/hooks";
 import type { Validity, Violation } from "../../../../checker/index.js";
 import { isRecorded } from "../../../payload.js";
@@ -23,7 +23,7 @@ export function VerdictSign({ valid, size }: { readonly valid: Validity; readonl
   );
 }
 
-/** `register on local · 6 nodes in 2 groups of 3 · …`; of a file what was assumed of it. */
+/** The plan in short phrases. For a history file, the assumptions about it. */
 function planLine(run: Run): readonly string[] {
   const { plan } = run.payload;
   if (isRecorded(plan)) return plan.assumed;
@@ -33,7 +33,7 @@ function planLine(run: Run): readonly string[] {
     `${plural(plan.nodes, "node")}${groups > 1 ? ` in ${groups} groups of ${plan.replication}` : ""}`,
     `${duration(plan.time_limit_ms * 1e6)} at ${count(plan.rate_per_s)} operations/s`,
     `${plural(plan.concurrency, "thread")}, ${plural(plan.keys, "key")}`,
-    // A swarm's faults, and those of a replay, are not in the plan: they are drawn or given while it runs.
+    // The plan lacks the faults of a swarm or a replay, which arrive during the run.
     `nemesis ${plan.nemesis.name}${plan.nemesis.faults.length === 0 ? "" : `, ${plural(plan.nemesis.faults.length, "fault")} planned`}`,
     `seed ${plan.seed}`,
   ];
@@ -57,7 +57,7 @@ function Copy({ text }: { readonly text: string }) {
   );
 }
 
-/** A simulation's clock begins where its makers' epoch does, which says nothing to a reader. */
+/** When the run began. A simulation's start date is arbitrary, so it is not shown. */
 function whenOf(run: Run): string {
   const { plan } = run.payload;
   if (isRecorded(plan)) return plan.clock.unit === "times" ? "by the file's clock" : "the file has no times";
@@ -100,7 +100,7 @@ function Facts({ run }: { readonly run: Run }) {
         : weak === 0
           ? "all above their floors"
           : `${weak} missed ${weak === 1 ? "its floor" : "their floors"}`,
-      `of ${plural(verdict.strength.length, "measure")} of how hard it looked`,
+      `of ${plural(verdict.strength.length, "measure")}`,
       weak > 0,
     ],
     ["length", run.payload.endNs > 0 ? duration(run.endNs) : "none", whenOf(run), false],
@@ -153,7 +153,7 @@ function Doubts({ run }: { readonly run: Run }) {
   );
 }
 
-/** What stands beside a violation: what was broken meanwhile, how many more there are, and doubts, which do not excuse it. */
+/** The context of a violation: active faults, the number of violations, and doubts. */
 function Beside({ run, store, violation }: Viewed & { readonly violation: Violation }) {
   const { verdict } = run.payload;
   const core = coreOperations(run, violation);
@@ -191,7 +191,7 @@ function Beside({ run, store, violation }: Viewed & { readonly violation: Violat
       </p>
       {doubts > 0 && (
         <details class="doubts">
-          <summary>{plural(doubts, "doubt")} about the rest of the run, which excuse nothing</summary>
+          <summary>{plural(doubts, "doubt")} about the rest of the run; the violation stands</summary>
           <Doubts run={run} />
         </details>
       )}

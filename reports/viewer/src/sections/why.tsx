@@ -1,4 +1,4 @@
-// Why: the counterexample as a picture, the reason of each arrow as a sentence, and the operations around it on its key.
+// The section "Why": the counterexample, a sentence for each arrow, and nearby operations.
 import { useMemo, useState } from "preact/hooks";
 import type { Violation } from "../../../../checker/index.js";
 import { around, jumpToTimeline, OperationsTable } from "../around.js";

@@ -1,4 +1,4 @@
-// Keeps the timeline's canvases true to the view: listens, lays out, draws once a frame, and finds what lies under the pointer.
+// Keeps the timeline's canvases in sync with the view, and finds what is under the pointer.
 import { palette, onPalette } from "../palette.js";
 import { fit, Frame, surface, type Surface } from "../canvas.js";
 import { navigate } from "../navigate.js";
@@ -37,7 +37,7 @@ export class TimelineController {
   readonly #strip: Surface;
   readonly #head: Surface;
   readonly #lanes: Surface;
-  /** Above the lanes: what follows the pointer, so that moving it does not draw the operations again. */
+  /** A layer for the cursor and the selection, so that they do not redraw the operations. */
   readonly #overlay: Surface;
   readonly #frame = new Frame(() => this.draw());
   readonly #overlayFrame = new Frame(() => this.#drawOverlay());
@@ -66,7 +66,7 @@ export class TimelineController {
     return this.#layout;
   }
 
-  /** For a picture to keep; undefined before anything was drawn. */
+  /** The input for an exported picture; undefined before the first draw. */
   pictured(): Pictured | undefined {
     if (this.#width === 0) return undefined;
     const { view } = this.#store;

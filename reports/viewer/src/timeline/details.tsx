@@ -1,4 +1,4 @@
-// What is known of one operation, under the pointer and when selected; and the operations in view as a table.
+// An operation's tooltip and details, and the table of the operations in view.
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { outcomeInfo, outcomes } from "../../../columns.js";
 import { around, OperationsTable, outcomeSigns } from "../around.js";
@@ -27,8 +27,8 @@ export function Tooltip({ run, under, width }: { readonly run: Run; readonly und
     );
   }
   const { operation } = under;
-  const told = operationOf(run, operation);
-  const { callNs, endNs, outcome, key } = told;
+  const named = operationOf(run, operation);
+  const { callNs, endNs, outcome, key } = named;
   const error = run.operations.error(operation);
   return (
     <div class="tooltip" style={style} aria-hidden="true">
@@ -36,7 +36,7 @@ export function Tooltip({ run, under, width }: { readonly run: Run; readonly und
       <div>
         {outcomeSigns[outcome]} {outcomes[outcome]} · key <span class="value">{key}</span>
       </div>
-      <div>{whoOf(told)}</div>
+      <div>{whoOf(named)}</div>
       <div>
         {seconds(callNs, 4)} – {endNs === null ? "open" : `${seconds(endNs, 4)} (${duration(endNs - callNs)})`}
       </div>

@@ -1,5 +1,4 @@
-// What stands above the operations and does not scroll: the time axis, the phases, the faults each on a lane of their own, marks of
-// nodes and of Minos, and who led each group. Everything drawn here answers the pointer, through the list of spots it returns.
+// Draws the fixed head of the timeline: the axis, phases, faults, marks and leaders.
 import type { GroupRecord, LeaderRecord, MarkRecord } from "../../../payload.js";
 import type { Run } from "../load.js";
 import type { Palette } from "../palette.js";
@@ -29,7 +28,7 @@ export interface HeadPicture {
 
 const axisHeight = 24;
 const phaseHeight = 17;
-/** A bar with what it was, and below it at whom. */
+/** A fault's bar with its title, and its targets below. */
 const faultHeight = 34;
 const faultBar = 17;
 const marksHeight = 16;
@@ -44,7 +43,7 @@ interface PlacedFault extends FaultSpan {
   readonly labelUntilNs: number;
 }
 
-/** Faults that overlap in time stand below one another. */
+/** Puts faults that overlap in time on different levels. */
 function placeFaults(faults: readonly FaultSpan[]): readonly PlacedFault[] {
   const freeFrom: number[] = [];
   const placed = faults.map((fault) => {
@@ -131,7 +130,7 @@ function drawPhases(picture: HeadPicture, top: number, spots: Spot[]): void {
   }
 }
 
-/** Requested → confirmed on and heal requested → confirmed off are thin: only the middle is certain. */
+/** Draws a fault. The bar is thin while its start or end is not yet confirmed. */
 function drawFault(picture: HeadPicture, fault: PlacedFault, top: number, spots: Spot[]): void {
   const { context, scale, colours } = picture;
   const { record, fromNs, toNs } = fault;
@@ -182,7 +181,7 @@ function drawFault(picture: HeadPicture, fault: PlacedFault, top: number, spots:
   });
 }
 
-/** Trouble of a node is what the reader looks for; trouble of Minos itself is a warning. */
+/** A mark's sign. A node's trouble looks like an error, and Minos' own like a warning. */
 function markGlyph(mark: MarkRecord, colours: Palette): { readonly glyph: string; readonly colour: string } {
   if (mark.node === null)
     return mark.expected ? { glyph: "●", colour: colours.muted } : { glyph: "!", colour: colours.info };
@@ -223,7 +222,7 @@ function roleText(record: LeaderRecord): string {
   return record.leader === null ? "follows no leader" : `follows ${record.leader}`;
 }
 
-/** A row for each member: a bar with its ballot while it says that it leads, a line while it follows, nothing while it is silent. */
+/** Draws a row for each member: a bar as leader, a line as follower, nothing while silent. */
 function drawGroup(picture: HeadPicture, group: GroupRecord, top: number, spots: Spot[]): void {
   const { context, scale, colours, run } = picture;
   const narrow = scale.left < 100;
@@ -267,7 +266,7 @@ function drawGroup(picture: HeadPicture, group: GroupRecord, top: number, spots:
   }
 }
 
-/** Draws all of it and says what lies where. */
+/** Draws the head, and returns the areas that respond to the pointer. */
 export function drawHead(picture: HeadPicture, height: number): readonly Spot[] {
   const { context, width, colours, run } = picture;
   const spots: Spot[] = [];

@@ -1,6 +1,6 @@
-// Draws the operations. A row with fewer operations in view than pixels is drawn one by one, outcome by shape; a fuller one pixel by
-// pixel, as dark as it was busy, with a tick wherever something failed or stayed unknown. Either way the work is bounded by the
-// picture's size, not by the run's.
+// Draws the operations. A sparse row shows each operation. A dense row shades each pixel by its
+// load, with ticks for failures and unknown outcomes. The work depends on the size of the picture,
+// not of the run.
 import { outcomeFail, outcomeOk, type Operations } from "../../../columns.js";
 import { drawViolationLines, fillSpan } from "../canvas.js";
 import { mergedSpans } from "../faults.js";
@@ -19,9 +19,9 @@ export interface LanesPicture {
   readonly run: Run;
   readonly layout: Layout;
   readonly colours: Palette;
-  /** Operations to number: those of the violation that is looked at. */
+  /** The operations of the selected violation, with their numbers. */
   readonly core: ReadonlyMap<number, number>;
-  /** 1 for every operation that the search found, or null when nothing is sought. */
+  /** 1 for each operation that matches the search; null without a search. */
   readonly matches: Uint8Array | null;
 }
 
@@ -31,13 +31,13 @@ const barFont = "10.5px ui-monospace, SFMono-Regular, Menlo, Consolas, 'DejaVu S
 const shades = 5;
 /** Width of a letter of `barFont`: it is monospaced, so nothing has to be measured. */
 const letterPx = 6.4;
-/** No labels in a row with more operations in view than this: nobody could read them. */
+/** A row with more operations in view gets no labels, which would be unreadable. */
 const labelledBars = 120;
 
-/** With more operations than this for each pixel of a row, bars of a hair's width would say no more than columns do. */
+/** A row with more operations per pixel is drawn by density. */
 const barsPerPixel = 0.8;
 
-/** Lightly over all lanes while any fault acts, and more strongly over those of the nodes that it singled out. */
+/** Tints all lanes during a fault, and the lanes of its targets more strongly. */
 function faultTints(picture: LanesPicture): void {
   const { context, scale, layout, colours, scrollTop, height, run } = picture;
   context.fillStyle = colours["fault-tint"];
@@ -93,7 +93,7 @@ interface Bar {
   readonly width: number;
 }
 
-/** As `lowerBound`, for a place that is near: each column begins where the one before it ended. */
+/** A galloping `lowerBound`, for a result that is near `from`. */
 function reach(from: number, to: number, wanted: number, of: (place: number) => number): number {
   let step = 1;
   let near = from;
@@ -104,7 +104,7 @@ function reach(from: number, to: number, wanted: number, of: (place: number) => 
   return lowerBound(Math.min(to, near + step), wanted, of, near);
 }
 
-/** Many operations a pixel: one column each, from the running sums. */
+/** Draws a dense row from its running sums, one column for each pixel. */
 function drawDense(picture: LanesPicture, row: Row, from: number, to: number, barTop: number, barHeight: number): void {
   const { context, scale, run, colours } = picture;
   const call = (place: number): number => run.operations.callNs[row.operations[place] ?? 0] ?? 0;
@@ -141,7 +141,7 @@ function drawDense(picture: LanesPicture, row: Row, from: number, to: number, ba
   for (const x of infos) context.fillRect(x, barTop + barHeight * 0.35, 2, barHeight * 0.65);
 }
 
-/** Few enough to draw one by one. Answered operations go out colour by colour; the rest have shapes of their own. */
+/** Draws a sparse row. Answered operations are batched by colour. */
 function drawSparse(
   picture: LanesPicture,
   row: Row,
@@ -160,7 +160,7 @@ function drawSparse(
     const operation = row.operations[place] ?? 0;
     const left = Math.max(scale.x(operations.callNs[operation] ?? 0), scale.left - 4);
     const right = Math.min(scale.x(occupiedUntil(operations, operation, run.endNs)), scale.right + 4);
-    // A hair of ground between operations that follow at once.
+    // Leave a thin gap between adjacent operations.
     const width = Math.max(right - left - (right - left > 3 ? 0.8 : 0), 1.2);
     const isOk = operations.outcome[operation] === outcomeOk;
     if (isOk) {
@@ -174,7 +174,7 @@ function drawSparse(
   for (const [code, boxes] of byFunction) {
     const name = operations.functions[code] ?? "";
     context.fillStyle = functionColour(name, colours);
-    // Reads are slimmer than writes: the kind can be told without its colour.
+    // Reads are slimmer than writes, so they differ by more than colour.
     const isRead = name === "get" || name === "read";
     const inset = isRead ? barHeight * 0.2 : 0;
     for (let index = 0; index < boxes.length; index += 2)
@@ -184,7 +184,7 @@ function drawSparse(
   if (labelled) drawLabels(picture, bars, barTop, barHeight);
 }
 
-/** A failure: an empty box crossed out. An unknown: half filled, its end left open. */
+/** Draws a failure as a crossed box, and an unknown outcome as a pale box with an open end. */
 function drawOdd(picture: LanesPicture, { operation, left, width }: Bar, barTop: number, barHeight: number): void {
   const { context, colours, run } = picture;
   if (run.operations.outcome[operation] === outcomeFail) {
@@ -211,7 +211,7 @@ function drawOdd(picture: LanesPicture, { operation, left, width }: Bar, barTop:
   context.fillRect(left, barTop + barHeight - 1, width, 1);
 }
 
-/** In the bar where it fits, else beside it where nothing else stands. */
+/** Draws each label inside its bar, or beside it if only that has room. */
 function drawLabels(picture: LanesPicture, bars: readonly Bar[], barTop: number, barHeight: number): void {
   const { context, colours, run, scale, core } = picture;
   context.font = barFont;
@@ -234,7 +234,7 @@ function drawLabels(picture: LanesPicture, bars: readonly Bar[], barTop: number,
   }
 }
 
-/** Operations of unknown outcome may take effect until the end, so a line runs from the first of them to the end. */
+/** Draws a line from the first unknown outcome to the end, since it may take effect until then. */
 function drawTail(picture: LanesPicture, row: Row, barTop: number, barHeight: number): void {
   const { context, scale, run, colours } = picture;
   const { operations } = run;
@@ -257,8 +257,8 @@ function drawTail(picture: LanesPicture, row: Row, barTop: number, barHeight: nu
 }
 
 /**
- * A ring around what the search found, or around an operation of the violation with its number; drawn last, never hidden by density.
- * `numbered`: by row, where its last number stands, so that those of neighbours do not cover one another.
+ * Outlines a search match, or a numbered operation of the violation.
+ * `numbered` holds the x of each row's last number, so that numbers do not overlap.
  */
 function drawMarked(
   picture: LanesPicture,
@@ -321,7 +321,6 @@ function drawMatches(picture: LanesPicture): void {
   }
 }
 
-/** The whole picture. */
 export function drawLanes(picture: LanesPicture): void {
   const { context, width, height, scrollTop, scale, run, layout, colours } = picture;
   context.fillStyle = colours.panel;

@@ -1,5 +1,4 @@
-// The whole run in one strip: how many operations were under way, where some failed or stayed unknown, when faults acted, where the
-// violation lies, and which part the pictures below show.
+// Draws the whole run as one strip: load, failures, faults, violations and the current view.
 import { outcomeOk } from "../../../columns.js";
 import type { Run } from "../load.js";
 import type { Palette } from "../palette.js";

@@ -1,4 +1,4 @@
-// What can be taken out of the timeline: a picture of it, and its operations as a history file.
+// Exports the timeline as a picture or as a history file.
 import { useState } from "preact/hooks";
 import { messageOf } from "../../../../history/message-of.js";
 import { plural } from "../format.js";
@@ -12,8 +12,8 @@ interface Properties extends Viewed {
   readonly controller: { readonly current: TimelineController | null };
 }
 
-/** Hands a file to the reader. Nothing leaves the page: the file is made in it. */
-function hand(name: string, content: Blob): void {
+/** Offers a file for download. The page creates it without a network. */
+function download(name: string, content: Blob): void {
   const link = document.createElement("a");
   link.href = URL.createObjectURL(content);
   link.download = name;
@@ -22,20 +22,20 @@ function hand(name: string, content: Blob): void {
 }
 
 export function Export({ run, store, found, controller }: Properties) {
-  const [said, setSaid] = useState("");
+  const [status, setStatus] = useState("");
   const name = run.payload.run.id.replaceAll(/[^\w.-]+/g, "-").slice(0, 80);
   const guarded = async (make: () => Promise<string> | string): Promise<void> => {
     try {
-      setSaid(await make());
+      setStatus(await make());
     } catch (error) {
-      setSaid(messageOf(error));
+      setStatus(messageOf(error));
     }
   };
   const picture = async (kind: "png" | "svg"): Promise<string> => {
     const pictured = controller.current?.pictured();
     if (pictured === undefined) return "the timeline is not drawn yet";
     const content = kind === "png" ? await pngOf(pictured) : new Blob([svgOf(pictured)], { type: "image/svg+xml" });
-    hand(`${name}.${kind}`, content);
+    download(`${name}.${kind}`, content);
     return `${name}.${kind}`;
   };
   const history = (kind: ExportKind): string => {
@@ -43,7 +43,7 @@ export function Export({ run, store, found, controller }: Properties) {
     if (chosen.length === 0) return "no operation is in view";
     const file = historyFile(run, chosen, kind, store.view.toNs);
     if (!file.ok) return file.problem;
-    hand(`${name}.jsonl`, new Blob([file.text], { type: "application/jsonl" }));
+    download(`${name}.jsonl`, new Blob([file.text], { type: "application/jsonl" }));
     return `${name}.jsonl, ${plural(file.operations, "operation")}`;
   };
   const choices: readonly (readonly [title: string, make: () => Promise<string> | string, about: string])[] = [
@@ -68,7 +68,7 @@ export function Export({ run, store, found, controller }: Properties) {
             <span class="muted">{about}</span>
           </p>
         ))}
-        <p role="status">{said}</p>
+        <p role="status">{status}</p>
       </div>
     </details>
   );

@@ -1,6 +1,7 @@
-// Operations of the page as a history file again, in Minos' own format. `these` gives the operations alone, for people and tools; `their keys`
-// gives all that was asked of their keys from the beginning of the run until the end of the view: a prefix of what was recorded, which
-// `minos check` judges as it would the whole. The events stand in their exact order; their times are those of the page, to the microsecond.
+// Exports operations as a history file in Minos' format. Events keep their exact order, and times
+// are rounded to microseconds.
+// - `these` exports only the chosen operations.
+// - `their keys` exports the prefix of their keys up to the view's end, for `minos check`.
 import type { HistoryEvent, JsonValue } from "../../../../history/index.js";
 import { outcomes } from "../../../columns.js";
 import { isRecorded } from "../../../payload.js";
@@ -17,7 +18,7 @@ export type HistoryFile =
   | { readonly ok: true; readonly text: string; readonly operations: number }
   | { readonly ok: false; readonly problem: string };
 
-/** The operations called in view, of the key that is shown alone, and where something is sought those that were found. */
+/** The operations called in view that pass the key filter and the search. */
 export function operationsInView(
   run: Run,
   { fromNs, toNs, key }: Pick<View, "fromNs" | "toNs" | "key">,
@@ -34,7 +35,7 @@ export function operationsInView(
   return all;
 }
 
-/** Everything asked of the same keys until a moment; of all keys where the history does not part them. */
+/** All operations on the same keys up to a time; on all keys if the history is not keyed. */
 function untilOf(run: Run, chosen: readonly number[], toNs: number): readonly number[] {
   const { operations } = run;
   const keys = new Set(chosen.map((row) => operations.key[row] ?? 0));
@@ -56,7 +57,7 @@ function valueOf(text: string | null): JsonValue {
   }
 }
 
-/** Without times: they follow from the places. */
+/** An operation's events, each with its position in the history and its time. */
 function eventsOf(run: Run, row: number, untilNs: number): readonly (readonly [number, number, HistoryEvent])[] {
   const { operations } = run;
   const { process, function: name, key, node, callNs, endNs, outcome } = operationOf(run, row);
@@ -82,7 +83,7 @@ function eventsOf(run: Run, row: number, untilNs: number): readonly (readonly [n
     time: endNs,
     ...common,
     output: valueOf(operations.output(row)),
-    // A long error may have been cut: it is told, not judged.
+    // A long error may be cut. That is harmless, because no checker judges it.
     ...(error === null ? {} : { error: error.startsWith('"') && error.endsWith('"') ? valueOf(error) : error }),
     ...(attempts < 0 ? {} : { attempts }),
     ...(Number.isNaN(systemIndex) ? {} : { systemIndex }),
@@ -126,7 +127,7 @@ export function historyFile(run: Run, chosen: readonly number[], kind: ExportKin
     const lines = events
       .toSorted(([a], [b]) => a - b)
       .map(([, ns, event]) => {
-        // Where the page has rounded times, events of one microsecond keep their order: each is later than the one before.
+        // Keep rounded times strictly increasing, so that events keep their order.
         last = Math.max(Math.round(origin + ns / scale), last + (scale === 1 ? 1 : 0));
         return `${JSON.stringify({ ...event, time: last })}\n`;
       });

@@ -1,5 +1,4 @@
-// The timeline as a picture to keep: a line that says of which run and span it is, then what stands above the operations, then all lanes and not
-// only those that are scrolled into view.
+// Exports the timeline as a picture: a title, the head, and all lanes, even those out of view.
 import { verdictTitles } from "../../../verdict-words.js";
 import { seconds } from "../format.js";
 import { coreIn, type Run } from "../load.js";
@@ -40,7 +39,7 @@ function pictureHeight({ run, layout }: Pictured): number {
   return titleHeight + headHeight(run) + lanesHeight(layout);
 }
 
-/** `down` moves everything that follows to a height. */
+/** Draws the picture. `down` sets the vertical offset. */
 function paint(picture: Pictured, pen: Pen, down: (by: number) => void): void {
   const { run, view, layout, matches, width } = picture;
   const colours = palette();

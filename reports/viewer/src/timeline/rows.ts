@@ -1,11 +1,11 @@
-// Which operation is drawn where. A lane is a process's thread, a key or a node; where operations of a lane overlap it is split into
-// rows, none of which holds two operations at once. Each row carries running sums, so that a pixel over thousands of operations
-// costs two binary searches rather than a walk.
+// Lays out the operations. A lane is a thread, a key or a node, and it has as many rows as its
+// overlapping operations need. Rows have running sums, so a pixel that covers thousands of
+// operations costs only two binary searches.
 import { outcomeFail, outcomeInfo, outcomeOpen, type Operations } from "../../../columns.js";
 import type { LaneKind } from "../view.js";
 
 export interface Row {
-  /** Operations by time; none begins before the one before it was given up or answered. */
+  /** Operations in order of time, without overlaps. */
   readonly operations: Int32Array;
   /** Sums over the first n operations: time spent, failures, unknown outcomes. */
   readonly busyNs: Float64Array;
@@ -42,7 +42,7 @@ export function occupiedUntil(operations: Operations, row: number, endNs: number
   return Number.isNaN(end) ? endNs : end;
 }
 
-/** First place in `sorted` whose value, as `of` tells it, is at least `wanted`. */
+/** The first index whose value is at least `wanted`. The values of `of` must be sorted. */
 export function lowerBound(length: number, wanted: number, of: (place: number) => number, from = 0): number {
   let low = from;
   let high = length;

@@ -1,4 +1,4 @@
-// The timeline: toolbar, canvases, what hangs under the pointer, the selected operation, and the same content as a table.
+// The timeline's section: toolbar, canvases, tooltip, selected operation and text alternative.
 import { useEffect, useRef, useState } from "preact/hooks";
 import { outcomes } from "../../../columns.js";
 import { showOperation } from "../around.js";
@@ -95,7 +95,7 @@ export function Timeline({ run, store, onController }: Properties) {
     event.preventDefault();
     action();
   };
-  const told = operationOf(run, pinned ?? 0);
+  const selected = operationOf(run, pinned ?? 0);
   const tooltip = under !== null && <Tooltip run={run} under={under} width={plot.current?.clientWidth ?? 800} />;
   const about = (
     <span class="keys">
@@ -138,7 +138,7 @@ export function Timeline({ run, store, onController }: Properties) {
       <p class="hidden" role="status" aria-live="polite">
         {pinned === null
           ? ""
-          : `${labelOf(run, pinned)}, ${outcomes[told.outcome]}, process ${told.process}, called at ${seconds(told.callNs)}`}
+          : `${labelOf(run, pinned)}, ${outcomes[selected.outcome]}, process ${selected.process}, called at ${seconds(selected.callNs)}`}
       </p>
       {pinned !== null && <Details run={run} store={store} operation={pinned} />}
       <TextAlternative run={run} store={store} />

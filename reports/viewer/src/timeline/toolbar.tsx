@@ -1,4 +1,4 @@
-// What stands above and below the timeline: kinds of lanes, a key, the search, zoom, and the legend.
+// The timeline's toolbar and legend.
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { showOperation } from "../around.js";
