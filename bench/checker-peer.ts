@@ -17,7 +17,7 @@ export interface PeerResult {
   /** `timeout` and `memory` name the limit that stopped it. */
   readonly verdict: "valid" | "invalid" | "timeout" | "memory";
   readonly ms: readonly number[];
-  readonly peakMb: number;
+  readonly peak_mb: number;
 }
 
 export interface PeerOptions {
@@ -80,14 +80,7 @@ export class Porcupine {
       maxBuffer: 2 ** 26,
     });
     for (const path of paths) rmSync(path);
-    const { results } = JSON.parse(stdout) as {
-      readonly results: readonly {
-        readonly verdict: PeerResult["verdict"];
-        readonly ms: number[];
-        readonly peak_mb: number;
-      }[];
-    };
-    return results.map(({ verdict, ms, peak_mb }) => ({ verdict, ms, peakMb: peak_mb }));
+    return (JSON.parse(stdout) as { readonly results: readonly PeerResult[] }).results;
   }
 
   remove(): void {

@@ -1,34 +1,21 @@
 // Times Minos' checker on one thread, from operations in memory to a verified verdict. The time
 // excludes the explanation of a violation.
-import { decide, type Decision, type EngineName } from "../checker/index.js";
-import type { PeerHistory } from "./checker-peer.js";
+import { decide, type Decision } from "../checker/index.js";
+import type { PeerHistory, PeerOptions } from "./checker-peer.js";
 
 export interface OwnResult {
   readonly decision: Decision;
   readonly ms: readonly number[];
 }
 
-export interface OwnOptions {
-  readonly repeat: number;
-  readonly warmUp: number;
-  readonly timeoutMs: number;
-  readonly memoryMb?: number;
-  readonly engine?: EngineName | "default";
-}
-
-export function runOurs(history: PeerHistory, { repeat, warmUp, timeoutMs, memoryMb, engine }: OwnOptions): OwnResult {
+export function runOurs(history: PeerHistory, { repeat, warmUp, timeoutMs }: PeerOptions): OwnResult {
   const ms: number[] = [];
   let decision: Decision | null = null;
   for (let turn = -warmUp; turn < repeat; turn++) {
     const started = performance.now();
     decision = decide(history.operations, history.model, {
       initial: history.initial,
-      ...(engine === undefined || engine === "default" ? {} : { engine }),
-      budget: {
-        timeMs: timeoutMs,
-        configurations: Number.MAX_SAFE_INTEGER,
-        ...(memoryMb === undefined ? {} : { memoryMb }),
-      },
+      budget: { timeMs: timeoutMs, configurations: Number.MAX_SAFE_INTEGER },
     });
     if (turn >= 0) ms.push(performance.now() - started);
     if (decision.valid === "unknown") break;

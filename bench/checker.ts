@@ -189,7 +189,7 @@ async function generatedRow({ name, options, hopeless }: GeneratedRow, porcupine
   ];
 }
 
-function describe({ verdict, ms, peakMb }: PeerResult): string {
+function describe({ verdict, ms, peak_mb: peakMb }: PeerResult): string {
   return `${verdict} ${shown(median(ms))}, ${peakMb.toFixed(0)} MB`;
 }
 

@@ -15,36 +15,23 @@ import { withStore } from "./store-cluster.js";
 const { values: flags } = parseArgs({
   options: { rounds: { type: "string", default: "5" }, write: { type: "boolean", default: false } },
 });
-interface Times {
-  readonly bootMs: number[];
-  readonly teardownMs: number[];
-}
-
-async function measure(create: (options: ClusterOptions) => Cluster): Promise<Times | string> {
-  const times: Times = { bootMs: [], teardownMs: [] };
+async function row(on: string, create: (options: ClusterOptions) => Cluster): Promise<string> {
+  const rounds: Awaited<ReturnType<typeof withStore>>[] = [];
   try {
     await withStore(create, 6);
-    for (let round = 0; round < Number(flags.rounds); round++) {
-      const { bootMs, teardownMs } = await withStore(create, 6);
-      times.bootMs.push(bootMs);
-      times.teardownMs.push(teardownMs);
-    }
-    return times;
+    while (rounds.length < Number(flags.rounds)) rounds.push(await withStore(create, 6));
   } catch (error) {
-    return messageOf(error);
+    return `| ${on} | not measured: ${messageOf(error)} | |`;
   }
-}
-
-function row(on: string, measured: Times | string): string {
-  if (typeof measured === "string") return `| ${on} | not measured: ${measured} | |`;
-  const cell = (values: readonly number[]): string => {
+  const cell = (time: "bootMs" | "teardownMs"): string => {
+    const values = rounds.map((round) => round[time]);
     const at = (share: number): string => (quantile(values, share) / 1000).toFixed(2);
     return `${at(0.5)} (${at(0)}–${at(1)})`;
   };
-  return `| ${on} | ${cell(measured.bootMs)} | ${cell(measured.teardownMs)} |`;
+  return `| ${on} | ${cell("bootMs")} | ${cell("teardownMs")} |`;
 }
 
-const rows = [row("local", await measure(createLocalCluster)), row("docker", await measure(createDockerCluster))];
+const rows = [await row("local", createLocalCluster), await row("docker", createDockerCluster)];
 const text = [
   "## Boot and teardown of six nodes",
   "",

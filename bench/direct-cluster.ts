@@ -17,8 +17,6 @@ interface Ports {
 }
 
 export class DirectCluster {
-  /** Flags for Node.js itself, e.g. `--cpu-prof`. */
-  nodeFlags: readonly string[] = [];
   readonly #processes = new Map<NodeName, ChildProcess>();
   readonly #output = new Map<NodeName, string>();
 
@@ -56,10 +54,6 @@ export class DirectCluster {
     return join(this.directory, node);
   }
 
-  pid(node: NodeName): number | undefined {
-    return this.#processes.get(node)?.pid;
-  }
-
   /** All that the node wrote to standard error. */
   output(node: NodeName): string {
     return this.#output.get(node) ?? "";
@@ -80,9 +74,7 @@ export class DirectCluster {
     const launch = this.system.launch(context);
     if (launch.program.kind !== "node") throw new Error(`${this.system.name} is not a Node.js program`);
     const entry = join(launch.program.directory, launch.program.entry);
-    const child = spawn(process.execPath, [...this.nodeFlags, entry, ...launch.args], {
-      stdio: ["ignore", "ignore", "pipe"],
-    });
+    const child = spawn(process.execPath, [entry, ...launch.args], { stdio: ["ignore", "ignore", "pipe"] });
     child.stderr.setEncoding("utf8");
     child.stderr.on("data", (text: string) => this.#output.set(node, this.output(node) + text));
     this.#processes.set(node, child);
@@ -116,9 +108,7 @@ export class DirectCluster {
 
   /** Ends the process with this signal and waits until it is gone; returns how it ended. */
   async end(node: NodeName, signal: "SIGKILL" | "SIGTERM"): Promise<{ code: number | null; signal: string | null }> {
-    const child = this.#processes.get(node);
-    if (child === undefined) throw new Error(`${node} was never started`);
-    child.kill(signal);
+    this.#processes.get(node)?.kill(signal);
     return this.ended(node);
   }
 

@@ -1,12 +1,13 @@
 // Three members of the installed etcd on loopback, with its default durability.
-import { spawn, spawnSync } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
+import { spawn, spawnSync, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
 import * as fs from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import type { Address } from "../cluster/index.js";
 import { freePorts } from "./direct-cluster.js";
+import { eventually } from "./eventually.js";
 
 interface Member {
   readonly name: string;
@@ -49,17 +50,10 @@ export class EtcdCluster {
 
   /** Client address of the leading member. */
   async leader(): Promise<Address> {
-    const end = Date.now() + 20_000;
-    for (;;) {
-      for (const { client } of this.members) {
-        const status = await post(client, "/v3/maintenance/status", {}).catch(() => null);
-        const leader = status?.["leader"];
-        const header = status?.["header"] as { readonly member_id?: string } | undefined;
-        if (typeof leader === "string" && leader !== "0" && header?.member_id === leader) return client;
-      }
-      if (Date.now() > end) throw new Error("etcd has no leader after 20 s");
-      await new Promise((resolve) => setTimeout(resolve, 50));
-    }
+    return eventually("etcd has a leader", async () => {
+      for (const { client } of this.members) if (await isLeader(client).catch(() => false)) return client;
+      return null;
+    });
   }
 
   /** Each member's fdatasync calls so far: its log syncs, plus two for each backend commit. */
@@ -74,15 +68,9 @@ export class EtcdCluster {
   }
 
   async teardown(): Promise<void> {
-    const ends = this.#processes.map(
-      (child) =>
-        new Promise<void>((resolve) => {
-          if (child.exitCode !== null || child.signalCode !== null) resolve();
-          else child.once("exit", () => resolve());
-        }),
-    );
-    for (const child of this.#processes) child.kill("SIGKILL");
-    await Promise.all(ends);
+    const running = this.#processes.filter((child) => child.exitCode === null && child.signalCode === null);
+    for (const child of running) child.kill("SIGKILL");
+    await Promise.all(running.map((child) => once(child, "exit")));
     await fs.rm(this.directory, { recursive: true, force: true });
   }
 
@@ -103,10 +91,8 @@ export class EtcdCluster {
   }
 }
 
-async function post(address: Address, path: string, body: unknown): Promise<Readonly<Record<string, unknown>>> {
-  const response = await fetch(`http://${address.host}:${address.port}${path}`, {
-    method: "POST",
-    body: JSON.stringify(body),
-  });
-  return (await response.json()) as Readonly<Record<string, unknown>>;
+async function isLeader({ host, port }: Address): Promise<boolean> {
+  const response = await fetch(`http://${host}:${port}/v3/maintenance/status`, { method: "POST", body: "{}" });
+  const { leader = "0", header } = (await response.json()) as { leader?: string; header?: { member_id?: string } };
+  return leader !== "0" && header?.member_id === leader;
 }

@@ -1,10 +1,10 @@
 // A load of puts on one etcd member over gRPC, several times faster than its JSON gateway. The
 // HTTP/2 frames are hand-made, so that the benchmark measures etcd and not a client. A response
 // with a message counts as a success, because a gRPC error has none.
+import { once } from "node:events";
 import * as net from "node:net";
 import type { Address } from "../cluster/index.js";
-import type { LoadResult } from "./latencies.js";
-import { loadPuts, type LoadOptions } from "./load.js";
+import { loadPuts, type LoadOptions, type LoadResult } from "./load.js";
 
 /** Loads etcd over one HTTP/2 connection, which was faster than several. */
 export async function loadEtcd(address: Address, options: LoadOptions): Promise<LoadResult> {
@@ -65,10 +65,7 @@ class Http2Connection {
 
   static async open(address: Address): Promise<Http2Connection> {
     const socket = net.connect({ host: address.host, port: address.port, noDelay: true });
-    await new Promise<void>((resolve, reject) => {
-      socket.once("connect", resolve);
-      socket.once("error", reject);
-    });
+    await once(socket, "connect");
     return new Http2Connection(socket, address);
   }
 

@@ -8,8 +8,8 @@
 //   --megabytes N   bulk in a turn (default 256)
 //   --write         write bench/RESULTS.md
 import { spawn } from "node:child_process";
-import { connect, createServer } from "node:net";
-import type { Socket } from "node:net";
+import { once } from "node:events";
+import { connect, createServer, type Socket } from "node:net";
 import { parseArgs } from "node:util";
 
 import { Toxiproxy } from "toxiproxy-node-client";
@@ -58,10 +58,7 @@ function runPeer(): void {
 
 async function open(port: number): Promise<Socket> {
   const socket = connect({ host: "127.0.0.1", port, noDelay: true });
-  await new Promise<void>((resolve, reject) => {
-    socket.once("connect", () => resolve());
-    socket.once("error", reject);
-  });
+  await once(socket, "connect");
   return socket;
 }
 
@@ -99,15 +96,11 @@ async function bulk(port: number, megabytes: number): Promise<number> {
   const total = Math.ceil((megabytes * 1e6) / chunk.length) * chunk.length;
   const header = Buffer.alloc(9, "B");
   header.writeBigUInt64BE(BigInt(total), 1);
-  const done = new Promise<void>((resolve, reject) => {
-    socket.once("data", () => resolve());
-    socket.once("error", reject);
-  });
+  const done = once(socket, "data");
   socket.write(header);
   await new Promise((resolve) => setTimeout(resolve, 20));
   const started = performance.now();
-  for (let sent = 0; sent < total; sent += chunk.length)
-    if (!socket.write(chunk)) await new Promise<void>((resolve) => socket.once("drain", () => resolve()));
+  for (let sent = 0; sent < total; sent += chunk.length) if (!socket.write(chunk)) await once(socket, "drain");
   await done;
   socket.destroy();
   return total / 1e6 / ((performance.now() - started) / 1000);
@@ -140,10 +133,8 @@ async function main(): Promise<void> {
   });
   const servers: RunningProxyServer[] = [];
   try {
-    const line = await new Promise<string>((resolve) => {
-      peer.stdout.once("data", (bytes: Buffer) => resolve(bytes.toString()));
-    });
-    const { port } = JSON.parse(line) as { readonly port: number };
+    const [line] = await once(peer.stdout, "data");
+    const { port } = JSON.parse(String(line)) as { readonly port: number };
     const subject = (name: string, at: number): Subject => ({ name, port: at, p50s: [], p99s: [], rates: [] });
     const subjects = [subject("direct", port)];
     subjects.push(subject("built-in proxy", await startSubject({ kind: "builtin" }, port, servers)));

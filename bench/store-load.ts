@@ -1,8 +1,7 @@
 // A load of puts on one node of the store. Its sessions share connections, as etcd's clients do.
 import type { Address } from "../cluster/index.js";
 import { loadClient, shippedBuild } from "../system/index.js";
-import type { LoadResult } from "./latencies.js";
-import { loadPuts, type LoadOptions } from "./load.js";
+import { loadPuts, type LoadOptions, type LoadResult } from "./load.js";
 
 /** The number of connections that was fastest. */
 const connectionsFor = (outstanding: number): number => (outstanding <= 100 ? 1 : 4);

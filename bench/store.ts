@@ -3,13 +3,14 @@
 // same load. Then it measures the store behind proxies, and its memory after a million puts.
 //
 //   --seconds N     measured time of each cell (default 2, after 1 s of warm-up)
-//   --rounds N      turns through all cells (default 3); a cell shows its round with the median rate
+//   --rounds N      turns through all cells (default 3); a cell shows the median by rate
 //   --levels A,B    outstanding writes (default 1,10,50,500,1000)
 //   --no-etcd --no-proxies --no-memory    leave a part out
 //   --write         write bench/RESULTS.md
 //
 // All processes share the machine unpinned, and are warmed up before the first cell.
 import { parseArgs } from "node:util";
+import { grouped } from "../checker/index.js";
 
 import type { NodeName } from "../cluster/index.js";
 import { createLocalCluster } from "../local/index.js";
@@ -17,8 +18,7 @@ import { shippedBuild, storeSystem } from "../system/index.js";
 import { DirectCluster } from "./direct-cluster.js";
 import { EtcdCluster, etcdVersion } from "./etcd-cluster.js";
 import { loadEtcd } from "./etcd-load.js";
-import type { LoadResult } from "./latencies.js";
-import type { LoadOptions } from "./load.js";
+import type { LoadOptions, LoadResult } from "./load.js";
 import { machine, writePart } from "./results.js";
 import { leaderAddress, withStore } from "./store-cluster.js";
 import { loadStore } from "./store-load.js";
@@ -64,11 +64,7 @@ const warmUp: LoadOptions = { outstanding: 200, warmUpMs: 0, measureMs: 3_000, v
 
 /** The round with the median rate, for each subject and level. */
 function medians(rows: readonly Row[]): readonly Row[] {
-  const groups = new Map<string, Row[]>();
-  for (const row of rows) {
-    const name = `${row.subject} ${row.result.outstanding}`;
-    groups.set(name, [...(groups.get(name) ?? []), row]);
-  }
+  const groups = grouped(rows, ({ subject, result }) => `${subject} ${result.outstanding}`);
   return [...groups.values()].flatMap((group) => {
     const sorted = group.toSorted((left, right) => left.result.operationsPerSecond - right.result.operationsPerSecond);
     return sorted.slice(Math.floor(sorted.length / 2)).slice(0, 1);

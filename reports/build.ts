@@ -7,16 +7,9 @@ import { encodePayload, type StreamedReport } from "./encode-payload.js";
 import { escapeHtml } from "./html.js";
 import { lettersOf } from "./letters.js";
 import { payloadElement } from "./payload.js";
+import { verdictNames } from "./verdict-words.js";
 
 export type { ReportInput, StreamedReport } from "./encode-payload.js";
-
-/** The viewer was not built. */
-class ViewerMissingError extends Error {
-  constructor(looked: readonly string[]) {
-    super(`the report's viewer is not built: no ${looked.join(" and no ")}. Run "npm run build:viewer".`);
-    this.name = "ViewerMissingError";
-  }
-}
 
 /** The viewer's path, relative to the built code and to the sources. */
 const viewerPlaces = ["../reports/viewer.html", "../dist/reports/viewer.html"];
@@ -27,24 +20,18 @@ function viewer(): string {
   if (viewerText !== null) return viewerText;
   const places = viewerPlaces.map((place) => fileURLToPath(new URL(place, import.meta.url)));
   const found = places.find((place) => existsSync(place));
-  if (found === undefined) throw new ViewerMissingError(places);
+  if (found === undefined)
+    throw new Error(`the report's viewer is not built: no ${places.join(" and no ")}. Run "npm run build:viewer".`);
   viewerText = readFileSync(found, "utf8");
   return viewerText;
 }
 
-const words = { true: "valid", false: "violation", unknown: "unknown" } as const;
-
 /** The verdict in one line, for the window's title and for browsers without scripts. */
 function headline(input: StreamedReport): string {
   const { valid, violations } = input.verdict;
-  const word = words[`${valid}`];
+  const word = verdictNames[`${valid}`];
   const classes = [...new Set(violations.map((violation) => violation.class))];
   return classes.length === 0 ? word : `${word}: ${classes.join(", ")}`;
-}
-
-/** The report as one HTML document that needs no network. Throws ViewerMissingError when the viewer was never built. */
-function buildReport(input: StreamedReport): string {
-  return fillViewer(viewer(), input);
 }
 
 /** Builds the report from the viewer's HTML. The result needs no network. */
@@ -66,11 +53,11 @@ export function fillViewer(shell: string, input: StreamedReport): string {
 }
 
 /** Writes a file atomically, so that a reader never finds half a page. */
-export function writeFileWhole(path: string, text: string): void {
+export function writeFileWhole(path: string, content: string | Uint8Array): void {
   mkdirSync(dirname(path), { recursive: true });
   const partial = `${path}.partial`;
   try {
-    writeFileSync(partial, text);
+    writeFileSync(partial, content);
     renameSync(partial, path);
   } catch (error) {
     rmSync(partial, { force: true });
@@ -80,5 +67,5 @@ export function writeFileWhole(path: string, text: string): void {
 
 /** Writes the report of a run atomically. Throws if the viewer is not built. */
 export function writeReport(path: string, input: StreamedReport): void {
-  writeFileWhole(path, buildReport(input));
+  writeFileWhole(path, fillViewer(viewer(), input));
 }

@@ -6,6 +6,10 @@ const initialCapacity = 1024;
 /** The largest magnitude that `signed` carries: its zigzag form must stay a safe integer. */
 export const signedLimit = Math.floor(Number.MAX_SAFE_INTEGER / 2);
 
+/** Maps 0, -1, 1, -2, … to 0, 1, 2, 3, … */
+export const zigzag = (value: number): number => (value >= 0 ? value * 2 : -value * 2 - 1);
+export const unzigzag = (raw: number): number => (raw % 2 === 0 ? raw / 2 : -(raw + 1) / 2);
+
 /** Appends to a buffer that doubles when full. */
 export class ByteWriter {
   #bytes = new Uint8Array(initialCapacity);
@@ -47,7 +51,7 @@ export class ByteWriter {
   signed(value: number): void {
     if (!Number.isSafeInteger(value) || Math.abs(value) > signedLimit)
       throw new RangeError(`${value} is out of the range of a signed column`);
-    this.unsigned(value >= 0 ? value * 2 : -value * 2 - 1);
+    this.unsigned(zigzag(value));
   }
 
   bytes(value: Uint8Array): void {
@@ -99,8 +103,7 @@ export class ByteReader {
   }
 
   signed(): number {
-    const raw = this.unsigned();
-    return raw % 2 === 0 ? raw / 2 : -(raw + 1) / 2;
+    return unzigzag(this.unsigned());
   }
 
   bytes(count: number): Uint8Array {

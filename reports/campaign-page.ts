@@ -1,9 +1,9 @@
 // The page of a campaign: its runs, their verdicts and their coverage. It has no script.
-import { htmlPage, markup, section, table, wide, type Content, type Html } from "./html.js";
-import { verdictTitles } from "./verdict-words.js";
+import { htmlPage, looks, markup, section, stateSign, table, wide, type Content, type Html } from "./html.js";
+import { verdictNames, verdictTitles } from "./verdict-words.js";
 import { extremes, fingerprints, scores, trend, type CanaryRow, type PreviousCampaign } from "./campaign-sections.js";
 
-export type RunState = "valid" | "violation" | "unknown" | "crash" | "bad usage" | "not run";
+export type RunState = keyof typeof looks;
 
 export interface CampaignPageRun {
   /** Place in the campaign, from 1. */
@@ -42,23 +42,6 @@ export interface CampaignPage {
   readonly previous: PreviousCampaign | null;
 }
 
-const signs: Readonly<Record<RunState, string>> = {
-  valid: "✓",
-  violation: "✗",
-  unknown: "?",
-  crash: "!",
-  "bad usage": "!",
-  "not run": "–",
-};
-const kindOf: Readonly<Record<RunState, string>> = {
-  valid: "good",
-  violation: "bad",
-  unknown: "unsure",
-  crash: "bad",
-  "bad usage": "unsure",
-  "not run": "none",
-};
-
 /** All states, the worst first. */
 const badness: readonly RunState[] = ["violation", "crash", "bad usage", "unknown", "not run", "valid"];
 
@@ -66,7 +49,7 @@ export function campaignPage({ name, valid, headline, runs, lines, canary, previ
   const verdict = verdictTitles[`${valid}`];
   return htmlPage({
     title: `${verdict} · ${name}`,
-    kind: valid === true ? "good" : valid === false ? "bad" : "unsure",
+    kind: looks[verdictNames[`${valid}`]].kind,
     heading: verdict,
     headline: markup`<strong>${name}</strong> · ${headline}${planted(runs)}`,
     main: [
@@ -104,7 +87,7 @@ function matrix(runs: readonly CampaignPageRun[]): Html {
       const here = runs.filter((run) => run.row === row && run.column === column);
       if (here.length === 0) return markup`<td></td>`;
       const worst = worstOf(here);
-      return markup`<td class="cell ${kindOf[worst]}"><strong>${signs[worst]} ${cellWord(here)}</strong><div class="marks">${here.map(seedMark)}</div></td>`;
+      return markup`<td class="cell ${looks[worst].kind}"><strong>${looks[worst].sign} ${cellWord(here)}</strong><div class="marks">${here.map(seedMark)}</div></td>`;
     });
     return markup`<tr><th scope="row">${row}</th>${cells}</tr>`;
   });
@@ -136,15 +119,15 @@ function cellWord(runs: readonly CampaignPageRun[]): string {
 
 function mark({ run, title, state, detail, link }: CampaignPageRun, seed = ""): Html {
   const label = `run ${run}, ${title}: ${state}${detail === "" ? "" : `. ${detail}`}`;
-  const inside = markup`class="mark ${kindOf[state]}" title="${label}" aria-label="${label}"`;
-  const text = markup`${signs[state]}${seed !== "" && markup`<small>${seed}</small>`}`;
+  const inside = markup`class="mark ${looks[state].kind}" title="${label}" aria-label="${label}"`;
+  const text = markup`${looks[state].sign}${seed !== "" && markup`<small>${seed}</small>`}`;
   return link === null
     ? markup`<span role="img" ${inside}>${text}</span>`
     : markup`<a ${inside} href="${link}">${text}</a>`;
 }
 
 const legend = markup`<p class="muted">${(["valid", "violation", "unknown", "crash", "not run"] as const).map(
-  (state) => markup`<span class="mark ${kindOf[state]}" aria-hidden="true">${signs[state]}</span> ${state} &nbsp; `,
+  (state) => markup`${stateSign(state)} ${state} &nbsp; `,
 )}A cell has the colour of its worst run; a mark is a run, with its seed, and leads to its report.</p>`;
 
 function notValid(runs: readonly CampaignPageRun[]): Content {

@@ -1,7 +1,7 @@
 // The lower half of a campaign's page: violations by fingerprint, scores of the canary and the
 // planted bugs, the slowest and worst runs, and the changes since the previous campaign.
 import { grouped } from "../checker/index.js";
-import { markup, section, table, type Content, type Html } from "./html.js";
+import { markup, section, stateSign, table, type Content, type Html } from "./html.js";
 import type { CampaignPageRun, RunState } from "./campaign-page.js";
 
 export interface CanaryRow {
@@ -56,13 +56,18 @@ export function fingerprints({ runs, mark }: SectionsInput): Content {
   ]);
 }
 
-const canaryMarks: Readonly<Record<CanaryRow["outcome"], readonly [kind: string, sign: string]>> = {
-  caught: ["good", "✓"],
-  missed: ["bad", "✗"],
-  "not told": ["unsure", "?"],
-  "not finished": ["unsure", "?"],
-  "not applicable": ["none", "–"],
+const canaryLooks: Readonly<Record<CanaryRow["outcome"], RunState>> = {
+  caught: "valid",
+  missed: "violation",
+  "not told": "unknown",
+  "not finished": "unknown",
+  "not applicable": "not run",
 };
+
+const scoreOf = (canary: readonly CanaryRow[]) => ({
+  caught: canary.filter(({ outcome }) => outcome === "caught").length,
+  of: canary.filter(({ outcome }) => outcome !== "not applicable").length,
+});
 
 /** Shows how many planted bugs and lies the suite caught. */
 export function scores({ runs, mark }: SectionsInput, canary: readonly CanaryRow[] | null): Content {
@@ -82,16 +87,13 @@ export function scores({ runs, mark }: SectionsInput, canary: readonly CanaryRow
     parts.push(markup`<h3>Planted bugs</h3>${table(["bug", "score", "runs"], rows)}`);
   }
   if (canary !== null) {
-    const told = canary.filter(({ outcome }) => outcome !== "not applicable");
-    const caught = told.filter(({ outcome }) => outcome === "caught").length;
-    const rows = canary.map(({ lie, outcome, detail }) => {
-      const [kind, sign] = canaryMarks[outcome];
-      const marked = markup`<span class="mark ${kind}" aria-hidden="true">${sign}</span> ${outcome}`;
-      return [marked, markup`<strong>${lie}</strong>`, detail];
-    });
-    parts.push(
-      markup`<h3>Canary: ${caught} of ${told.length} lies caught</h3>${table(["outcome", "lie", "how"], rows)}`,
-    );
+    const { caught, of } = scoreOf(canary);
+    const rows = canary.map(({ lie, outcome, detail }) => [
+      markup`${stateSign(canaryLooks[outcome])} ${outcome}`,
+      markup`<strong>${lie}</strong>`,
+      detail,
+    ]);
+    parts.push(markup`<h3>Canary: ${caught} of ${of} lies caught</h3>${table(["outcome", "lie", "how"], rows)}`);
   }
   return parts.length > 0 && section("Planted bugs and lies caught", parts);
 }
@@ -141,8 +143,7 @@ export function trend(
   if (slowBefore !== null && slowNow !== null)
     rows.push(["median run, seconds", slowBefore.toFixed(1), slowNow.toFixed(1), ratio(slowNow, slowBefore)]);
   if (canary !== null && previous.canary !== null) {
-    const caught = canary.filter(({ outcome }) => outcome === "caught").length;
-    const of = canary.filter(({ outcome }) => outcome !== "not applicable").length;
+    const { caught, of } = scoreOf(canary);
     const before = previous.canary;
     rows.push([
       "lies caught",

@@ -69,7 +69,6 @@ export interface Dictionaries {
   readonly count: number;
   readonly numbers: number;
   readonly errorNumbers: number;
-  readonly threads: number;
   readonly functions: readonly string[];
   /** JSON text of each key. */
   readonly keys: readonly string[];
@@ -107,9 +106,7 @@ export function pairs(events: readonly HistoryEvent[]): readonly Pair[] {
 }
 
 /** All operations, column by column; the row is `Operation.index`. */
-export interface Operations {
-  readonly count: number;
-  readonly threads: number;
+export interface Operations extends Pick<Dictionaries, "count" | "functions" | "keys" | "nodes" | "phases"> {
   /** Rounded down to whole microseconds, as `endNs` is. */
   readonly callNs: Float64Array;
   /** When the client got its answer or gave up; NaN if it did neither. */
@@ -135,10 +132,6 @@ export interface Operations {
   readonly attempts: Int32Array;
   /** NaN if not recorded. */
   readonly systemIndex: Float64Array;
-  readonly functions: readonly string[];
-  readonly keys: readonly string[];
-  readonly nodes: readonly string[];
-  readonly phases: readonly string[];
   /** JSON text, or null. */
   input(row: number): string | null;
   output(row: number): string | null;

@@ -7,7 +7,7 @@ import { Frequent, Recent } from "./recent.js";
 
 /** Stands for a number in a template. JSON text never holds a raw NUL, so it cannot be mistaken. */
 const hole = "\u0000";
-/** Longer texts are cut for the page; the history file has them whole. */
+/** Longer values are cut for the page; the history file has them whole. */
 export const textLimit = 2000;
 const holesLimit = 16;
 /** Up to 15 digits and no leading zero: printed again, the number gives the same digits. */

@@ -1,6 +1,6 @@
 // Decodes the columns of a run's operations. It replays the events in order and keeps the same
 // prediction state as the encoder.
-import { ByteReader } from "./bytes.js";
+import { ByteReader, unzigzag } from "./bytes.js";
 import {
   answeredContext,
   askedContext,
@@ -142,7 +142,7 @@ class OperationsDecoder {
     columns.attempts[row] = bytes.attempts.unsigned() - 1;
     const raw = numbers.systemIndex.read() - 1;
     if (raw === -1) return;
-    const position = this.#positions.expected(key) + (raw % 2 === 0 ? raw / 2 : -(raw + 1) / 2);
+    const position = this.#positions.expected(key) + unzigzag(raw);
     this.#positions.seen(key, position);
     columns.systemIndex[row] = position;
   }
@@ -150,15 +150,9 @@ class OperationsDecoder {
 
 /** Decodes all operations. Throws a RangeError if the sections do not match the dictionaries. */
 export function decodeOperations(sections: readonly Uint8Array[], dictionaries: Dictionaries): Operations {
-  const { count, threads, functions, keys, nodes, phases } = dictionaries;
   const { columns, values, errors, input, output, error } = new OperationsDecoder(sections, dictionaries);
   return {
-    count,
-    threads,
-    functions,
-    keys,
-    nodes,
-    phases,
+    ...dictionaries,
     ...columns,
     input: (row) => values.text(input, row),
     output: (row) => values.text(output, row),

@@ -1,7 +1,7 @@
 // Encodes client events into columns, one at a time, so that the history need not fit in memory.
 // Only a few bytes remain for each operation.
 import type { CompleteEvent, HistoryEvent, InvokeEvent, JsonValue, TimeNs } from "../history/index.js";
-import { ByteWriter, signedLimit } from "./bytes.js";
+import { ByteWriter, signedLimit, zigzag } from "./bytes.js";
 import {
   answeredContext,
   askedContext,
@@ -78,7 +78,6 @@ export class OperationsEncoder {
   readonly #under: number[] = [];
   readonly #openOf = new Map<number, Open>();
   #count = 0;
-  #threads = 0;
   #endsSinceCall = 0;
   #lastUs = 0;
   #lastWasCall = false;
@@ -90,11 +89,6 @@ export class OperationsEncoder {
     const numbers: Partial<Record<NumberColumn, NumberWriter>> = { lag, fresh, errorFresh: this.#errors.fresh };
     this.#bytes = byColumn(byteColumns, (name) => bytes[name] ?? new ByteWriter());
     this.#numbers = byColumn(numberColumns, (name) => numbers[name] ?? new NumberWriter());
-  }
-
-  /** Operations called so far. */
-  get count(): number {
-    return this.#count;
   }
 
   /** The index of the key of the operation that was called last. */
@@ -121,7 +115,6 @@ export class OperationsEncoder {
     this.#gap(call.time, { call: numbers.callAfterCall, end: numbers.callAfterEnd });
     this.#lastWasCall = true;
     const thread = natural(call.thread);
-    this.#threads = Math.max(this.#threads, thread + 1);
     const place = this.#idle.placeOf(thread);
     bytes.thread.unsigned(place === -1 ? this.#idle.length : place);
     if (place === -1) {
@@ -175,8 +168,7 @@ export class OperationsEncoder {
     // 0 means absent. Otherwise this is the zigzag of the difference, plus one.
     if (systemIndex === undefined) numbers.systemIndex.write(0);
     else {
-      const step = systemIndex - this.#positions.expected(key);
-      numbers.systemIndex.write((step >= 0 ? step * 2 : -step * 2 - 1) + 1);
+      numbers.systemIndex.write(zigzag(systemIndex - this.#positions.expected(key)) + 1);
       this.#positions.seen(key, systemIndex);
     }
     return open.operation;
@@ -198,7 +190,6 @@ export class OperationsEncoder {
       count: this.#count,
       numbers: this.#values.numbers,
       errorNumbers: this.#errors.numbers,
-      threads: this.#threads,
       functions: this.#functions.list,
       keys: this.#keys.list,
       nodes: this.#nodes.list,

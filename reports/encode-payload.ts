@@ -1,10 +1,10 @@
 // Encodes the data of a report in one pass over the events. Client events become columns, the
 // others become records. Millions of events can come from a generator and are never all in memory.
-import type { HistoryEvent, JsonValue, TimeNs } from "../history/index.js";
+import type { HistoryEvent, JsonValue } from "../history/index.js";
 import { keepsBound, measureWords, type Verdict } from "../checker/index.js";
 import type { TraceDocument } from "../cluster/index.js";
 import { ByteWriter } from "./bytes.js";
-import { pairs, type Dictionaries, type Pair } from "./columns.js";
+import { pairs } from "./columns.js";
 import { OperationsEncoder } from "./encode-operations.js";
 import { gatherFaults, gatherGroups, gatherMarks, gatherPhases } from "./gather.js";
 import { KeyPlaces, writeLinearization } from "./linearizations.js";
@@ -41,19 +41,8 @@ const firstColumn = 2;
 /** Events between two checks for columns that are long enough to pack. */
 const drainEvery = 1 << 14;
 
-interface Gone {
-  readonly dictionaries: Dictionaries;
-  /** Events that do not come from clients. */
-  readonly others: readonly HistoryEvent[];
-  readonly exact: readonly ExactTimes[];
-  readonly places: KeyPlaces;
-  readonly endNs: TimeNs;
-  /** Empty unless the run has a trace. */
-  readonly operations: readonly Pair[];
-}
-
 /** Packs the operations into columns and collects the other facts that the page needs. */
-function goThrough({ events, verdict, trace }: StreamedReport, packer: SectionPacker): Gone {
+function packEvents({ events, verdict, trace }: StreamedReport, packer: SectionPacker) {
   const encoder = new OperationsEncoder();
   const columns = encoder.columns();
   const places = new KeyPlaces();
@@ -90,7 +79,7 @@ function goThrough({ events, verdict, trace }: StreamedReport, packer: SectionPa
   };
 }
 
-/** Linearizations leave the JSON and become one section, in the order of checkers and their keys. */
+/** Moves the linearizations from the JSON into one section, ordered by checker and key. */
 function splitVerdict(
   verdict: Verdict,
   places: KeyPlaces,
@@ -110,7 +99,7 @@ function splitVerdict(
 /** The payload in packed sections: JSON, linearizations, then the columns of the operations. */
 export function encodePayload(input: StreamedReport): Uint8Array {
   const packer = new SectionPacker();
-  const { dictionaries, others, exact, places, endNs, operations } = goThrough(input, packer);
+  const { dictionaries, others, exact, places, endNs, operations } = packEvents(input, packer);
   const { verdict, linearizations } = splitVerdict(input.verdict, places);
   const header = others.find((event) => event.type === "header");
   const { plan } = input;

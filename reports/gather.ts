@@ -4,6 +4,7 @@ import type { FaultEvent, HistoryEvent, TimeNs } from "../history/index.js";
 import { grouped } from "../checker/index.js";
 import { faultTitle } from "../nemesis/index.js";
 import type { ReportStatusSample } from "./nodes.js";
+import { byName } from "./order.js";
 import type { FaultRecord, GroupRecord, LeaderRecord, MarkRecord, PhaseRecord } from "./payload.js";
 
 const marksLimit = 2000;
@@ -109,8 +110,6 @@ export function gatherGroups(samples: readonly ReportStatusSample[]): readonly G
     .toSorted(([a], [b]) => a - b)
     .map(([group, lanes]) => ({
       group,
-      nodes: [...lanes]
-        .toSorted(([a], [b]) => a.localeCompare(b, "en", { numeric: true }))
-        .map(([node, records]) => ({ node, records })),
+      nodes: [...lanes].toSorted(([a], [b]) => byName(a, b)).map(([node, records]) => ({ node, records })),
     }));
 }

@@ -30,6 +30,19 @@ export function markup(parts: TemplateStringsArray, ...contents: readonly Conten
 export const section = (title: string, body: Content): Html =>
   markup`<section>${title !== "" && markup`<h2>${title}</h2>`}${body}</section>`;
 
+/** The CSS class and the sign of each state of a run. */
+export const looks = {
+  valid: { kind: "good", sign: "✓" },
+  violation: { kind: "bad", sign: "✗" },
+  unknown: { kind: "unsure", sign: "?" },
+  crash: { kind: "bad", sign: "!" },
+  "bad usage": { kind: "unsure", sign: "!" },
+  "not run": { kind: "none", sign: "–" },
+};
+
+export const stateSign = (state: keyof typeof looks): Html =>
+  markup`<span class="mark ${looks[state].kind}" aria-hidden="true">${looks[state].sign}</span>`;
+
 /** A table cell. Numbers are right-aligned, with thousands separators. */
 function cell(content: Content): Html {
   return typeof content === "number"
@@ -38,11 +51,11 @@ function cell(content: Content): Html {
 }
 
 /** A table that scrolls sideways if it is too wide. */
-export function table(heads: readonly string[], rows: readonly (readonly Content[])[], kind = ""): Html {
+export function table(heads: readonly string[], rows: readonly (readonly Content[])[]): Html {
   const head = heads.map((name) => markup`<th scope="col">${name}</th>`);
   return wide(
     heads.filter(Boolean).join(", "),
-    markup`<table class="${kind}"><thead><tr>${head}</tr></thead><tbody>${rows.map((row) => markup`<tr>${row.map(cell)}</tr>`)}</tbody></table>`,
+    markup`<table><thead><tr>${head}</tr></thead><tbody>${rows.map((row) => markup`<tr>${row.map(cell)}</tr>`)}</tbody></table>`,
   );
 }
 

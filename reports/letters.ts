@@ -8,9 +8,6 @@ const alphabet = Array.from({ length: 0x7f - 0x21 }, (_, place) => 0x21 + place)
 );
 const base = alphabet.length;
 
-/** Characters per call of `fromCharCode`, whose arguments must fit on the stack. */
-const lettersAtOnce = 0x4000;
-
 export function lettersOf(bytes: Uint8Array): string {
   const codes = new Uint8Array(Math.ceil((bytes.length * 8) / bitsOfPair) * 2);
   let at = 0;
@@ -29,11 +26,8 @@ export function lettersOf(bytes: Uint8Array): string {
     count -= bitsOfPair;
   }
   if (count > 0) pair(pending);
-  const parts: string[] = [];
-  for (let from = 0; from < codes.length; from += lettersAtOnce)
-    parts.push(String.fromCharCode(...codes.subarray(from, from + lettersAtOnce)));
   // An unpaired last character tells the reader to drop one byte of padding.
-  return parts.join("") + (bytesIn(codes.length) > bytes.length ? surplus : "");
+  return new TextDecoder().decode(codes) + (bytesIn(codes.length) > bytes.length ? surplus : "");
 }
 
 const surplus = "!";

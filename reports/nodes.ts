@@ -3,6 +3,7 @@
 import { ReasonTally, type CountedReason, type TimeNs } from "../history/index.js";
 import { grouped } from "../checker/index.js";
 import type { StatusSample } from "../cluster/index.js";
+import { byName } from "./order.js";
 
 /** The fields of a line in `nodes/<n>/status.jsonl` that the report needs. */
 export type ReportStatusSample = Pick<StatusSample, "time_ns" | "node" | "status"> &
@@ -52,7 +53,7 @@ export function sinceLoad<Sample extends Pick<StatusSample, "time_ns" | "node">>
 
 export function gatherNodes(samples: readonly ReportStatusSample[]): readonly NodeSeries[] {
   return [...grouped(samples, ({ node }) => node)]
-    .toSorted(([one], [other]) => one.localeCompare(other, "en", { numeric: true }))
+    .toSorted(([one], [other]) => byName(one, other))
     .map(([node, own]) => ({ ...seriesOf(node, thinned(own)), silences: silencesOf(own) }));
 }
 

@@ -1,6 +1,6 @@
 // Compresses numbers of very different sizes. Each becomes a symbol (its exponent and next two
 // bits) and its low bits. Symbols deflate well. The low bits are noise, so they are stored apart.
-import { ByteReader, ByteWriter } from "./bytes.js";
+import { ByteReader, ByteWriter, unzigzag, zigzag } from "./bytes.js";
 
 /** Below this a number is its own symbol. */
 const plain = 8;
@@ -98,7 +98,7 @@ export class NumberWriter {
 
   /** Writes in zigzag form, for columns in which negative numbers are common. */
   signed(value: number): void {
-    this.write(value >= 0 ? value * 2 : -value * 2 - 1);
+    this.write(zigzag(value));
   }
 }
 
@@ -136,7 +136,6 @@ export class NumberReader {
   }
 
   signed(): number {
-    const raw = this.read();
-    return raw % 2 === 0 ? raw / 2 : -(raw + 1) / 2;
+    return unzigzag(this.read());
   }
 }

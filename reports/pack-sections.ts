@@ -2,39 +2,27 @@
 // also tries Huffman coding alone, because matches in noise cost more than they save.
 import { constants, deflateRawSync, inflateRawSync } from "node:zlib";
 import { ByteWriter } from "./bytes.js";
-import { deflatedChunk, joinChunks, readChunks, storedChunk } from "./sections.js";
+import { deflatedChunk, joinChunks, readChunks, storedChunk, type Chunk } from "./sections.js";
 
 /** Bytes of a section that are deflated together. */
 const chunkBytes = 1 << 20;
 
-interface Packed {
-  readonly chunks: { readonly method: number; readonly length: number; readonly bytes: Uint8Array }[];
-}
-
-function smallest(raw: Uint8Array): { readonly method: number; readonly bytes: Uint8Array } {
+function smallest(raw: Uint8Array): Chunk {
   const tried = [constants.Z_DEFAULT_STRATEGY, constants.Z_HUFFMAN_ONLY].map((strategy) =>
     deflateRawSync(raw, { level: 9, strategy }),
   );
   const [least] = tried.toSorted((a, b) => a.length - b.length);
   return least === undefined || least.length >= raw.length
-    ? { method: storedChunk, bytes: raw.slice() }
-    : { method: deflatedChunk, bytes: least };
+    ? { deflated: false, length: raw.length, bytes: raw.slice() }
+    : { deflated: true, length: raw.length, bytes: least };
 }
 
 export class SectionPacker {
-  readonly #sections: Packed[] = [];
-
-  #packed(section: number): Packed {
-    for (let next = this.#sections.length; next <= section; next++) this.#sections.push({ chunks: [] });
-    return this.#sections[section] ?? { chunks: [] };
-  }
+  readonly #sections: Chunk[][] = [];
 
   add(section: number, raw: Uint8Array): void {
-    const { chunks } = this.#packed(section);
-    for (let at = 0; at < raw.length; at += chunkBytes) {
-      const part = raw.subarray(at, at + chunkBytes);
-      chunks.push({ ...smallest(part), length: part.length });
-    }
+    const chunks = (this.#sections[section] ??= []);
+    for (let at = 0; at < raw.length; at += chunkBytes) chunks.push(smallest(raw.subarray(at, at + chunkBytes)));
   }
 
   /** Packs and clears the writers that hold a full chunk, or all. Sections count from `first`. */
@@ -49,10 +37,10 @@ export class SectionPacker {
   join(): Uint8Array {
     const writer = new ByteWriter();
     writer.unsigned(this.#sections.length);
-    for (const { chunks } of this.#sections) {
+    for (const chunks of Array.from(this.#sections, (section) => section ?? [])) {
       writer.unsigned(chunks.length);
-      for (const { method, length, bytes } of chunks) {
-        writer.byte(method);
+      for (const { deflated, length, bytes } of chunks) {
+        writer.byte(deflated ? deflatedChunk : storedChunk);
         writer.unsigned(length);
         writer.unsigned(bytes.length);
         writer.bytes(bytes);

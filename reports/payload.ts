@@ -57,6 +57,10 @@ export function isRecorded(plan: ReportPlan | RecordedFile): plan is RecordedFil
   return "assumed" in plan;
 }
 
+/** The clock of a run, which the page uses unchanged. */
+export const runClock: PageClock = { unit: "times", scale: 1, origin: 0 };
+export const pageClock = (plan: ReportPlan | RecordedFile): PageClock => (isRecorded(plan) ? plan.clock : runClock);
+
 /** One fault with its events. A time is null if the fault never reached that stage. */
 export interface FaultRecord {
   readonly fault: number;

@@ -1,7 +1,8 @@
 // The pages of `minos serve`: all runs, one run, a comparison, campaigns and violations. Pure. They
 // use only forms and links.
-import { measureWords, type Measure } from "../checker/index.js";
-import { htmlPage, markup, section, table, wide, type Content, type Html } from "./html.js";
+import { measureWords, type Measure, type Verdict } from "../checker/index.js";
+import { htmlPage, looks, markup, section, table, wide, type Content, type Html } from "./html.js";
+import { verdictNames } from "./verdict-words.js";
 
 type Valid = boolean | "unknown" | null;
 
@@ -23,12 +24,7 @@ export interface ListedRun {
   readonly nodes: number;
   readonly timeLimitMs: number;
   readonly faults: number;
-  readonly counts: {
-    readonly operations: number;
-    readonly ok: number;
-    readonly fail: number;
-    readonly info: number;
-  } | null;
+  readonly counts: Verdict["counts"] | null;
   /** The path of its campaign in the store. */
   readonly campaign: string | null;
 }
@@ -38,18 +34,11 @@ export const filterNames = ["verdict", "workload", "nemesis", "on", "mutant", "s
 export type RunFilter = Readonly<Record<(typeof filterNames)[number], string>>;
 const runsAPage = 100;
 
-interface Look {
-  readonly word: string;
-  readonly sign: string;
-  readonly kind: string;
+function lookOf(valid: Valid) {
+  if (valid === null) return { word: "no verdict", ...looks["not run"] };
+  const word = verdictNames[`${valid}`];
+  return { word, ...looks[word] };
 }
-const noVerdict: Look = { word: "no verdict", sign: "–", kind: "none" };
-const looks: Readonly<Record<string, Look>> = {
-  true: { word: "valid", sign: "✓", kind: "good" },
-  false: { word: "violation", sign: "✗", kind: "bad" },
-  unknown: { word: "unknown", sign: "?", kind: "unsure" },
-};
-const lookOf = (valid: Valid): Look => looks[String(valid)] ?? noVerdict;
 
 /** A run's value for each filter. */
 const answers: Readonly<Record<Exclude<keyof RunFilter, "text">, (run: ListedRun) => string>> = {

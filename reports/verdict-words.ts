@@ -46,6 +46,7 @@ export const signPaths = {
 
 /** The name of a verdict in a heading. */
 export const verdictTitles = { true: "Valid", false: "Violation", unknown: "Unknown" } as const;
+export const verdictNames = { true: "valid", false: "violation", unknown: "unknown" } as const;
 
 /** The distinct classes of the violations, or else the reason codes of an unknown verdict. */
 export function kindsOf({

@@ -1,8 +1,9 @@
 // Draws a whole run as histograms of answered and unanswered operations for each node, with the
 // faults above. The picture's size does not depend on the number of operations.
 import type { Pair } from "../columns.js";
+import { byName } from "../order.js";
 import type { FaultRecord } from "../payload.js";
-import { faultShort, faultSpans, mergedSpans, targetText, type FaultSpan } from "../viewer/src/faults.js";
+import { faultShort, faultSpans, isConfirmed, mergedSpans, targetText, type FaultSpan } from "../viewer/src/faults.js";
 import { plural, timeTicks } from "../viewer/src/format.js";
 import type { Drawn } from "./core.js";
 import { box, colours, fitted, number, text, textWidth } from "./shapes.js";
@@ -57,19 +58,17 @@ export function drawDensity(input: DensityInput, top: number, width: number): Dr
 }
 
 function rowsOf(operations: readonly Pair[], endNs: number, columns: number): readonly Row[] {
-  const names = [...new Set(operations.map(({ call }) => call.node ?? "no node"))].toSorted((one, other) =>
-    one.localeCompare(other, "en", { numeric: true }),
-  );
+  const names = [...new Set(operations.map(({ call }) => call.node ?? "no node"))].toSorted(byName);
   const shared = names.length > nodesShown;
   const rows = (shared ? [`${names.length} nodes`] : names).map((name) => ({
     name,
     ok: new Uint32Array(columns),
     lost: new Uint32Array(columns),
   }));
-  const byName = new Map(rows.map((row) => [row.name, row]));
+  const rowOf = new Map(rows.map((row) => [row.name, row]));
   const [only] = rows;
   for (const { call, end } of operations) {
-    const row = shared ? only : byName.get(call.node ?? "no node");
+    const row = shared ? only : rowOf.get(call.node ?? "no node");
     if (row === undefined) continue;
     const lost = end === null || end.type !== "ok";
     // An answered operation counts at its answer, any other at its call.
@@ -128,7 +127,7 @@ interface Lane {
 
 const labelOf = ({ record }: FaultSpan): string => {
   const targets = targetText(record.targets);
-  const state = record.state === "confirmed" || record.state === "still on" ? "" : `${record.state}: `;
+  const state = isConfirmed(record) ? "" : `${record.state}: `;
   return `${state}${faultShort(record)}${targets === "" ? "" : ` · ${targets}`}`;
 };
 
@@ -156,8 +155,7 @@ function drawLanes(lanes: readonly Lane[], x: (ns: number) => number, top: numbe
     for (const span of spans) {
       const from = x(span.fromNs);
       const width = Math.max(x(span.toNs) - from, 3);
-      const confirmed = span.record.state === "confirmed" || span.record.state === "still on";
-      const look = confirmed
+      const look = isConfirmed(span.record)
         ? `fill="${colours.fault}"`
         : `fill="none" stroke="${colours.info}" stroke-dasharray="3 2"`;
       parts.push(

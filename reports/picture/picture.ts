@@ -3,10 +3,11 @@
 import type { ReportInput } from "../build.js";
 import { pairs } from "../columns.js";
 import { endOf, gatherFaults } from "../gather.js";
-import { isRecorded } from "../payload.js";
+import { isRecorded, pageClock } from "../payload.js";
+import { isConfirmed } from "../viewer/src/faults.js";
 import { count, duration, plural, printTimesOf } from "../viewer/src/format.js";
 import { kindsOf, meaningOf, signPaths, verdictTitles } from "../verdict-words.js";
-import { drawCore } from "./core.js";
+import { drawCore, type Drawn } from "./core.js";
 import { drawDensity } from "./density.js";
 import { box, colours, fitted, number, safeText, sans, text, wrapped } from "./shapes.js";
 
@@ -29,7 +30,7 @@ const looks = {
 function factsOf(input: ReportInput): string {
   const { counts } = input.verdict;
   const faults = gatherFaults(input.events);
-  const confirmed = faults.filter(({ state }) => state === "confirmed" || state === "still on").length;
+  const confirmed = faults.filter(isConfirmed).length;
   const broken =
     faults.length === 0 ? "nothing was broken" : `${confirmed} of ${plural(faults.length, "fault")} confirmed`;
   return [
@@ -60,11 +61,11 @@ function sentencesOf({ verdict }: ReportInput): readonly string[] {
   const reasons = verdict.unknown.map(({ code, sentence }) => `${code}: ${sentence}`);
   const shown = reasons.slice(0, reasonsShown);
   const rest = reasons.length - shown.length;
-  return [meaningOf(verdict), ...shown, ...(rest > 0 ? [`and ${plural(rest, "more reason", "more reasons")}`] : [])];
+  return [meaningOf(verdict), ...shown, ...(rest > 0 ? [`and ${plural(rest, "more reason")}`] : [])];
 }
 
 export function drawPicture(input: ReportInput): Picture {
-  printTimesOf(isRecorded(input.plan) ? input.plan.clock : undefined);
+  printTimesOf(pageClock(input.plan));
   try {
     return draw(input);
   } finally {
@@ -90,7 +91,7 @@ function draw(input: ReportInput): Picture {
   }
   if (operations.length === 0)
     parts.push(text(40, y + 20, "No operation was recorded.", { size: 15, fill: colours.muted }));
-  parts.push(text(40, y + 4, legendOf(operations.length > 0), { size: 12, fill: colours.muted }));
+  else parts.push(text(40, y + 4, legend, { size: 12, fill: colours.muted }));
   y += 16;
   const faults = gatherFaults(input.events);
   const density = drawDensity({ operations, faults, endNs, causeNs: violation?.timeNs ?? null }, y, width);
@@ -120,11 +121,9 @@ const markers = ["arrow", "arrow-reads"]
   )
   .join("");
 
-function legendOf(some: boolean): string {
-  return some ? "answered (blue), failed or unknown (brown), by node and time; faults above" : "";
-}
+const legend = "answered (blue), failed or unknown (brown), by node and time; faults above";
 
-function drawHead(input: ReportInput, title: string): { readonly svg: string; readonly height: number } {
+function drawHead(input: ReportInput, title: string): Drawn {
   const look = looks[`${input.verdict.valid}`];
   const sign = signPaths[`${input.verdict.valid}`];
   const size = 18;
@@ -149,7 +148,7 @@ function drawHead(input: ReportInput, title: string): { readonly svg: string; re
   return { svg, height };
 }
 
-function drawFoot(input: ReportInput, top: number): { readonly svg: string; readonly height: number } {
+function drawFoot(input: ReportInput, top: number): Drawn {
   const size = 13;
   const lines = wrapped(input.rerun, width - 80 - 90, { size, mono: true }, 3);
   const svg = [

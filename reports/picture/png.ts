@@ -1,19 +1,11 @@
 // Converts a picture to PNG with the installed Chromium, offline and in a temporary profile. Minos
 // never downloads a browser.
 import { spawn } from "node:child_process";
-import {
-  accessSync,
-  constants,
-  copyFileSync,
-  existsSync,
-  mkdtempSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { accessSync, constants, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { writeFileWhole } from "../build.js";
 import type { Picture } from "./picture.js";
 
 const names = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable", "chrome"];
@@ -73,16 +65,10 @@ export async function writePng(path: string, drawn: Picture): Promise<void> {
     ]);
     if (complaint !== null || !existsSync(picture))
       throw new NoPictureError(`${chromium} drew no picture: ${complaint ?? "it ended without one"}`);
-    moveInto(picture, path);
+    writeFileWhole(path, readFileSync(picture));
   } finally {
     rmSync(directory, { recursive: true, force: true, maxRetries: 5, retryDelay: 100 });
   }
-}
-
-function moveInto(from: string, to: string): void {
-  const partial = `${to}.partial`;
-  copyFileSync(from, partial);
-  renameSync(partial, to);
 }
 
 /** Runs a program. Resolves to null on success, otherwise to its last error output. */

@@ -3,7 +3,6 @@
 import { escapeHtml } from "../html.js";
 
 export const colours = {
-  page: "#fafaf8",
   panel: "#ffffff",
   text: "#1b1e22",
   muted: "#59616a",

@@ -4,9 +4,8 @@
 import type { TracedCommand, TracedMessage, TraceEvent } from "../../cluster/index.js";
 import { compareBallots, Replicas, sameCommand, type Asking, type Replica } from "./replicas.js";
 import { Complaints } from "./complaints.js";
-import { step, quoted, onDisk, mayHold, type Breach, type Rule, type Step } from "./steps.js";
+import { step, quoted, onDisk, mayHold, type Breach, type Of, type Rule, type Step } from "./steps.js";
 
-type Of<What extends TraceEvent["what"]> = Extract<TraceEvent, { readonly what: What }>;
 type SendEvent = Of<"send">;
 
 /** A group's members, by node. */
@@ -50,7 +49,7 @@ class Search {
   /** By group and place. */
   readonly #decided = new Map<string, Decided>();
   readonly #checked = new Map<string, number>();
-  readonly #acknowledged: { readonly command: TracedCommand; readonly node: string; readonly timeNs: number }[] = [];
+  readonly #acknowledged: Decided[] = [];
   readonly #answered = new Set<string>();
   /** By sender and receiver: the latest messages that reported accepted entries. */
   readonly #claimed = new Map<string, SendEvent[]>();
@@ -79,13 +78,12 @@ class Search {
       case "answer":
         this.#answers(event, [event.command], [], event);
         return;
-      case "state":
-        this.#promises.set(
-          `${event.node} ${event.state.promised}`,
-          this.#promises.get(`${event.node} ${event.state.promised}`) ?? event.time_ns,
-        );
+      case "state": {
+        const promise = `${event.node} ${event.state.promised}`;
+        if (!this.#promises.has(promise)) this.#promises.set(promise, event.time_ns);
         this.#decides(event);
         return;
+      }
       default:
     }
   }
@@ -150,31 +148,29 @@ class Search {
     if (replica.state?.role === "leader") return;
     for (const change of event.changes) {
       if (change.type !== "append") continue;
-      for (const command of change.commands) {
-        const ways = (this.#brought.get(event.node) ?? []).filter(({ event: { id } }) =>
-          this.#message(id)?.commands?.some((one) => command.id !== null && sameCommand(one, command)),
-        );
+      for (const command of change.commands.filter(({ id }) => id !== null)) {
+        const ways = this.#deliveries(event.node, command);
         const last = ways.at(-1);
         const late = ways.every(
           ({ event: { id }, promised }) => compareBallots(this.#message(id)?.ballot ?? "none", promised) < 0,
         );
         if (last === undefined || !late) continue;
-        this.#reportObeyed(event, replica, command, last.event, last.promised);
+        this.#reportObeyed(event.node, command, last.event, last.promised);
       }
     }
   }
 
-  #reportObeyed(
-    event: Of<"write">,
-    { node }: Replica,
-    command: TracedCommand,
-    by: Of<"receive">,
-    promised: string,
-  ): void {
+  /** The messages that brought this command to a node. */
+  #deliveries(node: string, command: TracedCommand) {
+    return (this.#brought.get(node) ?? []).filter(({ event: { id } }) =>
+      this.#message(id)?.commands?.some((one) => sameCommand(one, command)),
+    );
+  }
+
+  #reportObeyed(node: string, command: TracedCommand, by: Of<"receive">, promised: string): void {
     const send = this.#sends.get(by.id);
-    const message = send?.message;
-    if (send === undefined || message === undefined) return;
-    const ballot = message.ballot ?? "none";
+    if (send === undefined) return;
+    const ballot = send.message.ballot ?? "none";
     const how = send.fate === "held by a cut" ? "; the cut holds it back" : "";
     const steps: Step[] = [
       step(
@@ -188,7 +184,7 @@ class Search {
     const text =
       `${node} takes ${quoted(command)} from ${by.from}, whose ballot ${ballot} is over: ` +
       `${node} has promised ${promised} and should have ignored it.`;
-    this.#add("obeyed a deposed leader", { time_ns: by.time_ns, node: event.node }, [command], steps, text, [by.id]);
+    this.#add("obeyed a deposed leader", by, [command], steps, text, [by.id]);
   }
 
   #promiseStep(node: string, ballot: string): readonly Step[] {
@@ -206,9 +202,8 @@ class Search {
   #decides({ node, time_ns: timeNs, state }: Of<"state">): void {
     if (node === null) return;
     const before = this.#checked.get(`decided ${node}`) ?? 0;
-    if (state.decided < before) this.#checked.set(`decided ${node}`, state.decided);
-    if (state.decided <= before) return;
     this.#checked.set(`decided ${node}`, state.decided);
+    if (state.decided <= before) return;
     const replica = this.#replicas.of(node);
     const members = this.#members(node);
     const disks = members.map((name) => ({ name, entry: this.#replicas.of(name).disk[state.decided - 1] }));
@@ -265,10 +260,7 @@ class Search {
 
   /** Explains a diverged entry: the command that the node missed, and the one it took instead. */
   #howItCame(node: string, place: number, command: TracedCommand, instead: TracedCommand): readonly Step[] {
-    const ways = (this.#brought.get(node) ?? []).filter(({ event: { id } }) =>
-      this.#message(id)?.commands?.some((one) => sameCommand(one, command)),
-    );
-    const by = ways.at(-1)?.event;
+    const by = this.#deliveries(node, command).at(-1)?.event;
     if (by === undefined) return [];
     const missed = [...this.#sends.values()].findLast(
       (send) =>

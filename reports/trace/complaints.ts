@@ -1,9 +1,7 @@
 // Turns violated invariants (`simulation/invariants.ts`) into breaches, with the message or the
 // election that led to each.
 import type { TraceEvent } from "../../cluster/index.js";
-import { step, type Breach, type Step } from "./steps.js";
-
-type Of<What extends TraceEvent["what"]> = Extract<TraceEvent, { readonly what: What }>;
+import { electionStep, step, type Breach, type Of, type Step } from "./steps.js";
 
 /** Later breaches add nothing new. */
 const mostBreaches = 3;
@@ -96,7 +94,5 @@ function lastHeard({ heard }: Known, timeNs: number): readonly Step[] {
 
 /** The node's earlier election. Its crash and restart appear as faults. */
 function lastLed(node: string | null, { led }: Known): readonly Step[] {
-  if (led === undefined) return [];
-  const text = `${node ?? ""} becomes leader: a majority has promised its ballot ${led.ballot}.`;
-  return [step(led.timeNs, node, text)];
+  return led === undefined ? [] : [electionStep(led.timeNs, node, led.ballot)];
 }

@@ -2,6 +2,7 @@
 import type { TraceDocument, TraceEvent } from "../../cluster/index.js";
 import type { Violation } from "../../checker/index.js";
 import type { Pair } from "../columns.js";
+import { byName } from "../order.js";
 import type { FaultRecord, GroupRecord } from "../payload.js";
 import { findBreaches } from "./breaches.js";
 import { requestsOf, storyOf, type Story } from "./story.js";
@@ -50,7 +51,7 @@ export function drawTrace(input: DiagramInput): Diagram | null {
   const kept = select(events, fromNs, toNs, violations.length === 0 ? eventsMaxOfValid : eventsMax);
   const nodes = [...new Set(events.flatMap(({ node }) => (node === null ? [] : [node])))];
   return {
-    nodes: nodes.toSorted((a, b) => a.localeCompare(b, "en", { numeric: true })),
+    nodes: nodes.toSorted(byName),
     events: kept,
     story,
     fromNs,

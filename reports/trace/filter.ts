@@ -29,7 +29,6 @@ export function filterTrace(events: readonly TraceEvent[], filter: TraceFilter):
 function nodesOf(event: TraceEvent): readonly string[] {
   const { node } = event;
   const own = node === null ? [] : [node];
-  if (event.what === "send") return [...own, event.to];
   if (event.what === "receive") return [...own, event.from];
   if ("to" in event && event.to !== undefined) return [...own, event.to];
   return own;

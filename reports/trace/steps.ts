@@ -1,14 +1,15 @@
 // The steps of a story, and helpers for their sentences.
-import type { TracedCommand } from "../../cluster/index.js";
+import type { TracedCommand, TraceEvent } from "../../cluster/index.js";
 import type { TracedLog } from "./replicas.js";
 
-export type StepKind = "wrong" | "step" | "fault" | "client";
+/** The trace events of one kind. */
+export type Of<What extends TraceEvent["what"]> = Extract<TraceEvent, { readonly what: What }>;
 
 /** A moment of the story. */
 export interface Step {
   readonly timeNs: number;
   readonly node: string | null;
-  readonly kind: StepKind;
+  readonly kind: "wrong" | "step" | "fault" | "client";
   readonly text: string;
   /** Ids of the messages that it is about. */
   readonly messages: readonly number[];
@@ -45,19 +46,19 @@ export const step = (timeNs: number, node: string | null, text: string, messages
   messages,
 });
 
+export const electionStep = (timeNs: number, node: string | null, ballot: string): Step =>
+  step(timeNs, node, `${node ?? ""} becomes leader: a majority has promised its ballot ${ballot}.`);
+
 /** A command in quotation marks; with its id where many look alike. */
 export function quoted({ text, request, id }: TracedCommand): string {
   return `“${text}${request === null && id !== null ? ` (${id})` : ""}”`;
 }
 
 export function onDisk(holders: readonly string[]): string {
-  return holders.length === 0 ? "it is on no disk" : `it is on the disk of ${listed(holders)} only`;
+  const names = new Intl.ListFormat("en-GB").format(holders);
+  return holders.length === 0 ? "it is on no disk" : `it is on the disk of ${names} only`;
 }
 
 /** Whether a log may hold this request. An entry that the trace omits could be any request. */
 export const mayHold = (log: TracedLog, { request, text }: TracedCommand): boolean =>
   log.findLastIndex((entry) => entry === null || (entry.request === request && entry.text === text)) !== -1;
-
-function listed(names: readonly string[]): string {
-  return names.length === 1 ? (names[0] ?? "") : `${names.slice(0, -1).join(", ")} and ${names.at(-1) ?? ""}`;
-}

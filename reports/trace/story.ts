@@ -7,7 +7,7 @@ import type { Pair } from "../columns.js";
 import type { FaultRecord } from "../payload.js";
 import type { Membership } from "./breaches.js";
 import { Replicas, sameRequest } from "./replicas.js";
-import type { Breach, Step } from "./steps.js";
+import { electionStep, type Breach, type Step } from "./steps.js";
 import { stuckSteps } from "./stuck.js";
 
 const stepsMax = 16;
@@ -222,9 +222,7 @@ function leaderSteps(events: readonly TraceEvent[], fromNs: number, toNs: number
     const { role, phase, promised } = event.state;
     if (role !== "leader" || phase !== "accept" || leading.get(event.node) === promised) return [];
     leading.set(event.node, promised);
-    if (event.time_ns < fromNs) return [];
-    const text = `${event.node} becomes leader: a majority has promised its ballot ${promised}.`;
-    return [{ timeNs: event.time_ns, node: event.node, kind: "step", text, messages: [] }];
+    return event.time_ns < fromNs ? [] : [electionStep(event.time_ns, event.node, promised)];
   });
 }
 

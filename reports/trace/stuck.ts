@@ -3,9 +3,7 @@
 import type { TraceEvent } from "../../cluster/index.js";
 import type { Membership } from "./breaches.js";
 import { compareBallots } from "./replicas.js";
-import { step, type Step } from "./steps.js";
-
-type Of<What extends TraceEvent["what"]> = Extract<TraceEvent, { readonly what: What }>;
+import { step, type Of, type Step } from "./steps.js";
 
 /** A message counts as unsuccessful if it is sent this often. */
 const repeatsMin = 5;

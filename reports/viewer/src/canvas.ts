@@ -1,13 +1,22 @@
 // Canvas helpers: sizing for the screen's resolution, shared marks, and one redraw per frame.
-import type { FaultSpan } from "./faults.js";
+import { mergedSpans, type Span } from "./faults.js";
 import type { Run } from "./load.js";
 import type { Palette } from "./palette.js";
 import type { Pen } from "./pen.js";
-import type { TimeScale } from "./view.js";
+import { plotRight, type TimeScale } from "./view.js";
 
 export interface Surface {
   readonly canvas: HTMLCanvasElement;
   readonly context: CanvasRenderingContext2D;
+}
+
+/** What every chart over time needs to draw. */
+export interface Chart {
+  readonly context: Pen;
+  readonly width: number;
+  readonly scale: TimeScale;
+  readonly run: Run;
+  readonly colours: Palette;
 }
 
 export function surface(canvas: HTMLCanvasElement, alpha = false): Surface {
@@ -31,13 +40,19 @@ export function fit({ canvas, context }: Surface, width: number, height: number)
   return context;
 }
 
-type Span = Pick<FaultSpan, "fromNs" | "toNs">;
-
 /** Fills a stretch of time as far as it is in view. */
 export function fillSpan(context: Pen, scale: TimeScale, { fromNs, toNs }: Span, top: number, tall: number): void {
   const left = Math.max(scale.x(fromNs), scale.left);
   const right = Math.min(scale.x(toNs), scale.right);
   if (right > left) context.fillRect(left, top, Math.max(right - left, 1), tall);
+}
+
+/** Clears a chart and tints the times of faults. */
+export function drawBackground(context: Pen, scale: TimeScale, run: Run, colours: Palette, height: number): void {
+  context.fillStyle = colours.panel;
+  context.fillRect(0, 0, scale.right + plotRight, height);
+  context.fillStyle = colours["fault-tint"];
+  for (const span of mergedSpans(run.faults)) fillSpan(context, scale, span, 0, height);
 }
 
 /** With more violations than this, lines would only hide the rest. */

@@ -2,8 +2,9 @@
 // No linearization satisfies all these constraints.
 import { outcomeFail, outcomeInfo, outcomeOk, outcomeOpen } from "../../columns.js";
 import type { Violation } from "../../../checker/index.js";
+import type { Span } from "./faults.js";
 import { duration } from "./format.js";
-import { coreOf, describe, type Run } from "./load.js";
+import { coreOf, describe, jsonField, type Run } from "./load.js";
 
 export interface CoreOperation {
   readonly operation: number;
@@ -36,16 +37,6 @@ export function intervalOf(run: Run, operation: number): { readonly callNs: numb
     callNs: exact?.callNs ?? operations.callNs[operation] ?? 0,
     endNs: open ? Number.POSITIVE_INFINITY : (exact?.endNs ?? operations.endNs[operation] ?? Number.POSITIVE_INFINITY),
   };
-}
-
-function jsonField(text: string | null, name: string): string | null {
-  try {
-    const value = JSON.parse(text ?? "null") as unknown;
-    if (typeof value !== "object" || value === null || !(name in value)) return null;
-    return JSON.stringify((value as Record<string, unknown>)[name]);
-  } catch {
-    return null;
-  }
 }
 
 type Names = Pick<Run["operations"], "functions" | "function">;
@@ -132,7 +123,7 @@ export function edgeSentence(run: Run, { kind, from, to }: Edge): string {
 }
 
 /** The time span of the core. An operation without an end counts only with its call. */
-export function coreSpan(core: readonly CoreOperation[]): { readonly fromNs: number; readonly toNs: number } {
+export function coreSpan(core: readonly CoreOperation[]): Span {
   const ends = core.map(({ callNs, endNs }) => (Number.isFinite(endNs) ? endNs : callNs));
   return { fromNs: Math.min(...core.map(({ callNs }) => callNs)), toNs: Math.max(...ends) };
 }

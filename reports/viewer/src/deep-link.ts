@@ -1,7 +1,7 @@
 // Keeps the view in the URL so that it can be shared: `#timeline?from=1.25&to=1.5&lanes=key&op=17`.
 // The part before the question mark names the section. Times are seconds of the run.
 import type { Run } from "./load.js";
-import { laneKinds, type View, type ViewStore } from "./view.js";
+import { debounced, laneKinds, type View, type ViewStore } from "./view.js";
 
 const nsPerSecond = 1e9;
 /** The debounce delay. Browsers limit how often a page may change its URL. */
@@ -70,7 +70,6 @@ export function followAddress(run: Run, store: ViewStore): () => void {
     written = words;
     document.getElementById(decodeURIComponent(section))?.scrollIntoView();
   };
-  let timer: ReturnType<typeof setTimeout> | undefined;
   const write = (): void => {
     const words = linkOf(store.view, run, store.wholeShown);
     if (words === written) return;
@@ -79,14 +78,10 @@ export function followAddress(run: Run, store: ViewStore): () => void {
     history.replaceState(null, "", words === "" ? `#${section}` : `#${section === "" ? "timeline" : section}?${words}`);
   };
   read();
-  const unlisten = store.listen(() => {
-    clearTimeout(timer);
-    timer = setTimeout(write, quietMs);
-  });
+  const unlisten = debounced((changed) => store.listen(changed), quietMs, write);
   addEventListener("hashchange", read, { signal: off.signal });
   return () => {
     off.abort();
-    clearTimeout(timer);
     unlisten();
   };
 }

@@ -1,14 +1,19 @@
 // Faults in words and as spans on the time axis.
 import type { FaultRecord } from "../../payload.js";
 
-/** A fault as it is drawn: when it acted and on whom. */
-export interface FaultSpan {
-  readonly record: FaultRecord;
+export interface Span {
   readonly fromNs: number;
   readonly toNs: number;
+}
+
+/** A fault as it is drawn: when it acted and on whom. */
+export interface FaultSpan extends Span {
+  readonly record: FaultRecord;
   /** Nodes that it singled out; all where it singled out none. */
   readonly nodes: ReadonlySet<string>;
 }
+
+export const isConfirmed = ({ state }: FaultRecord): boolean => state === "confirmed" || state === "still on";
 
 /** A fault's title where there is little room: `isolate-leader, stall`. */
 export const faultShort = ({ title }: FaultRecord): string => title.replace(/^partition /, "");
@@ -30,7 +35,6 @@ export function singledOut(targets: readonly string[]): ReadonlySet<string> {
 /** `n2 ⇎ n1, n3` for a cut of one node, else the targets as they are. */
 export function targetText(targets: readonly string[]): string {
   const links = targets.map(ends);
-  if (targets.length === 0) return "";
   if (links.every((link) => link.length === 1))
     return targets.length > 5 ? `${targets.length} nodes` : targets.join(", ");
   const out = new Set(singledOut(targets));
@@ -55,9 +59,7 @@ export function faultSpans(faults: readonly FaultRecord[], endNs: number): reado
 }
 
 /** Stretches of time under at least one fault that was carried out, without overlaps. */
-export function mergedSpans(
-  faults: readonly FaultSpan[],
-): readonly { readonly fromNs: number; readonly toNs: number }[] {
+export function mergedSpans(faults: readonly FaultSpan[]): readonly Span[] {
   const merged: { fromNs: number; toNs: number }[] = [];
   for (const { fromNs, toNs, record } of faults.toSorted((a, b) => a.fromNs - b.fromNs)) {
     if (record.state === "void") continue;

@@ -1,15 +1,14 @@
 // Formats numbers and times. Times are seconds since the run began, and durations use the shortest
 // unit. A thin space groups thousands.
 
-import type { PageClock } from "../../payload.js";
+import { runClock, type PageClock } from "../../payload.js";
 
 const thin = "\u2009";
 
-const clockOfRuns: PageClock = { unit: "times", scale: 1, origin: 0 };
-let clock = clockOfRuns;
+let clock = runClock;
 
 /** Sets the clock for all printed times. A page shows only one history. */
-export function printTimesOf(shown: PageClock = clockOfRuns): void {
+export function printTimesOf(shown: PageClock = runClock): void {
   clock = shown;
 }
 
@@ -55,8 +54,8 @@ export function measure(value: number, unit: string): string {
   return unit === "" ? number : `${number}${thin}${unit}`;
 }
 
-export function plural(value: number, one: string, many = `${one}s`): string {
-  return `${count(value)} ${value === 1 ? one : many}`;
+export function plural(value: number, noun: string): string {
+  return `${count(value)} ${noun}${value === 1 ? "" : "s"}`;
 }
 
 /** Steps of 1, 2 or 5 that give about `wanted` ticks over a span. */

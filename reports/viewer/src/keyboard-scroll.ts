@@ -1,6 +1,8 @@
 // Makes overflowing elements focusable, so that the keyboard can scroll them. They are observed
 // because overflow depends on the screen.
 
+import { Frame } from "./canvas.js";
+
 const scrollers = ".scroll-x, pre";
 
 function nameOf(element: Element): string {
@@ -36,14 +38,7 @@ export function watchScrollers(root: HTMLElement): void {
       }
     }
   };
-  let asked = false;
-  new MutationObserver(() => {
-    if (asked) return;
-    asked = true;
-    requestAnimationFrame(() => {
-      asked = false;
-      find();
-    });
-  }).observe(root, { childList: true, subtree: true });
+  const frame = new Frame(find);
+  new MutationObserver(() => frame.ask()).observe(root, { childList: true, subtree: true });
   find();
 }

@@ -3,7 +3,9 @@ import { ByteReader } from "../../bytes.js";
 import { outcomeOk, outcomes, sectionCount, type Operations } from "../../columns.js";
 import { decodeOperations } from "../../decode-operations.js";
 import { operationsByKey, readLinearization } from "../../linearizations.js";
-import { isRecorded, payloadVersion, type Payload, type PayloadChecker, type PayloadKeyResult } from "../../payload.js";
+import { pageClock, payloadVersion, type Payload, type PayloadChecker, type PayloadKeyResult } from "../../payload.js";
+import { fieldOf } from "../../../history/field-of.js";
+import type { JsonValue } from "../../../history/index.js";
 import type { Violation } from "../../../checker/index.js";
 import { faultSpans, type FaultSpan } from "./faults.js";
 import { printTimesOf } from "./format.js";
@@ -48,7 +50,7 @@ export function runOf(sections: readonly Uint8Array[]): Run {
   const payload = JSON.parse(new TextDecoder().decode(json)) as Payload;
   if (payload.version !== payloadVersion)
     throw new Error(`the data of this report has version ${String(payload.version)}`);
-  printTimesOf(isRecorded(payload.plan) ? payload.plan.clock : undefined);
+  printTimesOf(pageClock(payload.plan));
   const operations = decodeOperations(columns, payload.operations);
   // A run in which nothing happened still needs an axis.
   const endNs = payload.endNs > 0 ? payload.endNs : 1e9;
@@ -118,24 +120,20 @@ export interface Description {
   readonly isDone: boolean;
 }
 
-function parsed(text: string | null): unknown {
-  if (text === null) return undefined;
+/** One field of a JSON object, both as text; null if the field is missing. */
+export function jsonField(text: string | null, name: string): string | null {
+  if (text?.startsWith("{") !== true) return null;
   try {
-    return JSON.parse(text) as unknown;
+    const value = fieldOf(JSON.parse(text) as JsonValue, name);
+    return value === undefined ? null : JSON.stringify(value);
   } catch {
-    return undefined; // A text that was cut for the page.
+    return null; // The text was cut for the page.
   }
 }
 
-function field(value: unknown, name: string): string | null {
-  if (typeof value !== "object" || value === null || !(name in value)) return null;
-  return JSON.stringify((value as Record<string, unknown>)[name]);
-}
-
 function askedOf(name: string, input: string | null): string {
-  const value = parsed(input);
-  const expected = field(value, "expected");
-  const desired = field(value, "new");
+  const expected = jsonField(input, "expected");
+  const desired = jsonField(input, "new");
   if (expected !== null && desired !== null) return `${name} ${expected} → ${desired}`;
   return input === null || input === "null" ? name : `${name} ${input}`;
 }
@@ -150,16 +148,15 @@ function answeredOf(operations: Operations, row: number, name: string): Answer {
   if (outcome === "info") return answer("unknown");
   if (outcome === "fail") return answer("failed");
   const output = operations.output(row);
-  const value = parsed(output);
-  const status = field(value, "status");
+  const status = jsonField(output, "status");
   if (status !== null) {
-    const observed = field(value, "observed");
+    const observed = jsonField(output, "observed");
     const word = status.slice(1, -1);
     if (word === "ok") return done(word);
     if (observed === null) return { ...answer(word), refusal: word };
     return { ...answer(`${word}, saw ${observed}`), refusal: `saw ${observed}` };
   }
-  const previous = field(value, "previous");
+  const previous = jsonField(output, "previous");
   if (previous !== null) return done(`ok, replaced ${previous}`);
   if (output === null || (output === "null" && name !== "get")) return done("ok");
   return answer(output);

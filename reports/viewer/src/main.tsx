@@ -12,12 +12,11 @@ import "./style/media.css";
 import { messageOf } from "../../../history/message-of.js";
 import { followAddress } from "./deep-link.js";
 import { watchScrollers } from "./keyboard-scroll.js";
-import { isRecorded } from "../../payload.js";
-import { verdictTitles } from "../../verdict-words.js";
+import { isRecorded, pageClock } from "../../payload.js";
+import { verdictNames, verdictTitles } from "../../verdict-words.js";
 import type { Run } from "./load.js";
 import { watchPageScroll } from "./navigate.js";
 import { watchPalette } from "./palette.js";
-import { verdictNames } from "./parts.js";
 import { loadRun } from "./read-page.js";
 import { Messages } from "./messages/messages.js";
 import { Nodes } from "./nodes/nodes.js";
@@ -62,7 +61,7 @@ function partsOf({ payload }: Run): readonly Part[] {
   const { plan, verdict, diagram } = payload;
   const isExplained = verdict.violations.length > 0;
   const messages: readonly Part[] = diagram === null ? [] : [["messages", "Messages", Messages]];
-  const clock = isRecorded(plan) ? plan.clock : { unit: "times", scale: 1, origin: 0 };
+  const clock = pageClock(plan);
   const isTimed = clock.unit === "times" && clock.scale === 1 && clock.origin === 0;
   const ofRuns = (...parts: readonly Part[]): readonly Part[] => (isRecorded(plan) ? [] : parts);
   return [

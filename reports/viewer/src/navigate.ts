@@ -33,10 +33,26 @@ export function watchPageScroll(): void {
   );
 }
 
+type Listeners = { readonly [Type in keyof HTMLElementEventMap]?: (event: HTMLElementEventMap[Type]) => void };
+
+/** Adds event listeners. Returns a function that removes them. */
+export function listen(target: EventTarget, listeners: Listeners): () => void {
+  const off = new AbortController();
+  for (const [type, listener] of Object.entries(listeners))
+    target.addEventListener(type, listener as EventListener, { passive: false, signal: off.signal });
+  return () => off.abort();
+}
+
+/** Runs the action of a key. It leaves the browser's shortcuts alone. */
+export function handleKey(event: KeyboardEvent, actions: Readonly<Record<string, () => void>>): void {
+  const action = actions[event.key];
+  if (action === undefined || event.ctrlKey || event.metaKey || event.altKey) return;
+  event.preventDefault();
+  action();
+}
+
 /** Adds zooming and panning to an element. Returns a function that removes them. */
 export function navigate(element: HTMLElement, store: ViewStore, handlers: PointerHandlers): () => void {
-  const off = new AbortController();
-  const { signal } = off;
   const at = (event: MouseEvent): { readonly x: number; readonly y: number } => {
     const box = element.getBoundingClientRect();
     return { x: event.clientX - box.left, y: event.clientY - box.top };
@@ -45,9 +61,14 @@ export function navigate(element: HTMLElement, store: ViewStore, handlers: Point
   const pointers = new Map<number, { x: number; y: number }>();
   let travelled = 0;
 
-  element.addEventListener(
-    "wheel",
-    (event) => {
+  const up = (event: PointerEvent, clicked: boolean): void => {
+    if (!pointers.delete(event.pointerId)) return;
+    element.classList.remove("dragging");
+    const now = at(event);
+    if (clicked && travelled <= clickSlackPx) handlers.click(now.x, now.y);
+  };
+  return listen(element, {
+    wheel(event) {
       const sideways = Math.abs(event.deltaX) > Math.abs(event.deltaY) || event.shiftKey;
       const unit = event.deltaMode === 1 ? 16 : event.deltaMode === 2 ? 400 : 1;
       const meant = event.ctrlKey || lastPointerMove > lastPageScroll;
@@ -62,21 +83,13 @@ export function navigate(element: HTMLElement, store: ViewStore, handlers: Point
         store.zoom(Math.exp(delta * (event.ctrlKey ? 0.008 : 0.002)), scale().ns(Math.max(at(event).x, scale().left)));
       }
     },
-    { passive: false, signal },
-  );
-  element.addEventListener(
-    "pointerdown",
-    (event) => {
+    pointerdown(event) {
       if (event.button !== 0) return;
       pointers.set(event.pointerId, at(event));
       travelled = 0;
       element.setPointerCapture(event.pointerId);
     },
-    { signal },
-  );
-  element.addEventListener(
-    "pointermove",
-    (event) => {
+    pointermove(event) {
       const now = at(event);
       const before = pointers.get(event.pointerId);
       if (before === undefined) {
@@ -101,21 +114,11 @@ export function navigate(element: HTMLElement, store: ViewStore, handlers: Point
       }
       pointers.set(event.pointerId, now);
     },
-    { signal },
-  );
-  const up = (event: PointerEvent, clicked: boolean): void => {
-    if (!pointers.delete(event.pointerId)) return;
-    element.classList.remove("dragging");
-    const now = at(event);
-    if (clicked && travelled <= clickSlackPx) handlers.click(now.x, now.y);
-  };
-  element.addEventListener("pointerup", (event) => up(event, true), { signal });
-  element.addEventListener("pointercancel", (event) => up(event, false), { signal });
-  element.addEventListener("pointerleave", () => handlers.leave(), { signal });
-  element.addEventListener("dblclick", (event) => store.zoom(event.shiftKey ? 4 : 0.25, scale().ns(at(event).x)), {
-    signal,
+    pointerup: (event) => up(event, true),
+    pointercancel: (event) => up(event, false),
+    pointerleave: () => handlers.leave(),
+    dblclick: (event) => store.zoom(event.shiftKey ? 4 : 0.25, scale().ns(at(event).x)),
   });
-  return () => off.abort();
 }
 
 /** The keys that zoom and pan. */

@@ -36,10 +36,11 @@ export function orderRows(run: Run, partial: PartialLinearization, most: number)
   );
   const axis = shortAxis([...intervals.values()], 0, 100);
   const x = (ns: number): number => Math.min(axis.x(ns), 100);
-  const spans = placed.map((operation) => {
+  const spanOf = (operation: number) => {
     const { callNs = 0, endNs = 0 } = intervals.get(operation) ?? {};
     return { from: x(callNs), to: x(endNs), open: !Number.isFinite(endNs) };
-  });
+  };
+  const spans = placed.map(spanOf);
   // Each point lies midway between the latest call up to it and the earliest end from it on. This
   // keeps the points in order.
   let earliest = 0;
@@ -51,14 +52,12 @@ export function orderRows(run: Run, partial: PartialLinearization, most: number)
   let value: string | null = null;
   const rows = placed.map((operation, index): OrderRow => {
     value = isRegister ? (written(run, operation) ?? observed(run, operation) ?? value) : null;
-    const span = spans[index] ?? { from: 0, to: 0, open: false };
     const at = ((lows[index] ?? 0) + Math.max(highs[index] ?? 0, lows[index] ?? 0)) / 2;
-    return { operation, place: before + index + 1, reason: null, value, ...span, at };
+    return { operation, place: before + index + 1, reason: null, value, ...spanOf(operation), at };
   });
   const without = left.map(({ operation, reason }): OrderRow => {
-    const { callNs = 0, endNs = 0 } = intervals.get(operation) ?? {};
-    const open = !Number.isFinite(endNs);
-    return { operation, place: null, reason, value: null, from: x(callNs), to: x(endNs), at: x(callNs), open };
+    const span = spanOf(operation);
+    return { operation, place: null, reason, value: null, ...span, at: span.from };
   });
   return [...rows, ...without];
 }

@@ -77,13 +77,9 @@ export function watchPalette(): void {
 
 /** The colour of a function's operations: the same three names in every picture. */
 export function functionColour(name: string, colours: Palette): string {
-  return name === "get" || name === "read"
-    ? colours.get
-    : name === "put" || name === "write"
-      ? colours.put
-      : name === "cas"
-        ? colours.cas
-        : colours.other;
+  if (name === "get" || name === "read") return colours.get;
+  if (name === "put" || name === "write") return colours.put;
+  return name === "cas" ? colours.cas : colours.other;
 }
 
 /** The text colour for a bar of this function. */

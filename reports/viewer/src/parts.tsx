@@ -1,22 +1,15 @@
 // Components that the page's sections share.
-import type { ComponentChildren } from "preact";
+import type { ComponentChildren, RenderableProps } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Validity } from "../../../checker/index.js";
 import type { JsonValue } from "../../../history/index.js";
+import { verdictNames } from "../../verdict-words.js";
 import { plural } from "./format.js";
 
+type Titled = RenderableProps<{ id?: string; title: string }>;
+
 /** A section of the page. `about` appears beside its title. */
-export function Section({
-  id,
-  title,
-  about,
-  children,
-}: {
-  readonly id: string;
-  readonly title: string;
-  readonly about?: ComponentChildren;
-  readonly children?: ComponentChildren;
-}) {
+export function Section({ id, title, about, children }: Titled & { id: string; about?: ComponentChildren }) {
   return (
     <section id={id} aria-labelledby={`${id}-title`}>
       <div class="section-head">
@@ -159,15 +152,7 @@ function Line<Row>({ row, columns, lookOf, more }: TableProperties<Row> & { read
 }
 
 /** A picture's text alternative. It is rendered only while it is open. */
-export function Alternative({
-  title,
-  id,
-  children,
-}: {
-  readonly title: string;
-  readonly id?: string;
-  readonly children: ComponentChildren;
-}) {
+export function Alternative({ title, id, children }: Titled) {
   const [open, setOpen] = useState(false);
   return (
     <details class="alternative" id={id} onToggle={(event) => setOpen(event.currentTarget.open)}>
@@ -177,20 +162,13 @@ export function Alternative({
   );
 }
 
-export const verdictNames = { true: "valid", false: "violation", unknown: "unknown" } as const;
 const signs = { true: "✓", false: "✕", unknown: "?" } as const;
 
 /** A verdict with its sign; `text` instead of its name. */
-export function State({
-  valid,
-  text = verdictNames[`${valid}`],
-}: {
-  readonly valid: Validity;
-  readonly text?: string;
-}) {
+export function State({ valid, text }: { readonly valid: Validity; readonly text?: string }) {
   return (
     <span class={`state verdict-${verdictNames[`${valid}`]}`}>
-      <span aria-hidden="true">{signs[`${valid}`]}</span> {text}
+      <span aria-hidden="true">{signs[`${valid}`]}</span> {text ?? verdictNames[`${valid}`]}
     </span>
   );
 }

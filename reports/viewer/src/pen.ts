@@ -1,42 +1,13 @@
 // The part of the canvas API that the timeline uses, and an SVG implementation of it. The same code
 // therefore draws the page and the exported picture.
 
-export type Pen = Pick<
-  CanvasRenderingContext2D,
-  | "arc"
-  | "beginPath"
-  | "clip"
-  | "fill"
-  | "fillRect"
-  | "fillStyle"
-  | "fillText"
-  | "font"
-  | "globalAlpha"
-  | "lineTo"
-  | "lineWidth"
-  | "measureText"
-  | "moveTo"
-  | "rect"
-  | "restore"
-  | "save"
-  | "setLineDash"
-  | "stroke"
-  | "strokeRect"
-  | "strokeStyle"
-  | "textAlign"
-  | "textBaseline"
->;
+import { escapeHtml } from "../../html.js";
+
+export type Pen = Pick<CanvasRenderingContext2D, keyof SvgPen & keyof CanvasRenderingContext2D>;
 
 const anchors: Readonly<Record<string, string>> = { center: "middle", right: "end", end: "end" };
 
-function escaped(text: string): string {
-  return text
-    .replaceAll("&", "&amp;")
-    .replaceAll("<", "&lt;")
-    .replaceAll(">", "&gt;")
-    .replaceAll('"', "&quot;")
-    .replaceAll(/\p{Cc}/gu, "\u2400");
-}
+const escaped = (text: string): string => escapeHtml(text).replaceAll(/\p{Cc}/gu, "\u2400");
 
 /** The timeline uses no gradients or patterns. */
 function plainColour(style: CanvasRenderingContext2D["fillStyle"]): string {
@@ -46,7 +17,7 @@ function plainColour(style: CanvasRenderingContext2D["fillStyle"]): string {
 const short = (value: number): string => String(Math.round(value * 100) / 100);
 
 /** Draws into SVG. It joins consecutive boxes of one colour, because there may be thousands. */
-export class SvgPen implements Pen {
+export class SvgPen {
   fillStyle: CanvasRenderingContext2D["fillStyle"] = "#000";
   strokeStyle: CanvasRenderingContext2D["strokeStyle"] = "#000";
   lineWidth = 1;

@@ -2,6 +2,7 @@
 // `outcome:info`, `get`, `value:17`, or just `17`.
 import { outcomes } from "../../columns.js";
 import type { Run } from "./load.js";
+import { plainKey } from "./timeline/rows.js";
 
 type Test = (row: number) => boolean;
 
@@ -28,12 +29,11 @@ function byWord(
 function testOf(run: Run, term: string): Test {
   const { operations } = run;
   const [, field = "", rest = ""] = /^(\w+):(.*)$/.exec(term) ?? [];
-  const plain = (key: string): string => (key.startsWith('"') ? (JSON.parse(key) as string) : key);
   const value = inText(rest === "" ? term : rest);
   const inValue: Test = (row) => value(operations.input(row)) || value(operations.output(row));
   switch (field) {
     case "key":
-      return byWord(operations.keys, operations.key, (key) => plain(key) === rest || key === rest);
+      return byWord(operations.keys, operations.key, (key) => plainKey(key) === rest || key === rest);
     case "process":
       return (row) => String(operations.process[row]) === rest;
     case "thread":
@@ -49,7 +49,7 @@ function testOf(run: Run, term: string): Test {
     default: {
       const name = byWord(operations.functions, operations.function, (word) => word === term);
       const outcome = byWord(outcomes, operations.outcome, (word) => word === term);
-      const key = byWord(operations.keys, operations.key, (word) => plain(word) === term);
+      const key = byWord(operations.keys, operations.key, (word) => plainKey(word) === term);
       const any = inText(term);
       return (row) =>
         name(row) ||
@@ -69,10 +69,7 @@ const sliceRows = 20_000;
  * It yields regularly, so that the page stays responsive.
  */
 export async function search(run: Run, query: string, signal: AbortSignal): Promise<Int32Array | null> {
-  const terms = query
-    .trim()
-    .split(/\s+/)
-    .filter((term) => term !== "");
+  const terms = query.match(/\S+/g) ?? [];
   if (terms.length === 0) return new Int32Array(0);
   const tests = terms.map((term) => testOf(run, term));
   const found: number[] = [];

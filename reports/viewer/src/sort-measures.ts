@@ -1,4 +1,5 @@
 // Sorts measures by subject: the run, a fault or a node. The last two become tables.
+import { byName } from "../../order.js";
 import type { PayloadMeasure } from "../../payload.js";
 
 /** Measures of each fault or each node, as the rows and columns of one table. */
@@ -23,10 +24,7 @@ function pivot(measures: readonly PayloadMeasure[], rowOf: (measure: PayloadMeas
     rows.set(row, (rows.get(row) ?? new Map()).set(measure.id, measure));
     if (!columns.has(measure.id)) columns.set(measure.id, measure);
   }
-  return {
-    columns: [...columns.values()],
-    rows: [...rows].sort(([a], [b]) => a.localeCompare(b, "en", { numeric: true })),
-  };
+  return { columns: [...columns.values()], rows: [...rows].sort(([a], [b]) => byName(a, b)) };
 }
 
 export function sortMeasures(strength: readonly PayloadMeasure[]): Sorted {

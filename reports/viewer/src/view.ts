@@ -74,11 +74,10 @@ export class ViewStore {
   }
 
   /** Calls back when the time span or the key changes. */
-  listenToSpan(listener: () => void): () => void {
-    return this.listen((view, before) => {
+  readonly listenToSpan = (listener: () => void): (() => void) =>
+    this.listen((view, before) => {
       if (view.fromNs !== before.fromNs || view.toNs !== before.toNs || view.key !== before.key) listener();
     });
-  }
 
   get wholeShown(): boolean {
     const whole = wholeOf(this.endNs);
@@ -114,6 +113,19 @@ export class ViewStore {
   pan(byNs: number): void {
     this.show(this.#view.fromNs + byNs, this.#view.toNs + byNs);
   }
+}
+
+/** Calls `act` when changes have paused for `quietMs`. Returns a function that unsubscribes. */
+export function debounced(subscribe: ViewStore["listenToSpan"], quietMs: number, act: () => void): () => void {
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const off = subscribe(() => {
+    clearTimeout(timer);
+    timer = setTimeout(act, quietMs);
+  });
+  return () => {
+    clearTimeout(timer);
+    off();
+  };
 }
 
 /** Renders again when the picked part of the view changes. */

@@ -1,5 +1,6 @@
 // Zooming and dragging the diagram by wheel and mouse; its keys and buttons do the same.
 import { useEffect, useRef } from "preact/hooks";
+import { listen } from "../navigate.js";
 
 /** The mouse must move this far to start a drag. */
 const dragSlackPx = 3;
@@ -17,39 +18,32 @@ export function useGestures(holder: { readonly current: HTMLDivElement | null },
   useEffect(() => {
     const element = holder.current;
     if (element === null) return;
-    const off = new AbortController();
-    const { signal } = off;
     const heightOf = (event: MouseEvent): number => event.clientY - element.getBoundingClientRect().top;
-    element.addEventListener(
-      "wheel",
-      (event) => {
+    let lastY: number | null = null;
+    const offElement = listen(element, {
+      wheel(event) {
         if (!event.ctrlKey && !event.shiftKey) return;
         event.preventDefault();
         const delta = event.deltaY === 0 ? event.deltaX : event.deltaY;
         latest.current.zoom(delta > 0 ? 1.25 : 0.8, heightOf(event));
       },
-      { passive: false, signal },
-    );
-    let lastY: number | null = null;
-    element.addEventListener(
-      "pointerdown",
-      (event) => {
+      pointerdown(event) {
         const onText = event.target instanceof Element && event.target.closest("button") !== null;
         if (event.button === 0 && event.pointerType === "mouse" && !onText) lastY = heightOf(event);
       },
-      { signal },
-    );
-    addEventListener(
-      "pointermove",
-      (event) => {
+    });
+    const offWindow = listen(window, {
+      pointermove(event) {
         const y = heightOf(event);
         if (lastY === null || Math.abs(y - lastY) < dragSlackPx) return;
         latest.current.drag(lastY, y);
         lastY = y;
       },
-      { signal },
-    );
-    addEventListener("pointerup", () => (lastY = null), { signal });
-    return () => off.abort();
+      pointerup: () => (lastY = null),
+    });
+    return () => {
+      offElement();
+      offWindow();
+    };
   }, [holder]);
 }

@@ -2,9 +2,10 @@
 // window, because microseconds matter here.
 import { useMemo, useState } from "preact/hooks";
 import type { Diagram } from "../../../trace/diagram.js";
-import { faultsDuring } from "../faults.js";
+import { faultsDuring, type Span } from "../faults.js";
 import { plural } from "../format.js";
 import type { Run } from "../load.js";
+import { handleKey } from "../navigate.js";
 import { Section, useWidth } from "../parts.js";
 import { messageAxis, sampled, sentenceHeight, type Stop } from "./axis.js";
 import { AsText, Legend } from "./beside.js";
@@ -20,11 +21,6 @@ const narrowGutter = 92;
 const captionWidth = 400;
 const narrowPx = 940;
 const leastHeight = 460;
-
-interface Window {
-  readonly fromNs: number;
-  readonly toNs: number;
-}
 
 /** The limit of the zoom. */
 const spanMinNs = 20_000;
@@ -81,7 +77,7 @@ function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }
     return onNodes(own, new Set(nodes));
   }, [whole, cone, nodes]);
   const [shown, setShown] = useState<ReadonlySet<Topic>>(new Set(["agreement", "disk"]));
-  const [window, setWindow] = useState<Window>({ fromNs: diagram.fromNs, toNs: diagram.toNs });
+  const [window, setWindow] = useState<Span>({ fromNs: diagram.fromNs, toNs: diagram.toNs });
   const [selected, setSelected] = useState<string | null>(null);
   const [held, setHeld] = useState(false);
   const [active, setActive] = useState<number | null>(null);
@@ -151,9 +147,8 @@ function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }
     ["Later", () => pan(0.5)],
     [`${diagram.story === null ? "Where it began" : "The cause"} (0)`, toCause],
   ];
-  const onKeyDown = (event: KeyboardEvent): void => {
-    if (event.ctrlKey || event.metaKey || event.altKey) return;
-    const acts: Readonly<Record<string, () => void>> = {
+  const onKeyDown = (event: KeyboardEvent): void =>
+    handleKey(event, {
       ArrowDown: () => step(1),
       ArrowUp: () => step(-1),
       PageDown: () => pan(0.5),
@@ -165,12 +160,7 @@ function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }
       Escape: release,
       c: () => trace("causes"),
       e: () => trace("effects"),
-    };
-    const act = acts[event.key];
-    if (act === undefined) return;
-    event.preventDefault();
-    act();
-  };
+    });
   return (
     <>
       <div class="toolbar">

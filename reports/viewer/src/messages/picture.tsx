@@ -113,14 +113,7 @@ export function Picture(properties: PictureProperties) {
             {write.end === "durable" && write.toNs !== null && write.toNs <= toNs && (
               <rect x={at - 2.5} y={y2 - 2.5} width="5" height="5" fill="var(--leader)" />
             )}
-            {(write.end === "lost" || write.end === "torn") && (
-              <path
-                d={`M${at - 4},${y2 - 4} l8,8 M${at + 4},${y2 - 4} l-8,8`}
-                stroke="var(--bad)"
-                stroke-width="1.8"
-                fill="none"
-              />
-            )}
+            {(write.end === "lost" || write.end === "torn") && <Cross x={at} y={y2} />}
           </g>
         );
       })}
@@ -155,6 +148,12 @@ export function Picture(properties: PictureProperties) {
   );
 }
 
+/** Marks a lost message or write. */
+function Cross({ x, y }: { readonly x: number; readonly y: number }) {
+  const d = `M${x - 4},${y - 4} l8,8 M${x + 4},${y - 4} l-8,8`;
+  return <path d={d} stroke="var(--bad)" stroke-width="1.8" fill="none" />;
+}
+
 interface Placed {
   x(name: string): number;
   y(ns: number): number;
@@ -186,14 +185,7 @@ function Message({ message, x, y, pick, active, toNs }: MessageProperties) {
         class={style}
         marker-end={lost ? undefined : bold ? "url(#tip)" : "url(#tip-faint)"}
       />
-      {lost && (
-        <path
-          d={`M${x2 - 4},${y2 - 4} l8,8 M${x2 + 4},${y2 - 4} l-8,8`}
-          stroke="var(--bad)"
-          stroke-width="1.8"
-          fill="none"
-        />
-      )}
+      {lost && <Cross x={x2} y={y2} />}
       {(bold || overtaken) && (receivedNs ?? 0) <= toNs && (
         <text x={(x1 + x2) / 2} y={(y1 + y2) / 2 - 4} class="line-label" text-anchor="middle">
           {label.slice(0, 44)}
@@ -205,101 +197,85 @@ function Message({ message, x, y, pick, active, toNs }: MessageProperties) {
 
 function Marks({ marks, x, y, pick }: PictureProperties & Placed) {
   const lastY = new Map<string, number>();
-  return (
-    <>
-      {marks.map((mark) => {
-        const at = x(mark.node);
-        const top = y(mark.timeNs);
-        const side = mark.what === "decided" ? "decided" : "promised";
-        const name = `${mark.node} ${side}`;
-        const room = top - (lastY.get(name) ?? Number.NEGATIVE_INFINITY) >= labelGapPx;
-        if (room) lastY.set(name, top);
-        const sign = mark.what === "crash" || mark.what === "wrong" || mark.what === "start";
-        return (
-          <g key={mark.key} {...pick(mark.key)}>
-            <rect x={at - 7} y={top - 4} width="14" height="8" fill="transparent" />
-            <line x1={at - 5} x2={at + 5} y1={top} y2={top} class={`mark ${mark.what}`} />
-            {sign ? (
-              <text x={at} y={top + 5} text-anchor="middle" class={`mark-sign ${mark.what}`}>
-                {mark.label}
-              </text>
-            ) : (
-              room && (
-                <text
-                  x={mark.what === "promised" ? at - 8 : at + 14}
-                  y={top + 4}
-                  text-anchor={mark.what === "promised" ? "end" : "start"}
-                  class={`mark-label ${mark.what}`}
-                >
-                  {mark.label}
-                </text>
-              )
-            )}
-          </g>
-        );
-      })}
-    </>
-  );
+  return marks.map((mark) => {
+    const at = x(mark.node);
+    const top = y(mark.timeNs);
+    const side = mark.what === "decided" ? "decided" : "promised";
+    const name = `${mark.node} ${side}`;
+    const room = top - (lastY.get(name) ?? Number.NEGATIVE_INFINITY) >= labelGapPx;
+    if (room) lastY.set(name, top);
+    const sign = mark.what === "crash" || mark.what === "wrong" || mark.what === "start";
+    return (
+      <g key={mark.key} {...pick(mark.key)}>
+        <rect x={at - 7} y={top - 4} width="14" height="8" fill="transparent" />
+        <line x1={at - 5} x2={at + 5} y1={top} y2={top} class={`mark ${mark.what}`} />
+        {sign ? (
+          <text x={at} y={top + 5} text-anchor="middle" class={`mark-sign ${mark.what}`}>
+            {mark.label}
+          </text>
+        ) : (
+          room && (
+            <text
+              x={mark.what === "promised" ? at - 8 : at + 14}
+              y={top + 4}
+              text-anchor={mark.what === "promised" ? "end" : "start"}
+              class={`mark-label ${mark.what}`}
+            >
+              {mark.label}
+            </text>
+          )
+        )}
+      </g>
+    );
+  });
 }
 
 function Faults(properties: PictureProperties & { y(ns: number): number; readonly bottom: number }) {
   const { faults, fromNs, toNs, left, right, lanes, y, bottom } = properties;
-  return (
-    <>
-      {faults.map(({ record, fromNs: from, toNs: to, nodes }) => {
-        const top = from <= fromNs ? headHeight - 6 : y(from);
-        const end = to >= toNs ? bottom + 6 : y(to);
-        const own = lanes.filter(({ name }) => nodes.has(name));
-        const whole = record.kind === "partition" || own.length === 0;
-        const x1 = whole ? left - 4 : Math.min(...own.map((lane) => lane.x)) - 18;
-        const x2 = whole ? right : Math.max(...own.map((lane) => lane.x)) + 18;
-        return (
-          <g key={record.fault} class="fault">
-            <rect x={x1} y={top} width={x2 - x1} height={Math.max(2, end - top)} fill="var(--fault-tint-strong)" />
-            <rect x={x1} y={top} width="3" height={Math.max(2, end - top)} fill="var(--fault)" />
-            <text x={x1 + 7} y={Math.min(top + 12, end - 2)} class="fault-text">
-              {record.title} {record.targets.length > 4 ? "" : targetText(record.targets)}
-            </text>
-          </g>
-        );
-      })}
-    </>
-  );
+  return faults.map(({ record, fromNs: from, toNs: to, nodes }) => {
+    const top = from <= fromNs ? headHeight - 6 : y(from);
+    const end = to >= toNs ? bottom + 6 : y(to);
+    const own = lanes.filter(({ name }) => nodes.has(name));
+    const whole = own.length === 0 || record.targets.some((target) => target.includes(">"));
+    const x1 = whole ? left - 4 : Math.min(...own.map((lane) => lane.x)) - 18;
+    const x2 = whole ? right : Math.max(...own.map((lane) => lane.x)) + 18;
+    return (
+      <g key={record.fault} class="fault">
+        <rect x={x1} y={top} width={x2 - x1} height={Math.max(2, end - top)} fill="var(--fault-tint-strong)" />
+        <rect x={x1} y={top} width="3" height={Math.max(2, end - top)} fill="var(--fault)" />
+        <text x={x1 + 7} y={Math.min(top + 12, end - 2)} class="fault-text">
+          {record.title} {record.targets.length > 4 ? "" : targetText(record.targets)}
+        </text>
+      </g>
+    );
+  });
 }
 
 function Shortened({ axis, left }: PictureProperties) {
-  return (
-    <>
-      {axis.shortened.map(({ fromY, toY, gapNs }) => {
-        const middle = headHeight + (fromY + toY) / 2;
-        return (
-          <text key={fromY} x={left - 30} y={middle + 4} text-anchor="end" font-size="11px" fill="var(--muted)">
-            ⋮ {duration(gapNs)}
-          </text>
-        );
-      })}
-    </>
-  );
+  return axis.shortened.map(({ fromY, toY, gapNs }) => {
+    const middle = headHeight + (fromY + toY) / 2;
+    return (
+      <text key={fromY} x={left - 30} y={middle + 4} text-anchor="end" font-size="11px" fill="var(--muted)">
+        ⋮ {duration(gapNs)}
+      </text>
+    );
+  });
 }
 
 /** Labels the stops with their times in milliseconds. */
 function Ticks({ axis, left, right, y }: PictureProperties & { y(ns: number): number }) {
   let last = Number.NEGATIVE_INFINITY;
-  return (
-    <>
-      {axis.stops.map(({ ns }) => {
-        const top = y(ns);
-        if (top - last < 15) return null;
-        last = top;
-        return (
-          <g key={ns}>
-            <line x1={left - 6} x2={right} y1={top} y2={top} stroke="var(--grid)" />
-            <text x={left - 30} y={top + 4} text-anchor="end" class="tick">
-              {(ns / 1e6).toFixed(3)}
-            </text>
-          </g>
-        );
-      })}
-    </>
-  );
+  return axis.stops.map(({ ns }) => {
+    const top = y(ns);
+    if (top - last < 15) return null;
+    last = top;
+    return (
+      <g key={ns}>
+        <line x1={left - 6} x2={right} y1={top} y2={top} stroke="var(--grid)" />
+        <text x={left - 30} y={top + 4} text-anchor="end" class="tick">
+          {(ns / 1e6).toFixed(3)}
+        </text>
+      </g>
+    );
+  });
 }

@@ -2,6 +2,7 @@
 // uses times and lanes, not pixels.
 import type { TraceEvent, TracedState } from "../../../../cluster/index.js";
 import type { Diagram } from "../../../trace/diagram.js";
+import type { Of } from "../../../trace/steps.js";
 import { changesText } from "../../../trace/text.js";
 import { duration } from "../format.js";
 
@@ -153,28 +154,21 @@ function stretchesOf(node: string, events: readonly TraceEvent[]): readonly Lane
   return stretches;
 }
 
-type WriteEvent = Extract<TraceEvent, { readonly what: "write" }>;
+/** The position of a shape that begins and ends at one moment on a node's lane. */
+function pointOn(node: string, timeNs: number) {
+  const at = { lane: node, timeNs };
+  return { node, timeNs, began: at, ended: at };
+}
 
 function writesOf(node: string, events: readonly TraceEvent[]): readonly DrawnWrite[] {
   const drawn: DrawnWrite[] = [];
-  let open: WriteEvent | null = null;
+  let open: Of<"write"> | null = null;
   const close = (toNs: number | null, end: DrawnWrite["end"]): void => {
     if (open === null) return;
     const { time_ns: timeNs, changes } = open;
-    const at = { lane: node, timeNs };
     const how = end === "durable" && toNs !== null ? `durable after ${duration(toNs - timeNs)}` : end;
     const title = `${node} writes, ${how}`;
-    drawn.push({
-      key: `w${node} ${timeNs}`,
-      node,
-      timeNs,
-      toNs,
-      end,
-      title,
-      text: changesText(changes),
-      began: at,
-      ended: at,
-    });
+    drawn.push({ ...pointOn(node, timeNs), key: `w${node} ${timeNs}`, toNs, end, title, text: changesText(changes) });
     open = null;
   };
   for (const event of events) {
@@ -197,18 +191,7 @@ function marksOf(node: string, events: readonly TraceEvent[]): readonly DrawnMar
     if (event.node !== node) continue;
     const { time_ns: timeNs } = event;
     const add = (what: DrawnMark["what"], label: string, text: string): void => {
-      const at = { lane: node, timeNs };
-      marks.push({
-        key: `k${node} ${timeNs} ${what}`,
-        node,
-        timeNs,
-        what,
-        label,
-        title: node,
-        text,
-        began: at,
-        ended: at,
-      });
+      marks.push({ ...pointOn(node, timeNs), key: `k${node} ${timeNs} ${what}`, what, label, title: node, text });
     };
     if (event.what === "crash") {
       const lost = event.batch === undefined ? "" : `; its write under way was ${event.batch}`;

@@ -1,34 +1,22 @@
 // Draws a strip for each node: a metric over time, its silences, its terms as leader, its faults.
-import { drawViolationLines, fillSpan } from "../canvas.js";
-import { mergedSpans } from "../faults.js";
-import type { Run } from "../load.js";
-import type { Palette } from "../palette.js";
-import { plotRight, type TimeScale } from "../view.js";
+import { drawBackground, drawViolationLines, fillSpan, type Chart } from "../canvas.js";
 import { valuesOf, type Metric, type Series } from "./series.js";
 
 export const rowHeight = 36;
 const barPx = 3;
 
-export interface NodesPicture {
-  readonly context: CanvasRenderingContext2D;
-  readonly scale: TimeScale;
-  readonly run: Run;
+export interface NodesPicture extends Chart {
   readonly all: readonly Series[];
   readonly metric: Metric;
-  readonly colours: Palette;
   /** The moment that the table shows. */
   readonly momentNs: number;
 }
 
 export function drawNodes(picture: NodesPicture): void {
-  const { context, scale, run, all, metric, colours, momentNs } = picture;
+  const { context, width, scale, run, all, metric, colours, momentNs } = picture;
   const height = all.length * rowHeight;
-  const width = scale.right + plotRight;
-  context.fillStyle = colours.panel;
-  context.fillRect(0, 0, width, height);
+  drawBackground(context, scale, run, colours, height);
   const highest = Math.max(1, ...all.flatMap((series) => (valuesOf(series, metric) ?? []).map((value) => value ?? 0)));
-  context.fillStyle = colours["fault-tint"];
-  for (const span of mergedSpans(run.faults)) fillSpan(context, scale, span, 0, height);
   for (const [place, series] of all.entries()) {
     const top = place * rowHeight;
     context.fillStyle = colours["fault-tint-strong"];
@@ -60,7 +48,7 @@ function drawStrip(picture: NodesPicture, series: Series, top: number, highest: 
     if (silent.has(at)) {
       const left = Math.max(scale.x(ns), scale.left);
       const right = Math.min(scale.x(next), scale.right);
-      if (right > left) hatch(context, left, right, top + 3, rowHeight - 7, colours);
+      if (right > left) hatch(picture, left, right, top + 3, rowHeight - 7);
       continue;
     }
     const value = values?.[at] ?? 0;
@@ -72,14 +60,7 @@ function drawStrip(picture: NodesPicture, series: Series, top: number, highest: 
   drawLeading(picture, series, base);
 }
 
-function hatch(
-  context: CanvasRenderingContext2D,
-  left: number,
-  right: number,
-  top: number,
-  tall: number,
-  colours: Palette,
-): void {
+function hatch({ context, colours }: NodesPicture, left: number, right: number, top: number, tall: number): void {
   context.save();
   context.beginPath();
   context.rect(left, top, right - left, tall);

@@ -74,7 +74,8 @@ function Strips({ run, store, all, metric, momentNs, onMoment }: StripsPropertie
     () => ({
       draw: (target, width) => {
         const context = fit(target, width, all.length * rowHeight);
-        drawNodes({ context, run, all, metric, scale: timeScale(store.view, width), colours: palette(), momentNs });
+        const scale = timeScale(store.view, width);
+        drawNodes({ context, width, scale, run, all, metric, colours: palette(), momentNs });
       },
       listen: (frame) => [store.listenToSpan(() => frame.ask())],
     }),

@@ -1,6 +1,7 @@
 // Decodes the nodes' samples, and derives each node's lag and its state at a given moment.
 import type { GroupRecord, LeaderRecord } from "../../../payload.js";
 import type { NodeSeries } from "../../../nodes.js";
+import { lowerBound } from "../timeline/rows.js";
 
 export interface Series extends NodeSeries {
   readonly timesNs: readonly number[];
@@ -31,14 +32,7 @@ export function metricText(metric: Metric, value: number | null): string {
 
 /** Last place with a value not above `wanted`, or −1. */
 function placeAt(sorted: readonly number[], wanted: number): number {
-  let low = 0;
-  let high = sorted.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((sorted[middle] ?? 0) <= wanted) low = middle + 1;
-    else high = middle;
-  }
-  return low - 1;
+  return lowerBound(sorted.length, 1, (place) => ((sorted[place] ?? 0) > wanted ? 1 : 0)) - 1;
 }
 
 export function readSeries(all: readonly NodeSeries[]): readonly Series[] {
@@ -58,13 +52,7 @@ export function readSeries(all: readonly NodeSeries[]): readonly Series[] {
 }
 
 /** The running maximum of a node's decided entries, which also covers its silences. */
-function highestOf({
-  timesNs,
-  decided,
-}: {
-  readonly timesNs: readonly number[];
-  readonly decided: readonly (number | null)[] | null;
-}) {
+function highestOf({ timesNs, decided }: Pick<Series, "timesNs" | "decided">) {
   let most = 0;
   return { timesNs, highest: (decided ?? []).map((value) => (most = Math.max(most, value ?? 0))) };
 }

@@ -24,7 +24,7 @@ export function latencyNs(operations: Operations, row: number): number {
   return (operations.endNs[row] ?? Number.NaN) - (operations.callNs[row] ?? 0) + (operations.lagUs[row] ?? 0) * 1000;
 }
 
-function quantile(sorted: readonly number[] | Float64Array, share: number): number | null {
+export function quantile(sorted: Float64Array, share: number): number | null {
   return sorted[Math.max(0, Math.ceil(sorted.length * share) - 1)] ?? null;
 }
 

@@ -1,12 +1,11 @@
 // The availability of each node and group over time: the share of requests that it answered.
 import { useMemo } from "preact/hooks";
-import { drawViolationLines, fillSpan, fit } from "../canvas.js";
-import { mergedSpans } from "../faults.js";
+import { drawBackground, drawViolationLines, fit } from "../canvas.js";
 import { count, duration, measure } from "../format.js";
 import { useDrawn } from "../kept-drawn.js";
-import { palette, type Palette } from "../palette.js";
+import { palette } from "../palette.js";
 import { Alternative, Swatch, Table } from "../parts.js";
-import { timeScale, type Viewed } from "../view.js";
+import { debounced, timeScale, type Viewed } from "../view.js";
 import { askedOf, serviceOf, serviceSlices, type Asked } from "./service.js";
 
 const rowHeight = 24;
@@ -43,19 +42,13 @@ interface Properties extends Viewed {
 }
 
 function Strips({ run, store, all }: Properties) {
-  const { canvas, holder } = useDrawn(() => {
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    return {
-      draw: (target, width) => draw(fit(target, width, all.length * rowHeight), width, { run, store, all }, palette()),
-      listen: (frame) => [
-        () => clearTimeout(timer),
-        store.listenToSpan(() => {
-          clearTimeout(timer);
-          timer = setTimeout(() => frame.ask(), settleMs);
-        }),
-      ],
-    };
-  }, [run, store, all]);
+  const { canvas, holder } = useDrawn(
+    () => ({
+      draw: (target, width) => draw(fit(target, width, all.length * rowHeight), width, { run, store, all }),
+      listen: (frame) => [debounced(store.listenToSpan, settleMs, () => frame.ask())],
+    }),
+    [run, store, all],
+  );
   return (
     <div ref={holder} class="chart">
       <canvas
@@ -67,18 +60,11 @@ function Strips({ run, store, all }: Properties) {
   );
 }
 
-function draw(
-  context: CanvasRenderingContext2D,
-  width: number,
-  { run, store: { view }, all }: Properties,
-  colours: Palette,
-): void {
+function draw(context: CanvasRenderingContext2D, width: number, { run, store: { view }, all }: Properties): void {
+  const colours = palette();
   const scale = timeScale(view, width);
   const height = all.length * rowHeight;
-  context.fillStyle = colours.panel;
-  context.fillRect(0, 0, width, height);
-  context.fillStyle = colours["fault-tint"];
-  for (const span of mergedSpans(run.faults)) fillSpan(context, scale, span, 0, height);
+  drawBackground(context, scale, run, colours, height);
   const wanted = Math.max(1, Math.floor((scale.right - scale.left) / slicePx));
   const slices = serviceSlices(run.operations, view.fromNs, view.toNs, wanted, view.key);
   const step = (scale.right - scale.left) / wanted;

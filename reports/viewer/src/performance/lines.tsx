@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
 import { mergedSpans } from "../faults.js";
 import { onPalette, palette, type Palette } from "../palette.js";
-import { gutterWidth, plotRight, timeScale, type Viewed } from "../view.js";
+import { debounced, gutterWidth, plotRight, timeScale, type Viewed } from "../view.js";
 import { bucketsOf, type Buckets } from "./buckets.js";
 
 export interface Line {
@@ -178,7 +178,6 @@ export function Lines(properties: Properties) {
       plot.over.addEventListener("mouseleave", () => store.set({ hoverNs: null }));
       plot.over.addEventListener("dblclick", () => store.showAll());
     };
-    let timer: ReturnType<typeof setTimeout> | undefined;
     let width = 0;
     const resize = new ResizeObserver(() => {
       if (element.clientWidth !== width) make();
@@ -187,15 +186,12 @@ export function Lines(properties: Properties) {
     resize.observe(element);
     const offs = [
       onPalette(make),
-      store.listenToSpan(() => {
+      store.listenToSpan(() => plot?.setScale("x", range())),
+      // Count the slices again when the view stops changing.
+      debounced(store.listenToSpan, settleMs, () => {
+        plot?.setData(dataOf(compute(), lines), false);
         plot?.setScale("x", range());
-        clearTimeout(timer);
-        // Count the slices again when the view stops changing.
-        timer = setTimeout(() => {
-          plot?.setData(dataOf(compute(), lines), false);
-          plot?.setScale("x", range());
-          plot?.redraw(true, true);
-        }, settleMs);
+        plot?.redraw(true, true);
       }),
       store.listen(({ hoverNs }, before) => {
         if (plot === null || hoverNs === before.hoverNs) return;
@@ -203,7 +199,6 @@ export function Lines(properties: Properties) {
       }),
     ];
     return () => {
-      clearTimeout(timer);
       resize.disconnect();
       for (const off of offs) off();
       plot?.destroy();

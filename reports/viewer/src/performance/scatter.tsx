@@ -3,15 +3,15 @@
 // triangles, at most one in each small cell.
 import { useRef } from "preact/hooks";
 import { outcomeFail, outcomeOk } from "../../../columns.js";
-import { drawViolationLines, fillSpan, fit, type Surface } from "../canvas.js";
+import { drawViolationLines, fillSpan, fit, type Chart, type Surface } from "../canvas.js";
 import { mergedSpans } from "../faults.js";
 import { count, duration } from "../format.js";
 import { useDrawn } from "../kept-drawn.js";
 import type { Run } from "../load.js";
 import { navigate } from "../navigate.js";
-import { functionColour, palette, type Palette } from "../palette.js";
+import { functionColour, palette } from "../palette.js";
 import { showOperation } from "../around.js";
-import { timeScale, type TimeScale, type Viewed } from "../view.js";
+import { timeScale, type Viewed } from "../view.js";
 import { lowerBound } from "../timeline/rows.js";
 import { latencyNs } from "./buckets.js";
 
@@ -26,7 +26,7 @@ interface LatencyScale {
   y(ns: number): number;
 }
 
-/** Whole decades around all latencies of the run, so that zooming in time does not move the scale. */
+/** Whole decades around all latencies of the run, so that zooming does not move the scale. */
 function latencyScale(run: Run): LatencyScale {
   const { operations } = run;
   let low = Number.POSITIVE_INFINITY;
@@ -42,13 +42,9 @@ function latencyScale(run: Run): LatencyScale {
   return { lowNs, highNs, y: (ns) => bottom - (Math.log10(Math.max(ns, lowNs) / lowNs) / decades) * (bottom - top) };
 }
 
-interface Picture {
+interface Picture extends Chart {
   readonly context: CanvasRenderingContext2D;
-  readonly width: number;
-  readonly scale: TimeScale;
   readonly latency: LatencyScale;
-  readonly run: Run;
-  readonly colours: Palette;
   readonly key: number | null;
 }
 
@@ -133,10 +129,7 @@ class Dots {
   }
 }
 
-function drawOthers(
-  { context, colours }: Picture,
-  others: readonly { readonly x: number; readonly y: number; readonly fail: boolean }[],
-): void {
+function drawOthers({ context, colours }: Picture, others: ReturnType<Dots["paint"]>): void {
   context.lineWidth = 1.3;
   context.strokeStyle = colours.fail;
   context.beginPath();
@@ -160,14 +153,7 @@ function drawOthers(
   context.fill();
 }
 
-function nearest(
-  run: Run,
-  scale: TimeScale,
-  latency: LatencyScale,
-  x: number,
-  y: number,
-  key: number | null,
-): number | null {
+function nearest({ run, scale, latency, key }: Omit<Picture, "context">, x: number, y: number): number | null {
   const { operations } = run;
   let best: number | null = null;
   let bestDistance = 12 ** 2;
@@ -191,17 +177,12 @@ export function Scatter({ run, store }: Viewed) {
     (element) => {
       const latency = latencyScale(run);
       const dots = new Dots();
+      const pictureOf = (width: number): Omit<Picture, "context"> => {
+        const { view } = store;
+        return { width, scale: timeScale(view, width), latency, run, colours: palette(), key: view.key };
+      };
       const draw = (target: Surface, width: number): void => {
-        const scale = timeScale(store.view, width);
-        const picture = {
-          context: fit(target, width, height),
-          width,
-          scale,
-          latency,
-          run,
-          colours: palette(),
-          key: store.view.key,
-        };
+        const picture = { ...pictureOf(width), context: fit(target, width, height) };
         drawFrame(picture);
         drawOthers(picture, dots.paint(picture));
       };
@@ -218,7 +199,7 @@ export function Scatter({ run, store }: Viewed) {
           store.listen(moveCursor),
           navigate(element, store, {
             click: (x, y) => {
-              const operation = nearest(run, timeScale(store.view, element.clientWidth), latency, x, y, store.view.key);
+              const operation = nearest(pictureOf(element.clientWidth), x, y);
               if (operation !== null) showOperation(store, run, operation);
             },
             hover: (x) => {

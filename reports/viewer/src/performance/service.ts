@@ -1,8 +1,9 @@
 // The service of each node and group: the share of answered requests, and the longest wait.
 import { outcomeOk, type Operations } from "../../../columns.js";
+import { byName } from "../../../order.js";
 import type { GroupRecord } from "../../../payload.js";
 import { lowerBound } from "../timeline/rows.js";
-import { latencyNs } from "./buckets.js";
+import { latencyNs, quantile } from "./buckets.js";
 
 /** A node, or all nodes of a group. */
 export interface Asked {
@@ -23,7 +24,7 @@ export function askedOf({ nodes }: Operations, groups: readonly GroupRecord[]): 
     if (groups.length === 1) return each;
     return [{ name: `group ${group}`, nodes: new Set(own.map(indexOf)), isGroup: true }, ...each];
   });
-  const others = [...left].toSorted((a, b) => a.localeCompare(b, "en", { numeric: true }));
+  const others = [...left].toSorted(byName);
   return [...grouped, ...others.map((name) => ({ name, nodes: new Set([indexOf(name)]), isGroup: false }))];
 }
 
@@ -99,6 +100,6 @@ export function serviceOf(operations: Operations, nodes: ReadonlySet<number>): S
     while (next < answered && (ends[next] ?? 0) < callNs) next++;
     longest = Math.max(longest, (ends[next] ?? Number.POSITIVE_INFINITY) - callNs);
   }
-  const quantile = (share: number): number | null => latencies[Math.max(0, Math.ceil(answered * share) - 1)] ?? null;
-  return { asked, answered, longestWaitNs: longest, medianNs: quantile(0.5), p99Ns: quantile(0.99) };
+  const [medianNs, p99Ns] = [quantile(latencies, 0.5), quantile(latencies, 0.99)];
+  return { asked, answered, longestWaitNs: longest, medianNs, p99Ns };
 }

@@ -8,14 +8,12 @@ import type { Viewed } from "../view.js";
 
 const faultSigns = { confirmed: "✓", "still on": "◐", unconfirmed: "?", void: "∅" } as const;
 
+type StageTime = "requestedNs" | "confirmedOnNs" | "healRequestedNs" | "confirmedOffNs";
+
 /** When a stage was reached, and how long after the one before. */
-function stage(
-  name: string,
-  timeOf: (fault: FaultRecord) => number | null,
-  before: (fault: FaultRecord) => number | null = () => null,
-): Column<FaultRecord> {
+function stage(name: string, time: StageTime, before?: StageTime): Column<FaultRecord> {
   const of = (fault: FaultRecord) => {
-    const [ns, after] = [timeOf(fault), before(fault)];
+    const [ns, after] = [fault[time], before === undefined ? null : fault[before]];
     if (ns === null) return <span class="muted">never</span>;
     return (
       <>
@@ -81,18 +79,10 @@ export function Faults({ run, store }: Viewed) {
                 </span>
               ),
             },
-            stage("requested", (fault) => fault.requestedNs),
-            stage(
-              "confirmed on",
-              (fault) => fault.confirmedOnNs,
-              (fault) => fault.requestedNs,
-            ),
-            stage("heal requested", (fault) => fault.healRequestedNs),
-            stage(
-              "confirmed off",
-              (fault) => fault.confirmedOffNs,
-              (fault) => fault.healRequestedNs,
-            ),
+            stage("requested", "requestedNs"),
+            stage("confirmed on", "confirmedOnNs", "requestedNs"),
+            stage("heal requested", "healRequestedNs"),
+            stage("confirmed off", "confirmedOffNs", "healRequestedNs"),
           ]}
           more={{ name: "evidence", of: (fault) => <Evidence fault={fault} /> }}
         />

@@ -1,6 +1,7 @@
 // Each key's verdict, what it cost, and for a valid one the order that explains every answer.
 import { useMemo, useState } from "preact/hooks";
 import type { JsonValue } from "../../../../history/index.js";
+import { byName } from "../../../order.js";
 import { jumpToTimeline } from "../around.js";
 import { count, elapsed, plural, seconds } from "../format.js";
 import { labelOf, type KeyRow, type Run } from "../load.js";
@@ -9,7 +10,7 @@ import type { Viewed } from "../view.js";
 
 const validityRank = ({ valid }: KeyRow): number => (valid === false ? 0 : valid === "unknown" ? 1 : 2);
 const keyText = (key: JsonValue): string => (typeof key === "string" ? key : JSON.stringify(key));
-const byKey = (a: KeyRow, b: KeyRow): number => keyText(a.key).localeCompare(keyText(b.key), "en", { numeric: true });
+const byKey = (a: KeyRow, b: KeyRow): number => byName(keyText(a.key), keyText(b.key));
 
 const linearizationPage = 200;
 

@@ -2,8 +2,8 @@
 import { useState } from "preact/hooks";
 import type { Validity, Violation } from "../../../../checker/index.js";
 import { isRecorded } from "../../../payload.js";
-import { kindsOf, meaningOf, signPaths, verdictTitles } from "../../../verdict-words.js";
-import { faultsDuring, targetText } from "../faults.js";
+import { kindsOf, meaningOf, signPaths, verdictNames, verdictTitles } from "../../../verdict-words.js";
+import { faultsDuring, isConfirmed, targetText } from "../faults.js";
 import { count, duration, plural, seconds } from "../format.js";
 import { coreOperations, coreSpan } from "../core.js";
 import type { Run } from "../load.js";
@@ -11,7 +11,6 @@ import { setTheme, type Theme } from "../palette.js";
 import { jumpToTimeline } from "../around.js";
 import { showViolation } from "../show-violation.js";
 import type { Viewed } from "../view.js";
-import { verdictNames } from "../parts.js";
 
 export function VerdictSign({ valid, size }: { readonly valid: Validity; readonly size: number }) {
   const { shape, mark } = signPaths[`${valid}`];
@@ -69,7 +68,7 @@ type Fact = readonly [name: string, value: string, detail: string, isAlarming: b
 
 function Facts({ run }: { readonly run: Run }) {
   const { plan, verdict, faults } = run.payload;
-  const confirmed = faults.filter((fault) => fault.state === "confirmed" || fault.state === "still on").length;
+  const confirmed = faults.filter(isConfirmed).length;
   const invalidKeys = run.keyRows.filter((key) => key.valid === false).length;
   const unknownKeys = run.keyRows.filter((key) => key.valid === "unknown").length;
   const weak = verdict.strength.filter(({ enough }) => !enough).length;

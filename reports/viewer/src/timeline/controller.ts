@@ -1,7 +1,7 @@
 // Keeps the timeline's canvases in sync with the view, and finds what is under the pointer.
 import { palette, onPalette } from "../palette.js";
 import { fit, Frame, surface, type Surface } from "../canvas.js";
-import { navigate } from "../navigate.js";
+import { listen, navigate } from "../navigate.js";
 import { coreIn, type Run } from "../load.js";
 import { timeScale, type View, type ViewStore } from "../view.js";
 import { drawHead, headHeight, type Spot } from "./draw-head.js";
@@ -124,16 +124,14 @@ export class TimelineController {
         },
         leave: () => this.#leave(),
       }),
+      listen(scroller, { scroll: () => this.#frame.ask() }),
+      this.#attachOverview(this.#strip.canvas),
     );
-    const off = new AbortController();
-    this.#off.push(() => off.abort());
-    scroller.addEventListener("scroll", () => this.#frame.ask(), { passive: true, signal: off.signal });
-    this.#attachOverview(this.#strip.canvas, off.signal);
     this.#frame.ask();
   }
 
   /** In the overview a press or a drag moves the window there. */
-  #attachOverview(overview: HTMLCanvasElement, signal: AbortSignal): void {
+  #attachOverview(overview: HTMLCanvasElement): () => void {
     const move = (event: PointerEvent): void => {
       if ((event.buttons & 1) === 0) return;
       const scale = overviewScale(this.#run, this.#width);
@@ -142,30 +140,23 @@ export class TimelineController {
       const span = this.#store.wholeShown ? this.#run.endNs / 8 : toNs - fromNs;
       this.#store.show(ns - span / 2, ns + span / 2);
     };
-    overview.addEventListener(
-      "pointerdown",
-      (event) => {
+    return listen(overview, {
+      pointerdown(event) {
         overview.setPointerCapture(event.pointerId);
         move(event);
       },
-      { signal },
-    );
-    overview.addEventListener("pointermove", move, { signal });
+      pointermove: move,
+    });
   }
 
   #changed(view: View, before: View): void {
-    if (view.lanes !== before.lanes || view.key !== before.key) {
+    const lanesChanged = view.lanes !== before.lanes || view.key !== before.key;
+    if (lanesChanged) {
       this.#layout = layOut(this.#run.operations, view.lanes, view.key, this.#run.endNs);
       this.#scroller.scrollTop = 0;
     }
-    if (
-      view.fromNs !== before.fromNs ||
-      view.toNs !== before.toNs ||
-      view.lanes !== before.lanes ||
-      view.key !== before.key ||
-      view.violation !== before.violation
-    )
-      this.#frame.ask();
+    const moved = view.fromNs !== before.fromNs || view.toNs !== before.toNs;
+    if (lanesChanged || moved || view.violation !== before.violation) this.#frame.ask();
     else this.#overlayFrame.ask();
   }
 
@@ -215,19 +206,16 @@ export class TimelineController {
     const { view } = this.#store;
     const scale = timeScale(view, width);
     const run = this.#run;
-    const strip = fit(this.#strip, width, overviewHeight);
-    drawOverview(strip, width, overviewHeight, run, this.#overview, view, colours);
+    const common = { width, scale, run, colours };
+    drawOverview({ ...common, context: fit(this.#strip, width, overviewHeight) }, overviewHeight, this.#overview);
     const headSize = headHeight(run);
-    this.#spots = drawHead({ context: fit(this.#head, width, headSize), width, scale, run, colours }, headSize);
+    this.#spots = drawHead({ ...common, context: fit(this.#head, width, headSize) }, headSize);
     drawLanes({
+      ...common,
       context: fit(this.#lanes, width, height),
-      width,
       height,
       scrollTop: scroller.scrollTop,
-      scale,
-      run,
       layout: this.#layout,
-      colours,
       matches: this.#matches,
       core: coreIn(run, view),
     });

@@ -5,7 +5,7 @@ import { around, OperationsTable, outcomeSigns } from "../around.js";
 import { duration, plural, seconds } from "../format.js";
 import { coreIn, describe, labelOf, operationOf, whoOf, type Run } from "../load.js";
 import { Alternative } from "../parts.js";
-import { useView, type View, type Viewed } from "../view.js";
+import { debounced, useView, type View, type Viewed } from "../view.js";
 import type { Under } from "./controller.js";
 import { lowerBound } from "./rows.js";
 
@@ -129,17 +129,7 @@ function called({ operations }: Run, { fromNs, toNs, key }: View): readonly numb
 function InView({ run, store }: Viewed) {
   const [rows, setRows] = useState(() => called(run, store.view));
   const violation = useView(store, (view) => view.violation);
-  useEffect(() => {
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const off = store.listenToSpan(() => {
-      clearTimeout(timer);
-      timer = setTimeout(() => setRows(called(run, store.view)), 200);
-    });
-    return () => {
-      clearTimeout(timer);
-      off();
-    };
-  }, [run, store]);
+  useEffect(() => debounced(store.listenToSpan, 200, () => setRows(called(run, store.view))), [run, store]);
   if (rows.length === 0) return <p class="muted">No operation was called in this span.</p>;
   const many = rows.length === tableRows ? `The first ${tableRows} operations` : plural(rows.length, "operation");
   return (

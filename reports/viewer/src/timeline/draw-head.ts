@@ -1,5 +1,6 @@
 // Draws the fixed head of the timeline: the axis, phases, faults, marks and leaders.
 import type { GroupRecord, LeaderRecord, MarkRecord } from "../../../payload.js";
+import type { Chart } from "../canvas.js";
 import type { Run } from "../load.js";
 import type { Palette } from "../palette.js";
 import type { Pen } from "../pen.js";
@@ -16,14 +17,6 @@ export interface Spot {
   readonly lines: readonly string[];
   /** Shown when clicked. */
   readonly span: { readonly fromNs: number; readonly toNs: number } | null;
-}
-
-export interface HeadPicture {
-  readonly context: Pen;
-  readonly width: number;
-  readonly scale: TimeScale;
-  readonly run: Run;
-  readonly colours: Palette;
 }
 
 const axisHeight = 24;
@@ -71,7 +64,7 @@ export function headHeight(run: Run): number {
   return axisHeight + phases + levels * faultHeight + marks + groups + 4;
 }
 
-function label(picture: HeadPicture, text: string, middle: number): void {
+function label(picture: Chart, text: string, middle: number): void {
   const { context, colours, scale } = picture;
   context.font = labelFont;
   context.textAlign = "left";
@@ -79,7 +72,7 @@ function label(picture: HeadPicture, text: string, middle: number): void {
   context.fillText(text, 2, middle, scale.left - 10);
 }
 
-function drawAxis(picture: HeadPicture): void {
+function drawAxis(picture: Chart): void {
   const { context, scale, colours } = picture;
   context.font = labelFont;
   context.textAlign = "center";
@@ -114,7 +107,7 @@ function boxText(context: Pen, text: string, left: number, right: number, middle
   if (length > 0) context.fillText(cut(), left + 4, middle);
 }
 
-function drawPhases(picture: HeadPicture, top: number, spots: Spot[]): void {
+function drawPhases(picture: Chart, top: number, spots: Spot[]): void {
   const { context, scale, colours, run } = picture;
   label(picture, "phase", top + phaseHeight / 2);
   for (const [index, { phase, fromNs, toNs }] of run.payload.phases.entries()) {
@@ -131,7 +124,7 @@ function drawPhases(picture: HeadPicture, top: number, spots: Spot[]): void {
 }
 
 /** Draws a fault. The bar is thin while its start or end is not yet confirmed. */
-function drawFault(picture: HeadPicture, fault: PlacedFault, top: number, spots: Spot[]): void {
+function drawFault(picture: Chart, fault: PlacedFault, top: number, spots: Spot[]): void {
   const { context, scale, colours } = picture;
   const { record, fromNs, toNs } = fault;
   const box = clipped(scale, fromNs, toNs);
@@ -190,7 +183,7 @@ function markGlyph(mark: MarkRecord, colours: Palette): { readonly glyph: string
   return mark.expected ? { glyph: "▽", colour: colours.muted } : { glyph: "✕", colour: colours.bad };
 }
 
-function drawMarks(picture: HeadPicture, top: number, spots: Spot[]): void {
+function drawMarks(picture: Chart, top: number, spots: Spot[]): void {
   const { context, scale, colours, run } = picture;
   label(picture, "events", top + marksHeight / 2);
   context.textAlign = "center";
@@ -223,7 +216,7 @@ function roleText(record: LeaderRecord): string {
 }
 
 /** Draws a row for each member: a bar as leader, a line as follower, nothing while silent. */
-function drawGroup(picture: HeadPicture, group: GroupRecord, top: number, spots: Spot[]): void {
+function drawGroup(picture: Chart, group: GroupRecord, top: number, spots: Spot[]): void {
   const { context, scale, colours, run } = picture;
   const narrow = scale.left < 100;
   context.font = labelFont;
@@ -267,7 +260,7 @@ function drawGroup(picture: HeadPicture, group: GroupRecord, top: number, spots:
 }
 
 /** Draws the head, and returns the areas that respond to the pointer. */
-export function drawHead(picture: HeadPicture, height: number): readonly Spot[] {
+export function drawHead(picture: Chart, height: number): readonly Spot[] {
   const { context, width, colours, run } = picture;
   const spots: Spot[] = [];
   context.fillStyle = colours.panel;

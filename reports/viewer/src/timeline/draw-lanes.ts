@@ -2,23 +2,17 @@
 // load, with ticks for failures and unknown outcomes. The work depends on the size of the picture,
 // not of the run.
 import { outcomeFail, outcomeOk, type Operations } from "../../../columns.js";
-import { drawViolationLines, fillSpan } from "../canvas.js";
+import { drawBackground, drawViolationLines, fillSpan, type Chart } from "../canvas.js";
 import { mergedSpans } from "../faults.js";
-import { labelOf, type Run } from "../load.js";
-import { functionColour, inkOn, type Palette } from "../palette.js";
-import type { Pen } from "../pen.js";
+import { labelOf } from "../load.js";
+import { functionColour, inkOn } from "../palette.js";
 import type { TimeScale } from "../view.js";
 import { lowerBound, occupiedUntil, type Layout, type Row } from "./rows.js";
 
-export interface LanesPicture {
-  readonly context: Pen;
-  readonly width: number;
+export interface LanesPicture extends Chart {
   readonly height: number;
   readonly scrollTop: number;
-  readonly scale: TimeScale;
-  readonly run: Run;
   readonly layout: Layout;
-  readonly colours: Palette;
   /** The operations of the selected violation, with their numbers. */
   readonly core: ReadonlyMap<number, number>;
   /** 1 for each operation that matches the search; null without a search. */
@@ -37,11 +31,9 @@ const labelledBars = 120;
 /** A row with more operations per pixel is drawn by density. */
 const barsPerPixel = 0.8;
 
-/** Tints all lanes during a fault, and the lanes of its targets more strongly. */
+/** Tints the lanes of each fault's targets. */
 function faultTints(picture: LanesPicture): void {
   const { context, scale, layout, colours, scrollTop, height, run } = picture;
-  context.fillStyle = colours["fault-tint"];
-  for (const span of mergedSpans(run.faults)) fillSpan(context, scale, span, 0, height);
   context.fillStyle = colours["fault-tint-strong"];
   for (const lane of layout.lanes) {
     const top = lane.top - scrollTop;
@@ -322,9 +314,8 @@ function drawMatches(picture: LanesPicture): void {
 }
 
 export function drawLanes(picture: LanesPicture): void {
-  const { context, width, height, scrollTop, scale, run, layout, colours } = picture;
-  context.fillStyle = colours.panel;
-  context.fillRect(0, 0, width, height);
+  const { context, height, scrollTop, scale, run, layout, colours } = picture;
+  drawBackground(context, scale, run, colours, height);
   faultTints(picture);
   laneFrames(picture);
   drawViolationLines(context, scale, run, colours, height);

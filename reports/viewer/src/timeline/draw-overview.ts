@@ -1,9 +1,9 @@
 // Draws the whole run as one strip: load, failures, faults, violations and the current view.
 import { outcomeOk } from "../../../columns.js";
 import type { Run } from "../load.js";
-import type { Palette } from "../palette.js";
+import type { Chart } from "../canvas.js";
 import { mergedSpans } from "../faults.js";
-import { timeScale, wholeOf, type TimeScale, type View } from "../view.js";
+import { timeScale, wholeOf, type TimeScale } from "../view.js";
 
 const bucketCount = 600;
 
@@ -34,15 +34,8 @@ export function overviewScale({ endNs }: Run, width: number): TimeScale {
   return timeScale(wholeOf(endNs), width);
 }
 
-export function drawOverview(
-  context: CanvasRenderingContext2D,
-  width: number,
-  height: number,
-  run: Run,
-  overview: Overview,
-  view: View,
-  colours: Palette,
-): void {
+export function drawOverview(chart: Chart, height: number, overview: Overview): void {
+  const { context, width, run, colours, scale: view } = chart;
   const scale = overviewScale(run, width);
   context.fillStyle = colours.panel;
   context.fillRect(0, 0, width, height);

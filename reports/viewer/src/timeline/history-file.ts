@@ -4,7 +4,7 @@
 // - `their keys` exports the prefix of their keys up to the view's end, for `minos check`.
 import type { HistoryEvent, JsonValue } from "../../../../history/index.js";
 import { outcomes } from "../../../columns.js";
-import { isRecorded } from "../../../payload.js";
+import { isRecorded, pageClock } from "../../../payload.js";
 import { operationOf, type Run } from "../load.js";
 import type { View } from "../view.js";
 
@@ -110,7 +110,7 @@ function headerOf({ payload }: Run): HistoryEvent {
     build: run.build,
     concurrency: isRecorded(plan) ? 1 : plan.concurrency,
     startedAt: run.startedAt,
-    clock: { unit: isRecorded(plan) ? clockUnits[plan.clock.unit] : "ns", origin: "run-start" },
+    clock: { unit: clockUnits[pageClock(plan).unit], origin: "run-start" },
   };
 }
 
@@ -121,8 +121,7 @@ export function historyFile(run: Run, chosen: readonly number[], kind: ExportKin
     return { ok: false, problem: `${rows.length} operations are too many for a page: take history.jsonl of the run` };
   try {
     const events = rows.flatMap((row) => eventsOf(run, row, whole ? Number.POSITIVE_INFINITY : toNs));
-    const { plan } = run.payload;
-    const { scale, origin } = isRecorded(plan) ? plan.clock : { scale: 1, origin: 0 };
+    const { scale, origin } = pageClock(run.payload.plan);
     let last = Number.NEGATIVE_INFINITY;
     const lines = events
       .toSorted(([a], [b]) => a - b)

@@ -1,5 +1,6 @@
 // Exports the timeline as a picture: a title, the head, and all lanes, even those out of view.
 import { verdictTitles } from "../../../verdict-words.js";
+import { surface } from "../canvas.js";
 import { seconds } from "../format.js";
 import { coreIn, type Run } from "../load.js";
 import { palette } from "../palette.js";
@@ -62,8 +63,7 @@ function paint(picture: Pictured, pen: Pen, down: (by: number) => void): void {
 }
 
 export function svgOf(picture: Pictured): string {
-  const measuring = document.createElement("canvas").getContext("2d");
-  if (measuring === null) throw new Error("this browser has no 2D canvas");
+  const measuring = surface(document.createElement("canvas")).context;
   const pen = new SvgPen((text, font) => {
     measuring.font = font;
     return measuring.measureText(text);
@@ -76,8 +76,7 @@ export async function pngOf(picture: Pictured): Promise<Blob> {
   const canvas = document.createElement("canvas");
   canvas.width = picture.width * pixelsPerUnit;
   canvas.height = pictureHeight(picture) * pixelsPerUnit;
-  const context = canvas.getContext("2d");
-  if (context === null) throw new Error("this browser has no 2D canvas");
+  const { context } = surface(canvas, true);
   paint(picture, context, (by) => context.setTransform(pixelsPerUnit, 0, 0, pixelsPerUnit, 0, by * pixelsPerUnit));
   return await new Promise((resolve, reject) => {
     canvas.toBlob(

@@ -2,6 +2,7 @@
 // overlapping operations need. Rows have running sums, so a pixel that covers thousands of
 // operations costs only two binary searches.
 import { outcomeFail, outcomeInfo, outcomeOpen, type Operations } from "../../../columns.js";
+import { byName } from "../../../order.js";
 import type { LaneKind } from "../view.js";
 
 export interface Row {
@@ -59,11 +60,17 @@ class RowBuilder {
   freeFromNs = Number.NEGATIVE_INFINITY;
 }
 
-function plainKey(text: string): string {
+/** A key's JSON text without the quotes of a string. */
+export function plainKey(text: string): string {
   return text.startsWith('"') ? (JSON.parse(text) as string) : text;
 }
 
-/** Members of each lane: their order and names. */
+function laneLabel(operations: Operations, kind: LaneKind, lane: number): string {
+  if (kind === "process") return `thread ${lane}`;
+  return kind === "key" ? plainKey(operations.keys[lane] ?? "") : (operations.nodes[lane] ?? "no node");
+}
+
+/** The lane of each operation, and the order of the lanes. "No node" comes first. */
 function lanesOf(
   operations: Operations,
   kind: LaneKind,
@@ -71,16 +78,8 @@ function lanesOf(
   const of = kind === "process" ? operations.thread : kind === "key" ? operations.key : operations.node;
   const present = new Set<number>();
   for (let row = 0; row < operations.count; row++) present.add(of[row] ?? 0);
-  const name = (lane: number): string =>
-    kind === "process"
-      ? String(lane)
-      : kind === "key"
-        ? plainKey(operations.keys[lane] ?? "")
-        : (operations.nodes[lane] ?? "");
-  return {
-    of,
-    order: [...present].sort((a, b) => name(a).localeCompare(name(b), "en", { numeric: true })),
-  };
+  const name = (lane: number): string => (lane === -1 ? "" : laneLabel(operations, kind, lane));
+  return { of, order: [...present].sort((a, b) => byName(name(a), name(b))) };
 }
 
 function heights(kind: LaneKind, lanes: number): { readonly row: number; readonly pad: number } {
@@ -156,14 +155,8 @@ export function layOut(operations: Operations, kind: LaneKind, key: number | nul
     });
     if (own.length === 0) top += height;
     top += pad / 2;
-    const label =
-      kind === "process"
-        ? `thread ${lane}`
-        : kind === "key"
-          ? plainKey(operations.keys[lane] ?? "")
-          : (operations.nodes[lane] ?? "no node");
     lanes.push({
-      label,
+      label: laneLabel(operations, kind, lane),
       detail: detailOf(operations, kind, own, node),
       node,
       top: laneTop,

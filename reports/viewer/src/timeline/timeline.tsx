@@ -5,7 +5,7 @@ import { showOperation } from "../around.js";
 import { count, plural, seconds } from "../format.js";
 import type { FaultSpan } from "../faults.js";
 import { labelOf, operationOf, type Run } from "../load.js";
-import { moves } from "../navigate.js";
+import { handleKey, moves } from "../navigate.js";
 import { showViolation } from "../show-violation.js";
 import { Section } from "../parts.js";
 import { useView, type Viewed, type ViewStore } from "../view.js";
@@ -79,8 +79,8 @@ export function Timeline({ run, store, onController }: Properties) {
 
   const onKeyDown = (event: KeyboardEvent): void => {
     const own = controller.current;
-    if (own === null || event.ctrlKey || event.metaKey || event.altKey) return;
-    const actions: Readonly<Record<string, () => void>> = {
+    if (own === null) return;
+    handleKey(event, {
       ...moves(store, event.shiftKey),
       n: () => step(run, store, own, 1),
       p: () => step(run, store, own, -1),
@@ -89,11 +89,7 @@ export function Timeline({ run, store, onController }: Properties) {
       v: () => showViolation(run, store),
       Enter: () => pinned !== null && showOperation(store, run, pinned),
       Escape: () => store.set({ pinned: null }),
-    };
-    const action = actions[event.key];
-    if (action === undefined) return;
-    event.preventDefault();
-    action();
+    });
   };
   const selected = operationOf(run, pinned ?? 0);
   const tooltip = under !== null && <Tooltip run={run} under={under} width={plot.current?.clientWidth ?? 800} />;

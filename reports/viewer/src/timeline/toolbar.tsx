@@ -3,6 +3,7 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { showOperation } from "../around.js";
 import { count } from "../format.js";
+import { byName } from "../../../order.js";
 import type { MarkRecord } from "../../../payload.js";
 import type { Run } from "../load.js";
 import { search } from "../search.js";
@@ -103,10 +104,7 @@ export function Toolbar({ run, store, found, children }: Properties & { readonly
   const lanes = useView(store, (view) => view.lanes);
   const key = useView(store, (view) => view.key);
   const keys = useMemo(
-    () =>
-      run.operations.keys
-        .map((name, index) => ({ name, index }))
-        .sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true })),
+    () => run.operations.keys.map((name, index) => ({ name, index })).sort((a, b) => byName(a.name, b.name)),
     [run],
   );
   return (
