@@ -1,13 +1,13 @@
-// What defines an action, by which faults change a cluster or its clients: how it begins and ends,
-// and what confirms both at the targets. That a call returned confirms nothing.
+// An action changes a cluster or its clients for a fault. It defines how the change begins and
+// ends, and what confirms both at the targets. A successful call confirms nothing.
 import type { Cluster, DirectedLink, NodeName } from "../cluster/index.js";
 import type { NodeControl, RolledBack } from "./node-control.js";
 import type { Looks, Sample } from "./observe.js";
 import type { Watcher } from "./watcher.js";
 
-/** What was seen before somebody watches. */
+/** What a watcher knows when it starts. */
 export interface Seen {
-  /** From before the fault was asked for, at least one. */
+  /** Samples from before the fault was requested; at least one. */
   readonly before: readonly Sample[];
   /** The last of them. */
   readonly last: Sample;
@@ -17,20 +17,17 @@ export interface Seen {
   readonly rolledBack: ReadonlyMap<NodeName, RolledBack>;
 }
 
-/** A call of what the cluster cannot do throws. */
+/** The rules of one action. A call throws if the cluster does not support it. */
 export interface Action<A> {
   begin(action: A, cluster: Required<Cluster>, control: NodeControl): Promise<unknown>;
   end(action: A, cluster: Required<Cluster>, control: NodeControl): Promise<unknown>;
-  /** What is looked at before it begins, to compare with. Default: the processes, or the links. */
+  /** What to observe beforehand, for comparison. Default: the processes or the links. */
   looksBefore?(action: A): Looks;
   /** Default: once. */
   readonly looksBeforeTimes?: number;
-  /** Watches for it to take hold. */
+  /** Confirms the start. */
   watchOn(action: A, seen: Seen): Watcher;
-  /**
-   * Watches for it to be over. `beforeHeal`: from after it took hold and before its end was asked
-   * for.
-   */
+  /** Confirms the end. `beforeHeal` is a sample from just before the heal. */
   watchOff(action: A, seen: Seen, beforeHeal: Sample): Watcher;
 
   /** Whether it may take as long as the system needs to stop. */
@@ -43,8 +40,8 @@ export interface Action<A> {
   readonly harmsDisks?: true;
   /** It is confirmed only if the call succeeded. */
   readonly callMustSucceed?: true;
-  /** Whether it shows on links that nobody uses, too. */
+  /** Whether it can be confirmed on unused links too. */
   isSeenOnUnusedLinks?(action: A): boolean;
-  /** The same action, as far as it concerns these links. Default: with these links. */
+  /** Restricts the action to these links. Default: replaces `links`. */
   onLinks?(action: A, links: readonly DirectedLink[]): A;
 }

@@ -1,23 +1,23 @@
-// After the final heal no node may stay away, whatever became of its start: some systems serve again only with the last leader among them.
+// Restarts nodes that stay down after the final heal. Some systems need their last leader to serve.
 import type { Cluster, NodeName } from "../cluster/index.js";
+import type { Patience } from "./confirm.js";
 
-export interface BringBackOptions {
-  readonly cluster: Pick<Cluster, "observeProcess" | "start">;
-  readonly nodes: readonly NodeName[];
-  readonly delay: (ms: number, signal: AbortSignal) => Promise<void>;
-}
-
-/** The wait doubles after each round, so that a node which cannot start fills no log. */
+/** The wait doubles each round, so that a node that cannot start does not flood its log. */
 const firstWaitMs = 500;
 
 /** Starts each of the nodes that is down, again and again, until the signal aborts. */
-export async function bringBack({ cluster, nodes, delay }: BringBackOptions, signal: AbortSignal): Promise<void> {
+export async function bringBack(
+  cluster: Cluster,
+  nodes: readonly NodeName[],
+  delay: Patience["delay"],
+  signal: AbortSignal,
+): Promise<void> {
   for (let waitMs = firstWaitMs; !signal.aborted; waitMs *= 2) {
     await delay(waitMs, signal);
     if (signal.aborted) return;
     await Promise.all(
       nodes.map(async (node) => {
-        // Whether it runs is seen by whoever waits for it.
+        // Errors can be ignored: the caller confirms that the node runs.
         const observed = await cluster.observeProcess(node).catch(() => null);
         if (observed?.state === "exited") await cluster.start(node).catch(() => undefined);
       }),

@@ -1,4 +1,4 @@
-// The rules for schedules, whoever made them: a plan that breaks one is refused before anything starts.
+// Rules for all schedules. Minos refuses a plan that breaks one before anything starts.
 import type { Capabilities, GroupLayout, NodeName, PeerAddressing } from "../cluster/index.js";
 import { faultKinds, needsOf, touchesLinks, type Fault, type Target } from "./faults/index.js";
 import { customLinks, shapeNamed } from "./faults/partition-shapes.js";
@@ -18,6 +18,11 @@ export interface ScheduleLimits {
   readonly capabilities: Capabilities;
   readonly peerAddressing: PeerAddressing;
 }
+
+/** Time that drawn schedules reserve for confirming a fault's start and end. */
+export const confirmationMs = 1_200;
+/** The load continues this long after the last drawn fault, so that its end is seen under load. */
+export const lastFaultBeforeEndMs = 600;
 
 export const shortestFaultMs = (limits: Pick<ScheduleLimits, "operationTimeoutMs">): number =>
   3 * limits.operationTimeoutMs;
@@ -39,7 +44,7 @@ function checkTarget(target: Target, limits: ScheduleLimits): readonly string[] 
     : problems;
 }
 
-/** Some faults begin a while after they were asked for. */
+/** The planned end in ms. Some faults begin a while after their request. */
 export const endOf = (fault: Fault): number =>
   fault.at_ms + (faultKinds[fault.kind].beginsAfterMs?.(fault) ?? 0) + fault.for_ms;
 
@@ -64,7 +69,7 @@ function checkFault(fault: Fault, limits: ScheduleLimits): readonly string[] {
     if (!capability.able) problems.push(`the cluster cannot do "${name}": ${capability.reason}`);
   }
   if (touchesLinks(fault.kind) && limits.peerAddressing === "shared")
-    problems.push("the system's nodes share one address per peer, so a link of one node alone cannot be touched");
+    problems.push("the system's nodes share one address per peer, so faults cannot target a single link");
   if ("links" in fault) problems.push(...checkLinks(fault.links, limits));
   else problems.push(...("scope" in fault ? checkShape(fault, limits) : checkTarget(fault.target, limits)));
   return [...problems, ...(faultKinds[fault.kind].problems?.(fault) ?? [])];
@@ -93,11 +98,12 @@ function smallest(group: number | "random", limits: ScheduleLimits): number {
 }
 
 /**
- * Within one group, faults that overlap count as one disturbance; between one disturbance and the next the group gets time to
- * elect a leader and to serve.
+ * Checks that each group has time to elect a leader and to serve between two disturbances.
+ * Overlapping faults count as one disturbance.
  */
 function checkGaps(faults: readonly Fault[], limits: ScheduleLimits): readonly string[] {
-  const problems: string[] = [];
+  // A fault of all groups is found once per group; one sentence is enough.
+  const problems = new Map<number, string>();
   const gap = shortestGapMs(limits);
   for (const { group } of limits.groups) {
     const here = faults
@@ -112,15 +118,15 @@ function checkGaps(faults: readonly Fault[], limits: ScheduleLimits): readonly s
       const goesOn = fault.series !== undefined && series.has(fault.series);
       if (fault.series !== undefined) series.add(fault.series);
       if (quiet >= 0 && quiet < gap && !goesOn)
-        problems.push(
+        problems.set(
+          index,
           `faults[${index}]: starts ${quiet} ms after faults[${last}] ends in group ${group}, less than four election timeouts (${gap} ms)`,
         );
       if (fault.at_ms + fault.for_ms >= end) last = index;
       end = Math.max(end, fault.at_ms + fault.for_ms);
     }
   }
-  // A fault of all groups is found once per group: one sentence is enough.
-  return [...new Map(problems.map((problem) => [problem.split(":")[0], problem])).values()];
+  return [...problems.values()];
 }
 
 function checkExclusions(faults: readonly Fault[]): readonly string[] {
@@ -131,7 +137,7 @@ function checkExclusions(faults: readonly Fault[]): readonly string[] {
   });
 }
 
-/** What is wrong with a schedule, one sentence each; empty when it may run. */
+/** Returns one sentence for each problem of a schedule. */
 export function checkSchedule(faults: readonly Fault[], limits: ScheduleLimits): readonly string[] {
   const single = faults.flatMap((fault, index) =>
     checkFault(fault, limits).map((problem) => `faults[${index}] (${fault.kind}): ${problem}`),

@@ -1,27 +1,27 @@
-// What a nemesis can do to the clients of a run, and what it can see of them: who runs the load hands this to it.
+// The interface through which a nemesis disturbs and observes the clients of a run.
 import type { NodeName, RequestRepeat } from "../cluster/index.js";
 
-/** Of the clients of one node, since the run began. */
+/** Counters of one node's clients since the run began. */
 export interface ClientCounts {
-  /** Operations that their calls are recorded of. */
+  /** Operations with a recorded call. */
   readonly called: number;
-  /** Operations whose client died in mid-request, so that nobody knows what became of them. */
+  /** Operations with an unknown outcome because their client died during the request. */
   readonly lost: number;
-  /** Clients that died so and whose successors have not been answered since. */
+  /** Dead clients whose successors have not had an answer yet. */
   readonly unanswered: number;
   /** Copies of requests that were handed to sockets. */
   readonly copies: number;
-  /** Requests that were answered a further time. */
+  /** Requests that were answered more than once. */
   readonly answeredAgain: number;
 }
 
-/** What is done to clients. */
 export type ClientTrouble = { readonly how: "die" } | { readonly how: "repeat"; readonly repeat: RequestRepeat };
 
 export interface ClientControl {
   /**
-   * Until `null`: each client of these nodes dies once, a moment after it sent a request, and another one takes its place at once; or
-   * each request of theirs goes out more than once.
+   * Disturbs the clients of these nodes; `null` ends this.
+   * - `die`: each client dies once, just after it sent a request, and is replaced at once.
+   * - `repeat`: each request is sent more than once.
    */
   trouble(nodes: readonly NodeName[], trouble: ClientTrouble | null): void;
   counts(node: NodeName): ClientCounts;

@@ -1,4 +1,4 @@
-// Shows which links each shape cuts, whom each target means, and when a fault is void. Pure functions on a view made by hand.
+// Tests which links each shape cuts, how targets resolve, and when a fault is void.
 import { describe, expect, test } from "vitest";
 import { linkName, nodeNames, type NodeName } from "../cluster/index.js";
 import { createRandom } from "../history/index.js";
@@ -43,7 +43,7 @@ describe("shapes", () => {
     expect(names("isolate-leader", nodes.slice(0, 3), 1)).toEqual(["n1>n2", "n2>n1", "n2>n3", "n3>n2"]);
   });
 
-  test("isolate-one cuts all links of one node, and over seeds each node is it", () => {
+  test("isolate-one cuts all links of one node, and can pick any node", () => {
     const isolated = new Set(seeds.map((seed) => names("isolate-one", nodes.slice(0, 3), seed).join(" ")));
     expect([...isolated].sort()).toEqual([
       "n1>n2 n1>n3 n2>n1 n3>n1",
@@ -75,7 +75,7 @@ describe("shapes", () => {
     }
   });
 
-  test("random halves are two sides of any size with nothing between them, and over seeds of every size", () => {
+  test("random halves are fully separated, and come in every size", () => {
     const sizes = new Set<number>();
     for (const seed of seeds) {
       const cut = new Set(names("random-halves", nodes, seed));
@@ -88,7 +88,7 @@ describe("shapes", () => {
     expect(sizes).toEqual(new Set([1, 2, 3, 4, 5]));
   });
 
-  test("a minority third is a third of the nodes, and never none", () => {
+  test("a minority third is a third of the nodes, and at least one", () => {
     expect(names("minority-third", nodes, 1)).toHaveLength(2 * 2 * 4);
     expect(names("minority-third", nodes.slice(0, 3), 1)).toHaveLength(2 * 2);
     expect(names("minority-third", nodes.slice(0, 2), 1)).toHaveLength(2);
@@ -104,7 +104,7 @@ describe("shapes", () => {
     }
   });
 
-  test("a random graph cuts some links and never all, and directions apart", () => {
+  test("a random graph cuts some links but never all, each direction independently", () => {
     const sizes = seeds.map((seed) => {
       const cut = names("random-graph", nodes.slice(0, 3), seed);
       expect(new Set(cut).size).toBe(cut.length);
@@ -163,7 +163,7 @@ describe("targets", () => {
     expect(targets(kill({ by: "all" }))).toEqual(nodes);
   });
 
-  test("a role that nobody has now is void for now; a node that is not there for good", () => {
+  test("a vacant role is void for now; an unknown node is void for good", () => {
     expect(plan(kill({ by: "leader", group: 1 }))).toMatchObject({ type: "void", transient: true });
     expect(plan(kill({ by: "name", nodes: ["n9"] }))).toMatchObject({ type: "void", transient: false });
   });
@@ -187,7 +187,7 @@ describe("targets", () => {
     ]);
   });
 
-  test("latency with a limit of what the target sends has that on the links from the target alone", () => {
+  test("sent_limit_bytes applies only to the links from the target", () => {
     const target = { by: "name", nodes: ["n1"] } as const;
     const planned = plan({ kind: "latency", target, latency_ms: 100, jitter_ms: 0, sent_limit_bytes: 300, ...timed });
     expect(planned).toMatchObject({
@@ -223,7 +223,7 @@ describe("targets", () => {
   });
 });
 
-test("the leader is whom more than half of the members name", () => {
+test("the leader is the node that more than half of the members name", () => {
   const status = (name: NodeName, leader: NodeName | null) => ({
     node: name,
     ready: true,
@@ -247,7 +247,7 @@ describe("a delay is proved by byte counts", () => {
     delivered,
   });
 
-  test("from the end of the reading that had the bytes in to the start of the last one that had them not out", () => {
+  test("from the reading that saw the bytes offered to the last one that saw them undelivered", () => {
     const readings = [
       reading(0, 5, 100, 100),
       reading(20, 25, 160, 100),
@@ -257,9 +257,9 @@ describe("a delay is proved by byte counts", () => {
     expect(provedDelayMs(readings, 0)).toBe(65);
   });
 
-  test("by the clock of whoever read the counters, where that is told: answers that come late do not blur it", () => {
+  test("using the reader's own timestamps if present, so that late answers do not matter", () => {
     const link = { from: node(1), to: node(2) };
-    const sample = (at: number, offeredBytes: number, deliveredBytes: number, told: boolean): Sample => ({
+    const sample = (at: number, offeredBytes: number, deliveredBytes: number, isTimed: boolean): Sample => ({
       startedMs: at,
       endedMs: at + 100,
       processes: new Map(),
@@ -276,16 +276,16 @@ describe("a delay is proved by byte counts", () => {
             openConnections: 1,
             acceptedConnections: 1,
             refusedConnections: null,
-            ...(told ? { read: { startedMs: at + 7_050, endedMs: at + 7_060 } } : {}),
+            ...(isTimed ? { read: { startedMs: at + 7_050, endedMs: at + 7_060 } } : {}),
           },
         ],
       ]),
     });
-    const proved = (told: boolean): boolean => {
+    const proved = (isTimed: boolean): boolean => {
       const action = { links: [link], shape: { latencyMs: 150, jitterMs: 0 } };
-      const watcher = watchDelayed(action, [sample(0, 0, 0, told)]);
-      watcher.see(sample(200, 50, 0, told));
-      return watcher.see(sample(310, 50, 0, told)).confirmed;
+      const watcher = watchDelayed(action, [sample(0, 0, 0, isTimed)]);
+      watcher.see(sample(200, 50, 0, isTimed));
+      return watcher.see(sample(310, 50, 0, isTimed)).confirmed;
     };
     expect([proved(false), proved(true)]).toEqual([false, true]);
   });

@@ -1,5 +1,4 @@
-// From a fault and the cluster as it is now to what is to be done to whom. Pure: same fault, view
-// and random stream, same plan.
+// Turns a fault into an action on concrete targets, given the cluster's current state. Pure.
 import type { Random } from "../history/index.js";
 import { faultKinds, rulesOf, type Fault, type FaultAction } from "./faults/index.js";
 import { planDamage, planLinkFault, planProcessFault, type PlannedFault } from "./planning.js";
@@ -18,8 +17,8 @@ function planAgain(action: FaultAction, view: ClusterView): PlannedFault {
 }
 
 /**
- * Resolves a fault's targets against the view. `void` when it cannot be carried out now, with the
- * reason. `first` is what the first fault of this one's series did, if there was one.
+ * Resolves a fault's targets against the view. Returns `void` with a reason if the fault cannot
+ * start now. `first` is the action of the first fault in the same series.
  */
 export function planFault(
   fault: Fault,
@@ -34,7 +33,7 @@ export function planFault(
 /** Plans the faults of a schedule, and remembers what those of one series have in common. */
 export class Planner {
   readonly #random: Random;
-  /** Who plays the roles that the faults of each series name. */
+  /** The nodes behind the roles of each series. */
   readonly #casts = new Map<string, Cast>();
   /** What the first fault of each series did. */
   readonly #first = new Map<string, FaultAction>();
@@ -43,7 +42,7 @@ export class Planner {
     this.#random = random;
   }
 
-  /** What a fault draws depends on its place in the schedule, not on when or how often it is planned. */
+  /** Plans one fault. Its random choices depend only on its index, not on when it is planned. */
   plan(fault: Fault, index: number, view: ClusterView): PlannedFault {
     const cast = this.#castOf(fault, view);
     if ("type" in cast) return cast;
@@ -54,7 +53,7 @@ export class Planner {
     return planned;
   }
 
-  /** Roles are given out when the first fault that names some begins. */
+  /** Assigns roles when the first fault that names a role begins. */
   #castOf(fault: Fault, view: ClusterView): Cast | Extract<PlannedFault, { readonly type: "void" }> {
     const group = groupOfRoles(fault);
     if (group === null) return new Map();

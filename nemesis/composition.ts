@@ -1,21 +1,21 @@
-// What a composition is defined by. Its parser and its JSON Schema follow from the fields.
+// Defines compositions. The parser and the JSON Schema are derived from their fields.
 import * as v from "valibot";
 import type { JsonValue, Random } from "../history/index.js";
 import type { ScheduleLimits } from "./check-schedule.js";
 import { number, object, whole, type Frozen } from "./faults/fields.js";
 import type { Fault } from "./faults/index.js";
 
-/** What a composition is expanded with. */
+/** The context in which a composition is expanded. */
 export interface Surroundings {
-  /** A name for its faults, if they are a series: no other composition of the schedule has it. */
+  /** A series name that is unique in the schedule. */
   readonly series: string;
-  /** null: there is no seed yet. What stands there is checked, and what comes out means nothing. */
+  /** Null without a seed: the input is only validated, and the result is meaningless. */
   readonly drawing: { readonly random: Random; readonly limits: ScheduleLimits } | null;
-  /** The single faults of what stands inside; `label` sets it apart from what else does. */
+  /** Expands a nested item into single faults. `label` distinguishes it from its siblings. */
   readonly inside: (value: JsonValue, where: string, label: string) => readonly Fault[];
 }
 
-/** A fault or composition as a plan file holds it, of which nothing is known yet. */
+/** A fault or composition from a plan file, not yet validated. */
 export type Item = { readonly [name: string]: JsonValue };
 
 export interface Composition<F = unknown> {
@@ -39,10 +39,10 @@ const weight = v.exactOptional(
     v.number("expected a number above 0"),
     v.gtValue(0, ({ input }) => `expected a number above 0, got ${input}`),
     v.finite("expected a number above 0"),
-    v.description("How likely, beside the others. Default: 1."),
+    v.description("Probability relative to the other items. Default: 1."),
   ),
 );
-/** What stands inside is read when its own times are known. */
+/** A nested item. It is validated later, when its times are known. */
 export const inner = v.union(
   [v.looseObject({ kind: v.string() }), v.looseObject({ composition: v.string() })],
   `${wanted} without at_ms and for_ms`,
@@ -65,6 +65,6 @@ export function defineComposition<const K extends string, E extends v.ObjectEntr
   definition: Omit<Composition<Read<K, E>>, "composition" | "schema">,
 ): Composition<Read<K, E>> {
   const schema = object({ composition: v.literal(composition), ...fields });
-  // What an object of generic entries parses to is beyond the compiler.
+  // The compiler cannot infer the output of a schema with generic entries.
   return { composition, schema, ...definition } as unknown as Composition<Read<K, E>>;
 }

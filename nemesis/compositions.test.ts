@@ -1,5 +1,4 @@
-// Shows what each composition of a plan file is expanded into, that the rules for schedules take it, and that a wrong one is refused with
-// its place. The names of series are not looked at, only which faults share one.
+// Tests how each composition expands, and that a wrong one is refused with its location.
 import { readFileSync } from "node:fs";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { describe, expect, test } from "vitest";
@@ -28,7 +27,7 @@ const seriesOf = (faults: readonly Fault[]) => new Set(faults.map(({ series }) =
 
 test.each(compositions)("the documented $composition is a schedule that may run", ({ example }) => {
   const faults = parseFaults([example], { seed: 1, limits });
-  // A black hole is another name for one fault, and `any` may draw one; everything else is made of several.
+  // A black hole is one fault, and `any` may draw one. All others expand to several.
   const isOne = ["black-hole", "any"].includes(String(example["composition"]));
   expect(faults.length).toBeGreaterThanOrEqual(isOne ? 1 : 2);
   expect(checkSchedule(faults, limits)).toEqual([]);

@@ -1,6 +1,5 @@
-// Faults made of faults: what flaps, crashes again and again, or goes round the nodes. A
-// composition is shorthand of a plan file and is expanded into single faults when the plan is
-// resolved, each with its own four times and evidence.
+// Compositions are shorthand in plan files for several faults, such as a crash loop. Resolving the
+// plan expands them into single faults, and each is confirmed separately.
 import * as v from "valibot";
 import type { JsonValue } from "../history/index.js";
 import {
@@ -41,7 +40,7 @@ const repeated = (
     ...(series === null ? {} : { series }),
   }));
 
-/** One fault, or one of several: `any` in its place. */
+/** Returns the nested fault, or draws one if it is an `any`. */
 const innerFault = (fault: Item, where: string, around: Surroundings, time: number): Item =>
   isComposition(fault) ? drawInner(fault, `${where}.fault`, around, time) : fault;
 
@@ -58,9 +57,8 @@ export interface Swizzle {
 }
 
 /**
- * Nodes are cut off one after the other and come back in another order, as FoundationDB's
- * swizzle-clogging does. A link between two of them belongs to the first of the two, for a cut link
- * cannot be cut again.
+ * Cuts nodes off one by one and reconnects them in another order (FoundationDB's swizzle-clogging).
+ * A link between two such nodes belongs to the first, because a link cannot be cut twice.
  */
 export function swizzled({ mode, among, nodes, release, atMs, stepMs, holdMs }: Swizzle) {
   return nodes.flatMap((node, index) => {
@@ -80,7 +78,7 @@ export const compositions: readonly Composition[] = [
     "flapping",
     { fault: inner, ...repeats },
     {
-      description: "One fault comes and goes: each time at the targets of the first time.",
+      description: "Repeats one fault, always at the same targets.",
       example: {
         composition: "flapping",
         fault: { kind: "partition", shape: "isolate-leader", mode: "drop", group: 0, scope: "group" },
@@ -99,7 +97,7 @@ export const compositions: readonly Composition[] = [
     "interval",
     { fault: inner, ...repeats },
     {
-      description: "One fault comes and goes: each time its target is resolved anew, so that it follows the leader.",
+      description: "Repeats one fault and resolves its target each time, so that it follows the leader.",
       example: {
         composition: "interval",
         fault: { kind: "pause", target: { by: "leader", group: 0 } },
@@ -116,7 +114,7 @@ export const compositions: readonly Composition[] = [
     "crash-loop",
     { target, ...repeats },
     {
-      description: "The same nodes are killed again and again, each time soon after they came back.",
+      description: "Kills the same nodes repeatedly, each time soon after they restart.",
       example: {
         composition: "crash-loop",
         target: { by: "leader", group: 0 },
@@ -138,7 +136,7 @@ export const compositions: readonly Composition[] = [
       off_ms: length,
     },
     {
-      description: "The nodes are stopped (`kill` or `terminate`) and started one after the other, in the order given.",
+      description: "Stops (`kill` or `terminate`) and restarts the nodes one by one, in the given order.",
       example: {
         composition: "rolling-restart",
         kind: "terminate",
@@ -161,18 +159,10 @@ export const compositions: readonly Composition[] = [
     "black-hole",
     { from: name, to: name, at_ms: start, for_ms: length },
     {
-      description:
-        "What `from` sends to `to` vanishes while connections stay and the other direction flows: a one-way partition in the mode `drop`.",
+      description: "Drops what `from` sends to `to`. Connections stay open, and the other direction works.",
       example: { composition: "black-hole", from: "n1", to: "n2", at_ms: 3000, for_ms: 2000 },
-      expand: ({ from, to, ...timed }) => [
-        {
-          kind: "partition",
-          shape: "custom",
-          mode: "drop",
-          links: [`${from}>${to}`],
-          at_ms: timed.at_ms,
-          for_ms: timed.for_ms,
-        },
+      expand: ({ from, to, at_ms, for_ms }) => [
+        { kind: "partition", shape: "custom", mode: "drop", links: [`${from}>${to}`], at_ms, for_ms },
       ],
     },
   ),
@@ -189,7 +179,7 @@ export const compositions: readonly Composition[] = [
     },
     {
       description:
-        "Of the nodes `among`, some are cut off one by one, `step_ms` apart, and come back `step_ms` apart in the order of `release`.",
+        "Cuts `nodes` off from the others in `among`, one every `step_ms`. Then reconnects them at the same pace, in the order of `release`.",
       example: {
         composition: "swizzle",
         mode: "stall",
@@ -214,18 +204,18 @@ export const compositions: readonly Composition[] = [
   mix,
 ];
 
-export const isComposition = (value: unknown): value is { readonly [name: string]: JsonValue } =>
+export const isComposition = (value: unknown): value is Item =>
   value !== null && typeof value === "object" && !Array.isArray(value) && "composition" in value;
 
-/** What a plan file leaves to chance: to expand it takes a seed. */
+/** Whether expanding the item needs a seed. */
 export const isDrawn = (value: unknown): boolean =>
   isComposition(value) && (value["composition"] === "any" || value["composition"] === "mix" || isDrawn(value["fault"]));
 
 const named = v.looseObject({ composition: oneOf(compositions.map(({ composition }) => composition)) });
 
 /**
- * `label`: sets the composition apart from all others of the schedule. Throws an Error that names
- * the field that is wrong.
+ * Expands a composition into faults. `label` must be unique in the schedule. Throws an Error that
+ * names the wrong field.
  */
 export function expandComposition(
   value: JsonValue,

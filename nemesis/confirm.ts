@@ -1,4 +1,4 @@
-// Looks at targets until a watcher is convinced, or the time is up.
+// Polls targets until a watcher confirms, or the time is up.
 import { ReasonTally, type JsonValue } from "../history/index.js";
 import type { Observer } from "./observe.js";
 import type { Sight, Watcher } from "./watcher.js";
@@ -6,11 +6,11 @@ import type { Sight, Watcher } from "./watcher.js";
 export interface Patience {
   readonly nowMs: () => number;
   readonly delay: (ms: number, signal: AbortSignal) => Promise<void>;
-  /** Between two looks. */
+  /** Time between two samples. */
   readonly pollMs: number;
 }
 
-/** Looks at least once. Evidence of what was not confirmed says also why nodes were not ready, and what could not be read. */
+/** Samples at least once. On failure the evidence adds read errors and why nodes were not ready. */
 export async function confirm(
   watcher: Watcher,
   observer: Observer,

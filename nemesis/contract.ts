@@ -1,34 +1,34 @@
-// What a nemesis is given and what it offers: its options and limits, what it records, and what it reports of the end.
+// The interface of a nemesis: its options, limits, events and final report.
 import type { Cluster, GroupLayout, NodeName, SystemTiming } from "../cluster/index.js";
 import type { FaultEvent, Random } from "../history/index.js";
 import type { ClientControl } from "./client-control.js";
 import type { Fault } from "./faults/index.js";
 
-/** A fault event before the recorder stamps it. `record` is called at the very moment that the stage was reached. */
+/** A fault event without its time. The nemesis records it as soon as the stage is reached. */
 export type FaultRecord = Omit<FaultEvent, "time">;
 
 export interface NemesisLimits {
   /** Longest wait for a confirmation, on or off. */
   readonly confirmMs: number;
-  /** A node that was started is waited for longer than that, if it needs so long to get ready. */
+  /** Longest wait for a started node to get ready, if longer than `confirmMs`. */
   readonly bootMs: number;
-  /** So is the end of a process that was sent the system's stop signal. */
+  /** Longest wait for a process to exit after the stop signal, if longer than `confirmMs`. */
   readonly stopMs: number;
-  /** Between two looks at a target. */
+  /** Time between two samples of a target. */
   readonly pollMs: number;
-  /** A link on which nobody offers a byte for so long shows nothing of a fault, and is left out of its confirmation. */
+  /** A link without traffic for this long cannot show a fault, so its confirmation skips it. */
   readonly unusedMs: number;
-  /** How long a target must be seen unchanged: CPU time of a paused process, bytes delivered by a cut link. */
+  /** How long a paused process's CPU time, or a cut link's byte count, must stay unchanged. */
   readonly observationMs: number;
   /** Longest wait for a target to exist (a leader to be known) before a fault is void. */
   readonly resolveMs: number;
-  /** Quiet time kept in a group between one fault's confirmed end and the next one's start, when the former ran late. */
+  /** Minimum gap after the confirmed end of a late fault, before the group's next one starts. */
   readonly gapMs: number;
-  /** Longest wait for an operation that is under way when a fault strikes; after it the fault strikes all the same. */
+  /** How long a fault waits for an operation in flight before it starts anyway. */
   readonly inFlightMs: number;
-  /** How much longer a fault may last for the sake of operations that are to be called during it. */
+  /** How much longer a fault may last until enough operations were called during it. */
   readonly prolongMs: number;
-  /** How long a node with a damaged disk that runs and is not ready is waited for in the end, before it counts as refused. */
+  /** A running node with a damaged disk counts as refused if it is not ready after this time. */
   readonly settleMs: number;
 }
 
@@ -46,7 +46,7 @@ export const defaultNemesisLimits: NemesisLimits = {
   settleMs: 5_000,
 };
 
-/** The patience that a system asks for. */
+/** Derives limits from a system's timing. */
 export function limitsOf({ bootTimeoutMs, stopTimeoutMs = 0 }: SystemTiming): Partial<NemesisLimits> {
   const settleMs = Math.max(defaultNemesisLimits.settleMs, bootTimeoutMs);
   return { bootMs: bootTimeoutMs, stopMs: stopTimeoutMs, settleMs };
@@ -58,24 +58,24 @@ export interface NemesisOptions {
   readonly random: Random;
   /** The groups as the nodes report them. */
   readonly groups: () => readonly GroupLayout[];
-  /** The leader that a group's members agree on now, from the admin path; null when they do not. */
+  /** The leader that a group's members agree on now (from the admin path), or null. */
   readonly leaderOf: (group: number) => NodeName | null;
   readonly record: (event: FaultRecord) => void;
-  /** What the load must be seen to do while a fault acts, because what strikes nothing shows nothing. Default: the nemesis does not look. */
+  /** Lets faults wait for operations, because a fault without load shows nothing. */
   readonly load?: LoadWatch;
-  /** The clients that speak for the load. Default: none, and faults of clients are never confirmed. */
+  /** The clients of the load. Without them, client faults are never confirmed. */
   readonly clients?: ClientControl;
   /** Milliseconds of one monotonic clock; default `performance.now`. */
   readonly nowMs?: () => number;
-  /** Resolves after so many milliseconds, or early when `signal` aborts; default `setTimeout`. */
+  /** Resolves after `ms`, or early when `signal` aborts; default `setTimeout`. */
   readonly delay?: (ms: number, signal: AbortSignal) => Promise<void>;
   readonly limits?: Partial<NemesisLimits>;
 }
 
 export interface LoadWatch {
-  /** Operations that are called and not answered now. A fault waits a little for one. */
+  /** Operations in flight. A fault waits briefly for one. */
   readonly underWay: () => number;
-  /** Operations called so far. A fault goes on a little until so many were called during it. */
+  /** Operations called so far. A fault is prolonged until `leastCalled` fall into it. */
   readonly called: () => number;
   readonly leastCalled: number;
 }
@@ -89,16 +89,13 @@ export interface ActiveFault {
 }
 
 export interface HealReport {
-  /** Every fault that was on is confirmed off, every node runs and is ready, every link that was touched delivers. */
+  /** All faults are confirmed off, all nodes are ready, and all touched links deliver. */
   readonly healed: boolean;
-  /** What is still wrong, a sentence each. */
+  /** One sentence for each remaining problem. */
   readonly problems: readonly string[];
-  /**
-   * Every link that was touched was seen to deliver again. Where it was not, a system that serves nothing is not to blame: the network
-   * that it was given may be the reason.
-   */
+  /** All touched links deliver again. If not, the network may be why the system does not serve. */
   readonly linksHealed: boolean;
-  /** Nodes that serve no more after damage that a fault did to their disks, as it must be: whoever reads every node in the end leaves them out. */
+  /** Nodes that rightly stopped serving after disk damage. The final reads skip them. */
   readonly refused: readonly RefusedNode[];
 }
 
@@ -110,13 +107,16 @@ export interface RefusedNode {
 
 export interface Nemesis {
   /**
-   * Carries out the schedule; its times count from this call. Resolves when every fault is over. When `signal` aborts no
-   * further fault begins (they are recorded as void), a confirmation under way comes to its end, and what is on is
-   * healed. Rejects only when `record` throws, after healing what is on.
+   * Executes the schedule and resolves when every fault is over. Times count from this call.
+   * When `signal` aborts, pending faults are recorded as void, running confirmations finish, and
+   * active faults are healed. Rejects only when `record` throws, after healing.
    */
   run(signal: AbortSignal): Promise<void>;
-  /** Heals whatever is still on, then everything, and confirms it. Safe after an interrupted `run`, and to call twice. Never rejects. */
+  /**
+   * Heals active faults, then the whole cluster, and confirms it. Safe after an interrupted `run`,
+   * and safe to call twice. Never rejects.
+   */
   finalHeal(signal: AbortSignal): Promise<HealReport>;
-  /** What is on now, for a progress line. */
+  /** The active faults, for a progress line. */
   active(): readonly ActiveFault[];
 }

@@ -1,10 +1,10 @@
-// Waiting by the machine's timers, for a nemesis that is given no other clock.
+// The default `delay` of a nemesis, on real timers.
 import { setMaxListeners } from "node:events";
 import { setTimeout } from "node:timers/promises";
 
-/** Resolves after so many milliseconds, or early when `signal` aborts. */
+/** Resolves after `ms`, or early when `signal` aborts. */
 export function delayWithTimer(ms: number, signal: AbortSignal): Promise<void> {
-  // As many faults as a schedule has may wait at once, each on its own behalf.
+  // All faults of a schedule may wait on this signal at once.
   setMaxListeners(0, signal);
   return setTimeout(Math.max(0, ms), undefined, { signal }).catch(() => undefined);
 }

@@ -12,7 +12,7 @@ function table(head: readonly string[], rows: readonly (readonly string[])[]): s
 }
 const code = (text: string): string => `\`${text}\``;
 
-/** `clusters`: the section that says which cluster supports which fault; this folder knows no clusters. */
+/** Builds the page. `clusters` is the section on which cluster supports which fault. */
 export function faultsDocument(clusters: string): string {
   const { confirmMs, observationMs, resolveMs, unusedMs } = defaultNemesisLimits;
   const kinds = Object.values(faultKinds);
@@ -116,7 +116,7 @@ For several faults at once you need no composition: let their times overlap.
 ## Rules for schedules
 
 - A fault lasts at least three operation timeouts, unless it has \`glitch: true\`.
-- Between two disturbances of one group are at least four election timeouts. Faults that overlap, or
+- At least four election timeouts separate two disturbances of one group. Faults that overlap, or
   belong to one \`series\`, count as one disturbance.
 - All faults end with the load. Then Minos starts every node, and waits until every link delivers.
 - If a fault takes longer than planned, later faults of its group move back.
@@ -135,7 +135,7 @@ ${table(
   to start or stop (\`timing.bootTimeoutMs\`, \`timing.stopTimeoutMs\`).
 - If a fault finds no target within ${resolveMs / 1000} s, for example no leader, it is \`void\`.
 - The verdict on a run with an unconfirmed or void fault is unknown.
-- A paused process must stand still, and a cut link must be silent, for at least ${observationMs} ms.
+- A paused process must use no CPU time, and a cut link must be silent, for at least ${observationMs} ms.
 - If no node uses a link for ${unusedMs / 1000} s, nothing can be seen there. The evidence lists such links under
   \`unused_links\`. A fault that hit only such links does not count.
 

@@ -1,5 +1,5 @@
-// Shows of `any` and `mix`, over many seeds, sizes and lengths, that whatever they draw obeys the rules for schedules, that the seed alone
-// decides it, that weights and overlaps are as asked, and that a wrong one is refused with its place, whatever the seed would have drawn.
+// Tests `any` and `mix` over many seeds, sizes and lengths: rules, determinism, weights, overlaps
+// and errors.
 import { describe, expect, test } from "vitest";
 import { nodeNames } from "../cluster/index.js";
 import type { JsonValue } from "../history/index.js";
@@ -53,7 +53,7 @@ const everyWay = [
   },
 ];
 
-describe("whatever is drawn", () => {
+describe("a drawn composition", () => {
   test.each([
     ["one group of three", limitsOf(1, 3)],
     ["two groups of three", two],
@@ -94,7 +94,7 @@ describe("whatever is drawn", () => {
 });
 
 describe("any", () => {
-  test("draws by weight, and gives its times to what has none", () => {
+  test("draws by weight, and fills in missing times", () => {
     const own = { kind: "pause", target: leader, at_ms: 9_000, for_ms: 1_600 };
     const of = [{ weight: 9, kind: "kill", target: leader }, own];
     const drawn = seeds.flatMap((seed) => draw({ composition: "any", of, at_ms: 3_000, for_ms: 2_000 }, seed));
@@ -115,7 +115,7 @@ describe("any", () => {
   const repeated = { fault, at_ms: 1_000, on_ms: 300, off_ms: 2_000, times: 8 };
   const kindsIn = (composition: string, seed: number): number =>
     new Set(draw({ composition, ...repeated }, seed).map(({ kind }) => kind)).size;
-  test("in the place of a fault that flaps is drawn once, and in an interval each time", () => {
+  test("is drawn once in flapping, and each time in an interval", () => {
     expect(Math.max(...seeds.map((seed) => kindsIn("flapping", seed)))).toBe(1);
     expect(seeds.filter((seed) => kindsIn("interval", seed) === 2).length).toBeGreaterThan(54);
     expect(new Set(seeds.map((seed) => draw({ composition: "flapping", ...repeated }, seed)[0]?.kind)).size).toBe(2);
@@ -156,7 +156,7 @@ describe("a mix", () => {
     }
   });
 
-  test("goes on to the end of the load where nothing else is said, or for so long", () => {
+  test("lasts for for_ms, or by default to the end of the load", () => {
     const last = (more: object) =>
       Math.max(
         ...seeds
@@ -239,9 +239,9 @@ test("refuses what the cluster cannot do, even if the seed does not draw it", ()
     );
 });
 
-test("nothing is drawn without a seed, and compositions nest to a bound only", () => {
+test("drawing needs a seed, and nesting is limited", () => {
   expect(() => parseFaults([any.example])).toThrow("faults[0]: is drawn from a seed, and there is none");
   let deep: object = { ...kill, at_ms: 0, for_ms: 1_500 };
   for (let depth = 0; depth < 7; depth += 1) deep = { composition: "any", of: [deep] };
-  expect(() => checkFaults([deep as JsonValue])).toThrow("more than 5 compositions in one another");
+  expect(() => checkFaults([deep as JsonValue])).toThrow("more than 5 nested compositions");
 });

@@ -1,8 +1,15 @@
-// Compositions that leave something to chance: one of several faults, and a mix of them for a while. What they draw depends on the run's
-// seed and their own place alone. They are expanded when a plan is resolved, so that the stored plan lists what was drawn.
+// The random compositions `any` and `mix`. Their draws depend only on the seed and their position.
+// They are expanded when a plan is resolved, so the stored plan lists what was drawn.
 import * as v from "valibot";
 import type { Random } from "../history/index.js";
-import { endOf, shortestFaultMs, shortestGapMs, type ScheduleLimits } from "./check-schedule.js";
+import {
+  confirmationMs,
+  endOf,
+  lastFaultBeforeEndMs,
+  shortestFaultMs,
+  shortestGapMs,
+  type ScheduleLimits,
+} from "./check-schedule.js";
 import { choices, defineComposition, length, start, type Item, type Surroundings } from "./composition.js";
 import type { Layer } from "./faults/definition.js";
 import { number, object, oneOf, read, whole } from "./faults/fields.js";
@@ -17,7 +24,7 @@ interface Choice {
   readonly where: string;
 }
 
-/** As the schema `choices` has read them. */
+/** Converts a list that the schema `choices` has validated. */
 const choicesOf = (list: readonly object[], where: string): readonly Choice[] =>
   list.map((value, index) => {
     const { weight = 1, ...item } = value as Item & { readonly weight?: number };
@@ -27,10 +34,10 @@ const choicesOf = (list: readonly object[], where: string): readonly Choice[] =>
 const pickOf = (choices: readonly Choice[], random: Random): Choice =>
   random.pickWeighted(choices.map((choice) => [choice, choice.weight] as const));
 
-/** Compositions that say themselves how long each of their faults lasts take no `for_ms`. */
+/** Compositions that set the length of their own faults take no `for_ms`. */
 const takesLength = (item: Item): boolean => [undefined, "any", "black-hole"].includes(item["composition"] as string);
 
-/** An item with the times that it does not have itself. */
+/** Fills in the times that an item lacks. */
 const timed = (item: Item, atMs: number | null, forMs: number | null): Item => ({
   ...(atMs === null ? {} : { at_ms: atMs }),
   ...(forMs === null || !takesLength(item) ? {} : { for_ms: forMs }),
@@ -38,8 +45,8 @@ const timed = (item: Item, atMs: number | null, forMs: number | null): Item => (
 });
 
 /**
- * The single faults of a choice. Read for every choice, whichever is drawn: what is wrong, or beyond the cluster, is refused whatever the
- * seed is.
+ * Expands one choice into single faults. Every choice is expanded, drawn or not, so that all seeds
+ * refuse a wrong or unsupported one.
  */
 function singleFaults(item: Item, where: string, label: string, { drawing, inside }: Around): readonly Fault[] {
   const faults = inside(item, where, label);
@@ -59,7 +66,7 @@ export const any = defineComposition(
   { of: choices, ...optional },
   {
     description:
-      "One of the list, drawn by the seed, each as likely as its `weight` (1 where none is given). A fault or composition of the list takes `at_ms` and `for_ms` from `any` where it has none. It may also stand as the `fault` of `flapping`, which draws once, and of `interval`, which draws each time.",
+      "Draws one item of the list by `weight` (default 1). The item inherits a missing `at_ms` or `for_ms`. `any` can also be the `fault` of `flapping`, which draws once, or of `interval`, which draws each time.",
     example: {
       composition: "any",
       of: [
@@ -87,7 +94,7 @@ export const any = defineComposition(
 
 const innerAny = object({ composition: oneOf(["any"]), of: choices });
 
-/** `any` in the place of a fault that another composition repeats: one fault of the list, without its times. */
+/** Draws one fault, without times, from an `any` that another composition repeats. */
 export function drawInner(value: Item, where: string, around: Surroundings, time: number): Item {
   const choices = choicesOf(read(innerAny, value, where).of, where);
   const drawn = choices.map((choice, index) => {
@@ -100,17 +107,13 @@ export function drawInner(value: Item, where: string, around: Surroundings, time
   return drawn[chosen] ?? {};
 }
 
-/** What a fault may take beyond its own length to be confirmed on and off. */
-const confirmationMs = 1_200;
-/** So soon does the second of two faults that overlap in one group follow: the first has mostly been seen by then. */
+/** Delay of the second of two overlapping faults. The first is usually confirmed by then. */
 const followsAfterMs = 300;
-/** Load goes on this long after the last fault, where nobody says when the mix ends. */
-const lastFaultBeforeEndMs = 600;
-/** As many draws in a row may find no room before the mix ends. */
+/** The mix ends when this many draws in a row do not fit. */
 const mostMisses = 20;
 
 const layerOf = ({ kind }: Fault): Layer => faultKinds[kind].layer;
-/** What may follow in the same group while the first is on: neither hides the other from whoever confirms it. */
+/** The layers that may overlap a fault in the same group without hiding its evidence. */
 const followers: Readonly<Record<Layer, readonly Layer[]>> = {
   links: ["processes", "clocks"],
   clocks: ["clients"],
@@ -124,7 +127,7 @@ interface Drawn {
   readonly groups: ReadonlySet<number>;
 }
 
-/** The group that "random" means is drawn now, so that the others may be disturbed meanwhile. */
+/** Replaces the group "random" now, so that other groups can be disturbed at the same time. */
 function settled(fault: Fault, group: number): Fault {
   if ("links" in fault) return fault;
   if ("scope" in fault) return fault.scope === "all" || fault.group !== "random" ? fault : { ...fault, group };
@@ -138,7 +141,7 @@ class Mix {
   readonly #choices: readonly Choice[];
   readonly #inside: Surroundings["inside"];
   readonly #freeAt = new Map<number, number>();
-  /** When each disturbance ends that has begun. */
+  /** The end times of all placed disturbances. */
   readonly #ends: number[] = [];
   #drawn = 0;
 
@@ -173,14 +176,14 @@ class Mix {
     return faults.toSorted((one, other) => one.at_ms - other.at_ms);
   }
 
-  /** One of those that have been left alone the longest. */
+  /** Picks one of the groups that were undisturbed the longest. */
   #restedGroup(): number {
     const groups = this.#limits.groups.map(({ group }) => ({ group, freeMs: this.#freeAt.get(group) ?? 0 }));
     const leastMs = Math.min(...groups.map(({ freeMs }) => freeMs));
     return this.#random.pick(groups.filter(({ freeMs }) => freeMs === leastMs)).group;
   }
 
-  /** `group`: the one that "random" means. */
+  /** Draws a disturbance. `group` replaces "random". */
   #draw(forMs: number, group: number): Drawn {
     const { item, where } = pickOf(this.#choices, this.#random);
     this.#drawn += 1;
@@ -200,14 +203,14 @@ class Mix {
     return this.#ends.filter((endMs) => endMs > atMs).length;
   }
 
-  /** When its groups have had their rest and fewer than `atOnce` others are on. */
+  /** The first time at which its groups have rested and fewer than `atOnce` others are active. */
   #earliest({ groups }: Drawn, cursorMs: number, atOnce: number): number {
     const startMs = Math.max(cursorMs, ...[...groups].map((group) => this.#freeAt.get(group) ?? 0));
     const on = this.#ends.filter((endMs) => endMs > startMs).toSorted((one, other) => one - other);
     return on.length < atOnce ? startMs : (on[on.length - atOnce] ?? startMs);
   }
 
-  /** Half of the time, if there is one that may be on at once with the first in its group, and no longer than it. */
+  /** Half of the time, tries to draw a second fault that fits within the first, in its group. */
   #follower(first: Drawn): Drawn | null {
     const [only, ...more] = first.faults;
     if (only === undefined || more.length > 0 || !this.#random.chance(0.5)) return null;
@@ -243,11 +246,11 @@ export const mix = defineComposition(
     at_ms: start,
     until_ms: v.exactOptional(v.pipe(number(1), v.description("Default: the end of the load."))),
     for_ms: optional.for_ms,
-    at_once: v.exactOptional(v.pipe(whole(1), v.description("So many faults may overlap. Default: 1."))),
+    at_once: v.exactOptional(v.pipe(whole(1), v.description("How many faults may overlap. Default: 1."))),
   },
   {
     description:
-      "From `at_ms` to `until_ms` (or for `for_ms`, or to the end of the load) faults and compositions of the list come again and again, each as likely as its `weight`. They say no `at_ms`; one without a `for_ms` lasts as long as is drawn. Groups get the rest that the rules ask for. With `at_once` (1 where it is not given) so many may be on together: of different groups, or in one group cut or slow links with stopped processes or wrong clocks.",
+      "Draws items of the list repeatedly, by `weight`. It runs from `at_ms` to `until_ms`, or for `for_ms`, or to the end of the load. Items have no `at_ms`, and a missing `for_ms` is drawn. Groups get the gaps that the rules require. Up to `at_once` faults (default 1) may overlap in different groups. In one group, a link fault may overlap a process or clock fault.",
     example: {
       composition: "mix",
       of: [
@@ -265,9 +268,9 @@ export const mix = defineComposition(
       if (untilMs !== null && untilMs <= atMs) throw new Error(`${where}.until_ms: expected a time after at_ms`);
       const choices = choicesOf(fields.of, where);
       for (const [index, { item, where }] of choices.entries()) {
-        if (item["at_ms"] !== undefined) throw new Error(`${where}.at_ms: the mix draws when`);
+        if (item["at_ms"] !== undefined) throw new Error(`${where}.at_ms: the mix draws the start times`);
         if (item["composition"] === "mix")
-          throw new Error(`${where}: a mix holds no other mix: put its list into this one`);
+          throw new Error(`${where}: a mix cannot contain another mix: merge the two lists`);
         singleFaults(timed(item, 0, 1_000_000), where, String(index), { drawing, inside });
       }
       if (drawing === null || drawing.limits.groups.length === 0) return [];

@@ -1,5 +1,5 @@
-// What goes wrong. Faults are data; this room draws schedules of them from a seed, checks them, compiles each into calls of a
-// cluster's capabilities, and confirms at the target that it took hold and that it healed.
+// Faults are data. This folder draws and checks schedules, injects each fault through a cluster's
+// capabilities, and confirms its start and end at the target.
 export * from "./check-schedule.js";
 export type { ClientControl, ClientCounts, ClientTrouble } from "./client-control.js";
 export { planFault } from "./compile.js";

@@ -1,4 +1,4 @@
-// Shows on real containers behind the real Toxiproxy that faults are confirmed at their targets and lies are not.
+// Runs the executor's cases on containers behind the real Toxiproxy.
 import { createDockerCluster } from "../docker/index.js";
 import { describeWithDocker } from "../docker/testing/require-docker.js";
 import { isNightly } from "../test/testing/cases.js";

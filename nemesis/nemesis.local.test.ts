@@ -1,4 +1,4 @@
-// Shows on real processes and sockets behind the built-in proxy that each fault is confirmed at its target and each lie is not.
+// Runs the executor's cases on real processes behind the built-in proxy.
 import { createLocalCluster } from "../local/index.js";
 import { executorCases } from "./testing/executor-cases.js";
 

@@ -1,6 +1,5 @@
-// Shows that the executor believes only what it sees at the target: against an honest cluster each fault goes through its four
-// stages; against a cluster that answers calls and does nothing, or does it elsewhere, nothing is ever confirmed. The cluster
-// is a model in virtual time, so that time-outs cost nothing and every run is the same.
+// The executor trusts only what it observes. On an honest cluster each fault passes its four
+// stages; on a lying cluster nothing is confirmed. The cluster is a model in virtual time.
 import { describe, expect, test } from "vitest";
 import { nodeNames, type NodeName, type SystemTiming } from "../cluster/index.js";
 import { createRandom } from "../history/index.js";
@@ -143,7 +142,7 @@ describe("where some links are never used", () => {
     expect(await time.drive(nemesis.finalHeal(never))).toMatchObject(whole);
   });
 
-  test("a heal of them that was skipped is not confirmed where connections are refused", async () => {
+  test("a skipped heal is not confirmed while they refuse connections", async () => {
     const lies: Lies = { unused, ignores: ["heal"] };
     const { time, nemesis, stages } = setUp([cut(unused, "reset")], { lies });
     await time.drive(nemesis.run(never));
@@ -188,7 +187,7 @@ describe("against an honest cluster", () => {
     expect(silent).toBeLessThan(asPlanned + 1_600);
   });
 
-  test("a role means who played it when its series began, whoever leads by then", async () => {
+  test("a role keeps its node for the whole series, even if the leader changes", async () => {
     const pause = (role: string, at_ms: number, series: string): Fault => ({
       kind: "pause",
       target: { by: "name", nodes: [role] },
@@ -208,7 +207,7 @@ describe("against an honest cluster", () => {
     expect(struck).toEqual([[n1], [n1], [n2]]);
   });
 
-  test("a series strikes again whom it struck first, whoever leads by then", async () => {
+  test("a series keeps its first targets, even if the leader changes", async () => {
     const loop = (at_ms: number, series: string | null): Fault => ({
       kind: "kill",
       target: { by: "leader", group: 0 },
@@ -343,7 +342,7 @@ describe("against a cluster that lies", () => {
     },
   );
 
-  test("a pause in name only is not confirmed, for CPU time goes on", async () => {
+  test("a pause is not confirmed while CPU time grows", async () => {
     const { time, nemesis, stages } = setUp([everyKind.find(([name]) => name === "pause")?.[1] ?? partition("drop")], {
       lies: { pausesInNameOnly: true },
     });
@@ -363,7 +362,7 @@ describe("against a cluster that lies", () => {
     });
   });
 
-  test("a call that fails is told in the evidence", async () => {
+  test("a failed call appears in the evidence", async () => {
     const { time, nemesis, stage } = setUp([partition("drop")], { lies: { rejects: ["cut"] } });
     await time.drive(nemesis.run(never));
     expect(stage("unconfirmed").evidence).toMatchObject({ error: "cut was refused" });
@@ -383,7 +382,7 @@ describe("damage to disks", () => {
     const { time, nemesis, stages, cluster } = setUp([flip("n2", 1_000)], { lies: { refusesDamage: true } });
     await time.drive(nemesis.run(never));
     expect(stages()).toEqual(fourStages);
-    // One that is down and was not damaged is started again, and owes what all others do.
+    // An undamaged node that is down is restarted, and must serve like the others.
     cluster.crash(n4);
     expect(await time.drive(nemesis.finalHeal(never))).toEqual({
       healed: true,
@@ -393,7 +392,7 @@ describe("damage to disks", () => {
     });
   });
 
-  test("a node that starts on its damaged disk is left out of nothing", async () => {
+  test("a node that starts on its damaged disk is not excused", async () => {
     const { time, nemesis, stages } = setUp([flip("n2", 1_000)]);
     await time.drive(nemesis.run(never));
     expect(stages()).toEqual(fourStages);
@@ -409,7 +408,7 @@ describe("damage to disks", () => {
     expect(time.nowMs() - beforeMs).toBeGreaterThanOrEqual(5_000);
   });
 
-  test("damage that could not be done is not confirmed, and the node owes what all others do", async () => {
+  test("failed damage is not confirmed, and the node must serve like the others", async () => {
     const { time, nemesis, stages, stage } = setUp([flip("n2", 1_000)], { lies: { emptyDisks: true } });
     await time.drive(nemesis.run(never));
     expect(stages().slice(0, 2)).toEqual(["0 requested", "0 unconfirmed"]);
@@ -471,7 +470,7 @@ describe("targets", () => {
 });
 
 describe("when it is interrupted", () => {
-  test("what is on is healed at once, and what had not begun is void", async () => {
+  test("active faults are healed at once, and pending ones are void", async () => {
     const stop = new AbortController();
     const second: Fault = { ...partition("drop"), at_ms: 60_000 };
     const { time, nemesis, cluster, stages, stage } = setUp([{ ...partition("stall"), for_ms: 30_000 }, second]);
@@ -482,7 +481,7 @@ describe("when it is interrupted", () => {
     expect(cluster.whole()).toBe(true);
   });
 
-  test("a confirmation under way comes to its end", async () => {
+  test("a running confirmation finishes", async () => {
     const stop = new AbortController();
     const { time, nemesis, stages } = setUp([partition("stall")]);
     time.at(1_050, () => stop.abort());
@@ -490,7 +489,7 @@ describe("when it is interrupted", () => {
     expect(stages()).toEqual(fourStages);
   });
 
-  test("the final heal alone heals what a run left on, and starts what crashed", async () => {
+  test("the final heal ends leftover faults and starts crashed nodes", async () => {
     const { time, nemesis, cluster, stages } = setUp([{ ...partition("stall"), for_ms: 100_000 }]);
     void nemesis.run(never);
     await time.drive(time.delay(3_000, never));
@@ -512,7 +511,7 @@ describe("when it is interrupted", () => {
     });
   });
 
-  test("the final heal starts a node again that ends once more after its start", async () => {
+  test("the final heal restarts a node that exits again", async () => {
     const { time, nemesis, cluster } = setUp([], { lies: { bootMs: 1_000 } });
     cluster.crash(n1);
     time.at(300, () => cluster.crash(n1));

@@ -1,5 +1,5 @@
-// The executor: carries a schedule out on a cluster and confirms each step at the target. What happens when is decided by the
-// timetable, what is done to whom by `compile.ts`, and what counts as seen by each action's watchers.
+// Executes a schedule on a cluster and confirms each step. The timetable decides when a fault
+// starts, `compile.ts` resolves its targets, and each action's watchers judge the evidence.
 import { linkName, type Cluster, type DirectedLink, type NodeName } from "../cluster/index.js";
 import { fieldOf, type FaultStage, type JsonValue } from "../history/index.js";
 import { bringBack } from "./bring-back.js";
@@ -18,7 +18,7 @@ import {
   type NemesisOptions,
   type RefusedNode,
 } from "./contract.js";
-import { ableToAll, callTimeoutMs, NodeControl } from "./node-control.js";
+import { withAllCapabilities, callTimeoutMs, NodeControl } from "./node-control.js";
 import { delayWithTimer } from "./delay.js";
 import { rulesOf, type Fault, type FaultAction } from "./faults/index.js";
 import { groupsDisturbed } from "./groups.js";
@@ -28,12 +28,12 @@ import { deliveredSince, type Sight, type Watcher } from "./watcher.js";
 import { onLinks, watchUsed } from "./unused-links.js";
 import type { ClusterView } from "./view.js";
 
-/** Between two looks at the load: many operations take hardly longer. */
+/** How often the load is polled. Many operations take hardly longer. */
 const loadPollMs = 1;
 
 const asError = (error: unknown): Error => (error instanceof Error ? error : new Error(String(error)));
 
-/** A fault that was asked for and is not over. */
+/** A fault that was requested and is not over. */
 interface OpenFault {
   readonly fault: number;
   readonly spec: Fault;
@@ -59,7 +59,7 @@ class Executor implements Nemesis {
   readonly #touched = new Map<string, DirectedLink>();
   readonly #control: NodeControl;
   readonly #planner: Planner;
-  /** The history cannot be written, or a bug of ours: the schedule stops, what is on is healed, `run` rejects. */
+  /** A failed history write, or a bug. The schedule stops, faults are healed, `run` rejects. */
   #failure: Error | null = null;
   #originMs = 0;
   /** Ends the present wait of the schedule's loop. */
@@ -67,7 +67,7 @@ class Executor implements Nemesis {
 
   constructor(options: NemesisOptions) {
     this.#options = options;
-    this.#cluster = ableToAll(options.cluster);
+    this.#cluster = withAllCapabilities(options.cluster);
     this.#limits = { ...defaultNemesisLimits, ...options.limits };
     this.#nowMs = options.nowMs ?? (() => performance.now());
     this.#delay = options.delay ?? delayWithTimer;
@@ -125,11 +125,11 @@ class Executor implements Nemesis {
     return this.#nowMs() - this.#originMs;
   }
 
-  /** Until a time of the schedule, or until something wakes the loop. */
+  /** Sleeps until a time of the schedule, or until a task wakes the loop. */
   async #sleep(untilMs: number | null): Promise<void> {
     const waking = new AbortController();
     this.#wake = () => waking.abort();
-    // Without a time only a task can wake the loop; the hour is a bound, not a plan.
+    // Without a time only a task wakes the loop. The hour is just an upper bound.
     await this.#delay(untilMs === null ? 3_600_000 : untilMs - this.#sinceStartMs(), waking.signal);
   }
 
@@ -137,7 +137,7 @@ class Executor implements Nemesis {
     try {
       this.#options.record({ type: "fault", ...event });
     } catch (error) {
-      // A history that cannot be written must not keep us from healing: the schedule stops, `run` rejects at its end.
+      // A failed write must not prevent healing, so `run` rejects only at its end.
       this.#failure ??= asError(error);
     }
   }
@@ -159,7 +159,7 @@ class Executor implements Nemesis {
     return spec;
   }
 
-  /** From due to confirmed on (or given up). */
+  /** Starts a due fault and waits for its confirmation. */
   async #begin(index: number, signal: AbortSignal): Promise<void> {
     const planned = await this.#resolve(index, signal);
     if (planned.type === "void") {
@@ -174,8 +174,8 @@ class Executor implements Nemesis {
     this.#open.set(index, open);
     for (const link of linksOf(action)) this.#touched.set(linkName(link), link);
     this.#recordStage(open, "requested", null);
-    const problem = await this.#call("the fault", () => this.#control.begin(action));
     const rules = rulesOf(action);
+    const problem = await this.#call("the fault", () => rules.begin(action, this.#cluster, this.#control));
     const watched = await this.#confirm(
       this.#watchLinks(action, false, (some) => rules.watchOn(some, this.#seen(before))),
       new AbortController().signal,
@@ -193,7 +193,7 @@ class Executor implements Nemesis {
     });
   }
 
-  /** Waits a bounded time for a target that may still come to be. */
+  /** Plans a fault, and waits a bounded time for a missing target. */
   async #resolve(index: number, signal: AbortSignal): Promise<PlannedFault> {
     const giveUpMs = this.#nowMs() + this.#limits.resolveMs;
     for (;;) {
@@ -246,7 +246,7 @@ class Executor implements Nemesis {
     return { before, last, observationMs: this.#limits.observationMs, rolledBack: this.#control.rolledBack };
   }
 
-  /** A call that fails or hangs is evidence, not an end: what counts is what is seen afterwards. */
+  /** Returns the error of a failed or hung call as evidence. Only observation confirms a fault. */
   async #call(what: string, action: () => Promise<unknown>): Promise<string | null> {
     try {
       await bounded(action(), callTimeoutMs + this.#limits.stopMs, what);
@@ -256,7 +256,7 @@ class Executor implements Nemesis {
     }
   }
 
-  /** `patienceMs`: how long the system may take for what is waited for. */
+  /** Waits for a confirmation. `patienceMs` extends the limit for a slow system. */
   #confirm(watcher: Watcher, signal: AbortSignal, patienceMs = 0): Promise<Sight> {
     return confirm(watcher, this.#observer, this.#patience, Math.max(this.#limits.confirmMs, patienceMs), signal);
   }
@@ -268,20 +268,20 @@ class Executor implements Nemesis {
     return watchUsed(action.links, (links) => watch(onLinks(action, links)), { unusedMs, healed });
   }
 
-  /** From heal requested to confirmed off (or given up). */
+  /** Heals a fault and waits for its confirmation. */
   async #heal(index: number, loading: AbortSignal): Promise<void> {
     const open = this.#open.get(index);
     if (open !== undefined) {
       const { spec, stage, calledBefore, action } = open;
-      // Where all clients wait for a group that is down, nobody calls anything while a short fault of another group acts. What comes and
-      // goes is short on purpose, and counts as a whole.
+      // If all clients wait for another group that is down, a short fault may see no calls, so
+      // prolong it. The faults of a series are short on purpose, and count as one.
       if (stage === "confirmed-on" && spec.series === undefined)
         await this.#untilLoad(
           (load) => load.called() - calledBefore >= load.leastCalled,
           this.#limits.prolongMs,
           loading,
         );
-      // Nobody answers clients any more where the load has ended before its time.
+      // Clients get no more answers if the load ended early.
       await this.#healOpen(open, rulesOf(action).endsWithLoad === true ? loading : new AbortController().signal);
     }
     this.#timetable.update({ type: "over", fault: index, nowMs: this.#sinceStartMs() });
@@ -291,8 +291,8 @@ class Executor implements Nemesis {
     const beforeHeal = await this.#observer.look(looksBefore(open.action));
     open.stage = "heal-requested";
     this.#recordStage(open, "heal-requested", null);
-    const problem = await this.#call("the heal", () => this.#control.end(open.action));
     const rules = rulesOf(open.action);
+    const problem = await this.#call("the heal", () => rules.end(open.action, this.#cluster, this.#control));
     const sight = await this.#confirm(
       this.#watchLinks(open.action, true, (some) => rules.watchOff(some, this.#seen(open.before), beforeHeal)),
       signal,
@@ -319,7 +319,7 @@ class Executor implements Nemesis {
     const { unusedMs } = this.#limits;
     const watcher = watchUsed(links, (some) => watchWhole(whole, some, beforeHeal), { unusedMs, healed: true });
     const seen = new AbortController();
-    const back = bringBack({ cluster: this.#cluster, nodes: whole, delay: this.#delay }, seen.signal);
+    const back = bringBack(this.#cluster, whole, this.#delay, seen.signal);
     const sight = await this.#confirm(watcher, signal, this.#limits.bootMs);
     seen.abort();
     await back;
@@ -330,7 +330,7 @@ class Executor implements Nemesis {
     return { healed: problems.length === 0, problems, linksHealed, refused };
   }
 
-  /** Of the nodes with damaged disks those that ended by themselves, or run and never get ready. All were started again before. */
+  /** Finds the nodes with damaged disks that exit or never get ready after their restart. */
   async #refused(): Promise<readonly RefusedNode[]> {
     const giveUpMs = this.#nowMs() + this.#limits.settleMs;
     const refused: RefusedNode[] = [];
@@ -359,7 +359,7 @@ class Executor implements Nemesis {
   }
 }
 
-/** What is looked at before an action begins, to compare with. */
+/** What to observe before an action begins, for comparison. */
 const looksBefore = (action: FaultAction): Looks =>
   rulesOf(action).looksBefore?.(action) ?? ("nodes" in action ? { processes: action.nodes } : { links: true });
 
@@ -372,7 +372,7 @@ function linksOf(action: FaultAction): readonly DirectedLink[] {
   return "links" in action ? action.links : [];
 }
 
-/** Every node of these runs and is ready, every touched link delivers; the evidence names only what does not. */
+/** Confirms that the nodes are ready and the links deliver. The evidence lists the exceptions. */
 function watchWhole(nodes: readonly NodeName[], links: readonly DirectedLink[], before: Sample): Watcher {
   const looks = { processes: nodes, ready: nodes, links: links.length > 0 };
   return {

@@ -1,5 +1,5 @@
-// Looking at targets: one sample is everything that was asked about at (nearly) one moment. Reads take time, so a sample says
-// when its reads began and ended, and whoever reasons about intervals uses the end that weakens the claim.
+// Samples targets. Reads take time, so a sample records when they began and ended. Code that
+// measures an interval must use the end that weakens its claim.
 import { messageOf } from "../history/index.js";
 import {
   linkName,
@@ -22,17 +22,17 @@ export interface Looks {
   readonly processes?: readonly NodeName[];
   readonly ready?: readonly NodeName[];
   readonly links?: boolean;
-  /** Nodes whose clocks are to be read, inside. */
+  /** Nodes that report their own clocks. */
   readonly clocks?: readonly NodeName[];
-  /** Nodes whose disks are tried, by how many bytes. */
+  /** Nodes that get a probe write, and its size. */
   readonly writes?: { readonly nodes: readonly NodeName[]; readonly bytes: number };
-  /** Packets of the links of which some are being dropped. */
+  /** Packet counters of the links with a drop rule. */
   readonly packets?: boolean;
-  /** Nodes whose disks are looked at. */
+  /** Nodes whose free disk space is read. */
   readonly disks?: readonly NodeName[];
   /** Stopped nodes whose files are read. */
   readonly files?: readonly NodeName[];
-  /** Nodes whose clients are looked at. */
+  /** Nodes whose client counters are read. */
   readonly clients?: readonly NodeName[];
   /** Fresh connection attempts: they cost the most, so they are asked for last. */
   readonly attempts?: readonly DirectedLink[];
@@ -43,19 +43,19 @@ export interface Sample {
   readonly endedMs: number;
   readonly processes: ReadonlyMap<NodeName, ProcessObservation>;
   readonly ready: ReadonlyMap<NodeName, boolean>;
-  /** Of those that are not ready: why not. */
+  /** The reason for each node that is not ready. */
   readonly notReady?: ReadonlyMap<NodeName, string>;
   readonly links: ReadonlyMap<string, LinkObservation>;
   readonly attempts: ReadonlyMap<string, "accepted" | "refused">;
-  /** What the nodes say of their own clocks. */
+  /** The clocks as the nodes report them. */
   readonly clocks?: ReadonlyMap<NodeName, NonNullable<NodeStatus["clock"]>>;
   readonly clients?: ReadonlyMap<NodeName, ClientCounts>;
   readonly disks?: ReadonlyMap<NodeName, DiskSpace>;
   readonly files?: ReadonlyMap<NodeName, DiskContents>;
   readonly writes?: ReadonlyMap<NodeName, WriteProbe>;
-  /** By the link's name. Absent: not looked at, or not to be read. */
+  /** By link name. Absent if not requested or unreadable. */
   readonly packets?: ReadonlyMap<string, PacketCounts>;
-  /** What could not be read, a sentence each. */
+  /** One sentence for each failed read. */
   readonly failures: readonly string[];
 }
 
@@ -63,9 +63,9 @@ export interface Observer {
   look(looks: Looks): Promise<Sample>;
 }
 
-/** Longest wait for one look at one thing. */
+/** Timeout of one read. */
 const lookTimeoutMs = 2_000;
-/** A disk that is tried while it is slow takes half a second by itself, and more where the node writes too. */
+/** A probe write on a slow disk takes half a second, and more if the node writes too. */
 const probeTimeoutMs = 6_000;
 
 /** Rejects when `promise` takes longer than `limitMs`; the late result is ignored. */
@@ -78,8 +78,8 @@ export function bounded<T>(promise: Promise<T>, limitMs: number, what: string): 
 }
 
 /**
- * Faults in different groups look at the links at the same time and one read covers all links: whoever asks while a read is
- * under way shares the next one, never the running one, which may have begun before its cut.
+ * Lets concurrent callers share a read. A caller that arrives during a read shares the next one,
+ * because the running read may have begun before its fault.
  */
 function shared<T>(read: () => Promise<T>): () => Promise<T> {
   let running: Promise<unknown> | null = null;
@@ -108,7 +108,7 @@ export function createObserver(
   return {
     async look(looks) {
       const failures: string[] = [];
-      /** What could be read, by name. What could not is a failure. */
+      /** Reads each name, and records errors in `failures`. */
       async function read<K extends string, T>(
         what: string,
         names: readonly K[] | undefined,
@@ -131,11 +131,11 @@ export function createObserver(
       const startedMs = nowMs();
       const [processes, reasons, clocks, packets, writes, disks, files, links, attempts] = await Promise.all([
         read("process", looks.processes, (node) => cluster.observeProcess(node)),
-        // A node that does not answer is not ready, which is no failure of the observer.
+        // A node that does not answer is not ready. That is not a failed read.
         Promise.all((looks.ready ?? []).map(async (node) => [node, await whyNotReady(status(node))] as const)),
         read("clock", looks.clocks, async (node) => {
           const { clock } = await status(node);
-          if (clock === undefined) throw new Error("its status does not tell what time it has");
+          if (clock === undefined) throw new Error("its status has no clock");
           return clock;
         }),
         read("packets", looks.packets === true ? ["links"] : [], () => cluster.observePackets()),

@@ -1,5 +1,4 @@
-// Shows that faults from a plan file are read as they stand or refused with the place that is wrong, and that the published
-// JSON Schema and the parser agree on both.
+// The parser and the JSON Schema accept and refuse the same faults, and errors name the field.
 import { readFileSync } from "node:fs";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { describe, expect, test } from "vitest";

@@ -1,5 +1,4 @@
-// Faults from outside (plan files, a workload's own schedule) are checked before anybody believes
-// them.
+// Validates faults from plan files and from a workload's own schedule.
 import * as v from "valibot";
 import { createRandom, type JsonValue } from "../history/index.js";
 import type { ScheduleLimits } from "./check-schedule.js";
@@ -8,7 +7,6 @@ import type { Surroundings } from "./composition.js";
 import { oneOf, read } from "./faults/fields.js";
 import { faultKinds, type Fault, type FaultKind } from "./faults/index.js";
 
-/** No schedule is longer. */
 const maxFaults = 10_000;
 
 function parseFault(value: JsonValue, where: string): Fault {
@@ -20,18 +18,18 @@ function parseFault(value: JsonValue, where: string): Fault {
   return read(faultKinds[kind].schema, value, where);
 }
 
-/** What decides what a schedule leaves to chance. */
+/** The inputs of random compositions. */
 export interface Drawing {
   readonly seed: number;
   readonly limits: ScheduleLimits;
 }
 
-/** No deeper does one composition stand in another. */
+/** Maximum nesting depth of compositions. */
 const mostNested = 5;
 
 function parseEntry(entry: JsonValue, where: string, label: string, drawing: Surroundings["drawing"], depth = 0) {
   if (!isComposition(entry)) return [parseFault(entry, where)];
-  if (depth > mostNested) throw new Error(`${where}: more than ${mostNested} compositions in one another`);
+  if (depth > mostNested) throw new Error(`${where}: more than ${mostNested} nested compositions`);
   const inside: Surroundings["inside"] = (value, innerWhere, innerLabel) =>
     parseEntry(value, innerWhere, `${label}.${innerLabel}`, drawing, depth + 1);
   const single = expandComposition(entry, where, label, { drawing, inside });
@@ -65,10 +63,7 @@ export function parseFaults(value: JsonValue, drawing?: Drawing): readonly Fault
   );
 }
 
-/**
- * The same before there is a seed: throws what `parseFaults` would of what stands there, and gives
- * the list back as it is.
- */
+/** Validates like `parseFaults` but needs no seed. Returns the list unchanged. */
 export function checkFaults(value: JsonValue): readonly JsonValue[] {
   parseEntries(value, () => null);
   return value as readonly JsonValue[];

@@ -1,9 +1,9 @@
-// Finds out what a fault does to whom in the cluster as it is now, or why it cannot be done. Pure.
+// Plans a fault's action in the cluster's current state, or gives the reason why it cannot. Pure.
 import { linkName, type DirectedLink, type NodeName } from "../cluster/index.js";
 import type { Random } from "../history/index.js";
 import type { FaultAction, Target } from "./faults/index.js";
 import { resolveTarget, type Resolved } from "./targets.js";
-import { linksBetween, type ClusterView } from "./view.js";
+import { linksBetween, uniqueLinks, type ClusterView } from "./view.js";
 
 export type PlannedFault =
   | { readonly type: "planned"; readonly targets: readonly string[]; readonly action: FaultAction }
@@ -15,9 +15,7 @@ const planned = (action: FaultAction): PlannedFault => ({
   action,
 });
 
-/**
- * Processes can only be stopped while they run; a target that is down already makes the fault void.
- */
+/** Plans a fault on running processes. A target that is down makes the fault void. */
 export function planProcessFault(
   nodes: Resolved<readonly NodeName[]>,
   view: ClusterView,
@@ -34,8 +32,8 @@ export function planProcessFault(
 }
 
 /**
- * What may be refused for good, or forgets what it acknowledged, stays a minority of each group:
- * with more lost no system has to serve, and nothing could be said of it.
+ * Plans disk damage, and keeps the harmed nodes a minority of each group. No system has to serve
+ * after losing more, so such a run would show nothing.
  */
 export function planDamage(
   nodes: Resolved<readonly NodeName[]>,
@@ -56,8 +54,7 @@ export function planDamage(
 }
 
 /**
- * Links are idle while an end is down, so that nothing could be seen of the fault; and a cut link
- * cannot be cut again.
+ * Plans a link fault. It is void if a link has another fault, or is idle because an end is down.
  */
 export function planLinkFault(
   links: readonly DirectedLink[],
@@ -77,7 +74,7 @@ export function planLinkFault(
 
 type Aimed = { readonly target: Target };
 
-/** For a definition's `plan`, like the next two: `actionOf` says what is done to the targets. */
+/** Builds a definition's `plan`, as do the next two. `actionOf` gives the action. */
 export const strikeNodes =
   <F extends Aimed>(actionOf: (fault: F) => (nodes: readonly NodeName[]) => FaultAction) =>
   (fault: F, view: ClusterView, random: Random): PlannedFault =>
@@ -99,11 +96,10 @@ export const strikeLinks =
     const links = nodes.value.flatMap((node) =>
       linksOf(node, view.groups.find((group) => group.members.includes(node))?.members ?? []),
     );
-    const once = new Map(links.map((link) => [linkName(link), link]));
-    return planLinkFault([...once.values()], view, (links) => actionOf(fault)(links, nodes.value));
+    return planLinkFault(uniqueLinks(links), view, (links) => actionOf(fault)(links, nodes.value));
   };
 
-/** Between a node and its group's other members, both ways. */
+/** The links between a node and its group's other members, both ways. */
 export const linksAround = (node: NodeName, members: readonly NodeName[]): readonly DirectedLink[] =>
   linksBetween([node], members);
 /** What a node sends to its group's other members. */

@@ -1,8 +1,8 @@
-// What runs under each preset must have had, and what a preset's faults cannot bring about.
+// Floors of test strength for presets, and the floors that each preset cannot reach.
 import { faultKinds, type Fault } from "./faults/index.js";
 import type { PresetName } from "./presets.js";
 
-/** What a run under a preset must have had to count as valid, beyond what every run must have; see `docs/test-strength.md`. */
+/** Extra floors that a valid run under a preset must reach; see `docs/test-strength.md`. */
 export const presetFloors = {
   exposing_read_share: 0.3,
   exposing_reads_near_faults: 50,
@@ -19,9 +19,9 @@ export type PresetFloor = keyof typeof presetFloors;
 
 const nothingIsBroken = "nothing is broken";
 const noLinkIsCut = "no link is cut";
-const mayBeOff = "each seed draws which faults are on at all, and those that unseat leaders may be off";
+const mayBeOff = "a seed may disable all faults that depose leaders";
 const onlyFollowers = "only followers are disturbed";
-/** Which of these floors a preset's faults cannot bring about, and why. */
+/** The floors that a preset's faults cannot reach, with the reason. */
 export const floorsBeyond: Readonly<Record<PresetName, Readonly<Partial<Record<PresetFloor, string>>>>> = {
   none: {
     exposing_reads_near_faults: nothingIsBroken,
@@ -39,7 +39,7 @@ export const floorsBeyond: Readonly<Record<PresetName, Readonly<Partial<Record<P
   partitions: {},
   links: {},
   crashes: {
-    sent_to_deposed: "a leader that was killed is not there to be asked",
+    sent_to_deposed: "a killed leader cannot receive requests",
     cut_links_proved: noLinkIsCut,
   },
   standard: {},
@@ -48,7 +48,7 @@ export const floorsBeyond: Readonly<Record<PresetName, Readonly<Partial<Record<P
   brutal: {},
 };
 
-/** Of a fault that lasts: its leader should not lead on. */
+/** Whether the fault should depose its group's leader. A glitch is too short for that. */
 export function unseatsLeader(fault: Fault): boolean {
   if (fault.glitch === true) return false;
   return faultKinds[fault.kind].unseatsLeader?.(fault) ?? false;

@@ -1,7 +1,7 @@
-// What presets are made of: cards, each of which draws one disturbance of one group for a place in
-// a schedule.
+// A preset is a deck of cards. Each card draws one disturbance of one group.
 import type { CapabilityName, CutMode, NodeName } from "../cluster/index.js";
 import type { Random } from "../history/index.js";
+import { confirmationMs } from "./check-schedule.js";
 import { moments, swizzled } from "./compositions.js";
 import { oneNode, type Role } from "./faults/definition.js";
 import { faultKinds, typicalKinds, type Fault, type FaultKind, type PartitionShape } from "./faults/index.js";
@@ -53,15 +53,12 @@ export interface Card {
   readonly presets: readonly PresetName[];
   /** Dealt in every schedule that has room; the others take turns. */
   readonly essential: boolean;
-  /** Played only as a group's last, where that has room for five. */
+  /** Played only as a group's last card, and only if the group has at least five. */
   readonly closing?: true;
-  /**
-   * Played as the last of one group, if it can: the election that another fault brings would mend
-   * what it leaves behind.
-   */
+  /** Played last in one group if possible, because a later election would repair its damage. */
   readonly late?: true;
   readonly kind: FaultKind;
-  /** Kinds that it plays besides. */
+  /** Other kinds that it plays. */
   readonly with?: readonly FaultKind[];
   /** What a cluster must be able to do besides what the kinds need. */
   readonly needs?: readonly CapabilityName[];
@@ -69,53 +66,44 @@ export interface Card {
 }
 
 type DistributiveOmit<T, K extends PropertyKey> = T extends unknown ? Omit<T, K> : never;
-/** A fault of which it is yet to be said when. */
+/** A fault without its times. */
 export type Timeless = DistributiveOmit<Fault, "at_ms" | "for_ms" | "glitch" | "series">;
-export type Mode = CutMode;
 
-/** One fault for as long as the place is. */
+/** One fault that fills the whole place. */
 const one =
   (fault: (group: number, random: Random) => Timeless): Card["draw"] =>
   ({ group, random, atMs, forMs }) => [{ ...fault(group, random), at_ms: atMs, for_ms: forMs }];
 
 const partition =
-  (shape: PartitionShape, mode: Mode) =>
+  (shape: PartitionShape, mode: CutMode) =>
   (group: number): Timeless => ({ kind: "partition", shape, mode, group, scope: "group" });
 
 /** One fault of the kind as its own file draws it. */
 const typical = (kind: FaultKind, by: "leader" | "follower" = "leader"): Card["draw"] =>
   one((group, random) => ({ kind, ...faultKinds[kind].typical?.(group, random, by) }) as Timeless);
 
-export const anyMode: readonly Mode[] = cutModes;
-const anyPartition = (shapes: readonly PartitionShape[], modes: readonly Mode[] = anyMode): Card["draw"] =>
+const anyPartition = (shapes: readonly PartitionShape[], modes: readonly CutMode[] = cutModes): Card["draw"] =>
   one((group, random) => partition(random.pick(shapes), random.pick(modes))(group));
 
-/**
- * What it takes, at the most likely, until a fault that comes again and again is confirmed on and
- * off each time.
- */
+/** Typical time to confirm the start and end of one repetition. */
 const repeatAllowanceMs = 900;
-/** A place leaves so much behind it for confirmations; a series may use it. */
-const placeAllowanceMs = 1_200;
 const mostRepeats = 5;
 
-/**
- * The same fault on and off, as often as the place has room for, at the targets of the first time.
- */
+/** Repeats one fault at the same targets, as often as fits into the place and its reserve. */
 export const again =
   (fault: (group: number, random: Random) => Timeless): Card["draw"] =>
   ({ group, random, atMs, forMs, series }) => {
     const [onMs, offMs] = [random.integer(150, 400), random.integer(150, 400)];
-    const room = Math.floor((forMs + placeAllowanceMs) / (onMs + offMs + repeatAllowanceMs));
+    const room = Math.floor((forMs + confirmationMs) / (onMs + offMs + repeatAllowanceMs));
     const timeless = fault(group, random);
     const times = Math.min(mostRepeats, Math.max(2, room));
     return moments(atMs, onMs, offMs, times).map((timed) => ({ ...timeless, ...timed, glitch: true, series }));
   };
 
 /**
- * A leader's links end and are there again before anybody asks for an election: what was under way
- * on them is lost, and whoever missed it has to notice by itself. Nothing follows, for another
- * fault could hide by an election that nobody did.
+ * Resets a leader's links too briefly for an election. Messages in flight are lost, and followers
+ * must notice that by themselves. No fault follows, because an election could hide that they did
+ * not.
  */
 const briefResets: Card["draw"] = ({ group, random, atMs, series }) =>
   moments(atMs, random.integer(5, 20), random.integer(400, 700), 3).map((timed) => ({
@@ -125,17 +113,14 @@ const briefResets: Card["draw"] = ({ group, random, atMs, series }) =>
     series,
   }));
 
-/**
- * The same where connections count their bytes: each carries a second's messages of a leader or
- * less, and its end takes some of them.
- */
+/** Loses messages like `briefResets`: a connection ends after at most a second of traffic. */
 const shortLives: Card["draw"] = one((group, random) => ({
   kind: "limit-data",
   target: { by: "leader", group },
   limit_bytes: random.integer(1_500, 2_500),
 }));
 
-/** Every member in turn, in a random order. */
+/** Restarts every member in turn, in random order. */
 const rollingRestart: Card["draw"] = ({ members, random, atMs, series }) => {
   const kind = random.pick(["kill", "terminate"] as const);
   const [onMs, offMs] = [random.integer(100, 300), random.integer(100, 300)];
@@ -147,14 +132,14 @@ const rollingRestart: Card["draw"] = ({ members, random, atMs, series }) => {
 };
 
 /**
- * Two members are cut off one after the other and come back in a drawn order: between the two
- * moments a group of three has no majority.
+ * Cuts off two members one after the other, and reconnects them in random order. A group of three
+ * has no majority while both are cut off.
  */
 const swizzle: Card["draw"] = ({ members, random, atMs, forMs }) => {
   const nodes = random.shuffle(members).slice(0, 2);
   const stepMs = Math.floor(forMs / 5);
   return swizzled({
-    mode: random.pick(anyMode),
+    mode: random.pick(cutModes),
     among: members,
     nodes,
     release: random.shuffle(nodes),
@@ -188,8 +173,8 @@ const crashes = ["standard", "crashes"] as const;
 
 /**
  * Most bugs show when a leader is cut off, paused or killed, so `standard` deals these cards first.
- * `stall` delivers late what a deposed leader sent or was sent; with `drop` it believes in itself
- * the longest. Schedules depend on the order of the cards.
+ * `stall` delivers a deposed leader's messages late. With `drop` it takes longest to notice that it
+ * is deposed. Schedules depend on the order of the cards.
  */
 const dealt: readonly Card[] = [
   always(cuts, "partition", one(partition("isolate-leader", "stall")), { late: true }),
@@ -199,7 +184,7 @@ const dealt: readonly Card[] = [
   sometimes(
     cuts,
     "partition",
-    one((group, random) => partition("majorities-ring", random.pick(anyMode))(group)),
+    one((group, random) => partition("majorities-ring", random.pick(cutModes))(group)),
   ),
   sometimes(cuts, "partition", anyPartition(["one-way-in", "one-way-out"])),
   always(crashes, "kill", strike("kill", "leader")),
@@ -210,16 +195,14 @@ const dealt: readonly Card[] = [
   always(["standard"], "partition", leftBehind, { with: ["kill"] }),
   always(["standard"], "partition", twoElections, { with: ["pause", "kill"] }),
   always(["standard"], "partition", restartsAfterPromise, { with: ["kill"] }),
-  // A slow link makes clients ask twice while both attempts come through: nothing else tries
-  // deduplication so hard.
+  // On a slow link clients retry and both attempts arrive: the hardest test of deduplication.
   always(["standard"], "latency", slowAndCutShort, { with: ["limit-data"], needs: ["count-lost-bytes"] }),
   sometimes(["standard"], "latency", slowAndRestarted, { with: ["kill"], needs: ["count-lost-bytes"] }),
   sometimes(["standard"], "partition", briefResets, { closing: true }),
   sometimes(["standard"], "limit-data", shortLives, { closing: true }),
   sometimes(["standard"], "latency", (place) => typical("latency", place.random.pick(oneNode))(place)),
 
-  // A black hole in one direction is where a leader is believed by some only; what is slow or
-  // narrow fills buffers and queues.
+  // With a one-way cut only some nodes follow the leader. Slow or narrow links fill buffers.
   always(["links"], "partition", anyPartition(["one-way-out"], ["drop", "stall"])),
   always(["links"], "partition", anyPartition(["one-way-in"], ["drop", "stall"])),
   always(["links"], "partition", swizzle),
@@ -243,7 +226,7 @@ const dealt: readonly Card[] = [
   always(
     ["brutal"],
     "partition",
-    again((group, random) => partition("isolate-leader", random.pick(anyMode))(group)),
+    again((group, random) => partition("isolate-leader", random.pick(cutModes))(group)),
   ),
   always(
     ["brutal"],
@@ -265,13 +248,10 @@ const dealt: readonly Card[] = [
 
 export const kindsOf = (card: Card): readonly FaultKind[] => [card.kind, ...(card.with ?? [])];
 
-/** Cards of these take a group's majority, or would only double others. */
+/** The cards of these presets take a group's majority, or duplicate other cards. */
 const notByKind: readonly PresetName[] = ["gentle", "brutal", "links", "elections"];
 
-/**
- * Cards that are played when kinds are asked for by name: those of presets in which no group loses
- * its majority.
- */
+/** Whether the card is played when these kinds are requested by name. */
 export const ofKind = (card: Card, kinds: readonly FaultKind[]): boolean =>
   kindsOf(card).every((kind) => kinds.includes(kind)) &&
   (card.presets.length === 0 || card.presets.some((name) => !notByKind.includes(name)));

@@ -1,5 +1,4 @@
-// Shows that a role is read back from its name, that a cast gives every member of a group one role and the leader the first, and that a
-// fault means the nodes of its cast and keeps what it says of others. Pure.
+// Tests how roles are parsed, assigned to nodes and replaced in faults.
 import { describe, expect, test } from "vitest";
 import { nodeName, nodeNames } from "../cluster/index.js";
 import { createRandom } from "../history/index.js";
@@ -19,7 +18,7 @@ const cut: Fault = {
 };
 const kill: Fault = { kind: "kill", target: { by: "name", nodes: ["role-1-of-1", "n6"] }, ...timed };
 
-test("a role is read back from its name, and no node's name is one", () => {
+test("a role's name parses, and a node's name does not", () => {
   for (const role of [
     { group: 0, place: 1 },
     { group: 12, place: 5 },
@@ -28,7 +27,7 @@ test("a role is read back from its name, and no node's name is one", () => {
   for (const name of ["n1", "role-0-of-1", "role-1-of", "role-1-of-1-2", "leader"]) expect(roleOf(name)).toBeNull();
 });
 
-test("every member plays one role, the leader the first, and the others what the seed draws", () => {
+test("the leader gets the first role, and the seed assigns the others", () => {
   const casts = Array.from({ length: 20 }, (_, seed) => castRoles(layout, nodeName("n2"), createRandom(seed, "roles")));
   for (const cast of casts) {
     expect(cast.get("role-1-of-1")).toBe("n2");

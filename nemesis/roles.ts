@@ -1,5 +1,5 @@
-// Roles: names that stand in a schedule for members of a group, where a sequence of faults depends on who leads when it begins. Role 1
-// is the leader at that moment, the others are drawn, and all faults of one series mean the same nodes by them, whoever leads later.
+// Roles name the members of a group in a sequence of faults. Role 1 is the leader when the sequence
+// begins; the others are drawn. A role means the same node for the whole series.
 import type { GroupLayout, NodeName } from "../cluster/index.js";
 import type { Random } from "../history/index.js";
 import type { Fault } from "./faults/index.js";
@@ -10,18 +10,18 @@ export interface Role {
   readonly place: number;
 }
 
-/** Who plays which role. */
+/** Maps each role to its node. */
 export type Cast = ReadonlyMap<string, NodeName>;
 
 export const roleName = ({ group, place }: Role): string => `role-${place}-of-${group}`;
 
-/** The role that a name is, or null where it is a node's. */
+/** Parses a role; null for the name of a node. */
 export function roleOf(name: string): Role | null {
   const [, place, group] = /^role-([1-9]\d*)-of-(\d+)$/.exec(name) ?? [];
   return place === undefined || group === undefined ? null : { group: Number(group), place: Number(place) };
 }
 
-/** The members of each group that a name, of a node or of a role, belongs to. */
+/** Whether a node or role belongs to the group. */
 export const isMember = (name: string, { group, members }: GroupLayout): boolean => {
   const role = roleOf(name);
   return role === null
@@ -29,7 +29,8 @@ export const isMember = (name: string, { group, members }: GroupLayout): boolean
     : role.group === group && role.place <= members.length;
 };
 
-function namesOf(fault: Fault): readonly string[] {
+/** The nodes and roles that a fault names. */
+export function namesOf(fault: Fault): readonly string[] {
   if ("links" in fault) return fault.links.flatMap((link) => link.split(">"));
   return "target" in fault && fault.target.by === "name" ? fault.target.nodes : [];
 }
@@ -48,7 +49,7 @@ export function castRoles({ group, members }: GroupLayout, leader: NodeName, ran
   return new Map([leader, ...others].map((node, index) => [roleName({ group, place: index + 1 }), node]));
 }
 
-/** The fault with nodes in the place of roles. */
+/** Replaces the roles in a fault with nodes. */
 export function played(fault: Fault, cast: Cast): Fault {
   const nodeOf = (name: string): string => cast.get(name) ?? name;
   if ("links" in fault) return { ...fault, links: fault.links.map((link) => link.split(">").map(nodeOf).join(">")) };

@@ -1,9 +1,7 @@
-// Shows on real processes that a node's disk goes back to an earlier copy of itself and the node comes back on it, confirmed from the files.
+// Runs the roll-back cases on real processes.
 import { test } from "vitest";
 import { createLocalCluster } from "../local/index.js";
 import { showNoRollBack, showRollBack } from "./testing/roll-back-cases.js";
 
-test("a disk is set back, read back as it was, and a system that survives that has lost nothing", () =>
-  showRollBack(createLocalCluster));
-test("a roll-back that was not done, or that let nothing be forgotten, is not confirmed", () =>
-  showNoRollBack(createLocalCluster));
+test("a disk is rolled back, and a system that survives this loses nothing", () => showRollBack(createLocalCluster));
+test("a roll-back that was skipped or changed nothing is not confirmed", () => showNoRollBack(createLocalCluster));

@@ -1,5 +1,5 @@
-// Shows that every schedule drawn obeys the rules that are checked on any schedule, that the seed alone decides it, that it is
-// rich enough to find the bugs it is made for, and that the check refuses what breaks a rule. Pure.
+// Drawn schedules obey the rules, depend only on the seed, and contain the faults that find bugs.
+// The check refuses schedules that break a rule.
 import { describe, expect, test } from "vitest";
 import { nodeNames, type Capabilities } from "../cluster/index.js";
 import { checkSchedule, type ScheduleLimits } from "./check-schedule.js";
@@ -109,7 +109,7 @@ describe("a drawn schedule", () => {
     expect(Math.max(...repeats)).toBeLessThanOrEqual(5);
   });
 
-  test("of preset links touches links alone, in each way that there is, and swizzles", () => {
+  test("of preset links has every link fault and no other", () => {
     const seen = new Set<string>();
     for (const seed of seeds)
       for (const fault of draw(seed, { preset: "links" }))
@@ -124,10 +124,10 @@ describe("a drawn schedule", () => {
       (fault) => fault.kind === "partition" && fault.shape === "custom",
     );
     const [first, second] = faults;
-    if (first === undefined || second === undefined) throw new Error("this seed swizzles nobody");
+    if (first === undefined || second === undefined) throw new Error("this seed has no swizzle");
     expect(second.at_ms).toBeGreaterThan(first.at_ms);
     expect(Math.min(first.at_ms + first.for_ms, second.at_ms + second.for_ms) - second.at_ms).toBeGreaterThan(500);
-    // The links of the second that the first one took already are left out.
+    // The second cut leaves out the links that the first already has.
     expect("links" in first && first.links).toHaveLength(4);
     expect("links" in second && second.links).toHaveLength(2);
   });
@@ -171,11 +171,11 @@ describe("a drawn schedule", () => {
 
   test("always cuts a leader off by stall and by drop, kills one and pauses one", () => {
     for (const seed of seeds) {
-      const texts = draw(seed).map((fault) => JSON.stringify(fault));
+      const serialised = draw(seed).map((fault) => JSON.stringify(fault));
       for (const part of ['"isolate-leader","mode":"stall"', '"isolate-leader","mode":"drop"'])
-        expect(texts.some((text) => text.includes(part))).toBe(true);
+        expect(serialised.some((text) => text.includes(part))).toBe(true);
       for (const kind of ["kill", "pause"])
-        expect(texts.some((text) => text.startsWith(`{"kind":"${kind}","target":{"by":"leader"`))).toBe(true);
+        expect(serialised.some((text) => text.startsWith(`{"kind":"${kind}","target":{"by":"leader"`))).toBe(true);
     }
   });
 
@@ -189,7 +189,7 @@ describe("a drawn schedule", () => {
     for (const kind of ["kill", "pause", "latency"]) expect(seen).toContain(kind);
   });
 
-  test("takes down a quorum of a group only where a sequence of faults does it while links are cut or slow", () => {
+  test("takes down a quorum only within a sequence, while links are cut or slow", () => {
     let sequences = 0;
     for (const seed of seeds) {
       const faults = draw(seed);
@@ -208,7 +208,7 @@ describe("a drawn schedule", () => {
     expect(sequences).toBeGreaterThan(seeds.length);
   });
 
-  test("with room for five in each group ends where a leader is cut off by stall in one and its connections are cut short in the other", () => {
+  test("with five places per group ends with a stalled leader in one and short connections in the other", () => {
     const ends = (seed: number, more: Partial<ScheduleInput>) =>
       [0, 1].map((group) => {
         const lane = draw(seed, { timeLimitMs: 30_000, ...more }).filter((fault) => {
@@ -263,7 +263,7 @@ describe("a drawn schedule", () => {
     expect(checkSchedule(killed, single)).toEqual([]);
   });
 
-  test("holds every kind that is named, or says why none would", () => {
+  test("contains every named kind, or says why it cannot", () => {
     const limits = limitsOf();
     const inPlansOnly = ["bit-flip", "truncate", "latent-error", "wipe-disk", "roll-back"];
     for (const { kind } of Object.values(faultKinds)) {
@@ -272,7 +272,7 @@ describe("a drawn schedule", () => {
       expect(checkSchedule(faults, limits)).toEqual([]);
       if (inPlansOnly.includes(kind)) {
         expect(faults).toEqual([]);
-        expect(why).toEqual([`${kind}: no schedule of it is drawn; it stands in a plan's own list of faults`]);
+        expect(why).toEqual([`${kind}: this kind is never drawn; list it under faults in a plan file`]);
       } else {
         expect(new Set(faults.map((fault) => fault.kind))).toEqual(new Set([kind]));
         expect(why).toEqual([]);
@@ -326,7 +326,7 @@ describe("the check", () => {
     expect(problems([kill, { ...cut, scope: "all", at_ms: 3_000 }])).toHaveLength(1);
   });
 
-  test("counts what a roll-back lets be forgotten to the time that it takes", () => {
+  test("adds forgets_ms to the length of a roll-back", () => {
     const back = (forgets_ms: number): Fault => ({
       ...kill,
       kind: "roll-back",
@@ -338,17 +338,14 @@ describe("the check", () => {
     expect(problems([back(501)])).toEqual(["faults[0] (roll-back): ends at 20001 ms, after the load (20000 ms)"]);
   });
 
-  test("refuses to empty a disk, or to set it back, in a run that fills disks: such a disk would be found again", () => {
+  test("refuses wipe-disk and roll-back in a run with disk-full", () => {
     const full: Fault = { ...kill, kind: "disk-full" };
     const wipe: Fault = { ...kill, kind: "wipe-disk", at_ms: 8_000 };
     const back: Fault = { ...kill, kind: "roll-back", forgets_ms: 500, at_ms: 8_000 };
-    const about = (faults: readonly Fault[]) => problems(faults).filter((problem) => problem.includes("same run"));
-    expect(about([full, wipe])).toEqual([
-      "faults[1] (wipe-disk): a disk that disk-full can fill is not emptied in the same run",
-    ]);
-    expect(about([full, back])).toEqual([
-      "faults[1] (roll-back): a disk that disk-full can fill is not set back in the same run",
-    ]);
+    const about = (faults: readonly Fault[]) =>
+      problems(faults).filter((problem) => problem.includes("disk-full cannot"));
+    expect(about([full, wipe])).toEqual(["faults[1] (wipe-disk): a run with disk-full cannot wipe disks"]);
+    expect(about([full, back])).toEqual(["faults[1] (roll-back): a run with disk-full cannot roll disks back"]);
     expect([...about([full]), ...about([wipe]), ...about([back])]).toEqual([]);
   });
 

@@ -1,7 +1,12 @@
-// Drawing a schedule from a seed. Every knob of a schedule is drawn in `drawSchedule` and the functions below it, from one
-// stream of the seed, so that a seed says all.
+// Draws a schedule. All choices come from one random stream, so the seed determines the schedule.
 import { createRandom, type Random } from "../history/index.js";
-import { shortestFaultMs, shortestGapMs, type ScheduleLimits } from "./check-schedule.js";
+import {
+  confirmationMs,
+  lastFaultBeforeEndMs,
+  shortestFaultMs,
+  shortestGapMs,
+  type ScheduleLimits,
+} from "./check-schedule.js";
 import { faultKinds, touchesLinks, type Fault, type FaultKind } from "./faults/index.js";
 import { cards, kindsOf, ofKind, type Card, type PresetName } from "./presets.js";
 import { drawFeatures, namedFeatures, variedCards, variedKinds } from "./varied.js";
@@ -13,7 +18,7 @@ export interface ScheduleInput extends ScheduleLimits {
   readonly kinds?: readonly FaultKind[];
 }
 
-/** The needs of a drawn fault depend on its mode; a kind is able when every mode that it may draw can be done: null. */
+/** Why the cluster cannot run some mode of the kind; null if it can run all. */
 function whyUnable(kind: FaultKind, { capabilities, peerAddressing }: ScheduleLimits): string | null {
   const reasons = faultKinds[kind].needs.flatMap((name) => {
     const capability = capabilities[name];
@@ -21,7 +26,7 @@ function whyUnable(kind: FaultKind, { capabilities, peerAddressing }: ScheduleLi
   });
   if (reasons.length > 0) return `the cluster cannot do it: ${[...new Set(reasons)].join("; ")}`;
   return touchesLinks(kind) && peerAddressing === "shared"
-    ? "the system's nodes share one address per peer, so a link of one node alone cannot be touched"
+    ? "the system's nodes share one address per peer, so faults cannot target a single link"
     : null;
 }
 
@@ -29,20 +34,20 @@ const isAble = (kind: FaultKind, limits: ScheduleLimits): boolean => whyUnable(k
 
 const hasCard = (kind: FaultKind): boolean => cards.some((card) => ofKind(card, [kind]));
 
-/** Why kinds that somebody asks for by name would be missing in every schedule, a sentence each: without them a run shows nothing of them. */
+/** Returns one sentence for each requested kind that no schedule would contain. */
 export function whyNotDrawn(kinds: readonly FaultKind[], limits: ScheduleLimits): readonly string[] {
   return kinds.flatMap((kind) => {
     const unable = whyUnable(kind, limits);
     if (unable !== null) return [`${kind}: ${unable}`];
     return hasCard(kind) || variedKinds.includes(kind)
       ? []
-      : [`${kind}: no schedule of it is drawn; it stands in a plan's own list of faults`];
+      : [`${kind}: this kind is never drawn; list it under faults in a plan file`];
   });
 }
 
 /**
- * Kinds that somebody names and no card of the preset has (`--nemesis terminate`) come from the other presets' cards, and those that no card
- * has from `varied`.
+ * Builds the deck. A requested kind (`--nemesis terminate`) takes its cards from other presets, or
+ * from `varied` if no preset has one.
  */
 function deckOf(input: ScheduleInput, random: Random): readonly Card[] {
   const { kinds, preset } = input;
@@ -60,7 +65,7 @@ function deckOf(input: ScheduleInput, random: Random): readonly Card[] {
   return [...played, ...variedCards(namedFeatures(random, others))];
 }
 
-/** Cards in the order they are played: each hand holds the essential ones and some of the others, shuffled. */
+/** Deals `count` cards. Each hand has the essential cards and some others, shuffled. */
 function deal(deck: readonly Card[], count: number, random: Random): Card[] {
   const played: Card[] = [];
   const essential = deck.filter((card) => card.essential);
@@ -80,17 +85,13 @@ function deal(deck: readonly Card[], count: number, random: Random): Card[] {
   return played;
 }
 
-/** A calm second of load before the first fault, so that leaders are known and every key has been written. */
+/** Load before the first fault, so that leaders are known and every key has been written. */
 const firstFaultAfterMs = 800;
-/** What one fault may take beyond its own length to be confirmed on and off without pushing the next one back. */
-const confirmationAllowanceMs = 1_200;
-/** Load goes on this long after the last fault, so that its end is seen under load. */
-const lastFaultBeforeEndMs = 600;
 
-/** Now and then a lane of more than four goes without its last fault, so that the others get longer and farther apart. */
+/** Chance that a lane of more than four faults drops one, which gives the others more time. */
 const sparseLane = 0.3;
 
-/** A group with fewer faults has none to spare for the last. */
+/** A group needs this many faults to get a closing card. */
 const leastForClosing = 5;
 
 interface Slot {
@@ -99,14 +100,14 @@ interface Slot {
 }
 
 /**
- * One lane's places in time: as many as fit, the spare time strewn at random over its beginning, the lengths and the gaps. The
- * beginnings of lanes are staggered, so that groups are not all disturbed in step.
+ * Draws as many places as fit into one lane. Spare time goes at random to its start, the lengths
+ * and the gaps. Lanes are staggered, so that groups are not disturbed in step.
  */
 function drawPlaces(input: ScheduleInput, lane: number, lanes: number, random: Random): readonly Slot[] {
   // A leader that is back before another one leads was never deposed.
   const faultMs = Math.max(shortestFaultMs(input), 2 * input.electionTimeoutMs);
   const gapMs = shortestGapMs(input);
-  const slotMs = faultMs + confirmationAllowanceMs + gapMs;
+  const slotMs = faultMs + confirmationMs + gapMs;
   // The last slot needs no gap behind it.
   const roomMs = input.timeLimitMs - firstFaultAfterMs - lastFaultBeforeEndMs + gapMs;
   const fitting = Math.max(0, Math.floor(roomMs / slotMs));
@@ -118,7 +119,7 @@ function drawPlaces(input: ScheduleInput, lane: number, lanes: number, random: R
   let atMs = firstFaultAfterMs + offsetMs;
   const places: Slot[] = [];
   for (let place = 0; place < count; place += 1) {
-    // At most a fair share each time, so that early places do not eat everything; whole milliseconds.
+    // Take at most a fair share, so that early places leave time for later ones.
     const take = (): number => {
       const shareMs = Math.floor(spareMs / (count - place));
       const takenMs = random.integer(0, shareMs);
@@ -127,15 +128,15 @@ function drawPlaces(input: ScheduleInput, lane: number, lanes: number, random: R
     };
     const forMs = faultMs + take();
     places.push({ atMs, forMs });
-    atMs += forMs + confirmationAllowanceMs + gapMs + take();
+    atMs += forMs + confirmationMs + gapMs + take();
   }
   return places;
 }
 
 /**
- * Draws a schedule that `checkSchedule` accepts, in order of `at_ms`. Same input, same schedule. Each group is a lane of its
- * own: faults in different groups may overlap, faults in one group never do, and no fault takes more than a
- * minority of one group unless its kinds were asked for by name (smaller groups than three have no such fault).
+ * Draws a schedule that `checkSchedule` accepts, ordered by `at_ms`. It depends only on the input.
+ * Each group is a lane: disturbances overlap only across groups. A group of fewer than three gets
+ * faults only if their kinds are requested by name.
  */
 export function drawSchedule(input: ScheduleInput): readonly Fault[] {
   if (input.preset === "none") return [];
@@ -160,8 +161,8 @@ export function drawSchedule(input: ScheduleInput): readonly Fault[] {
 }
 
 /**
- * A card for each place. Of the groups' last places one is for the late card and the others are for closing ones; a single group has the
- * late card there every other time.
+ * Chooses a card for each place. One group ends with the late card, the others with closing cards.
+ * A single group ends with the late card half of the time.
  */
 function cardsOf(
   deck: readonly Card[],
@@ -180,7 +181,7 @@ function cardsOf(
   );
   const played = lateLast(dealt);
   const late = lateAt === undefined ? undefined : played.pop();
-  // Groups take turns, so that a schedule shows as many of them as it can.
+  // Groups take turns, so that a schedule has as many different closing cards as possible.
   const turn = random.fork("last").integer(0, Math.max(0, closing.length - 1));
   return places.map(({ group }, index) => {
     if (index === lateAt) return late;
@@ -188,20 +189,20 @@ function cardsOf(
   });
 }
 
-/** The last of the late cards goes to the end; where a hand has several, the others stay where they are. */
+/** Moves the last late card to the end. */
 function lateLast(dealt: readonly Card[]): Card[] {
   const at = dealt.findLastIndex((card) => card.late === true);
   return at < 0 ? [...dealt] : [...dealt.slice(0, at), ...dealt.slice(at + 1), ...dealt.slice(at, at + 1)];
 }
 
-/** Of each group that has enough of them, by index. */
+/** The index of the last place of each group that has enough places. */
 function lastPlaces(places: readonly { readonly group: number }[]): readonly number[] {
   const byGroup = new Map<number, number[]>();
   for (const [index, { group }] of places.entries()) byGroup.set(group, [...(byGroup.get(group) ?? []), index]);
   return [...byGroup.values()].flatMap((own) => (own.length < leastForClosing ? [] : own.slice(-1)));
 }
 
-/** In a group of one or two only whole processes of the leader can be aimed at, and links only where there is a second node. */
+/** Groups of one or two get only essential cards, and link faults need a second node. */
 function fits(card: Card, members: number): boolean {
   if (members >= 3) return true;
   return touchesLinks(card.kind) ? members === 2 && card.essential : card.essential;

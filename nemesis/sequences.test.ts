@@ -1,5 +1,4 @@
-// Shows of each sequence of faults, for many seeds and groups of three and five, that its faults come in the order that makes it what
-// it is, and stay in the place that a schedule gives it. Pure.
+// Tests the order and timing of each sequence, for many seeds and groups of three and five.
 import { describe, expect, test } from "vitest";
 import { nodeNames } from "../cluster/index.js";
 import { createRandom } from "../history/index.js";
@@ -47,7 +46,7 @@ describe.each([
   });
 });
 
-test("who was left behind is back while all that went on without it but a rest are still down", () => {
+test("the lagging node returns while enough others are down that a majority needs it", () => {
   for (const place of places) {
     const [cut, away, back] = leftBehind(place);
     if (cut === undefined || away === undefined || back === undefined) throw new Error("it has three faults");
@@ -66,20 +65,20 @@ test("who was left behind is back while all that went on without it but a rest a
   }
 });
 
-test("a leader that is cut off is away while the others are held up, elect, lose their leader and elect again", () => {
+test("the leader stays cut off while the others pause and elect twice", () => {
   for (const place of places) {
     const [cut, held, lost] = twoElections(place);
     if (cut === undefined || held === undefined || lost === undefined) throw new Error("it has three faults");
     expect(cut.kind === "partition" && cut.shape).toBe("isolate-leader");
     expect([held.kind, lost.kind]).toEqual(["pause", "kill"]);
-    // Late enough for the cut to be seen, and before anybody misses the leader.
+    // Late enough to confirm the cut, and before the leader is missed.
     expect(held.at_ms - cut.at_ms).toBeLessThan(500);
     expect(lost.at_ms - endOf(held)).toBeGreaterThanOrEqual(500);
     expect(endOf(cut)).toBeGreaterThan(endOf(lost));
   }
 });
 
-test("a slow node is restarted twice while its links are slow, late enough for clients to have asked twice before", () => {
+test("a node with slow links restarts twice, after clients had time to retry", () => {
   for (const place of places) {
     const [slow, ...restarts] = slowAndRestarted(place);
     if (slow === undefined) throw new Error("it has three faults");
@@ -93,27 +92,27 @@ test("a slow node is restarted twice while its links are slow, late enough for c
   }
 });
 
-test("a leader dies before those whom it told, and those who were down are back when it is", () => {
+test("the leader dies before its informed followers, and returns with the others", () => {
   for (const place of places) {
-    const [down, writes, leader, told] = leaderDiesAmidWrites(place);
-    if (down === undefined || writes === undefined || leader === undefined || told === undefined)
+    const [down, writes, leader, informed] = leaderDiesAmidWrites(place);
+    if (down === undefined || writes === undefined || leader === undefined || informed === undefined)
       throw new Error("it has four faults");
     expect(namesOf(leader)).toEqual(["role-1-of-0"]);
     expect(namesOf(writes)).toEqual(namesOf(leader));
     expect(writes.at_ms).toBeLessThan(leader.at_ms);
-    expect(endOf(writes)).toBeGreaterThan(told.at_ms);
-    expect(told.at_ms).toBeGreaterThan(leader.at_ms);
+    expect(endOf(writes)).toBeGreaterThan(informed.at_ms);
+    expect(informed.at_ms).toBeGreaterThan(leader.at_ms);
     expect(endOf(down)).toBeLessThanOrEqual(endOf(leader));
-    expect(endOf(told)).toBeGreaterThan(endOf(leader) + 1_000);
+    expect(endOf(informed)).toBeGreaterThan(endOf(leader) + 1_000);
     // A majority with the leader, both before and after.
     const half = place.members.length / 2;
-    expect(namesOf(told).length + 1).toBeGreaterThan(half);
+    expect(namesOf(informed).length + 1).toBeGreaterThan(half);
     expect(namesOf(down).length + 1).toBeGreaterThan(half);
-    expect(new Set([leader, told, down].flatMap(namesOf)).size).toBe(place.members.length);
+    expect(new Set([leader, informed, down].flatMap(namesOf)).size).toBe(place.members.length);
   }
 });
 
-test("who restarts between two leaders reaches the old one first, and that one the new one last but for it", () => {
+test("a node that restarts between two leaders reaches the old one first", () => {
   for (const place of places) {
     const [oldToBetween, oldToRest, said, answered, restart] = restartsBetweenTwoLeaders(place);
     if (
@@ -124,7 +123,7 @@ test("who restarts between two leaders reaches the old one first, and that one t
       restart === undefined
     )
       throw new Error("it has five faults");
-    // What it says is let go only once answers are cut, and then it restarts.
+    // Its messages are released only after the answers are cut. Then it restarts.
     expect(answered.at_ms).toBeLessThan(endOf(said));
     expect(restart.at_ms).toBeGreaterThanOrEqual(endOf(said));
     expect(endOf(oldToBetween)).toBeLessThan(endOf(oldToRest));
@@ -132,7 +131,7 @@ test("who restarts between two leaders reaches the old one first, and that one t
   }
 });
 
-test("who promised to follow a new leader, and reached nobody else since, hears nobody before it restarts", () => {
+test("a node that made a promise is cut off both ways before it restarts", () => {
   for (const place of places) {
     const [unheard, leader, deaf, restart] = restartsAfterPromise(place);
     if (unheard === undefined || leader === undefined || deaf === undefined || restart === undefined)

@@ -1,32 +1,32 @@
-// Cards that play several faults in a given order on one group: what takes two or three things going wrong one upon the other, which
-// faults drawn one at a time hardly ever bring about. For moments a group has no majority here.
+// Cards that play several faults in a fixed order on one group. Independent draws would hardly ever
+// produce these combinations. The group briefly loses its majority.
 import type { Fault } from "./faults/index.js";
 import type { Place } from "./presets.js";
 import { roleName } from "./roles.js";
 
-/** Much shorter than an election time-out, so that a node that is stopped and started is what counts, not its absence. */
+/** Much shorter than an election timeout, so that the restart matters and the downtime does not. */
 const briefMs = 50;
-/** What a place leaves behind it for confirmations, as far as a sequence may use it. */
+/** How much of a place's reserve for confirmations a sequence may use. */
 const tailMs = 900;
 
-/** Two nodes that hear each other again have a leader after about so long. */
+/** About how long two reconnected nodes need to elect a leader. */
 const electionsMs = 600;
 
-/** So long is a leader that was cut off not missed yet, while the cut has been seen on every link. */
+/** After this time a cut is confirmed on every link, but the leader is not missed yet. */
 const heldAfterMs = 250;
 
 const minorityOf = (members: number): number => Math.ceil(members / 2) - 1;
 
 /**
- * One member is left behind, and then has to lead: it is cut off while the others go on, these stop all at once, and of them only as
- * many come back as make a majority with it. The one with the shorter log wins every other time, and has all that was decided from
- * the others' promises alone.
+ * Makes a lagging member lead. It is cut off while the others continue. Then the others stop, and
+ * just enough return to form a majority with it. It wins half of these elections, and must learn
+ * all decisions from the others' promises.
  */
 export function leftBehind({ members, atMs, forMs, random }: Place): readonly Fault[] {
   const [behind, ...others] = random.shuffle(members);
   if (behind === undefined) return [];
   const away = others.slice(0, minorityOf(members.length));
-  const links = others.flatMap((other) => [`${behind}>${other}`, `${other}>${behind}`]);
+  const links = others.flatMap((other) => bothWays([behind], [other]));
   const stopMs = Math.round(forMs * 0.4);
   return [
     cut({ atMs }, "drop", links, 0, Math.round(forMs * 0.6)),
@@ -36,9 +36,9 @@ export function leftBehind({ members, atMs, forMs, random }: Place): readonly Fa
 }
 
 /**
- * A leader misses two elections and comes back with commands of its own. While it is cut off, the others are held up, so that it has
- * more of its own than they decide without it; then they elect, the new leader is stopped and started, and they elect again. What comes
- * back was accepted under a ballot that is long gone.
+ * Makes a leader miss two elections and return with commands from a stale ballot. While it is cut
+ * off, the others are paused, so its log grows longer than theirs. Then they elect a leader, that
+ * leader restarts, and they elect again.
  */
 export function twoElections({ group, atMs, forMs }: Place): readonly Fault[] {
   const heldMs = Math.round(forMs * 0.5);
@@ -52,12 +52,12 @@ export function twoElections({ group, atMs, forMs }: Place): readonly Fault[] {
 }
 
 /**
- * A node whose links are slow is stopped and started twice. What it says and what it is told cross each other on the way, and it is
- * brought up to date more than once at a time. Until then clients ask twice while both attempts come through.
+ * Restarts a node with slow links twice. Its messages cross those of its peers, so several
+ * catch-ups overlap. Before that, clients retry and both attempts arrive.
  */
 export function slowAndRestarted({ members, atMs, random }: Place): readonly Fault[] {
   const nodes = [random.pick(members)];
-  // The second stop comes while the node still hears what it was told after the first: some three ways of its links later.
+  // The second stop comes about three link delays later, while the first catch-up still arrives.
   const [firstMs, secondMs] = [800, 1_350];
   const slow = { latency_ms: random.integer(170, 210), jitter_ms: random.integer(0, 20) };
   return [
@@ -68,8 +68,8 @@ export function slowAndRestarted({ members, atMs, random }: Place): readonly Fau
 }
 
 /**
- * A follower's links are slow, and of its connections those on which it speaks end again and again, while those on which it is spoken to
- * stay. Each time it starts over, and what it asked for before is still under way.
+ * Slows a follower's links and keeps ending the connections on which it sends. It starts over each
+ * time, while the answers to its earlier requests are still under way.
  */
 export function slowAndCutShort({ group, atMs, forMs, random }: Place): readonly Fault[] {
   return [
@@ -78,7 +78,8 @@ export function slowAndCutShort({ group, atMs, forMs, random }: Place): readonly
       target: { by: "follower", group },
       latency_ms: random.integer(170, 200),
       jitter_ms: random.integer(0, 10),
-      // Under load a little more than it says while a new connection is being greeted; once it has to start over it says less.
+      // A little more than it sends under load during a handshake. It sends less once it starts
+      // over.
       sent_limit_bytes: random.integer(1_000, 1_300),
       at_ms: atMs,
       for_ms: forMs,
@@ -87,8 +88,8 @@ export function slowAndCutShort({ group, atMs, forMs, random }: Place): readonly
 }
 
 /**
- * A follower that hears others and is heard by nobody promises to follow a new leader, and is stopped and started before it was sent
- * anything under that promise. Whoever it told of it counts on it.
+ * Restarts a follower just after it promised to follow a new leader. It can receive but not send,
+ * and has accepted nothing under that promise. It must remember the promise anyway.
  */
 export function restartsAfterPromise(place: Place): readonly Fault[] {
   const { forMs } = place;
@@ -100,13 +101,13 @@ export function restartsAfterPromise(place: Place): readonly Fault[] {
   return [
     toTheEnd(linksOf(few, others), 0),
     kill(place, [leader], heldAfterMs),
-    // What it hears after its restart would make it promise again before anybody has seen what it remembers.
+    // Messages after the restart would renew the promise and hide what the node remembered.
     toTheEnd(linksOf(others, few), forMs - 300),
     kill(place, few, forMs),
   ];
 }
 
-/** Of a series, or alone. */
+/** The start of a sequence, and its series if it has one. */
 type Part = Pick<Place, "atMs"> & Partial<Pick<Place, "series">>;
 
 const partOf = ({ atMs, series }: Part, afterMs: number, forMs: number) => ({
@@ -124,7 +125,7 @@ const cut = (part: Part, mode: "drop" | "stall", links: readonly string[], after
   ...partOf(part, afterMs, forMs),
 });
 
-/** Default: the nodes are restarted rather than away. */
+/** Kills nodes. By default they restart almost at once. */
 const kill = (part: Part, nodes: readonly string[], afterMs: number, forMs = briefMs): Fault => ({
   kind: "kill",
   target: { by: "name", nodes },
@@ -138,7 +139,7 @@ const bothWays = (some: readonly string[], others: readonly string[]): readonly 
   ...linksOf(others, some),
 ];
 
-/** The members by their roles when the sequence begins: the leader, a minority, and those who make a majority with the leader. */
+/** Splits the roles into the leader, a minority, and the rest (a majority with the leader). */
 function castOf({ group, members }: Place): { leader: string; few: readonly string[]; rest: readonly string[] } {
   const [leader = "", ...others] = members.map((_, index) => roleName({ group, place: index + 1 }));
   const few = others.slice(0, minorityOf(members.length));
@@ -146,25 +147,25 @@ function castOf({ group, members }: Place): { leader: string; few: readonly stri
 }
 
 /**
- * A leader dies amid writes, which clients send many times over, so that its disk is behind what it has told others. Who was told
- * follows it soon after, and it comes back with those who were down: they know less than the ones who are away now.
+ * Kills a leader under heavy duplicate writes, so that its disk lags behind what it sent. The
+ * informed followers die next. The leader returns with the nodes that were down and know less.
  */
 export function leaderDiesAmidWrites(place: Place): readonly Fault[] {
-  const { leader, few: told, rest: down } = castOf(place);
-  if (told.length === 0) return [];
+  const { leader, few: informed, rest: down } = castOf(place);
+  if (informed.length === 0) return [];
   const diesMs = 650;
   const repeated = { target: { by: "name", nodes: [leader] }, copies: 20, every_ms: 1 } as const;
   return [
     kill(place, down, 0, diesMs),
     { kind: "duplicate-requests", ...repeated, ...partOf(place, 100, 700) },
     kill(place, [leader], diesMs),
-    kill(place, told, diesMs + 60, place.forMs + tailMs - diesMs),
+    kill(place, informed, diesMs + 60, place.forMs + tailMs - diesMs),
   ];
 }
 
 /**
- * A node promises to follow a new leader, hears no more of it, restarts, and hears the old one first. The moments are those of an
- * election: what the node says is held up just before the old leader is missed, and let go once no answer to it comes through.
+ * Makes a node promise to follow a new leader, restart, and then hear the old leader first. Its
+ * messages stall just before the old leader is missed. They are released once no answer can arrive.
  */
 export function restartsBetweenTwoLeaders(place: Place): readonly Fault[] {
   const { leader, few: between, rest } = castOf(place);

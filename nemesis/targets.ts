@@ -1,19 +1,16 @@
-// Whom a target means at the moment when its fault starts.
+// Resolves a target to nodes when its fault starts.
 import type { GroupLayout, NodeName } from "../cluster/index.js";
 import type { Random } from "../history/index.js";
 import type { Target } from "./faults/fields.js";
-import type { ClusterView } from "./view.js";
+import { majoritySize, type ClusterView } from "./view.js";
 
-/** `transient`: may be different in a moment (no leader yet), so that waiting a little is worth it. */
+/** A value, or why there is none. `transient`: waiting may help, e.g. until there is a leader. */
 export type Resolved<T> =
   | { readonly type: "found"; readonly value: T }
   | { readonly type: "void"; readonly reason: string; readonly transient: boolean };
 
 const found = <T>(value: T): Resolved<T> => ({ type: "found", value });
 const none = (reason: string, transient: boolean): Resolved<never> => ({ type: "void", reason, transient });
-
-/** Fewest members that form a quorum of a group. */
-const quorumSize = (members: number): number => Math.floor(members / 2) + 1;
 
 export function resolveGroup(group: number | "random", view: ClusterView, random: Random): Resolved<GroupLayout> {
   if (view.groups.length === 0) return none("no group is known yet", true);
@@ -36,12 +33,12 @@ function resolveInGroup(
   if (group.type === "void") return group;
   const { members } = group.value;
   if (target.by === "minority") {
-    const size = members.length - quorumSize(members.length);
+    const size = members.length - majoritySize(members.length);
     return size === 0
       ? none(`group ${group.value.group} has ${members.length} member(s): no minority to take`, false)
       : found(random.shuffle(members).slice(0, size));
   }
-  if (target.by === "majority") return found(random.shuffle(members).slice(0, quorumSize(members.length)));
+  if (target.by === "majority") return found(random.shuffle(members).slice(0, majoritySize(members.length)));
   if (target.by === "ring-neighbours") {
     if (members.length < 2) return none(`group ${group.value.group} has no two neighbours`, false);
     const place = random.integer(0, members.length - 1);

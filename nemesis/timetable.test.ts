@@ -1,4 +1,4 @@
-// Shows that the schedule is a state machine of its inputs alone: what is due when, what waits for what. No cluster, no clock.
+// Tests when the timetable starts and heals faults, without a cluster or a clock.
 import { expect, test } from "vitest";
 import type { Fault } from "./faults/index.js";
 import { createTimetable } from "./timetable.js";
@@ -19,7 +19,7 @@ test("an empty schedule is done", () => {
   expect(timetable().next(0)).toEqual({ type: "done" });
 });
 
-test("a fault begins at its time, is healed its length after it was seen, and then all is done", () => {
+test("a fault begins on time, and its length counts from its confirmation", () => {
   const table = timetable(kill(0, 100));
   expect(table.next(0)).toEqual({ type: "wait", untilMs: 100 });
   expect(table.next(100)).toEqual({ type: "begin", fault: 0 });
@@ -77,7 +77,7 @@ test("faults that overlap keep the time between their beginnings when the first 
   expect(table.next(3_400)).toEqual({ type: "begin", fault: 2 });
 });
 
-test("after a stop nothing begins, what is on is healed, what begins is healed when it is on", () => {
+test("after a stop no fault begins, and active or starting ones are healed", () => {
   const table = timetable(kill(0, 0), kill(1, 0), kill(0, 9_000));
   table.next(0);
   table.next(0);
@@ -93,7 +93,7 @@ test("after a stop nothing begins, what is on is healed, what begins is healed w
   expect(table.pending()).toEqual([2]);
 });
 
-test("updates that cannot be are refused", () => {
+test("impossible updates are refused", () => {
   const table = timetable(kill(0, 0));
   expect(() => table.update({ type: "on", fault: 0, nowMs: 0 })).toThrow("waiting");
   expect(() => table.update({ type: "over", fault: 0, nowMs: 0 })).toThrow("waiting");

@@ -1,5 +1,5 @@
-// The schedule as a pure state machine: which fault begins and which is healed when. It knows no cluster; the executor tells it
-// what came of each step. Times are milliseconds since load began.
+// A pure state machine that decides when each fault begins and is healed. The executor reports the
+// result of each step. Times are milliseconds since the load began.
 import type { Fault } from "./faults/index.js";
 
 export type TimetableStep =
@@ -12,7 +12,7 @@ export type TimetableStep =
 export type TimetableUpdate =
   /** The fault was seen at its target; it stays on for its `for_ms` from now. */
   | { readonly type: "on"; readonly fault: number; readonly nowMs: number }
-  /** It was asked for and not seen: it is healed at once. */
+  /** It was requested but not confirmed, so it is healed at once. */
   | { readonly type: "not-seen"; readonly fault: number; readonly nowMs: number }
   /** It never started, or its healing has come to an end. */
   | { readonly type: "over"; readonly fault: number; readonly nowMs: number };
@@ -27,20 +27,20 @@ type State =
 export interface Timetable {
   next(nowMs: number): TimetableStep;
   update(update: TimetableUpdate): void;
-  /** No fault begins any more, and whatever is on is due for healing now. */
+  /** Starts no more faults, and makes all active ones due for healing. */
   stop(): void;
   /** Faults that have not begun. */
   pending(): readonly number[];
 }
 
 interface Earlier {
-  /** The plan has them end before the fault begins: it must not meet them. */
+  /** Faults planned to end before this one begins. It must not overlap them. */
   readonly ended: readonly number[];
-  /** The plan has them go on when the fault begins. */
+  /** Faults planned to be active when this one begins. */
   readonly under: readonly number[];
 }
 
-/** Of each fault, those before it that share a group with it. */
+/** For each fault, finds the earlier faults that share a group with it. */
 function earlierOf(
   faults: readonly Fault[],
   groupsOf: (fault: Fault) => ReadonlySet<number> | "all",
@@ -64,9 +64,10 @@ function earlierOf(
 }
 
 /**
- * `groupsOf` says which groups a fault disturbs. When one fault runs late, those after it in the same group move back, so that
- * at least `gapMs` (or the shorter gap that the plan left) stays between them; groups do not wait for each other. Faults that the plan
- * lets overlap move together: what one does to another depends on the time between their beginnings.
+ * Creates the timetable of a schedule. `groupsOf` gives the groups that a fault disturbs.
+ * A late fault delays later ones of its group, to keep `gapMs` or the shorter planned gap. Groups
+ * do not wait for each other. Overlapping faults move together, because their effect depends on the
+ * time between their starts.
  */
 export function createTimetable(
   faults: readonly Fault[],
@@ -103,7 +104,7 @@ export function createTimetable(
       const later = (time: number): void => {
         untilMs = untilMs === null ? time : Math.min(untilMs, time);
       };
-      // Heals first: a fault must not outstay because another one is due.
+      // Heal first, so that a due fault does not prolong an active one.
       for (const [index, state] of states.entries()) {
         if (state.stage !== "on") continue;
         if (stopped || state.healAtMs <= nowMs) {
@@ -122,10 +123,7 @@ export function createTimetable(
         }
         if (due !== null) later(due);
       }
-      const unfinished = states.some(
-        ({ stage }) =>
-          stage === "beginning" || stage === "on" || stage === "healing" || (stage === "waiting" && !stopped),
-      );
+      const unfinished = states.some(({ stage }) => (stage === "waiting" ? !stopped : stage !== "over"));
       return unfinished ? { type: "wait", untilMs } : { type: "done" };
     },
 

@@ -1,22 +1,19 @@
-// Links that a system hardly uses, such as those between the followers of a Raft group: nothing can be seen on them, neither that they are cut nor
-// that they are whole again. A fault is confirmed on the others, and its evidence names these.
+// Some links carry no traffic, such as those between Raft followers. They show neither a cut nor a
+// heal. A fault is confirmed on the other links, and its evidence lists the unused ones.
 import { linkName, type DirectedLink } from "../cluster/index.js";
 import type { JsonValue } from "../history/index.js";
 import { rulesOf, type FaultAction } from "./faults/index.js";
 import type { Sample } from "./observe.js";
 import type { Sight, Watcher } from "./watcher.js";
 
-/** The field of a fault's evidence that lists them. */
-const unusedLinks = "unused_links";
-
 export interface UnusedOptions {
-  /** A link on which nobody has offered a byte for so long is unused. */
+  /** A link is unused if it was offered no byte for this long. */
   readonly unusedMs: number;
-  /** After a heal: an unused link has to take connections, and then nothing more is asked of it. */
+  /** After a heal, an unused link only has to accept a connection. */
   readonly healed: boolean;
 }
 
-/** `watch` makes a watcher of some of the links. While all of them are used it is the one that counts. */
+/** Watches only the links that carry traffic. `watch` creates a watcher for a subset. */
 export function watchUsed(
   links: readonly DirectedLink[],
   watch: (links: readonly DirectedLink[]) => Watcher,
@@ -65,10 +62,10 @@ export function watchUsed(
 function withUnused(evidence: JsonValue, unused: readonly DirectedLink[]): JsonValue {
   if (unused.length === 0 || typeof evidence !== "object" || evidence === null || Array.isArray(evidence))
     return evidence;
-  return Object.fromEntries([...Object.entries(evidence), [unusedLinks, unused.map(linkName)]]);
+  return Object.fromEntries([...Object.entries(evidence), ["unused_links", unused.map(linkName)]]);
 }
 
-/** The same action, as far as it concerns these links. */
+/** Restricts the action to these links. */
 export function onLinks(action: FaultAction, links: readonly DirectedLink[]): FaultAction {
   if (!("links" in action)) return action;
   return rulesOf(action).onLinks?.(action, links) ?? { ...action, links };

@@ -1,5 +1,5 @@
-// Shows of the preset `varied` that seeds differ in what is on at all, that together they bring every pair of kinds that a cluster can do, and
-// that what a seed has off stays off. That its schedules obey the rules is shown for all presets in schedule.test.ts. Pure.
+// Tests the preset `varied`: seeds enable different features, and together cover every pair of
+// kinds. schedule.test.ts checks its schedules against the rules.
 import { expect, test } from "vitest";
 import { nodeNames, type Capabilities } from "../cluster/index.js";
 import { createRandom } from "../history/index.js";
@@ -58,7 +58,7 @@ test("kinds that the cluster cannot do are never on, and others take their place
   expect(draw(1, nothing)).toEqual([]);
 });
 
-test("modes, shapes and kinds that a seed has off stay off", () => {
+test("a seed never draws modes, shapes or kinds that it disabled", () => {
   for (const seed of seeds.slice(0, 100)) {
     const features = drawFeatures(createRandom(seed, "features"), ["partition", "kill", "pause"]);
     for (const [index, card] of variedCards(features).entries())

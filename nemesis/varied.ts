@@ -1,38 +1,35 @@
-// The preset `varied`. Where every schedule holds a little of everything, faults get into each
-// other's way: what wears a leader down hides what only an old one does wrong. So each seed draws
-// first what is on at all (kinds of faults, modes, shapes, targets, how rough they are), and its
-// cards are made of that alone. This is swarm testing, after A. Groce, C. Zhang, E. Eide, Y. Chen
-// and J. Regehr (ISSTA 2012).
+// The preset `varied`. Faults can mask each other: frequent elections hide the bugs of a long-lived
+// leader. So each seed first enables some kinds, modes, shapes and targets, and draws only those.
+// This is swarm testing, after A. Groce, C. Zhang, E. Eide, Y. Chen and J. Regehr (ISSTA 2012).
 import type { Random } from "../history/index.js";
 import type { Draw, Role } from "./faults/definition.js";
-import { faultKinds, type Fault, type FaultKind, type PartitionShape } from "./faults/index.js";
+import { faultKinds, type Fault, type FaultKind } from "./faults/index.js";
 import { partitionShapes } from "./faults/partition-shapes.js";
-import { again, anyMode, type Card, type Mode, type Place, type Timeless } from "./presets.js";
+import { cutModes } from "./faults/partitions.js";
+import { again, type Card, type Place, type Timeless } from "./presets.js";
 
-/** Of each group: with each of the last two it loses its majority. */
+/** Targets within a group. The last two can take its majority. */
 const roles: readonly Role[] = ["leader", "follower", "minority", "ring-neighbours", "majority"];
 
-/** What a seed has on; the rest is off for the whole run. */
-export interface Features {
+/** What a seed enables for the whole run. */
+export interface Features extends Pick<Draw, "modes" | "shapes"> {
   readonly kinds: readonly FaultKind[];
-  readonly modes: readonly Mode[];
-  readonly shapes: readonly PartitionShape[];
   readonly roles: readonly Role[];
-  /** From 0, as mild as can still be confirmed, to 1, as rough as a group still gets over. */
+  /** From 0 (the mildest that can be confirmed) to 1 (the roughest that a group recovers from). */
   readonly roughness: number;
-  /** How often a fault comes and goes instead of staying. */
+  /** Chance that a fault flaps. */
   readonly comesAndGoes: number;
-  /** How often nodes of a group that is cut are struck as well. */
+  /** Chance that nodes are also stopped during a partition. */
   readonly struckWhileCut: number;
 }
 
-/** Each as likely on as off; at least one is. */
+/** Draws a non-empty subset. */
 function someOf<T>(random: Random, all: readonly T[], chance = 0.5): readonly T[] {
   const on = all.filter(() => random.chance(chance));
   return on.length > 0 ? on : [random.pick(all)];
 }
 
-/** With few kinds on each comes again and again, with many each meets all others. */
+/** With few kinds each one repeats often; with many they combine. */
 const kindChances = [0.15, 0.3, 0.5] as const;
 
 export function drawFeatures(random: Random, able: readonly FaultKind[]): Features {
@@ -42,7 +39,7 @@ export function drawFeatures(random: Random, able: readonly FaultKind[]): Featur
   const kinds = drawn.filter((kind) => !excluded.has(kind));
   return {
     kinds,
-    modes: someOf(random.fork("modes"), anyMode),
+    modes: someOf(random.fork("modes"), cutModes),
     shapes: someOf(random.fork("shapes"), partitionShapes),
     roles: someOf(random.fork("roles"), roles),
     roughness: random.fork("roughness").unit(),
@@ -51,12 +48,12 @@ export function drawFeatures(random: Random, able: readonly FaultKind[]): Featur
   };
 }
 
-/** Kinds that a group gets over. */
+/** Kinds that a group recovers from. */
 export const variedKinds = (Object.keys(faultKinds) as FaultKind[]).filter(
   (kind) => faultKinds[kind].draw !== undefined,
 );
 
-/** So far from the seed's roughness may one fault be. */
+/** How far one fault may differ from the seed's roughness. */
 const spread = 0.2;
 
 function drawOf({ group, random }: Place, features: Features): Draw {
@@ -76,12 +73,10 @@ function drawOf({ group, random }: Place, features: Features): Draw {
   };
 }
 
-/**
- * For kinds that somebody asks for by name: nothing else is off, and no group loses its majority.
- */
+/** Features for kinds requested by name: all modes and shapes, but no majority as a target. */
 export const namedFeatures = (random: Random, kinds: readonly FaultKind[]): Features => ({
   kinds,
-  modes: anyMode,
+  modes: cutModes,
   shapes: partitionShapes,
   roles: ["leader", "follower", "minority"],
   roughness: random.fork("roughness").unit(),
@@ -93,10 +88,7 @@ const stops = ["kill", "terminate", "pause"] as const;
 /** Long enough for a cut to be seen on most links, too short for another leader. */
 const struckAfterMs = 300;
 
-/**
- * Some of the group are down for a while as well. They are aimed at by no role, for who leads is
- * what the cut may leave open.
- */
+/** Stops a random minority during a cut. It does not aim at the leader, which may be unknown. */
 function strikeWhileCut({ group, random, atMs, forMs }: Place, { kinds }: Features): readonly Fault[] {
   const on = stops.filter((kind) => kinds.includes(kind));
   if (on.length === 0) return [];
@@ -104,7 +96,7 @@ function strikeWhileCut({ group, random, atMs, forMs }: Place, { kinds }: Featur
   return [{ kind: random.pick(on), target: { by: "minority", group }, ...timed }];
 }
 
-/** One card for each kind that is on. */
+/** One card for each enabled kind. */
 export function variedCards(features: Features): readonly Card[] {
   return features.kinds.flatMap((kind): Card[] => {
     const { draw: drawFields, comesAndGoes } = faultKinds[kind];

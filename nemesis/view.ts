@@ -1,4 +1,4 @@
-// What a fault can be aimed at, at one moment: the cluster as seen from outside, as a plain value.
+// A snapshot of the cluster as seen from outside, for resolving targets.
 import {
   linkName,
   type DirectedLink,
@@ -14,11 +14,17 @@ export interface ClusterView {
   /** The leader that a group's members agree on; absent or null where they do not. */
   readonly leaders: ReadonlyMap<number, NodeName | null>;
   readonly processes: ReadonlyMap<NodeName, ProcessObservation["state"]>;
-  /** Links ("n1>n2") that a fault that is on now cuts or shapes. */
+  /** Links ("n1>n2") that an active fault cuts or shapes. */
   readonly busyLinks: ReadonlySet<string>;
   /** Nodes whose disks were damaged and which are not ready now: they may be refused for good. */
   readonly lost?: ReadonlySet<NodeName>;
 }
+
+export const majoritySize = (members: number): number => Math.floor(members / 2) + 1;
+
+export const uniqueLinks = (links: readonly DirectedLink[]): readonly DirectedLink[] => [
+  ...new Map(links.map((link) => [linkName(link), link])).values(),
+];
 
 /** Every link between two different nodes of the list. */
 export function linksAmong(nodes: readonly NodeName[]): readonly DirectedLink[] {
@@ -35,19 +41,10 @@ export function linksBetween(left: readonly NodeName[], right: readonly NodeName
         { from: other, to: one },
       ]),
   );
-  const seen = new Set<string>();
-  return both.filter((link) => {
-    const name = linkName(link);
-    if (seen.has(name)) return false;
-    seen.add(name);
-    return true;
-  });
+  return uniqueLinks(both);
 }
 
-/**
- * The leader that more than half of a group's members name in their latest status. A minority that still believes in a
- * deposed leader is outvoted; with no majority for anybody there is no leader to aim at.
- */
+/** The leader that a majority of the group's members name in their latest status, or null. */
 export function agreedLeader(statuses: Iterable<NodeStatus>, layout: GroupLayout): NodeName | null {
   const votes = new Map<NodeName, number>();
   for (const status of statuses) {

@@ -1,5 +1,5 @@
-// What watches a fault take hold or end. A watcher gets samples until it is convinced. It believes only what processes, sockets and byte
-// counts show, never that a call of the cluster returned. Pure: no I/O, no clock of its own.
+// A watcher reads samples until they confirm the start or end of a fault. It trusts only processes,
+// sockets and byte counts, never the result of a call. Pure: no I/O and no clock.
 import { linkName, type DirectedLink, type NodeName } from "../cluster/index.js";
 import type { JsonValue } from "../history/index.js";
 import type { Looks, Sample } from "./observe.js";
@@ -18,7 +18,7 @@ export interface Watcher {
 
 export const notYet = (evidence: JsonValue): Sight => ({ confirmed: false, evidence });
 
-/** Convinced when each part is; the evidence lists every part by its name. */
+/** Confirms when every part does. The evidence lists the parts by name. */
 export function sightOfAll(parts: readonly (readonly [name: string, Sight])[]): Sight {
   return {
     confirmed: parts.every(([, sight]) => sight.confirmed),
@@ -26,7 +26,7 @@ export function sightOfAll(parts: readonly (readonly [name: string, Sight])[]): 
   };
 }
 
-/** Convinced when `see` is of every node. */
+/** Confirms when `see` confirms every node. */
 export const watchNodes = (
   nodes: readonly NodeName[],
   looks: Looks,
@@ -36,7 +36,7 @@ export const watchNodes = (
   see: (sample) => sightOfAll(nodes.map((node) => [node, see(node, sample)])),
 });
 
-/** Convinced when `see` is of every link. `looks`: at what besides the links' counts. */
+/** Confirms when `see` confirms every link. `looks` adds to the links' counts. */
 export const watchLinks = (
   links: readonly DirectedLink[],
   see: (name: string, sample: Sample, link: DirectedLink) => Sight,
@@ -46,7 +46,7 @@ export const watchLinks = (
   see: (sample) => sightOfAll(links.map((link) => [linkName(link), see(linkName(link), sample, link)])),
 });
 
-/** The same `see`, which is not asked again about what has convinced it once. */
+/** Wraps `see` so that a name stays confirmed once it was confirmed. */
 export function once<N extends string, Rest extends readonly unknown[]>(
   see: (name: N, ...rest: Rest) => Sight,
 ): (name: N, ...rest: Rest) => Sight {
@@ -58,7 +58,7 @@ export function once<N extends string, Rest extends readonly unknown[]>(
   };
 }
 
-/** Bytes that came out of a link between two samples; 0 if one of them does not know. */
+/** Bytes that a link delivered between two samples; 0 if one of them lacks the link. */
 export function deliveredSince(before: Sample, sample: Sample, name: string): number {
   const [was, is] = [before.links.get(name), sample.links.get(name)];
   return was === undefined || is === undefined ? 0 : is.deliveredBytes - was.deliveredBytes;

@@ -1,16 +1,16 @@
-// Shows what reports say of faults: what a run cannot have seen, and how a fault begins and ends.
+// Tests how reports describe faults and blind spots.
 import { expect, test } from "vitest";
 import { blindSpots, faultStory, faultTitle } from "./words.js";
 
 const sentences = (...kinds: readonly string[]) => blindSpots(kinds).map(({ sentence }) => sentence);
 
-test("a run without faults cannot have seen anything that a fault shows, each thing once", () => {
+test("a run without faults lists every blind spot once", () => {
   expect(sentences()).toEqual([
-    "No node was killed, so nothing is said about recovery from disk, nor about missing fsyncs.",
-    "No process was paused, so nothing is said about leaders that wake up late.",
-    "No link was cut, so nothing is said about partitions and resets.",
+    "No node was killed, so recovery from disk and missing fsyncs were not tested.",
+    "No process was paused, so leaders that wake up late were not tested.",
+    "No link was cut, so partitions and resets were not tested.",
     "No clock was moved, so leases and timeouts that trust clocks were not tested.",
-    "No disk was full, so nothing is said about writes that fail.",
+    "No disk was full, so failing writes were not tested.",
     "Disks returned what was written to them, so corruption and misdirected writes were not tested.",
     "Faults fell where the seed put them: a bug that needs one exact moment may need many seeds, or a simulation.",
   ]);
@@ -27,12 +27,12 @@ test.each([
   ["clock-jump", "No clock was moved"],
   ["disk-full", "No disk was full"],
   ["bit-flip", "Disks returned what was written"],
-])("a run with a %s has seen that", (kind, sentence) => {
+])("a %s removes its blind spot", (kind, sentence) => {
   const says = (...kinds: readonly string[]) => sentences(...kinds).some((one) => one.startsWith(sentence));
   expect([says(), says(kind)]).toEqual([true, false]);
 });
 
-test("a story tells how a fault begins and ends in the words of its kind, and names a kind that no longer exists", () => {
+test("a story describes a fault's start and end, even for a deleted kind", () => {
   const times = { at_ms: 0, for_ms: 1 };
   const kill = { kind: "kill", target: { by: "all" }, ...times };
   expect(faultStory("kill", kill, ["n1", "n2"])).toEqual({ begins: "kill n1, n2", ends: "Started again: n1, n2" });

@@ -1,36 +1,33 @@
-// What reports say of faults, in the words of their definitions.
+// Describes faults for reports, using their definitions.
 import * as v from "valibot";
 import type { BlindSpot } from "./faults/definition.js";
 import { faultKinds, type Fault } from "./faults/index.js";
 
 const definitions = Object.values(faultKinds);
 
-/** `told` in the words of the kind; `other` for a kind or fields that no longer exist. */
-function inWords(
-  kind: string,
-  spec: unknown,
-  told: (definition: (typeof definitions)[number], fault: Fault) => string | undefined,
-  other: string,
-): string {
+/** Parses a stored fault; null if its kind or fields no longer exist. */
+function storedFault(kind: string, spec: unknown): Fault | null {
   const definition = definitions.find((one) => one.kind === kind);
   const read = definition === undefined ? null : v.safeParse(definition.schema, spec);
-  return definition !== undefined && read?.success === true ? (told(definition, read.output) ?? other) : other;
+  return read?.success === true ? read.output : null;
 }
 
 /** A few words for a table. */
-export const faultTitle = (kind: string, spec: unknown): string =>
-  inWords(kind, spec, (definition, fault) => definition.title?.(fault), kind);
+export function faultTitle(kind: string, spec: unknown): string {
+  const fault = storedFault(kind, spec);
+  return (fault && faultKinds[fault.kind].title?.(fault)) ?? kind;
+}
 
-/** How the story of a violation tells that a fault begins, and that it ends. */
+/** Describes the start and end of a fault for the story of a violation. */
 export function faultStory(
   kind: string,
   spec: unknown,
   targets: readonly string[],
 ): { readonly begins: string; readonly ends: string } {
-  const begins = `${kind} ${targets.slice(0, 4).join(", ")}`;
+  const fault = storedFault(kind, spec);
   return {
-    begins: inWords(kind, spec, (definition, fault) => definition.begins?.(fault, targets), begins),
-    ends: inWords(kind, spec, (definition, fault) => definition.ends?.(fault, targets), `The ${kind} ends`),
+    begins: (fault && faultKinds[fault.kind].begins?.(fault, targets)) ?? `${kind} ${targets.slice(0, 4).join(", ")}`,
+    ends: (fault && faultKinds[fault.kind].ends?.(fault, targets)) ?? `The ${kind} ends`,
   };
 }
 

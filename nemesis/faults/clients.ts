@@ -1,5 +1,4 @@
-// Faults of the clients that are connected to a node. What the load itself recorded of them
-// confirms these.
+// Faults of the clients that are connected to a node. The load's own counters confirm them.
 import type { NodeName } from "../../cluster/index.js";
 import type { Action } from "../actions.js";
 import type { ClientCounts, ClientTrouble } from "../client-control.js";
@@ -21,7 +20,7 @@ const clients =
 
 /** More copies of one request only fill buffers. */
 const mostCopies = 20;
-/** More often no client asks, whatever the storm. */
+/** Limit of retries for one request. */
 const mostRetries = 200;
 
 const repeating = {
@@ -81,7 +80,7 @@ export const clientFaults = [
         clients({ how: "repeat", repeat: { copies: mostRetries, everyMs: every_ms, untilAnswered: true } }),
       ),
       typical: (group, random) => ({ target: { by: random.pick(oneNode), group }, every_ms: random.integer(2, 5) }),
-      // Where operations take two milliseconds, nobody asks again who waits for longer.
+      // Operations take about 2 ms, so a longer interval would cause no retries.
       draw: ({ target, between }) => ({ target: target(oneNode), every_ms: between(2, 1) }),
     },
   ),
@@ -112,7 +111,7 @@ const watchClientTrouble = (trouble: ClientTrouble, nodes: readonly NodeName[], 
     return { confirmed: copies > 0 && again > 0, evidence: { copies_sent: copies, answered_again: again } };
   });
 
-/** Each new client has got an answer; or for a while operations were called, and no copy was sent. */
+/** Each new client got an answer; or for a while operations were called without copies. */
 function watchClientsWell(
   trouble: ClientTrouble,
   nodes: readonly NodeName[],

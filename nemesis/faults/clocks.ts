@@ -14,9 +14,7 @@ export interface ClockAction {
   readonly nodes: readonly NodeName[];
 }
 
-/**
- * Ten years: farther than that lies no certificate, lease or file time that a test could be about.
- */
+/** Ten years, which exceeds any certificate, lease or file time worth testing. */
 const longestOffsetMs = 315_360_000_000;
 
 const common = {
@@ -40,7 +38,7 @@ export const clockFaults = [
     {
       ...common,
       description:
-        "Moves the target's time of day by so many milliseconds, and back afterwards. Its monotonic clock stays right.",
+        "Moves the target's time of day by `offset_ms`, and back afterwards. Its monotonic clock stays right.",
       confirmedOn:
         "inside the node, the time of day has moved against the monotonic clock by the offset, to within 20 ms",
       plan: strikeNodes(({ offset_ms }) => clock({ how: "jump", offsetMs: offset_ms })),
@@ -57,7 +55,7 @@ export const clockFaults = [
     {
       ...common,
       description:
-        "Lets the target's time of day gain or lose so many milliseconds a second, in steps 50 ms apart. Its monotonic clock stays right.",
+        "Lets the target's time of day gain or lose `ms_per_s` milliseconds a second, in steps 50 ms apart. Its monotonic clock stays right.",
       confirmedOn:
         "inside the node, the time of day moved against the monotonic clock at this rate for at least 500 ms, to within a quarter and 5 ms",
       plan: strikeNodes(({ ms_per_s }) => clock({ how: "drift", msPerS: ms_per_s })),
@@ -98,21 +96,16 @@ const setClock: Action<ClockAction> = {
 
 export const clockActions = { clock: setClock };
 
-/**
- * The two clocks are not read at one moment, and the machine's own time may be slewed meanwhile.
- */
+/** The two clocks are read one after the other, and the machine's time may be slewed. */
 const toleranceMs = 20;
-/**
- * Over how long a drift is measured, and how far it may be from what was asked for: its steps, and
- * the readings' own width.
- */
+/** How long a drift is measured. The next two allow for its steps and the time of a reading. */
 const driftMs = 500;
 const driftShare = 0.25;
 const driftEdgeMs = 5;
 
 interface Reading {
   readonly monotonicMs: number;
-  /** Time of day less monotonic clock. */
+  /** Time of day minus monotonic clock. */
   readonly aheadMs: number;
 }
 
@@ -132,7 +125,7 @@ function watchMoves(
 ): Watcher {
   const seeNode = (node: NodeName, sample: Sample): Sight => {
     const [was, is] = [readingOf(before, node), readingOf(sample, node)];
-    if (was === null || is === null) return notYet("the node does not tell what time it has");
+    if (was === null || is === null) return notYet("the node does not report its clock");
     return see(node, is.aheadMs - was.aheadMs, is, sample);
   };
   return watchNodes(nodes, { clocks: nodes, ready }, once(seeNode));
@@ -146,8 +139,7 @@ function seeDrift(msPerS: number): (node: NodeName, movedMs: number, is: Reading
     const gainedMs = is.aheadMs - was.aheadMs;
     const wantedMs = (msPerS * overMs) / 1000;
     const right = Math.abs(gainedMs - wantedMs) <= driftShare * Math.abs(wantedMs) + driftEdgeMs;
-    // The first reading may be from before the drift began, or a step may have come late: measured
-    // anew from here.
+    // Restart the measurement: the first reading may predate the drift, or a step came late.
     if (!first.has(node) || (overMs >= driftMs && !right)) first.set(node, is);
     const evidence = { gained_ms: round(gainedMs), over_ms: round(overMs), wanted_ms_per_s: msPerS };
     return { confirmed: overMs >= driftMs && right && Math.abs(gainedMs) > driftEdgeMs, evidence };
@@ -169,7 +161,7 @@ function seeStrobe(offsetMs: number): (node: NodeName, movedMs: number) => Sight
 
 const round = (ms: number): number => Math.round(ms * 10) / 10;
 
-/** On: the time of day inside each node is as wrong as was asked for. */
+/** Confirms that each node's time of day is wrong by the requested amount. */
 function watchClock(nodes: readonly NodeName[], trouble: ClockTrouble, before: Sample): Watcher {
   switch (trouble.how) {
     case "jump":
@@ -184,10 +176,7 @@ function watchClock(nodes: readonly NodeName[], trouble: ClockTrouble, before: S
   }
 }
 
-/**
- * Off: the time of day has moved as far as the monotonic clock since before the fault, three
- * readings in a row, and the node is ready.
- */
+/** Confirms that each node is ready and its clock is right in three readings in a row. */
 function watchClockRight(nodes: readonly NodeName[], before: Sample): Watcher {
   const rightFor = new Map<NodeName, number>();
   return watchMoves(nodes, before, nodes, (node, movedMs, _is, sample) => {

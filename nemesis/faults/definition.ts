@@ -26,56 +26,54 @@ export const timed = {
 };
 export type Timed = Frozen<v.InferOutput<v.StrictObjectSchema<typeof timed, undefined>>>;
 
-/**
- * What a fault acts on. Faults of some layers may overlap in one group: neither hides the other.
- */
+/** What a fault acts on. Faults of some layers may overlap in one group. */
 export type Layer = "links" | "clocks" | "clients" | "processes";
 
 /** Something that a run cannot have seen, whatever its verdict. */
 export interface BlindSpot {
-  /** In a few words, for the end of a run. Absent: only the report says it. */
+  /** A short form for the terminal. Without it, only the report mentions the blind spot. */
   readonly topic?: string;
   readonly sentence: string;
 }
 
-/** Of a fault: what is left to say when its kind and its times are known. */
+/** The fields of a fault other than its kind and times. */
 type FieldsOf<F> = F extends unknown ? Omit<F, "kind" | keyof Timed> : never;
 
 export interface FaultDefinition<F extends { readonly kind: string } = { readonly kind: string }> {
   readonly kind: F["kind"];
   readonly schema: v.GenericSchema<unknown, F>;
-  /** For docs/faults.md, as the next two. */
+  /** This and the next two appear in docs/faults.md. */
   readonly description: string;
   readonly confirmedOn: string;
   readonly confirmedOff: string;
   /** For the report; default: its kind. */
   title?(fault: F): string;
-  /** How the story of a violation tells that it begins; default: its kind and targets. */
+  /** Describes the start in the story of a violation. Default: kind and targets. */
   begins?(fault: F, targets: readonly string[]): string;
-  /** How it tells the end; default: that the fault ends. */
+  /** Describes the end. Default: "The KIND ends". */
   ends?(fault: F, targets: readonly string[]): string;
-  /** What a run without such a fault cannot have seen. Kinds may share it; then one of them is enough. */
+  /** The blind spot of a run without this fault. Any kind that shares it removes it. */
   readonly unseenWithout?: BlindSpot;
   /** What even a run with such a fault cannot have seen. */
   readonly unseenWith?: BlindSpot;
   readonly layer: Layer;
 
-  /** All that a cluster must be able to do for some fault of the kind. */
+  /** All capabilities that a fault of this kind may need. */
   readonly needs: readonly CapabilityName[];
   /** What the description of the system must have, in Markdown. */
   readonly needsOfSystem?: string;
-  /** What the cluster must be able to do for this very fault, where that depends on its fields. */
+  /** The capabilities that one fault needs, if they depend on its fields. */
   needsOf?(fault: F): readonly CapabilityName[];
-  /** Kinds that one run cannot have besides, and why. */
+  /** Kinds that cannot be in the same run, with the reason. */
   readonly excludes?: Readonly<Record<string, string>>;
-  /** What is wrong with the fields of a fault, though each is right by itself. */
+  /** Finds conflicts between fields that are each valid. */
   problems?(fault: F): readonly string[];
 
-  /** What is done to whom, as the cluster is now. */
+  /** Resolves the action and its targets in the cluster's current state. */
   plan(fault: F, view: ClusterView, random: Random): PlannedFault;
   /** How long it takes to begin. Default: no time. */
   beginsAfterMs?(fault: F): number;
-  /** Whether the leader should not lead on, if the fault lasts. */
+  /** Whether the fault should depose the leader if it lasts. */
   unseatsLeader?(fault: F): boolean;
 
   /** Draws one fault for presets with a fixed mix. `by`: the target, where a preset chooses it. */
@@ -84,7 +82,7 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
   readonly presets?: readonly ("links" | "brutal")[];
   /** Draws one fault for `varied` and `--nemesis KIND`. Absent: plans must list such faults. */
   draw?(from: Draw): FieldsOf<F>;
-  /** Its start and end can be confirmed quickly, so that it may come and go. */
+  /** It is confirmed quickly enough to flap. */
   readonly comesAndGoes?: true;
 }
 
@@ -92,16 +90,16 @@ export type Role = Extract<Target, { readonly group: unknown }>["by"];
 /** Only one node is struck, so that the group still answers and the fault can be confirmed. */
 export const oneNode = ["leader", "follower"] as const satisfies readonly Role[];
 
-/** What one fault of a kind is drawn from. */
+/** The inputs for drawing one fault. */
 export interface Draw {
   readonly group: number;
   readonly random: Random;
-  /** Those that the seed has on. */
+  /** The modes and shapes that the seed enabled. */
   readonly modes: readonly CutMode[];
   readonly shapes: readonly PartitionShape[];
   /** A whole number between the two, near the seed's roughness. Either may be greater. */
   readonly between: (mild: number, rough: number) => number;
-  /** Members in a role that the seed has on; in one of `possible` if it has none of these on. */
+  /** Draws an enabled role from `possible`, or any of them if none is enabled. */
   readonly target: (possible?: readonly Role[]) => Target;
 }
 
@@ -110,13 +108,13 @@ type FaultOf<K extends string, E extends v.ObjectEntries> = Timed & {
   readonly target: Target;
 } & Frozen<v.InferOutput<v.StrictObjectSchema<E, undefined>>>;
 
-/** A fault that is aimed at nodes, with fields of its own besides. */
+/** Defines a kind of fault that has a `target` and these extra fields. */
 export function defineFault<const K extends string, E extends v.ObjectEntries>(
   kind: K,
   fields: E,
   definition: Omit<FaultDefinition<FaultOf<K, E>>, "kind" | "schema">,
 ): FaultDefinition<FaultOf<K, E>> {
   const schema = object({ kind: v.literal(kind), ...timed, target, ...fields });
-  // What an object of generic entries parses to is beyond the compiler.
+  // The compiler cannot infer the output of a schema with generic entries.
   return { kind, schema, ...definition } as unknown as FaultDefinition<FaultOf<K, E>>;
 }

@@ -1,5 +1,4 @@
-// Faults that leave a node with a disk which it must not trust. They strike a minority of each
-// group at most.
+// Faults that damage a node's disk. They hit at most a minority of each group.
 import type { NodeName } from "../../cluster/index.js";
 import type { Action } from "../actions.js";
 import type { Sample } from "../observe.js";
@@ -103,7 +102,7 @@ const damageDisks: Action<DamageAction> = {
   end: ({ nodes }, cluster) => Promise.all(nodes.map((node) => cluster.start(node))),
   startsNodes: true,
   harmsDisks: true,
-  // A process that ended shows nothing of its disk: only the call itself reads the disk back.
+  // An exited process does not prove the damage. Only the call reads the disk back.
   callMustSucceed: true,
   watchOn: ({ nodes, how }, { last }) => watchStopped(nodes, last, how === "wipe-disk"),
   watchOff: ({ nodes }, { last }) => watchRefused(nodes, last),

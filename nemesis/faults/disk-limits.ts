@@ -27,15 +27,14 @@ export const diskLimitFaults = [
         "Fills the target's disk. Nodes that end because of this start again afterwards, when the disk has room.",
       confirmedOn: "the file system of the node's data has less than one free page",
       confirmedOff: "the file system has room, and the node runs and reports that it is ready",
-      unseenWithout: { sentence: "No disk was full, so nothing is said about writes that fail." },
+      unseenWithout: { sentence: "No disk was full, so failing writes were not tested." },
       layer: "processes",
       needs: ["disk-full"],
-      // Such a disk outlives its node's container, and only a new container empties a disk or sets
-      // it back.
+      // Such a disk outlives its container, but wiping or rolling back needs a new container.
       excludes: {
-        "disk-slow": "a disk that disk-full can fill lies in memory, and is not slowed in the same run",
-        "wipe-disk": "a disk that disk-full can fill is not emptied in the same run",
-        "roll-back": "a disk that disk-full can fill is not set back in the same run",
+        "disk-slow": "disk-full keeps disks in memory, so the same run cannot slow them",
+        "wipe-disk": "a run with disk-full cannot wipe disks",
+        "roll-back": "a run with disk-full cannot roll disks back",
       },
       plan: strikeNodes(() => (nodes) => ({ type: "fill-disk", nodes })),
       draw: ({ target }) => ({ target: target(oneNode) }),
@@ -85,9 +84,9 @@ const slowDisk: Action<SlowAction> = {
 
 export const diskLimitActions = { "fill-disk": fillDisk, "slow-disk": slowDisk };
 
-/** The smallest piece in which a file system gives out room. */
+/** The allocation unit of a file system. */
 const pageBytes = 4096;
-/** What must be free again. */
+/** Free space that confirms the heal. */
 const roomBytes = 1 << 20;
 
 const watchDiskFull = (nodes: readonly NodeName[]): Watcher =>
@@ -113,7 +112,7 @@ function looksAtWrites(action: SlowAction): Looks {
   return { writes: { nodes: action.nodes, bytes: probeBytes(action) } };
 }
 
-/** `fits` gets whether making so much durable takes long now, and whether it did before. */
+/** Times a probe write. `fits` gets whether it is slow now, and whether it was before. */
 function watchWrites(action: SlowAction, before: Sample, fits: (is: boolean, was: boolean) => boolean): Watcher {
   const bytes = probeBytes(action);
   // Half of what the rate implies: the kernel lets the first bytes of an interval through at once.

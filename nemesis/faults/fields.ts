@@ -7,7 +7,7 @@ const expected =
   ({ input }) =>
     `expected ${what}, got ${JSON.stringify(input)}`;
 
-/** A number from `least` to `most`, where there is a `most`. */
+/** A number from `least` to `most`. */
 export function number(least: number, most?: number): v.GenericSchema<number> {
   const message = expected(`a number of at least ${least}`);
   return v.pipe(v.number(message), v.minValue(least, message), limit(most, message));
@@ -37,13 +37,13 @@ export const oneOf = <const T extends string>(choices: readonly T[]) =>
 
 export const name = v.pipe(v.string("expected a name"), v.nonEmpty("expected a name"));
 
-/** A list of texts, at least one. */
+/** A non-empty list of strings. */
 export function names(what = "names", one: v.GenericSchema<string> = v.string(`expected a list of ${what}`)) {
   const message = `expected a list of ${what}`;
   return v.pipe(v.array(one, message), v.minLength(1, message));
 }
 
-/** A list of at most so many. */
+/** A list of at most `most` items. */
 export function listOf<S extends v.GenericSchema>(one: S, most: number) {
   const message = `expected a list of at most ${most}`;
   return v.pipe(v.array(one, message), v.maxLength(most, message));
@@ -61,7 +61,7 @@ export function object<E extends v.ObjectEntries>(entries: E): v.StrictObjectSch
   });
 }
 
-/** The ways to aim at members of a group, and whom each means. */
+/** Targets within a group, and the nodes that each means. */
 export const groupTargets = {
   leader: "the leader, if more than half of the members agree on it",
   follower: "one of the others",
@@ -74,7 +74,7 @@ const groupTargetNames = Object.keys(groupTargets) as (keyof typeof groupTargets
 
 export const group = v.union([whole(0), v.literal("random")], expected('a whole number of at least 0, or "random"'));
 
-/** Whom a fault is aimed at; resolved when it starts. */
+/** The nodes that a fault is aimed at; resolved when it starts. */
 export const target = v.variant(
   "by",
   [
@@ -97,7 +97,7 @@ export function read<S extends v.GenericSchema>(schema: S, value: unknown, where
   const result = v.safeParse(schema, value);
   if (result.success) return result.output;
   const [{ message, path = [], expected: wanted }] = result.issues;
-  // An unknown field is told of the object that has it.
+  // An unknown field is reported at the object that has it.
   const keys = path.map(({ key }) => (typeof key === "number" ? `[${key}]` : `.${String(key)}`));
   throw new Error(`${where}${(wanted === "never" ? keys.slice(0, -1) : keys).join("")}: ${message}`);
 }

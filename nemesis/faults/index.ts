@@ -1,5 +1,4 @@
-// The list of all families of faults. Schedules are drawn in this order: a change of the order changes
-// what each seed draws.
+// All families of faults. Schedules are drawn in this order, so changing it changes every seed.
 import type { CapabilityName } from "../../cluster/index.js";
 import type { Action } from "../actions.js";
 import { clientActions, clientFaults } from "./clients.js";
@@ -34,7 +33,7 @@ const definitions = [
 ] as const;
 
 type FaultOf<D> = D extends FaultDefinition<infer F> ? F : never;
-/** What is to go wrong, at whom, when and for how long: one of a plan's schedule. */
+/** One fault of a schedule: its kind, target, start and length. */
 export type Fault = FaultOf<(typeof definitions)[number]>;
 export type FaultKind = Fault["kind"];
 
@@ -44,7 +43,7 @@ export const faultKinds = Object.fromEntries(definitions.map((one) => [one.kind,
 
 /** Old seeds depend on the order in which presets deal these kinds. */
 const dealtFirst: readonly FaultKind[] = ["restart", "bandwidth", "limit-data", "slicing", "reset", "latency"];
-/** Kinds of which presets deal a typical fault, in that order. */
+/** The kinds that define `typical`, in the order in which presets deal them. */
 export const typicalKinds: readonly FaultKind[] = [
   ...new Set([
     ...dealtFirst,
@@ -73,7 +72,7 @@ export type FaultAction = ActionOf<(typeof actions)[keyof typeof actions]>;
 
 export const rulesOf = (action: FaultAction): Action<FaultAction> => actions[action.type];
 
-/** What a cluster must be able to do for this very fault. */
+/** The capabilities that this fault needs. */
 export function needsOf(fault: Fault): readonly CapabilityName[] {
   const definition = faultKinds[fault.kind];
   return definition.needsOf?.(fault) ?? definition.needs;

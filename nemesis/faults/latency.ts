@@ -1,5 +1,4 @@
-// Links on which every byte comes later. Byte counts of two moments confirm it: they prove that
-// some byte was under way for so long.
+// Delays every byte on a link. Byte counts at two moments prove how long some byte was under way.
 import * as v from "valibot";
 import { linkName, type DirectedLink } from "../../cluster/index.js";
 import type { Action } from "../actions.js";
@@ -17,7 +16,7 @@ interface Delay {
 }
 export interface DelayAction extends Delay {
   readonly type: "delay";
-  /** Some of the links, whose connections also end after so many bytes. */
+  /** A subset of the links, whose connections also end after `limitBytes`. */
   readonly also?: { readonly shape: { readonly limitBytes: number }; readonly links: readonly DirectedLink[] };
 }
 
@@ -27,7 +26,7 @@ export const latencyFaults = [
     { latency_ms: whole(1), jitter_ms: whole(0), sent_limit_bytes: v.exactOptional(whole(1)) },
     {
       description:
-        "Delays every byte between the target and the other members of its group, both ways. With `sent_limit_bytes`, each connection also ends after the target has sent so many bytes.",
+        "Delays every byte between the target and the other members of its group, both ways. With `sent_limit_bytes`, each connection also ends after the target has sent that many bytes.",
       confirmedOn:
         "on each link, byte counts at two moments prove that some bytes needed at least half of the shortest delay; with `sent_limit_bytes` also as for `limit-data`",
       confirmedOff: "for as long as the delay, each link delivered bytes, and none proved to be late",
@@ -45,9 +44,8 @@ export const latencyFaults = [
         const sent = links.filter(({ from }) => nodes.includes(from));
         return { ...delay, also: { shape: { limitBytes: sent_limit_bytes }, links: sent } };
       }),
-      // A round trip takes longer than a client waits before it asks again, and less than it waits
-      // in all. Much less than this could not be proved by byte counts where these are read through
-      // a container engine, some forty milliseconds apart.
+      // A round trip takes longer than a client's retry interval, and less than its timeout. Byte
+      // counts cannot prove much less, because readings through Docker are about 40 ms apart.
       typical: (group, random, by) => ({
         target: { by, group },
         latency_ms: random.integer(140, 180),
@@ -85,7 +83,7 @@ const delay: Action<DelayAction> = {
 
 export const latencyActions = { delay };
 
-/** Watches both, where some connections are limited too. */
+/** Also watches the byte limit, if the action has one. */
 function withLimit({ also }: DelayAction, all: Watcher, watchLimited: typeof watchChurning): Watcher {
   if (also === undefined) return all;
   const limited = watchLimited(also.links, also.shape.limitBytes);
@@ -100,9 +98,8 @@ function withLimit({ also }: DelayAction, all: Watcher, watchLimited: typeof wat
 }
 
 /**
- * The longest time that some byte is proved to have spent in the link: bytes that were in by the
- * end of one reading and were not all out when a later one began. `lost` bytes never come out and
- * are left aside.
+ * Returns the longest time that some byte provably spent in the link. Such a byte was offered by
+ * the end of one reading, and not yet delivered at the start of a later one. Ignores `lost` bytes.
  */
 export function provedDelayMs(
   readings: readonly Pick<LinkReading, "startedMs" | "endedMs" | "offered" | "delivered">[],
@@ -115,7 +112,7 @@ export function provedDelayMs(
   return longest;
 }
 
-/** What was missing before the shaping is lost, not late; and so is what ended with its connection. */
+/** The proved delay, without bytes that were lost earlier or with their connection. */
 function delayIn(readings: readonly LinkReading[], link: DirectedLink, before: readonly Sample[]): number {
   const lost = leastBefore(before, link, (one) => one.offered - one.delivered - one.lost);
   return provedDelayMs(

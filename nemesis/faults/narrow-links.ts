@@ -1,6 +1,5 @@
-// Links that carry only so many bytes a second. Byte counts confirm it. A link that carries less
-// than the rate allows shows nothing of it, so the proof needs one link at least on which bytes
-// waited; the others must only not have carried more.
+// Limits the bandwidth of links. A link with little traffic shows nothing of the limit. So the
+// proof needs one link on which bytes waited, and no link may exceed the rate.
 import type { DirectedLink, LinkShape } from "../../cluster/index.js";
 import type { Action } from "../actions.js";
 import type { Sample } from "../observe.js";
@@ -13,7 +12,7 @@ import { lastOver, leastBefore, LinkReadings, shaping } from "./shaping.js";
 export interface NarrowAction {
   readonly type: "narrow";
   readonly shape: LinkShape;
-  /** So many bytes a millisecond are as many kilobytes a second. */
+  /** Equal to bytes per millisecond. */
   readonly rateKbPerS: number;
   readonly links: readonly DirectedLink[];
 }
@@ -42,8 +41,7 @@ export const narrowLinkFaults = [
         rateKbPerS,
         links,
       })),
-      // A few kilobytes a second are less than what a leader sends under load and more than its
-      // heartbeats.
+      // This is less than a leader sends under load, and more than its heartbeats.
       typical: (group, random) => ({ target: { by: "leader", group }, rate_kb_per_s: random.integer(2, 6) }),
       draw: ({ target, between }) => ({ target: target(["leader"]), rate_kb_per_s: between(6, 2) }),
     },
@@ -88,13 +86,13 @@ const narrow: Action<NarrowAction> = {
 
 export const narrowLinkActions = { narrow };
 
-/** How long a link is measured: several portions of the proxy, which comes every 100 ms. */
+/** How long a link is measured. The proxy delivers one portion every 100 ms. */
 const stretchMs = 500;
 /** What a proxy may hand out beyond the rate at the edges of a stretch: one portion. */
 const portionMs = 100;
 /** A segment that was under way at an edge of a stretch. */
 const slackBytes = 200;
-/** Of what went through a busy link, as much may be under way at an edge. */
+/** The share of a busy link's bytes that may be under way at an edge. */
 const underWayShare = 0.02;
 
 /** Some link was held at the rate for a while, and no link carried more than the rate. */

@@ -1,5 +1,4 @@
-// Shows what it takes to believe that packets are dropped: the counters of the rule for each link.
-// The counts are given by hand; the executor's cases confirm real ones.
+// Tests which rule counters confirm packet loss. The executor's cases cover real counters.
 import { expect, test } from "vitest";
 import { linkName, nodeName, type PacketCounts } from "../../cluster/index.js";
 import { watchPacketsDropped } from "./packet-loss.js";
@@ -20,7 +19,7 @@ const sampleOf = (...counts: readonly PacketCounts[]): Sample => ({
 const see = (droppedPackets: number, percent = 30) =>
   watchPacketsDropped([link], percent).see(sampleOf({ link, offeredPackets: 90, droppedPackets }));
 
-test("packets that were dropped are believed, and the evidence says how many", () => {
+test("dropped packets confirm the fault, and the evidence counts them", () => {
   expect(see(30)).toEqual({
     confirmed: true,
     evidence: { "n1>n2": { dropped_packets: 30, of_packets: 90 } },
@@ -28,11 +27,11 @@ test("packets that were dropped are believed, and the evidence says how many", (
   expect(see(90, 100).confirmed).toBe(true);
 });
 
-test("a link of which no packet was dropped, or every one when some were to pass, is not believed", () => {
+test("a link that dropped no packet, or wrongly dropped all, is not confirmed", () => {
   expect(see(0).confirmed).toBe(false);
   expect(see(90).confirmed).toBe(false);
 });
 
-test("a link without a rule is not believed", () => {
+test("a link without a rule is not confirmed", () => {
   expect(watchPacketsDropped([link], 30).see(sampleOf()).confirmed).toBe(false);
 });

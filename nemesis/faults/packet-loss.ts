@@ -1,5 +1,4 @@
-// Packets that are lost below TCP. The kernel's counters of the rules that drop them confirm it,
-// and what the links deliver.
+// Drops packets below TCP. The kernel's rule counters and the links' byte counts confirm it.
 import type { DirectedLink } from "../../cluster/index.js";
 import type { Action } from "../actions.js";
 import type { Sample } from "../observe.js";
@@ -40,7 +39,7 @@ const dropPackets: Action<PacketAction> = {
 
 export const packetActions = { "drop-packets": dropPackets };
 
-/** Of each link's packets some were dropped and, where not all are to be, some were not. */
+/** Confirms that each link dropped some packets and, below 100 %, passed others. */
 export const watchPacketsDropped = (links: readonly DirectedLink[], percent: number): Watcher =>
   watchLinks(
     links,

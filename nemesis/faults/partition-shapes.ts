@@ -1,7 +1,7 @@
 // Partition shapes: which directed links each one cuts. Pure.
-import { linkName, nodeName, type DirectedLink, type NodeName } from "../../cluster/index.js";
+import { nodeName, type DirectedLink, type NodeName } from "../../cluster/index.js";
 import type { Random } from "../../history/index.js";
-import { linksAmong, linksBetween } from "../view.js";
+import { linksAmong, linksBetween, majoritySize, uniqueLinks } from "../view.js";
 
 interface Cut {
   readonly members: readonly NodeName[];
@@ -29,12 +29,9 @@ const twoSides = (members: readonly NodeName[], first: number): readonly Directe
 const oneNode = ({ members, leader, random }: Cut): NodeName =>
   leader !== null && random.chance(0.5) ? leader : random.pick(members);
 
-const majoritySize = (members: number): number => Math.floor(members / 2) + 1;
-
 /**
- * Each node of a shuffled ring keeps the links from the window of a majority's size around it; the
- * idea is Jepsen's "majorities ring". Windows of different nodes differ, so no majority agrees
- * about who is there.
+ * Jepsen's "majorities ring": each node of a shuffled ring hears a majority-sized window around it.
+ * All windows differ, so no majority agrees on which nodes are reachable.
  */
 function majoritiesRing(members: readonly NodeName[], random: Random): readonly DirectedLink[] {
   const ring = random.shuffle(members);
@@ -59,7 +56,7 @@ const starAround = (hub: NodeName, members: readonly NodeName[]): readonly Direc
 const rowOf = (row: readonly NodeName[]): readonly DirectedLink[] =>
   linksAmong(row).filter(({ from, to }) => Math.abs(row.indexOf(from) - row.indexOf(to)) > 1);
 
-/** Both sides get at least one node: who would leave a side empty goes there. */
+/** Splits the members at random, with at least one node on each side. */
 function randomHalves(members: readonly NodeName[], random: Random): readonly DirectedLink[] {
   const [first, second, ...rest] = random.shuffle(members);
   const sides = { left: first === undefined ? [] : [first], right: second === undefined ? [] : [second] };
@@ -127,7 +124,7 @@ const shapes = {
     },
   },
   "one-way-out": {
-    description: "No node hears one of them, but it hears all. Half of the time it is the leader.",
+    description: "One node hears all others, but they do not hear it. Half of the time it is the leader.",
     leastMembers: 2,
     links: (cut) => {
       const node = oneNode(cut);
@@ -135,7 +132,7 @@ const shapes = {
     },
   },
   "quorum-loss": {
-    description: "All nodes reach only one random follower. Of five nodes it alone reaches a majority.",
+    description: "All nodes reach only one random follower. With five nodes, only this follower reaches a majority.",
     leastMembers: 3,
     fromLeader: (leader, { members, random }) => starAround(random.pick(without(leader, members)), members),
   },
@@ -160,10 +157,7 @@ export const partitionShapes = Object.keys(shapes) as readonly PartitionShape[];
 export const shapeNamed = (shape: PartitionShape): Shape => shapes[shape];
 export const needsLeader = (shape: PartitionShape): boolean => "fromLeader" in shapes[shape];
 
-/**
- * The links that a shape cuts among `members`. `leader` may be null for shapes that do not need
- * one.
- */
+/** The links that a shape cuts among `members`. Only some shapes need a `leader`. */
 export function shapeLinks(
   shape: PartitionShape,
   members: readonly NodeName[],
@@ -177,10 +171,7 @@ export function shapeLinks(
   return entry.fromLeader(leader, cut);
 }
 
-/**
- * The links of a custom partition, each once. Throws an Error that names the first text that is no
- * directed link.
- */
+/** Parses the links of a custom partition, without duplicates. Throws on the first bad name. */
 export function customLinks(names: readonly string[]): readonly DirectedLink[] {
   const links = names.map((name): DirectedLink => {
     const [from = "", to = "", ...more] = name.split(">");
@@ -188,5 +179,5 @@ export function customLinks(names: readonly string[]): readonly DirectedLink[] {
       throw new Error(`"${name}" is not a directed link: expected two different nodes as in "n1>n2"`);
     return { from: nodeName(from), to: nodeName(to) };
   });
-  return [...new Map(links.map((link) => [linkName(link), link])).values()];
+  return uniqueLinks(links);
 }

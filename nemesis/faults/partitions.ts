@@ -18,7 +18,7 @@ export interface CutAction {
   readonly links: readonly DirectedLink[];
 }
 
-/** What becomes of bytes, and how a story tells it. */
+/** Describes each mode, for the docs and for the story of a violation. */
 export const modes = {
   reset: { bytes: "connections end, and new ones are refused", story: "which ends connections" },
   drop: { bytes: "bytes are discarded; the connection ends with the fault", story: "which discards messages" },
@@ -76,7 +76,7 @@ const partition: FaultDefinition<Partition> = {
   confirmedOff: "each cut link delivers bytes again",
   unseenWithout: {
     topic: "partitions",
-    sentence: "No link was cut, so nothing is said about partitions and resets.",
+    sentence: "No link was cut, so partitions and resets were not tested.",
   },
   begins: ({ shape, mode }, targets) =>
     `a partition (${shape.replaceAll("-", " ")}${sidesOf(targets)}), ${modes[mode].story}`,
@@ -138,8 +138,7 @@ function watchSilenced(links: readonly DirectedLink[], before: Sample, observati
       return notYet({ offered_bytes: 0, delivered_bytes: leaked, quiet_ms: 0 });
     }
     const quietMs = Math.max(0, sample.startedMs - start.sinceMs);
-    // What piled up since before the cut counts too: a proxy that stops reading takes bytes in just
-    // once.
+    // Count the backlog since before the cut: a proxy that stops reading accepts bytes only once.
     const was = before.links.get(name) ?? is;
     const piledUp = is.offeredBytes - is.deliveredBytes - (was.offeredBytes - was.deliveredBytes);
     const offered = Math.max(is.offeredBytes - start.from.offeredBytes, piledUp);

@@ -28,7 +28,7 @@ export interface PauseAction {
   readonly nodes: readonly NodeName[];
 }
 
-/** Of faults after which a node is started again. */
+/** Shared by faults that end with a restart. */
 export const endsWithRestart = {
   confirmedOff: "a new process runs, and the node reports that it is ready",
   ends: (_: unknown, targets: readonly string[]) => `Started again: ${targets.slice(0, 4).join(", ")}`,
@@ -40,7 +40,7 @@ const stopping = {
   layer: "processes",
   unseenWithout: {
     topic: "recovery from disk",
-    sentence: "No node was killed, so nothing is said about recovery from disk, nor about missing fsyncs.",
+    sentence: "No node was killed, so recovery from disk and missing fsyncs were not tested.",
   },
   unseenWith: {
     topic: "missing fsyncs",
@@ -49,10 +49,9 @@ const stopping = {
   },
 } as const;
 
-/** Of faults that may last, or come and go. */
+/** Shared by faults that may last or flap. */
 const lasting = {
   comesAndGoes: true,
-  // A leader that is gone for long should not lead on.
   unseatsLeader: ({ target }: { readonly target: Target }) => target.by === "leader",
   draw: ({ target }: Draw) => ({ target: target() }),
 } as const;
@@ -108,7 +107,7 @@ export const processFaults = [
       ends: (_, targets) => `Resumed: ${targets.slice(0, 4).join(", ")}`,
       unseenWithout: {
         topic: "paused leaders",
-        sentence: "No process was paused, so nothing is said about leaders that wake up late.",
+        sentence: "No process was paused, so leaders that wake up late were not tested.",
       },
       layer: "processes",
       needs: ["pause"],
@@ -144,7 +143,7 @@ const pause: Action<PauseAction> = {
 export const processActions = { stop, restart, pause };
 
 /**
- * The process of before is gone. `renewed`: its container may have been made anew and not have run
+ * Confirms that the old process is gone. `renewed` also accepts a new container that has not run
  * yet, which is how some disks are emptied.
  */
 export const watchStopped = (nodes: readonly NodeName[], before: Sample, renewed = false): Watcher =>
@@ -174,7 +173,7 @@ const watchRenewed = (nodes: readonly NodeName[], before: Sample): Watcher =>
     return { confirmed: ran && is?.state === "running" && isRenewed(node, before, sample), evidence };
   });
 
-/** Whether a process was seen that is not the one of before. */
+/** Whether the sample shows a newer process than `before`. */
 export function isRenewed(node: NodeName, before: Sample, sample: Sample): boolean {
   const incarnation = sample.processes.get(node)?.incarnation ?? null;
   return incarnation !== null && incarnation !== (before.processes.get(node)?.incarnation ?? null);
@@ -196,18 +195,18 @@ export const watchRestarted = (nodes: readonly NodeName[], before: Sample): Watc
 
 /** The system reports a stopped process, whose CPU time does not grow for a while. */
 function watchPaused(nodes: readonly NodeName[], observationMs: number): Watcher {
-  const still = new Map<NodeName, { readonly cpuTimeMs: number; readonly sinceMs: number }>();
+  const idle = new Map<NodeName, { readonly cpuTimeMs: number; readonly sinceMs: number }>();
   return watchNodes(nodes, { processes: nodes }, (node, sample) => {
     const { state = "unseen", cpuTimeMs = null } = sample.processes.get(node) ?? {};
     const evidence = { state, cpu_time_ms: cpuTimeMs };
     if (state !== "paused" || cpuTimeMs === null) {
-      still.delete(node);
+      idle.delete(node);
       return { confirmed: false, evidence };
     }
-    const since = still.get(node);
-    const isStill = since?.cpuTimeMs === cpuTimeMs;
-    if (!isStill) still.set(node, { cpuTimeMs, sinceMs: sample.endedMs });
-    const unchangedMs = isStill ? Math.max(0, sample.startedMs - since.sinceMs) : 0;
+    const since = idle.get(node);
+    const isIdle = since?.cpuTimeMs === cpuTimeMs;
+    if (!isIdle) idle.set(node, { cpuTimeMs, sinceMs: sample.endedMs });
+    const unchangedMs = isIdle ? Math.max(0, sample.startedMs - since.sinceMs) : 0;
     return {
       confirmed: unchangedMs >= observationMs,
       evidence: { ...evidence, unchanged_ms: Math.round(unchangedMs) },

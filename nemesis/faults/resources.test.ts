@@ -1,5 +1,4 @@
-// Shows what readings of CPU time convince a watcher that a quota holds a process back, and that it
-// no longer does. Samples by hand.
+// Tests which CPU readings confirm the start and end of a quota.
 import { expect, test } from "vitest";
 import { nodeNames } from "../../cluster/index.js";
 import { watchCpuFree, watchCpuHeld } from "./resources.js";
@@ -34,22 +33,22 @@ const last = (watcher: Watcher, samples: readonly Sample[]): boolean =>
 const held = (...samples: readonly Sample[]): boolean => last(watchCpuHeld([n1], 0.1), samples);
 const free = (...samples: readonly Sample[]): boolean => last(watchCpuFree([n1], sample(0, 0, 0)), samples);
 
-test("throttled time that grows while no more than the quota is used is a quota that holds", () => {
+test("a quota is confirmed when throttled time grows and usage stays within it", () => {
   expect(held(sample(0, 500, 0), sample(400, 540, 300))).toBe(true);
 });
 
-test("too little time, no throttling, too much CPU time or an unreadable count is none", () => {
+test("too little time, no throttling, too much CPU time or an unreadable count confirms nothing", () => {
   expect(held(sample(0, 500, 0), sample(399, 540, 300))).toBe(false);
   expect(held(sample(0, 500, 7), sample(400, 540, 7))).toBe(false);
   expect(held(sample(0, 500, 0), sample(400, 571, 300))).toBe(false);
   expect(held(sample(0, 500, null), sample(400, 540, null))).toBe(false);
 });
 
-test("what was used before the quota took hold is left out by beginning anew", () => {
+test("CPU time from before the quota restarts the measurement", () => {
   expect(held(sample(0, 0, 0), sample(50, 400, 0), sample(450, 440, 300))).toBe(true);
 });
 
-test("a process of before that works for a while and is not held back is free", () => {
+test("the end is confirmed when the same process works for a while without throttling", () => {
   expect(free(sample(0, 0, 9), sample(400, 10, 9))).toBe(true);
   expect(free(sample(0, 0, 9), sample(200, 10, 10), sample(500, 20, 10))).toBe(false);
   expect(free(sample(0, 0, 9), sample(400, 0, 9))).toBe(false);

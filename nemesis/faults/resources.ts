@@ -1,5 +1,4 @@
-// Faults that leave a node too little memory or CPU time. The kernel confirms them: by why a
-// process ended, how long it was held back, and what it used.
+// Limits a node's memory or CPU time. The kernel's exit reason and CPU counters confirm it.
 import type { NodeName } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { Action } from "../actions.js";
@@ -75,7 +74,7 @@ const limitCpu: Action<CpuAction> = {
 
 export const resourceActions = { "exhaust-memory": exhaustMemory, "limit-cpu": limitCpu };
 
-/** The process of before is gone, and the kernel killed it because memory ran out. */
+/** Confirms that the kernel killed the old process because memory ran out. */
 function watchOutOfMemory(nodes: readonly NodeName[], before: Sample): Watcher {
   const stopped = watchStopped(nodes, before);
   return {
@@ -93,10 +92,7 @@ function watchOutOfMemory(nodes: readonly NodeName[], before: Sample): Watcher {
 
 /** Over how long CPU time is measured: several periods of the kernel's quota, each 100 ms long. */
 const stretchMs = 400;
-/**
- * What processes may use beyond the quota at the edges of a stretch: a period's share, and the
- * rounding of /proc's ticks.
- */
+/** Tolerance above the quota: one period's share, and the rounding of /proc's ticks. */
 const edgeMs = 100;
 const tickMs = 20;
 
@@ -143,12 +139,12 @@ const used = (was: Reading, is: Reading): { readonly [name: string]: JsonValue }
   over_ms: Math.round(is.endedMs - was.startedMs),
 });
 
-/** On: held back over a stretch in which no more CPU time was used than the quota allows. */
+/** Confirms that each node was throttled and stayed within the quota for a while. */
 export function watchCpuHeld(nodes: readonly NodeName[], cores: number): Watcher {
   return watchCpu(nodes, [], (_node, was, is) => {
     const longestMs = is.endedMs - was.startedMs;
     const usedMs = is.cpuTimeMs - was.cpuTimeMs;
-    // More may have been used before the quota took hold: the measuring begins anew.
+    // Restart the measurement: this time may have been used before the quota applied.
     if (usedMs > cores * (longestMs + edgeMs) + tickMs) return "anew";
     const heldMs = is.throttledMs - was.throttledMs;
     const confirmed = is.startedMs - was.endedMs >= stretchMs && heldMs > 0;
@@ -156,10 +152,7 @@ export function watchCpuHeld(nodes: readonly NodeName[], cores: number): Watcher
   });
 }
 
-/**
- * Off: the process of before runs, has used CPU time, was not held back over a stretch, and the
- * node is ready.
- */
+/** Confirms that the same process is ready and used CPU time for a while without throttling. */
 export function watchCpuFree(nodes: readonly NodeName[], before: Sample): Watcher {
   return watchCpu(nodes, nodes, (node, was, is, sample) => {
     if (is.throttledMs > was.throttledMs) return "anew";

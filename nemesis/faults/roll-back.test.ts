@@ -1,6 +1,4 @@
-// Shows when a disk is believed to have been set back: only when its process has ended and the
-// files that were read are those of the copy and other ones than it left. And who may be struck: a
-// minority of a group. On samples and views made by hand.
+// Tests when a roll-back is confirmed, and that it hits only a minority of a group.
 import { describe, expect, test } from "vitest";
 import { contentsOf, nodeNames, type DiskContents, type NodeName } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
@@ -14,7 +12,7 @@ const nodes = nodeNames(3);
 const n1 = nodes[0] ?? expect.fail("no node");
 const action: FaultAction = { type: "roll-back", forgetsMs: 500, nodes: [n1] };
 const disk = (text: string): DiskContents => contentsOf([{ path: "log", bytes: Buffer.from(text) }]);
-const told = (kept: string, forgotten: string): ReadonlyMap<NodeName, RolledBack> =>
+const states = (kept: string, forgotten: string): ReadonlyMap<NodeName, RolledBack> =>
   new Map([[n1, { kept: disk(kept), forgotten: disk(forgotten) }]]);
 
 const sample = (state: "running" | "exited" | "never-started", files: DiskContents | null): Sample => ({
@@ -37,21 +35,21 @@ const see = (after: Sample, rolledBack: ReadonlyMap<NodeName, RolledBack>) => {
 };
 
 describe("a roll-back", () => {
-  test("is seen when the node is down and its disk is the earlier one, also in a container that was made anew", () => {
-    expect(see(sample("exited", disk("old")), told("old", "new"))).toMatchObject({
+  test("is confirmed when the node is down and has its earlier disk, also in a new container", () => {
+    expect(see(sample("exited", disk("old")), states("old", "new"))).toMatchObject({
       confirmed: true,
       evidence: { disks: { n1: { is: disk("old"), kept: disk("old"), forgotten: disk("new") } } },
     });
-    expect(see(sample("never-started", disk("old")), told("old", "new")).confirmed).toBe(true);
+    expect(see(sample("never-started", disk("old")), states("old", "new")).confirmed).toBe(true);
   });
 
   test.each([
-    ["the node still runs", sample("running", disk("old")), told("old", "new")],
-    ["the disk is as the node left it", sample("exited", disk("new")), told("old", "new")],
-    ["the disk is another one still", sample("exited", disk("mixed")), told("old", "new")],
-    ["the disk could not be read", sample("exited", null), told("old", "new")],
-    ["nothing had been written since the copy", sample("exited", disk("old")), told("old", "old")],
-    ["nobody tells of a copy", sample("exited", disk("old")), new Map<NodeName, RolledBack>()],
+    ["the node still runs", sample("running", disk("old")), states("old", "new")],
+    ["the disk is as the node left it", sample("exited", disk("new")), states("old", "new")],
+    ["the disk matches neither state", sample("exited", disk("mixed")), states("old", "new")],
+    ["the disk could not be read", sample("exited", null), states("old", "new")],
+    ["nothing had been written since the copy", sample("exited", disk("old")), states("old", "old")],
+    ["no copy was recorded", sample("exited", disk("old")), new Map<NodeName, RolledBack>()],
   ])("is not seen when %s", (_, after, rolledBack) => {
     expect(see(after, rolledBack).confirmed).toBe(false);
   });
@@ -75,7 +73,7 @@ describe("a roll-back", () => {
     return planFault(fault, view, createRandom(1));
   };
 
-  test("strikes a minority of a group and never more, with those who are on their way back", () => {
+  test("hits at most a minority of a group, counting nodes that are still recovering", () => {
     expect(plan([n1])).toEqual({ type: "planned", targets: ["n1"], action });
     expect(plan(nodes.slice(0, 2))).toMatchObject({ type: "void", reason: expect.stringContaining("not a minority") });
     expect(plan([n1], nodes.slice(1, 2))).toMatchObject({

@@ -1,5 +1,4 @@
-// A disk that is set back to an earlier state of itself. The files that are read from it confirm
-// that, never what the call answered.
+// Rolls a disk back to an earlier state. The files on the disk confirm it.
 import * as v from "valibot";
 import { sameContents, type DiskContents, type NodeName } from "../../cluster/index.js";
 import type { Action } from "../actions.js";
@@ -10,7 +9,7 @@ import { defineFault } from "./definition.js";
 import { whole } from "./fields.js";
 import { endsWithRestart, watchRestarted, watchStopped } from "./processes.js";
 
-/** Kill, and the disk as it was so long before. */
+/** Kills the nodes and restores their disks from `forgetsMs` earlier. */
 export interface RollBackAction {
   readonly type: "roll-back";
   readonly forgetsMs: number;
@@ -26,9 +25,7 @@ export const rollBackFaults = [
     {
       forgets_ms: v.pipe(
         whole(100, longestForgottenMs),
-        v.description(
-          "The target runs on for so long after the moment to which its disk is set back; then for_ms begins.",
-        ),
+        v.description("How long the target keeps running after its disk was copied; then for_ms begins."),
       ),
     },
     {
@@ -60,7 +57,7 @@ const rollBack: Action<RollBackAction> = {
         control.rolledBack.set(node, { kept, forgotten });
       }),
     ),
-  // One that was cut short may have left its node running.
+  // An interrupted roll-back may have left its node running.
   end: ({ nodes }, _, control) => Promise.all(nodes.map((node) => control.startIfDown(node))),
   startsNodes: true,
   harmsDisks: true,
@@ -73,8 +70,8 @@ export const rollBackActions = { "roll-back": rollBack };
 const shown = (contents: DiskContents | undefined) => (contents === undefined ? null : { ...contents });
 
 /**
- * The process has ended, as `stopped` sees, and the disk holds the copy and no longer what the
- * process left. If both are the same nothing was forgotten, and there is no fault.
+ * Confirms that the process ended and the disk holds the copy, not what the process left. If both
+ * are equal, nothing was forgotten, and the fault is not confirmed.
  */
 function watchRolledBack(
   stopped: Watcher,
@@ -83,10 +80,10 @@ function watchRolledBack(
 ): Watcher {
   const looks = { ...stopped.looks(), files: nodes };
   const disks = watchNodes(nodes, looks, (node, sample) => {
-    const [is, told] = [sample.files?.get(node), rolledBack.get(node)];
+    const [is, states] = [sample.files?.get(node), rolledBack.get(node)];
     const confirmed =
-      is !== undefined && told !== undefined && sameContents(is, told.kept) && !sameContents(is, told.forgotten);
-    return { confirmed, evidence: { is: shown(is), kept: shown(told?.kept), forgotten: shown(told?.forgotten) } };
+      is !== undefined && states !== undefined && sameContents(is, states.kept) && !sameContents(is, states.forgotten);
+    return { confirmed, evidence: { is: shown(is), kept: shown(states?.kept), forgotten: shown(states?.forgotten) } };
   });
   return {
     looks: disks.looks,

@@ -1,5 +1,4 @@
-// What faults have in common that change how bytes flow through links: their action, and readings
-// of the links' counts, which confirm them.
+// Shared by faults that shape traffic: their action, and the link readings that confirm them.
 import { linkName, type DirectedLink, type LinkShape } from "../../cluster/index.js";
 import type { Action } from "../actions.js";
 import type { Sample } from "../observe.js";
@@ -12,7 +11,7 @@ export interface ShapeAction {
 export const shaping: Pick<Action<ShapeAction>, "begin" | "end" | "looksBeforeTimes"> = {
   begin: ({ links, shape }, cluster) => cluster.shape(links, shape),
   end: ({ links }, cluster) => cluster.heal(links),
-  // Bytes that are late are told from bytes that are lost.
+  // Several samples distinguish late bytes from lost ones.
   looksBeforeTimes: 3,
 };
 
@@ -22,9 +21,9 @@ export interface LinkReading {
   readonly endedMs: number;
   readonly offered: number;
   readonly delivered: number;
-  /** Bytes of connections that ended: nobody waits for them. */
+  /** Bytes that never arrive because their connection ended. */
   readonly lost: number;
-  /** Connections between the two nodes, whoever opened them: all of them carry the link's bytes. */
+  /** Connections opened by either node. All of them carry the link's bytes. */
   readonly open: number;
   readonly accepted: number;
 }
@@ -44,7 +43,7 @@ export function readLink(sample: Sample, link: DirectedLink): LinkReading | null
   };
 }
 
-/** The least value that a link had before the fault; 0 if nobody read it. */
+/** The least value that a link had before the fault; 0 without a reading. */
 export function leastBefore(
   before: readonly Sample[],
   link: DirectedLink,
@@ -54,14 +53,14 @@ export function leastBefore(
   return readings.length === 0 ? 0 : Math.min(...readings.map(valueOf));
 }
 
-/** At 25 ms a look they span 3 s, several times any latency worth shaping. */
+/** At one reading per 25 ms these span 3 s, several times any useful latency. */
 const maxReadings = 120;
 
 /** The latest readings of each link. */
 export class LinkReadings {
   readonly #byLink = new Map<string, LinkReading[]>();
 
-  /** Returns all readings that it has of the link. */
+  /** Adds a reading, and returns all readings of the link. */
   add(link: DirectedLink, sample: Sample): readonly LinkReading[] {
     const readings = this.#byLink.get(linkName(link)) ?? [];
     this.#byLink.set(linkName(link), readings);
@@ -72,7 +71,7 @@ export class LinkReadings {
   }
 }
 
-/** The shortest run of last readings that spans so many milliseconds; null if none does yet. */
+/** The fewest recent readings that span `windowMs`; null if there are too few. */
 export function lastOver(
   windowMs: number,
   readings: readonly LinkReading[],

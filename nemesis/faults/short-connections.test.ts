@@ -1,6 +1,4 @@
-// Shows what counts of connections and bytes convince a watcher that connections end again and
-// again, and that they no longer do. Samples are made by hand; both directions of one pair of
-// nodes.
+// Tests which counts of connections and bytes confirm the start and end of short connections.
 import { expect, test } from "vitest";
 import { nodeNames, type LinkObservation, type NodeName } from "../../cluster/index.js";
 import { watchChurning, watchSettled } from "./short-connections.js";
@@ -35,11 +33,11 @@ function sample(atMs: number, delivered: number, accepted: number): Sample {
 const last = (watcher: ReturnType<typeof watchChurning>, samples: readonly Sample[]): boolean =>
   samples.map((one) => watcher.see(one).confirmed).at(-1) ?? expect.fail("no sample");
 
-test("two new connections and no more bytes than their limits are a limit that works", () => {
+test("two new connections that stay within the limit confirm it", () => {
   expect(last(watchChurning([link], 100), [sample(0, 5_000, 1), sample(100, 5_400, 3)])).toBe(true);
 });
 
-test("one byte too many, or one new connection only, is none", () => {
+test("one byte too many, or only one new connection, confirms nothing", () => {
   expect(last(watchChurning([link], 100), [sample(0, 5_000, 1), sample(100, 5_401, 3)])).toBe(false);
   expect(last(watchChurning([link], 100), [sample(0, 5_000, 1), sample(100, 5_000, 2)])).toBe(false);
 });
@@ -49,7 +47,7 @@ test("a reset lets no byte through", () => {
   expect(last(watchChurning([link], 0), [sample(0, 5_000, 1), sample(100, 5_001, 3)])).toBe(false);
 });
 
-test("what was under way when the fault came is left out by beginning anew", () => {
+test("bytes from before the fault restart the measurement", () => {
   const late = [sample(0, 5_000, 1), sample(50, 9_000, 1), sample(100, 9_000, 2), sample(150, 9_100, 3)];
   expect(last(watchChurning([link], 100), late)).toBe(true);
 });
@@ -61,7 +59,7 @@ test("the end is seen when the same connections carry more than their limit for 
   expect(last(watchSettled([link], 100), [sample(0, 0, 3), sample(300, 900, 4)])).toBe(false);
 });
 
-test("a link that nobody has read confirms nothing", () => {
+test("a link without readings confirms nothing", () => {
   const blind: Sample = { ...sample(0, 0, 1), links: new Map() };
   expect(last(watchChurning([link], 0), [blind, blind])).toBe(false);
   expect(last(watchSettled([link], 0), [blind, blind])).toBe(false);

@@ -1,6 +1,5 @@
-// Links whose connections end over and over, each after a few bytes or none. Counts of bytes
-// confirm it together with counts of connections, which no fault of another kind makes grow while
-// bytes are so few.
+// Ends a link's connections repeatedly, each after a few bytes or none. Many new connections with
+// few bytes confirm it, because no other fault causes both.
 import type { DirectedLink, LinkShape } from "../../cluster/index.js";
 import type { Action } from "../actions.js";
 import type { Sample } from "../observe.js";
@@ -13,7 +12,7 @@ import { readLink, shaping, type LinkReading } from "./shaping.js";
 export interface ShortenAction {
   readonly type: "shorten-connections";
   readonly shape: LinkShape;
-  /** That each connection may carry. */
+  /** How many bytes each connection may carry. */
   readonly limitBytes: number;
   readonly links: readonly DirectedLink[];
 }
@@ -27,7 +26,7 @@ export const shortConnectionFaults = [
     { limit_bytes: whole(1) },
     {
       description:
-        "Ends each connection between the target and the other members of its group after so many bytes in one direction.",
+        "Ends each connection between the target and the other members of its group after `limit_bytes` bytes in one direction.",
       confirmedOn:
         "new connections were opened again and again, and each link delivered no more than the limit for each of them",
       confirmedOff: "the connections stay open, and each link delivers more than the limit for each of them",
@@ -41,8 +40,7 @@ export const shortConnectionFaults = [
         limitBytes,
         links,
       })),
-      // Connections that a leader needs end again and again, some of them with messages half
-      // through.
+      // The leader's connections end repeatedly, some in the middle of a message.
       typical: (group, random) => ({ target: { by: "leader", group }, limit_bytes: random.integer(300, 1_500) }),
       draw: ({ target, between }) => ({ target: target(["leader"]), limit_bytes: between(1_500, 300) }),
     },
@@ -78,15 +76,12 @@ const shortenConnections: Action<ShortenAction> = {
 
 export const shortConnectionActions = { "shorten-connections": shortenConnections };
 
-/** So many new connections between two nodes show that connections end again and again. */
+/** This many new connections between two nodes show that connections keep ending. */
 const leastConnections = 2;
 /** How long the same connections must stay after the heal. */
 const settledMs = 300;
 
-/**
- * Since a reading after the fault was asked for, connections were opened again and again. No more
- * came out than each of them, and each that was open at the beginning, may carry.
- */
+/** Confirms that connections keep being opened, and that they deliver at most `limitBytes` each. */
 export function watchChurning(links: readonly DirectedLink[], limitBytes: number): Watcher {
   const first = new Map<string, LinkReading>();
   return watchLinks(links, (name, sample, link) => {
@@ -102,7 +97,7 @@ export function watchChurning(links: readonly DirectedLink[], limitBytes: number
   });
 }
 
-/** For a while no connection was opened, and more came out than the open ones could have carried. */
+/** Confirms that no connection was opened for a while, and the open ones exceeded the limit. */
 export function watchSettled(links: readonly DirectedLink[], limitBytes: number): Watcher {
   const first = new Map<string, LinkReading>();
   const see = once((name: string, sample: Sample, link: DirectedLink) => {

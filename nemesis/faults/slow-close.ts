@@ -1,6 +1,5 @@
-// Ends of connections that come late. A connection that ends is rare among nodes that are well, so
-// to confirm the fault one is opened and closed on each link, from where the dialling node stands,
-// and seen to stay.
+// Delays the close of connections. Healthy nodes rarely close one. So Minos opens and closes a test
+// connection on each link, from the dialling node's side, and checks that it lingers.
 import { linkName, type DirectedLink } from "../../cluster/index.js";
 import type { Action } from "../actions.js";
 import type { Sample } from "../observe.js";
@@ -16,9 +15,9 @@ export interface CloseAction {
   readonly links: readonly DirectedLink[];
 }
 
-/** A shorter delay could not be told from the time that it takes to look. */
+/** A shorter delay would vanish in the time that a sample takes. */
 const shortestDelayMs = 500;
-/** The heal is confirmed only when it has passed. */
+/** Confirming the heal has to wait for the whole delay. */
 const longestDelayMs = 5_000;
 
 export const slowCloseFaults = [
@@ -38,8 +37,7 @@ export const slowCloseFaults = [
         shape: { closeAfterMs: delay_ms },
         links,
       })),
-      // Longer than an election takes: a leader that is gone looks connected until another one
-      // leads.
+      // Longer than an election, so a dead leader looks connected until another one leads.
       typical: (group, random) => ({ target: { by: "leader", group }, delay_ms: random.integer(1_000, 2_000) }),
       draw: ({ target, between }) => ({ target: target(oneNode), delay_ms: between(1_000, 2_000) }),
     },
@@ -55,7 +53,7 @@ const closeLate: Action<CloseAction> = {
 export const slowCloseActions = { "close-late": closeLate };
 
 type Answer = "yes" | "no" | "wait";
-/** Since a connection was made and ended; two moments are never known exactly. */
+/** Bounds on the time since the test connection was closed. */
 interface SinceMs {
   readonly least: number;
   readonly most: number;
@@ -64,8 +62,9 @@ interface SinceMs {
 const heldOn = (sample: Sample, link: DirectedLink): number => sample.links.get(linkName(link))?.heldConnections ?? 0;
 
 /**
- * From `notBeforeMs` on: makes and ends a connection on each link, and looks until `decide` says
- * yes of all. After a no it begins anew. `lingering`: ended connections that the proxy still holds.
+ * Opens and closes a connection on each link, and samples until `decide` says yes for all. Starts
+ * at `notBeforeMs`, and starts over after a no. `lingering` counts closed connections that the
+ * proxy still holds.
  */
 function watchEnds(
   links: readonly DirectedLink[],

@@ -1,5 +1,5 @@
-// What the executor must show on every real cluster: each kind of fault is confirmed on and off at the target, and a fault that
-// was not done, or was done to another link, is not. One cluster of three nodes of the tiny system serves all tests in order.
+// Executor tests for every real cluster. Each kind of fault is confirmed on and off; a skipped or
+// misdirected fault is not. The tests share one three-node cluster, in order.
 import { randomUUID } from "node:crypto";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -64,7 +64,7 @@ const faults: readonly (readonly [string, Fault])[] = [
   ["latency", { kind: "latency", target: { by: "leader", group: 0 }, latency_ms: 200, jitter_ms: 20, ...timed }],
 ];
 
-/** Faults that not every cluster can do: where it cannot, a schedule with one is refused. */
+/** Faults that some clusters refuse. */
 const resourceFaults: readonly (readonly [string, Fault])[] = [
   ["a clock that jumps ahead", { kind: "clock-jump", target: { by: "leader", group: 0 }, offset_ms: 60_000, ...timed }],
   ["a clock that jumps back", { kind: "clock-jump", target: { by: "all" }, offset_ms: -3_600_000, ...timed }],
@@ -97,7 +97,7 @@ const resourceFault = (wanted: string): Fault =>
 const allStages = ["requested", "confirmed-on", "heal-requested", "confirmed-off"];
 const nothing = (): Promise<void> => Promise.resolve();
 
-/** One fault for each thing that a cluster does: what links do beyond that is the work of the same mesh on every cluster. */
+/** One fault per cluster action. Other link faults use the same mesh on every cluster. */
 const oneForEachAction: readonly string[] = [
   "kill",
   "terminate",
@@ -110,8 +110,8 @@ const oneForEachAction: readonly string[] = [
 ];
 
 /**
- * By day with one fault for each action of a cluster, at night with all; those that not every cluster can do are tried in any case.
- * `isSample`: only what depends on this kind of cluster.
+ * Registers the tests. The nightly run tries all faults. Other runs try one per action, and those
+ * that some clusters refuse. `isSample` keeps only tests that depend on the kind of cluster.
  */
 export function executorCases(
   name: string,
@@ -204,7 +204,7 @@ export function executorCases(
       expect(await heal()).toEqual(healed);
     });
 
-    test("packets that are not dropped, and a disk that has room, are not confirmed; nor is a heal that leaves a rule or a full disk", async () => {
+    test("a skipped start or heal of packet-loss or disk-full is not confirmed", async () => {
       const pairs = [
         ["all packets lost", "dropPackets"],
         ["a full disk", "fillDisk"],
@@ -252,10 +252,10 @@ export function executorCases(
       }
     });
 
-    // What comes now asks the same of the nemesis, and of the mesh of links, on every cluster.
+    // The remaining tests do not depend on the kind of cluster.
     if (isSample) return;
 
-    test("a restart names the process that was and the other one that is", async () => {
+    test("a restart names the old and the new process", async () => {
       const [before] = await incarnationsOf();
       const { records } = await carryOut({
         kind: "restart",
@@ -273,7 +273,7 @@ export function executorCases(
       });
     });
 
-    test("ends of connections that come in time are no slow close, and ends that still come late are no heal of one", async () => {
+    test("a skipped start or heal of slow-close is not confirmed", async () => {
       const { stages } = await carryOut(faultOf("slow close"), lying(cluster, { shape: nothing }));
       expect(stages.slice(0, 2)).toEqual(["requested", "unconfirmed"]);
       const unhealed = await carryOut(faultOf("slow close"), lying(cluster, { heal: nothing }));
@@ -289,7 +289,7 @@ export function executorCases(
       expect(await heal()).toEqual(healed);
     });
 
-    test("a crash loop kills one and the same node each time, down while each lasts and ready in between; the others live on", async () => {
+    test("a crash loop kills the same node each time, and the others keep running", async () => {
       const loop = parseFaults([
         {
           composition: "crash-loop",
@@ -343,7 +343,7 @@ export function executorCases(
       expect(await heal()).toEqual(healed);
     });
 
-    test("latency without the limit of data that was asked for besides is not confirmed", async () => {
+    test("latency without its requested byte limit is not confirmed", async () => {
       const shape: Cluster["shape"] = (links) => cluster.shape(links, { latencyMs: 150 });
       const { stages, heal } = await carryOut(resourceFault("latency and limited data"), lying(cluster, { shape }));
       expect(stages.slice(0, 2)).toEqual(["requested", "unconfirmed"]);
@@ -393,7 +393,7 @@ export function executorCases(
       expect(await heal()).toEqual(healed);
     });
 
-    test("a heal that was skipped is not confirmed, and the final heal mends it", async () => {
+    test("a heal that was skipped is not confirmed, and the final heal fixes it", async () => {
       const { stages, heal } = await carryOut(faultOf("isolate-leader by drop"), lying(cluster, { heal: nothing }));
       expect(stages).toEqual(["requested", "confirmed-on", "heal-requested", "unconfirmed"]);
       expect(await heal()).toEqual(healed);

@@ -1,5 +1,5 @@
-// A cluster made of numbers, for tests of the executor: processes with pids and CPU time, links on which every live node talks
-// to every other, all in virtual time. It can be told to lie: to answer a call and do nothing, or to do it to another link.
+// A model cluster in virtual time, for executor tests. Its processes have pids and CPU time, and
+// all live nodes exchange bytes. It can lie by ignoring a call or applying it to another link.
 import {
   capabilityNames,
   linkName,
@@ -22,16 +22,16 @@ export interface Lies {
   readonly rejects?: readonly Call[];
   /** Cuts and shapes are done to this link instead. */
   readonly instead?: (link: DirectedLink) => DirectedLink;
-  /** CPU time goes on while paused: only the state is a pretence. */
+  /** A process reports "paused" while its CPU time grows. */
   readonly pausesInNameOnly?: boolean;
   /** A restart brings a process that is never ready. */
   readonly neverReady?: boolean;
-  /** No lies but slowness: from start to ready, and from the stop signal to the end. */
+  /** Not a lie: the time from start to ready, and from the stop signal to the exit. */
   readonly bootMs?: number;
   readonly stopMs?: number;
-  /** Neither is this: links on which nothing is ever sent. */
+  /** Not a lie: links without traffic. */
   readonly unused?: readonly string[];
-  /** A node whose disk was damaged ends as soon as it is started, with exit code 1; otherwise it does not notice. */
+  /** A node with a damaged disk exits at its start with code 1. Default: it does not notice. */
   readonly refusesDamage?: boolean;
   /** There is nothing on the disks that could be damaged. */
   readonly emptyDisks?: boolean;
@@ -109,7 +109,7 @@ export function createFakeCluster(nodes: readonly NodeName[], nowMs: () => numbe
       } else if (link.mode === null) link.delivered += bytesPerStep;
     }
   }
-  /** Lets the cluster live until now. */
+  /** Advances the cluster to the current time. */
   function live(): void {
     for (const process of processes.values())
       if (process.endsMs !== undefined && nowMs() >= process.endsMs) {
@@ -132,7 +132,7 @@ export function createFakeCluster(nodes: readonly NodeName[], nowMs: () => numbe
       if (found === undefined) throw new Error(`no link ${linkName(link)}`);
       return found;
     });
-  function mend(link: FakeLink): void {
+  function healLink(link: FakeLink): void {
     link.delivered += link.held + link.late.reduce((sum, { bytes }) => sum + bytes, 0);
     Object.assign(link, { mode: null, shape: null, held: 0 });
     link.late.length = 0;
@@ -199,7 +199,7 @@ export function createFakeCluster(nodes: readonly NodeName[], nowMs: () => numbe
       call("cut", `${mode} ${asked.map(linkName).join(" ")}`, () => {
         for (const link of linksOf(asked)) link.mode = mode;
       }),
-    heal: (asked) => call("heal", asked.map(linkName).join(" "), () => linksOf(asked).forEach(mend)),
+    heal: (asked) => call("heal", asked.map(linkName).join(" "), () => linksOf(asked).forEach(healLink)),
     shape: (asked, shape) =>
       call("shape", asked.map(linkName).join(" "), () => {
         for (const link of linksOf(asked)) link.shape = shape;
@@ -221,7 +221,7 @@ export function createFakeCluster(nodes: readonly NodeName[], nowMs: () => numbe
     disableAllLinks: () => Promise.resolve(),
     healEverything: () =>
       call("healEverything", "", () => {
-        for (const link of links.values()) mend(link);
+        for (const link of links.values()) healLink(link);
         for (const node of nodes) start(node);
         for (const process of processes.values()) if (!refuses(process)) process.state = "running";
       }),

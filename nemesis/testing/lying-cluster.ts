@@ -1,7 +1,7 @@
-// A cluster that does not do what it is asked: for tests that its answers confirm nothing.
+// A cluster that ignores requests, to test that a successful call confirms nothing.
 import type { Cluster } from "../../cluster/index.js";
 
-/** The cluster with some of its methods replaced: it answers, and does nothing or something else. */
+/** Replaces some methods of a cluster. */
 export function lying(cluster: Cluster, lies: Partial<Cluster>): Cluster {
   return new Proxy(cluster, {
     get(target, name) {

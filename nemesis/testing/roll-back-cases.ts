@@ -1,5 +1,5 @@
-// What a roll-back must show on every real cluster that can do it: the disk is read back as what it was, the node comes back on it and
-// catches up, and a roll-back that was not done, or that made nothing be forgotten, is not believed.
+// Roll-back tests for every real cluster that supports it. The node restarts on its old disk and
+// catches up. A roll-back that was skipped or changed nothing is not confirmed.
 import { randomUUID } from "node:crypto";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -36,8 +36,8 @@ async function withCluster(
 }
 
 /**
- * Asks until it is answered: a node that is ready again is not at once reached by the others, who dial it anew now and then and refuse
- * their clients until then. To put the same value twice changes nothing here.
+ * Retries until answered, because peers refuse clients until they have redialled a restarted node.
+ * Repeating a put is harmless here.
  */
 async function ask(cluster: Cluster, name: "get" | "put", key: string, input: JsonValue): Promise<JsonValue> {
   const untilMs = performance.now() + 10_000;
@@ -71,7 +71,7 @@ async function rollBack(cluster: Cluster, target: NodeName, load: boolean) {
   });
   await ask(cluster, "put", "k", "before");
   const running = nemesis.run(AbortSignal.timeout(60_000));
-  // The copy is taken within the first moments: what comes now and then over a second is written after it, too.
+  // The copy is taken at once, so writes spread over a second also land after it.
   for (let number = 0; number < (load ? 8 : 0); number += 1) {
     await new Promise((resolve) => setTimeout(resolve, 100));
     written.push(ask(cluster, "put", "k", `after ${number}`).catch(() => null));
@@ -86,7 +86,7 @@ async function rollBack(cluster: Cluster, target: NodeName, load: boolean) {
 
 const healed = { healed: true, problems: [], linksHealed: true, refused: [] };
 
-/** The node that all depends on comes back on an old disk, and knows what was acknowledged. */
+/** The central node restarts on an old disk, and still knows all acknowledged writes. */
 export async function showRollBack(create: (options: ClusterOptions) => Cluster): Promise<void> {
   await withCluster(create, async (cluster) => {
     for (const target of [n1, n2]) {
@@ -102,7 +102,7 @@ export async function showRollBack(create: (options: ClusterOptions) => Cluster)
   });
 }
 
-/** Calls that do nothing, a disk that nobody wrote on, and a node that runs are told apart from a roll-back. */
+/** Ignored calls, an unchanged disk and a running node do not confirm a roll-back. */
 export async function showNoRollBack(create: (options: ClusterOptions) => Cluster): Promise<void> {
   await withCluster(create, async (cluster) => {
     const idle = lying(cluster, { rollBackDisk: () => Promise.resolve() });

@@ -1,9 +1,9 @@
-// Time for tests: it stands still until everybody waits, then jumps to the next moment that somebody waits for.
+// Virtual time for tests. When all tasks wait, it jumps to the next timer.
 
 export interface VirtualTime {
   nowMs(): number;
   delay(ms: number, signal: AbortSignal): Promise<void>;
-  /** Runs time until the promise settles. Throws when nobody waits for anything and it has not, or after `limitMs`. */
+  /** Advances time until the promise settles. Throws on a deadlock, or after `limitMs`. */
   drive<T>(promise: Promise<T>, limitMs?: number): Promise<T>;
   at(ms: number, action: () => void): void;
 }
@@ -46,7 +46,7 @@ export function createVirtualTime(): VirtualTime {
         await new Promise((resolve) => setImmediate(resolve));
         if (settled) return promise;
         const next = [...timers].sort((one, other) => one.atMs - other.atMs)[0];
-        if (next === undefined) throw new Error(`nobody waits for anything at ${now} ms, and it is not over`);
+        if (next === undefined) throw new Error(`deadlock at ${now} ms: no timer is pending`);
         if (next.atMs > limitMs) throw new Error(`not over after ${limitMs} ms`);
         timers.delete(next);
         now = Math.max(now, next.atMs);
