@@ -1,4 +1,4 @@
-// What minos bisect says: a line for each commit, the answer, and how it was reached.
+// The output of minos bisect: a line for each commit, the answer, and how it was reached.
 import {
   short,
   type BisectOutcome,
@@ -10,11 +10,11 @@ import {
 
 const count = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
 const percent = (share: number): string => `${(share * 100).toFixed(share < 0.1 ? 1 : 0)} %`;
-/** Rounded down: no more is claimed than was reached. */
+/** Rounds down, so that it never overstates the confidence. */
 const confidenceWords = (confidence: number): string => `${(Math.floor(confidence * 1000) / 10).toFixed(1)} %`;
 const nameOf = (commit: Commit): string => `${short(commit)} ${plain(commit.subject)}`;
 
-/** What stands in a commit's subject or a system's answer cannot steer the terminal. */
+/** Strips control characters, so that a commit's subject or an answer cannot steer the terminal. */
 const plain = (text: string): string => text.replaceAll(/[\p{Cc}\s]+/gu, " ").slice(0, 200);
 
 export function bisectProgressLine({ commit, what, tally, needed, left }: BisectProgress): string {
@@ -66,7 +66,7 @@ function answerLines(outcome: BisectOutcome): readonly string[] {
     }
     case "cannot narrow":
       return [
-        `UNDECIDED  one of these ${outcome.commits.length} commits brought it (confidence ${confidenceWords(outcome.confidence)}); those between cannot be tested:`,
+        `UNDECIDED  one of these ${outcome.commits.length} commits introduced it (confidence ${confidenceWords(outcome.confidence)}); those between cannot be tested:`,
         ...listed(outcome.commits),
       ];
     case "stopped":

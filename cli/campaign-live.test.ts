@@ -1,4 +1,4 @@
-// Shows what a campaign's one line says at each moment, with a clock made by hand, and which stream is whose when events go to standard output.
+// Tests a campaign's progress line with a fake clock, and where its events and text go.
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,7 +13,7 @@ function campaignOf(all: number, more: { ended?: readonly EndWord[]; parallel?: 
   return { clock, live: new CampaignLive(start) };
 }
 
-test("the line counts verdicts, tells what runs and for how long, and how much is left", () => {
+test("the line shows verdict counts, active runs and the remaining time", () => {
   const { clock, live } = campaignOf(24);
   expect(live.line()).toBe("0/24");
   live.started("set none seed 1");
@@ -27,7 +27,7 @@ test("the line counts verdicts, tells what runs and for how long, and how much i
   expect(live.line()).toMatch(/^2\/24 {2}1 valid 1 VIOLATION {2}about/);
 });
 
-test("runs of earlier sessions are counted, but what is left is reckoned from this one's", () => {
+test("earlier sessions are counted, but only this one estimates the remaining time", () => {
   const { clock, live } = campaignOf(4, { ended: ["valid", "valid"], parallel: 2 });
   expect(live.line()).toBe("2/4  2 valid");
   for (const title of ["a", "b"]) live.started(title);
@@ -37,7 +37,7 @@ test("runs of earlier sessions are counted, but what is left is reckoned from th
   expect(live.line()).toBe("3/4  2 valid 1 unknown  about 1 s left  running: b (10 s)");
 });
 
-test("a campaign is not said to go on for longer than its time", () => {
+test("the remaining time is capped by the budget", () => {
   const { clock, live } = campaignOf(100, { timeLeftMs: 5_000 });
   live.started("a");
   clock.nowMs = 10_000;
@@ -45,7 +45,7 @@ test("a campaign is not said to go on for longer than its time", () => {
   expect(live.line()).toBe("1/100  1 valid  about 15 s left");
 });
 
-test("of many runs under way three are named, and the canary is told apart", () => {
+test("the line names three active runs, and counts the canary separately", () => {
   const { live } = campaignOf(9);
   for (const title of ["a", "b", "c", "d", "e"]) live.started(title);
   expect(live.line()).toBe("0/9  running: a (1 s), b (1 s), c (1 s) and 2 more");
@@ -53,7 +53,7 @@ test("of many runs under way three are named, and the canary is told apart", () 
   live.canary();
   live.started("late-put");
   live.ended("late-put", "VIOLATION");
-  expect(live.line()).toBe("5/9  5 valid  canary 1 told");
+  expect(live.line()).toBe("5/9  5 valid  canary 1 done");
 });
 
 function spied(live: boolean): { terminal: Terminal; lines: string[] } {
@@ -67,7 +67,7 @@ function spied(live: boolean): { terminal: Terminal; lines: string[] } {
   return { lines, terminal: { ...base, live, out, err, status, document: note("document"), line: note("line") } };
 }
 
-test("a terminal's line is drawn anew each second; without one there is a plain line for each minute of silence", () => {
+test("a terminal's line is redrawn each second; a log gets a line after each silent minute", () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const { live } = campaignOf(3);
@@ -79,7 +79,7 @@ test("a terminal's line is drawn anew each second; without one there is a plain 
   vi.advanceTimersByTime(57_000);
   expect(plain.lines).toEqual(["err 0/3"]);
   vi.advanceTimersByTime(59_000);
-  drawings[1]?.told();
+  drawings[1]?.refresh();
   vi.advanceTimersByTime(59_000);
   expect(plain.lines.filter((line) => line.startsWith("err"))).toEqual(["err 0/3"]);
   for (const drawing of drawings) drawing.stop();

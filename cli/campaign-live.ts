@@ -1,26 +1,26 @@
-// What a campaign says while it goes: on a terminal one line that is drawn anew, elsewhere a plain line for each run and one a minute while
-// none ends, and for programs a JSON object for each thing that happens.
+// The progress of a campaign. A terminal gets one redrawn line. A log gets a line for each run, and
+// at least one a minute. Programs get a JSON object for each event.
 import { appendFileSync, writeSync } from "node:fs";
 import { formatDuration, UsageError } from "../campaign/index.js";
 import type { Terminal } from "./terminal.js";
 
-/** Of a run that ended: as its campaign counts it. */
+/** The result of a finished run. */
 export type EndWord = "valid" | "VIOLATION" | "unknown" | "crash" | "bad usage";
 
 export interface LiveStart {
   readonly all: number;
-  /** Of runs that ended in earlier sessions. */
+  /** Results of the runs from earlier sessions. */
   readonly ended: readonly EndWord[];
-  /** Runs at a time, now. */
+  /** The current number of parallel runs. */
   readonly parallel: () => number;
-  /** Until nothing more is started; null: there is no limit. */
+  /** Time left for starting runs; null without a limit. */
   readonly timeLeftMs: () => number | null;
   readonly now: () => number;
 }
 
 const shownMost = 3;
 
-/** The state of the line, and the line. */
+/** The progress line and its state. */
 export class CampaignLive {
   readonly #start: LiveStart;
   readonly #counts = new Map<EndWord, number>();
@@ -38,7 +38,7 @@ export class CampaignLive {
     this.#underWay.set(title, this.#start.now());
   }
 
-  /** `word`: null for a run that was ended before it began. */
+  /** Counts a finished run. `word` is null if it was cancelled before it began. */
   ended(title: string, word: EndWord | null): void {
     const from = this.#underWay.get(title);
     this.#underWay.delete(title);
@@ -63,7 +63,7 @@ export class CampaignLive {
     return [
       `${done}/${this.#start.all}`,
       counts,
-      this.#phase === "canary" ? `canary ${this.#lies} told` : "",
+      this.#phase === "canary" ? `canary ${this.#lies} done` : "",
       left === null ? "" : `about ${formatDuration(seconds(left))} left`,
       running.length === 0 ? "" : `running: ${running.slice(0, shownMost).join(", ")}${more}`,
     ]
@@ -75,12 +75,12 @@ export class CampaignLive {
     this.#counts.set(word, (this.#counts.get(word) ?? 0) + 1);
   }
 
-  /** As long as the runs of this session took, and no longer than the campaign may. */
+  /** Estimates the remaining time from this session's runs, capped by the budget. */
   #leftMs(now: number, open: number): number | null {
     const count = this.#durationsMs.length;
     if (count === 0 || open === 0) return null;
     const meanMs = this.#durationsMs.reduce((sum, value) => sum + value, 0) / count;
-    // What is under way has done a part; one that takes longer than the others is as good as done.
+    // Subtract the progress of active runs. An overdue run counts as done.
     const partMs = [...this.#underWay.values()].reduce((sum, from) => sum + Math.min(meanMs, now - from), 0);
     const needMs = (meanMs * open - partMs) / Math.max(1, Math.min(this.#start.parallel(), open));
     const mayMs = this.#start.timeLeftMs();
@@ -88,14 +88,14 @@ export class CampaignLive {
   }
 }
 
-/** A line that changes every second shows no parts of one. */
+/** Rounds to whole seconds, because the line is redrawn once a second. */
 const seconds = (milliseconds: number): number => Math.max(1000, Math.round(milliseconds / 1000) * 1000);
 
 const everyMs = 1_000;
 const plainEveryMs = 60_000;
 
-/** Draws the line until it is stopped. `told()`: another line was printed, so that a plain one can wait. */
-export function draw(live: CampaignLive, terminal: Terminal): { told(): void; stop(): void } {
+/** Draws the line until stopped. Call `refresh` after other output; it defers the next log line. */
+export function draw(live: CampaignLive, terminal: Terminal): { refresh(): void; stop(): void } {
   let lastMs = performance.now();
   const timer = setInterval(() => {
     if (terminal.live) terminal.status(live.line());
@@ -105,7 +105,7 @@ export function draw(live: CampaignLive, terminal: Terminal): { told(): void; st
     }
   }, everyMs);
   return {
-    told() {
+    refresh() {
       lastMs = performance.now();
       terminal.status(live.line());
     },
@@ -118,14 +118,14 @@ export function draw(live: CampaignLive, terminal: Terminal): { told(): void; st
 
 export type Events = (event: Readonly<Record<string, unknown>>) => void;
 
-/** One JSON object a line, as it happens. `path`: `-` is standard output, which then holds nothing else. */
+/** Writes one JSON object per line. The path `-` means standard output. */
 export function openEvents(path: string | undefined): Events {
   if (path === undefined) return () => undefined;
   const write = (text: string): void => (path === "-" ? writeOut(text) : appendFileSync(path, text));
   return (event) => write(`${JSON.stringify({ at: new Date().toISOString(), ...event })}\n`);
 }
 
-/** At once, so that an interrupt loses nothing; a reader that is gone ends the events, not the campaign. */
+/** Writes synchronously, so that an interrupt loses nothing. Ignores a closed pipe. */
 function writeOut(text: string): void {
   try {
     writeSync(process.stdout.fd, text);
@@ -136,7 +136,7 @@ function writeOut(text: string): void {
   }
 }
 
-/** The terminal of a campaign that tells its events on standard output: what people read goes to standard error. */
+/** Redirects text to standard error if events go to standard output. */
 export function besideEvents(terminal: Terminal, path: string | undefined): Terminal {
   if (path !== "-") return terminal;
   if (terminal.json) throw new UsageError("--events - and --json both want standard output", "name a file for one");

@@ -18,8 +18,8 @@ import { strengthOf } from "../checker/index.js";
 import { campaignPage, type CampaignPageRun, type PreviousCampaign } from "../reports/index.js";
 import type { Terminal } from "./terminal.js";
 
-/** Writes `summary.json` and `summary.html` into the folder and says what is in them. */
-export function tellSummary(summary: CampaignSummary, directory: string, tookMs: number, terminal: Terminal): void {
+/** Prints the summary, and writes `summary.json` and `summary.html` into the folder. */
+export function printSummary(summary: CampaignSummary, directory: string, tookMs: number, terminal: Terminal): void {
   const { results, shard } = summary;
   const sentence = sentenceOf(summary);
   terminal.out(`\n${sentence}, in ${formatDuration(tookMs)}`);
@@ -28,8 +28,8 @@ export function tellSummary(summary: CampaignSummary, directory: string, tookMs:
     terminal.out(`  ${wordOf[row.exit_code].padEnd(9)} run ${row.run} ${row.title}  ${reasonOf(row)}`);
     if (row.report !== undefined) terminal.out(`    ${row.report}`);
   }
-  const lines = linesOf(summary);
-  for (const line of lines) terminal.out(line);
+  const coverage = coverageLines(summary.pairs, summary.counts[wordOf[0]] ?? 0, summary.counts[wordOf[1]] ?? 0);
+  for (const line of [...coverage, ...(summary.canary === null ? [] : canaryLines(summary.canary))]) terminal.out(line);
   const name = shard === null ? "summary" : `summary-${shard.index}-of-${shard.of}`;
   writeJson(join(directory, `${name}.json`), summary);
   const page = campaignPage({
@@ -37,7 +37,7 @@ export function tellSummary(summary: CampaignSummary, directory: string, tookMs:
     valid: summary.valid,
     headline: `${sentence}.${summary.stopped === null ? "" : ` It was stopped: ${summary.stopped}.`}`,
     runs: results.map((row) => pageRun(row, directory)),
-    lines: coverageOf(summary),
+    lines: coverage,
     canary: summary.canary === null ? null : canaryRows(summary.canary),
     previous: previousOf(summary, directory),
   });
@@ -53,15 +53,6 @@ function sentenceOf({ runs, counts, starved, not_run: notRun }: CampaignSummary)
   return `${runs} runs: ${[...sum, ...(notRun > 0 ? [`${notRun} not run`] : [])].join(", ")}`;
 }
 
-function coverageOf({ counts, pairs }: CampaignSummary): readonly string[] {
-  return coverageLines(pairs, counts[wordOf[0]] ?? 0, counts[wordOf[1]] ?? 0);
-}
-
-function linesOf(summary: CampaignSummary): readonly string[] {
-  const { canary } = summary;
-  return [...coverageOf(summary), ...(canary === null ? [] : canaryLines(canary))];
-}
-
 function previousOf(summary: CampaignSummary, directory: string): PreviousCampaign | null {
   const before = previousCampaign(summary, directory);
   if (before === null) return null;
@@ -74,7 +65,7 @@ function previousOf(summary: CampaignSummary, directory: string): PreviousCampai
   };
 }
 
-/** Why a run is not valid, as far as it said so. */
+/** The reason that a run gave for not being valid. */
 function reasonOf(row: SummaryRow): string {
   const { message } = (row["error"] ?? {}) as { readonly message?: string };
   return row.summary ?? message ?? "its process printed no document";

@@ -4,13 +4,13 @@ import { exitCodeOf, exitCodes, judgeDocument, type ExitCode, type JudgedDocumen
 import { messageOf, readHistory } from "../history/index.js";
 import type { JudgeSettings } from "./judge-options.js";
 
-/** `judged` is null where the file is no history that could be read. */
+/** The result for one file. `judged` is null if the file is not a readable history. */
 export type Checked = { readonly file: string; readonly exitCode: ExitCode } & (
   | { readonly judged: JudgedDocument; readonly error: null }
   | { readonly judged: null; readonly error: string }
 );
 
-/** Never throws: what goes wrong with one file must not hide what another shows. */
+/** Judges one file. Never throws, so that one bad file does not hide the others' results. */
 export function checkFile(file: string, settings: JudgeSettings, onStatus: (doing: string) => void): Checked {
   const failed = (error: string, exitCode: ExitCode): Checked => ({ file, judged: null, error, exitCode });
   onStatus(`reading ${file}`);

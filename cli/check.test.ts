@@ -1,5 +1,4 @@
-// `minos check` as its users meet it: every format without being told which, folders, what is wrong with a file and where, budgets,
-// and exit codes that never hide a violation.
+// Tests `minos check`: format detection, folders, malformed files, budgets and exit codes.
 import { readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -31,7 +30,7 @@ interface Result {
   readonly valid?: boolean | "unknown";
 }
 
-test("every format is told from the text and judged, in one command over several files", async () => {
+test("one command detects and judges files of every format", async () => {
   const { minos } = folderWith({
     "ours.jsonl": jsonl(7),
     "bad.jsonl": jsonl(8),
@@ -39,8 +38,8 @@ test("every format is told from the text and judged, in one command over several
     "jepsen-bad.edn": edn(8),
     "etcd.log": log(7),
     "etcd-bad.log": log(8),
-    "texts.txt": kv("a"),
-    "texts-bad.txt": kv("b"),
+    "strings.txt": kv("a"),
+    "strings-bad.txt": kv("b"),
   });
   const ended = await minos("check", ".", "--json");
   const results = documentOf(ended)["results"] as readonly Result[];
@@ -51,13 +50,13 @@ test("every format is told from the text and judged, in one command over several
     ["jepsen-bad.edn", false],
     ["jepsen.edn", true],
     ["ours.jsonl", true],
-    ["texts-bad.txt", false],
-    ["texts.txt", true],
+    ["strings-bad.txt", false],
+    ["strings.txt", true],
   ]);
   expect(ended.code).toBe(1);
 });
 
-test("a folder stands for the runs below it, each once, and a run for its own record", async () => {
+test("a folder means each run below it once, and a run means its own history", async () => {
   const { cwd, minos } = folderWith({
     "store/one/history.jsonl": jsonl(7),
     "store/one/history.edn": edn(8),
@@ -176,7 +175,7 @@ test("a violation is never hidden by a file that is broken, missing or unknown",
   expect(missing.err).toMatch(/missing\.edn: cannot be read: ENOENT/);
 });
 
-test("model and initial value of a file give way to those on the command line", async () => {
+test("the command line overrides a file's model and initial value", async () => {
   const { minos } = folderWith({
     "read.edn": "{:type :invoke :process 0 :f :read}\n{:type :ok :process 0 :f :read :value 5}\n",
   });
@@ -194,7 +193,7 @@ test("model and initial value of a file give way to those on the command line", 
   ]);
 });
 
-test("what a failed cas means is for the user to say, and so is that values are keyed", async () => {
+test("options set what a failed cas means and whether values are keyed", async () => {
   const failedCas =
     "{:type :invoke :process 0 :f :cas :value [nil 1]}\n{:type :fail :process 0 :f :cas :value [nil 1]}\n{:type :invoke :process 0 :f :write :value 2}\n{:type :ok :process 0 :f :write :value 2}\n";
   const { minos } = folderWith({
@@ -207,7 +206,7 @@ test("what a failed cas means is for the user to say, and so is that values are 
   expect([keyed.code, documentOf(keyed)["results"]]).toMatchObject([1, [{ violations: [{ key: 1 }] }]]);
 });
 
-test("--explain shows the operations, how they were judged and how hard it was looked; engines can be chosen", async () => {
+test("--explain shows the operations, engines and test strength; engines can be chosen", async () => {
   const { minos } = folderWith({ "bad.edn": edn(8), "good.edn": edn(7) });
   const bad = await minos("check", "bad.edn", "--explain");
   expect(bad.out).toContain("These contradict each other; without any one of them the rest is consistent:");
@@ -219,7 +218,7 @@ test("--explain shows the operations, how they were judged and how hard it was l
 });
 
 test("a budget that runs out is unknown and says which", async () => {
-  // Thirty appends at once of two texts, so that a read does not say whose they are, and a read that none of their orders gives.
+  // Thirty concurrent appends of only two strings, and a read that no order explains.
   const calls = Array.from(
     { length: 30 },
     (_, at) => `{:process ${at}, :type :invoke, :f :append, :key "k", :value "${at % 2},"}\n`,

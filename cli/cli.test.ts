@@ -1,4 +1,4 @@
-// Shows that with --json a command prints one whole document and nothing else, whichever command it is and however it ends.
+// With --json every command prints exactly one document, however it ends.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -14,7 +14,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 const textOf = (out: string): string => (JSON.parse(out) as { readonly text: string }).text;
 
-/** Words that a command understands and cannot do. */
+/** Arguments that parse, but that the command must refuse. */
 const refused: Readonly<Record<string, readonly string[]>> = {
   run: ["--plan", "missing.yaml"],
   campaign: ["missing.yaml"],
@@ -44,13 +44,13 @@ test("every command is in the table of this file", async () => {
 
 test.each(Object.entries(refused))("minos %s %j --json: bad usage is its one document", async (command, rest) => {
   const words = [command, ...rest.map((word) => word.replace("FOLDER", folder))];
-  const [told, unknown, help] = [
+  const [wrong, unknown, help] = [
     await perform([...words, "--json"]),
     await perform([...words, "--frobnicate", "--json"]),
     await perform([command, "--help", "--json"]),
   ];
-  expect([told.code, unknown.code, help.code]).toEqual([254, 254, 0]);
-  if (command !== "check") expect(JSON.parse(told.out)).toMatchObject({ error: { code: "usage" } });
+  expect([wrong.code, unknown.code, help.code]).toEqual([254, 254, 0]);
+  if (command !== "check") expect(JSON.parse(wrong.out)).toMatchObject({ error: { code: "usage" } });
   expect(JSON.parse(unknown.out)).toMatchObject({ error: { code: "usage" } });
   expect(textOf(help.out)).toContain("--json");
 });
@@ -60,7 +60,7 @@ test.each([
   ["--seeds 1..300", "write --seed 1 --runs 300"],
   ["--time-limit 30s", "write --search-time 30s"],
   ["--seeds 300 --run-time 60s --time-limit 15m", "write --runs 300 --search-time 15m --time-limit 60s"],
-])("minos hunt %s, spelled as it once was, is refused with the spelling of today", async (flags, spelling) => {
+])("the old spelling minos hunt %s is refused with the new one", async (flags, spelling) => {
   const { code, err } = await perform(["hunt", ...flags.split(" ")]);
   expect([code, err]).toEqual([254, expect.stringMatching(new RegExp(`${spelling}\\n`))]);
 });

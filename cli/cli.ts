@@ -20,10 +20,10 @@ import { registerRun } from "./commands/run.js";
 import { registerServe } from "./commands/serve.js";
 import { registerTriage } from "./commands/triage.js";
 import { registerTrace } from "./commands/trace.js";
-import { tellError } from "./tell-error.js";
+import { printError } from "./print-error.js";
 import { createTerminal, type CommandTerminal } from "./terminal.js";
 
-/** What a command's action is given, and what it leaves behind: its exit code. */
+/** The terminal of a command, and its exit code. The code stays 0 unless the command sets it. */
 export interface Session {
   readonly terminal: CommandTerminal;
   exitCode: ExitCode;
@@ -33,13 +33,13 @@ const footer = `
 Exit codes: 0 valid, 1 violation, 2 unknown, 254 bad usage, 255 crash.
 Durations carry a unit: 60s, 500ms. --json prints one JSON document on standard output; progress goes to standard error.`;
 
-/** Asked of the words themselves, so that it holds also where they are wrong. */
+/** Looks for --json in the raw arguments, so that it also works when they do not parse. */
 export function wantsJson(words: readonly string[]): boolean {
   const end = words.indexOf("--");
   return (end < 0 ? words : words.slice(0, end)).includes("--json");
 }
 
-/** Performs one command. With --json its one document was printed when this resolves, however the command ended. */
+/** Runs one command. With --json it prints exactly one document, however the command ends. */
 export async function runCli(
   words: readonly string[],
   terminal: CommandTerminal = createTerminal(wantsJson(words)),
@@ -50,7 +50,7 @@ export async function runCli(
     return session.exitCode;
   } catch (error) {
     if (error instanceof CommanderError && error.exitCode === 0) return exitCodes.valid;
-    return tellError(moduleErrorOf(error) ?? error, terminal);
+    return printError(moduleErrorOf(error) ?? error, terminal);
   } finally {
     terminal.end();
   }

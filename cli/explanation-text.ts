@@ -1,4 +1,4 @@
-// --explain: what a verdict stands on, operation by operation.
+// --explain: prints the operations behind a verdict.
 import { formatExplanation, type CheckerResult, type Verdict, type Violation } from "../checker/index.js";
 import type { JsonValue, Operation } from "../history/index.js";
 import type { Terminal } from "./terminal.js";
@@ -31,7 +31,7 @@ function printCore(violation: Violation, operations: readonly Operation[], { out
   out(`    fingerprint: ${violation.fingerprint}`);
 }
 
-/** `[1.203, 1.204] process 3  get → 7`; times as the file gives them, nanoseconds or the order of lines. */
+/** Formats `[1203, 1204] process 3  get → 7`. Times are nanoseconds or the order of lines. */
 function lineOf({ callNs, returnNs, process, function: name, input, output, outcome }: Operation): string {
   const asked = input === null ? name : `${name} ${text(input)}`;
   const answered = outcome === "info" ? "(unknown outcome)" : output === null && name !== "get" ? "ok" : text(output);

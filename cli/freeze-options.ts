@@ -1,4 +1,4 @@
-// --freeze-for, beside the plan's `on_violation: freeze`. Shared by `minos run` and `minos campaign`.
+// The option --freeze-for of `minos run` and `minos campaign`, for `on_violation: freeze`.
 import type { Command } from "commander";
 import { parseDuration, UsageError, type Plan } from "../campaign/index.js";
 
@@ -16,7 +16,7 @@ export function addFreezeOptions(command: Command): Command {
   );
 }
 
-/** How long to freeze after a violation; null: not at all. Throws UsageError, also where the plan's cluster cannot. */
+/** How long to freeze after a violation, or null. Throws UsageError if the plan cannot freeze. */
 export function freezeForMs(
   { freezeFor }: FreezeWords,
   { on, on_violation: wanted }: Pick<Plan, "on" | "on_violation">,
@@ -27,7 +27,7 @@ export function freezeForMs(
   }
   if (on === "simulation")
     throw new UsageError(
-      "--on-violation freeze: a simulated run has no processes to freeze, and its violation comes again at will",
+      "--on-violation freeze: a simulated run has no processes to freeze, and its violation can be replayed",
       "run the same seed again, look inside with minos trace, or minos hunt and minos replay",
     );
   if (freezeFor !== undefined) return parseDuration(freezeFor, "--freeze-for");

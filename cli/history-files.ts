@@ -1,15 +1,15 @@
-// Which files `minos check` is to judge: a file, a run's directory, or a folder of runs and histories.
+// Finds the files for `minos check` in a run's directory, or in a folder of runs and histories.
 import { readdirSync, realpathSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { UsageError } from "../campaign/index.js";
 
-/** A run's own record comes first; the others tell the same. */
+/** These files of a run hold the same history. The first one that exists is used. */
 const records = ["history.jsonl", "history.edn", "history.txt", "jepsen.log"] as const;
 const endings = [".jsonl", ".edn", ".log", ".txt"] as const;
 const maxDepth = 8;
 const maxFiles = 10_000;
 
-/** The files meant by the words, each once, those of a folder in order of their names. Throws UsageError for a folder without any. */
+/** Lists each history once, sorted by name within a folder. Throws UsageError if one has none. */
 export function historyFiles(words: readonly string[]): readonly string[] {
   const found = new Map<string, string>();
   for (const word of words) {
@@ -29,7 +29,7 @@ function isDirectory(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 }
 
-/** Two names of one file, such as store/latest, are one history. A file that is missing is an error of its own, later. */
+/** Resolves links such as store/latest. A missing file is reported later. */
 function identity(path: string): string {
   try {
     return realpathSync(path);

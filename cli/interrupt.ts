@@ -9,7 +9,7 @@ export interface Interrupt {
 
 const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
-/** A command was ended that has no clean end of its own. */
+/** A signal ended a command that has no clean shutdown. */
 export class Interrupted extends Error {
   constructor() {
     super("interrupted");
@@ -28,10 +28,10 @@ export class LeftAtOnce extends Error {
 
 const underWay = new Set<AbortController>();
 
-/** `onFirst` tells the user what happens now. The second throws LeftAtOnce, which ends the process. */
+/** Calls `onFirst` and aborts on the first signal. The second throws LeftAtOnce. */
 export function listenForInterrupt(onFirst: () => void = () => undefined): Interrupt {
   const controller = new AbortController();
-  // A cluster of many nodes asks its engine for many things at a time, each of which listens.
+  // A large cluster makes many engine calls at once, and each one listens.
   setMaxListeners(0, controller.signal);
   const listener = (): void => {
     if (controller.signal.aborted) throw new LeftAtOnce();
@@ -49,14 +49,14 @@ export function listenForInterrupt(onFirst: () => void = () => undefined): Inter
   };
 }
 
-/** Performs `work`, whose signal Ctrl-C aborts. `said` tells the user what happens then. Clears the status line in the end. */
+/** Runs `work` with a signal that Ctrl-C aborts, printing `notice`. Then clears the status line. */
 export async function interruptible<T>(
   { err, status }: Pick<Terminal, "err" | "status">,
-  said: string | null,
+  notice: string | null,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const interrupt = listenForInterrupt(() => {
-    if (said !== null) err(`\ninterrupted: ${said}`);
+    if (notice !== null) err(`\ninterrupted: ${notice}`);
   });
   try {
     return await work(interrupt.signal);
@@ -66,7 +66,7 @@ export async function interruptible<T>(
   }
 }
 
-/** Throws Interrupted where nothing listens, in place of the signal's silent end. A command that never waits hears it when it has ended. */
+/** Makes an unhandled signal throw Interrupted. A synchronous command sees it only at its end. */
 export function endOnSignals(): void {
   const listener = (): void => {
     if (underWay.size === 0) throw new Interrupted();
@@ -74,7 +74,7 @@ export function endOnSignals(): void {
   for (const name of signals) process.on(name, listener);
 }
 
-/** Asks everything under way for a clean end, as Ctrl-C does. False: nothing listens. */
+/** Aborts all running work, as Ctrl-C does. Returns false if there is none. */
 export function interruptAll(): boolean {
   for (const controller of underWay) controller.abort();
   return underWay.size > 0;

@@ -1,4 +1,4 @@
-// How a recorded history is to be read and judged: the options that every command has which takes such a file.
+// Options for reading and judging a recorded history, shared by all commands that take one.
 import { Option, type Command } from "commander";
 import { engineNames, modelNames, type BudgetLimits, type EngineName } from "../checker/index.js";
 import { historyFormats, type HistoryFormat, type JsonValue, type ReadOptions } from "../history/index.js";

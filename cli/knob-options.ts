@@ -8,8 +8,8 @@ import {
   type KnobName,
   type KnobValues,
   type PlanRequest,
+  type ClusterSettings,
 } from "../campaign/index.js";
-import type { ClusterSettings } from "../campaign/index.js";
 
 const placeholder: Readonly<Record<Knob["kind"], string>> = {
   integer: "<n>",
@@ -35,7 +35,7 @@ export interface RunWords {
   readonly [flag: string]: unknown;
 }
 
-/** Adds every knob but those named, and the options that say where and how rather than what. */
+/** Adds an option for each knob not in `except`, and the options that are not part of a plan. */
 export function addRunOptions(command: Command, except: readonly KnobName[] = []): Command {
   for (const knob of knobs) {
     if (except.includes(knob.name)) continue;

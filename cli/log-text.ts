@@ -1,4 +1,4 @@
-// An entry of merged logs as a line for people: seconds on the runner's clock, the node, what it wrote; events are marked by `**`.
+// Formats a log entry: seconds on the runner's clock, node and text. `**` marks an event.
 import type { LogEntry } from "../campaign/index.js";
 import type { Terminal } from "./terminal.js";
 

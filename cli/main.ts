@@ -1,9 +1,9 @@
 #!/usr/bin/env node
-// The `minos` command. Nothing of its own is imported before errors are caught: a file that cannot be read is a crash, too, and a crash is 255,
-// never 1, which says violation.
+// The `minos` command. It imports everything inside `try`, so that a load error exits with 255
+// (crash). Node's own exit code 1 would mean a violation.
 const crash = 255;
-/** With too few descriptors Node.js may call a file that is there missing. */
-const hint = "let more files be open at a time (ulimit -n 4096); if that is no help, install Minos again";
+/** With too few file descriptors, Node.js may report an existing file as missing. */
+const hint = "raise the limit of open files (ulimit -n 4096); if that does not help, install Minos again";
 
 try {
   const { performInProcess } = await import("./process.js");

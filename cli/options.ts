@@ -1,10 +1,10 @@
-// Options whose values are numbers, durations or JSON. A wrong value is a UsageError that names the option.
+// Options for numbers, durations and JSON. A wrong value throws a UsageError that names the option.
 import { availableParallelism } from "node:os";
 import { Option } from "commander";
 import { parseDuration, UsageError } from "../campaign/index.js";
 import type { JsonValue } from "../history/index.js";
 
-/** `standard`: its value when the option is absent. */
+/** An option for a whole number. `standard` is its default. */
 export function numberOption(
   flags: string,
   meaning: string,
@@ -22,7 +22,7 @@ export function numberOption(
   return standard === undefined ? option : option.default(standard);
 }
 
-/** The value is in milliseconds. */
+/** An option for a duration, parsed into milliseconds. */
 export function durationOption(flags: string, meaning: string, standard?: string): Option {
   const option: Option = new Option(flags, meaning).argParser((text) => parseDuration(text, nameOf(option)));
   return standard === undefined ? option : option.default(parseDuration(standard, flags), standard);
@@ -40,7 +40,7 @@ export function jsonOption(flags: string, meaning: string): Option {
   });
 }
 
-/** What a failed cas of Jepsen's may mean. */
+/** What a failed cas may mean in a Jepsen history. */
 export const failedCasMeanings = ["mismatch", "unknown-reason"] as const;
 
 export const threadsOption = (meaning: string): Option =>

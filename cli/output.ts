@@ -1,5 +1,4 @@
-// Standard output as a command sees it: a reader that stops early changes nothing, and anything else that keeps a result from its reader is a
-// failure that is remembered.
+// Standard output of a command. It ignores a closed pipe (`| head`), and remembers any other error.
 import type { Writable } from "node:stream";
 
 export class Output {
@@ -10,7 +9,7 @@ export class Output {
 
   constructor(stream: Writable = process.stdout) {
     this.#stream = stream;
-    // Bound now: what is put in the place of `process.stdout.write` later does not change where results go.
+    // Bind now, because `process.stdout.write` is redirected later.
     this.#write = stream.write.bind(stream);
     stream.on("error", (error: NodeJS.ErrnoException) => {
       if (error.code === "EPIPE") this.#isGone = true;
@@ -18,12 +17,7 @@ export class Output {
     });
   }
 
-  /** The reader has stopped reading (`| head`). */
-  get isGone(): boolean {
-    return this.#isGone;
-  }
-
-  /** Why something that was written never arrived; a reader that is gone is no failure. */
+  /** The first write error other than a closed pipe. */
   get failure(): Error | null {
     return this.#failure;
   }
@@ -32,7 +26,7 @@ export class Output {
     if (!this.#isGone && this.#failure === null) this.#write(text);
   }
 
-  /** Resolves when the reader has kept up, at once where there is nothing to wait for. False: nothing more arrives. */
+  /** Waits for a slow reader. Returns false if nothing more can be written. */
   async drained(): Promise<boolean> {
     if (this.#stream.writableNeedDrain) await this.flushed();
     return !this.#isGone && this.#failure === null;
@@ -40,7 +34,7 @@ export class Output {
 
   /** Resolves when everything that was written has left this process, or never will. */
   async flushed(): Promise<void> {
-    // The error of a stream is told after the callback of the write that failed.
+    // A stream emits its error after the callback of the failed write.
     await new Promise<void>((done) => this.#write("", () => setImmediate(done)));
   }
 }

@@ -1,4 +1,4 @@
-// A campaign's runs, its canary and its summary, with what is said of them while they go; which campaign it is, cli/commands/campaign.ts says.
+// Runs a campaign and its canary, and prints progress and the summary.
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import {
@@ -15,22 +15,23 @@ import {
   type CanarySummary,
   type Cell,
   type CellResult,
+  type ExitCode,
   type Parallel,
   type PreparedRun,
   quoted,
 } from "../campaign/index.js";
 import { strengthOf } from "../checker/index.js";
 import { CampaignLive, draw, openEvents, type Events } from "./campaign-live.js";
-import { tellSummary } from "./campaign-text.js";
+import { printSummary } from "./campaign-text.js";
 import { interruptible } from "./interrupt.js";
 import type { Terminal } from "./terminal.js";
 
-/** From a campaign's beginning, or from where it is gone on with, to its end or whatever comes before. */
+/** One invocation that starts or resumes a campaign. */
 export interface CampaignSession {
   readonly record: CampaignRecord;
   readonly prepared: PreparedRun;
   readonly parallel: Parallel;
-  /** Nothing is started after so long, over all sessions; null: no limit. */
+  /** No run starts after this time, summed over all sessions; null: no limit. */
   readonly timeMs: number | null;
   /** Where events go; `-`: standard output. */
   readonly eventsTo: string | undefined;
@@ -41,13 +42,13 @@ const mostReasons = 2;
 
 const word = { 0: "valid", 1: "VIOLATION", 2: "unknown", 254: "bad usage", 255: "crash" } as const;
 
-/** The first few; all of them are in the run's report and on the summary page. */
+/** Joins the first few reasons. The report and the summary page list all. */
 function briefly(reasons: readonly string[]): string {
   const more = reasons.length - mostReasons;
   return [...reasons.slice(0, mostReasons), ...(more > 0 ? [`and ${more} more`] : [])].join("; ");
 }
 
-/** What one run gave, in a line. */
+/** Formats the result of one run. */
 function line({ cell, exitCode, document, durationMs, stderrTail }: CellResult): string {
   const classes = [...new Set((document?.violations ?? []).map((violation) => violation.class))].join(", ");
   const reasons = briefly((document?.unknown ?? []).map((reason) => `${reason.code}: ${reason.sentence}`));
@@ -58,8 +59,8 @@ function line({ cell, exitCode, document, durationMs, stderrTail }: CellResult):
   return `${word[exitCode].padEnd(9)} ${cellTitle(cell)}  ${ok} ok, ${info} info${faults === undefined ? "" : `, ${faults} faults`}, ${formatDuration(durationMs)}${what === "" ? "" : `  ${what}`}`;
 }
 
-/** The exit code is the summary's. */
-export async function performSession(session: CampaignSession, terminal: Terminal): Promise<CellResult["exitCode"]> {
+/** Runs a session, and returns the summary's exit code. */
+export async function performSession(session: CampaignSession, terminal: Terminal): Promise<ExitCode> {
   const { record, parallel, timeMs } = session;
   const { header, directory } = record;
   const events = openEvents(session.eventsTo);
@@ -73,8 +74,8 @@ export async function performSession(session: CampaignSession, terminal: Termina
   terminal.err(`${all} runs${part}${before}, ${parallel.limit} at a time, in ${directory}`);
   events({ type: "campaign-started", directory, name: header.name, runs: all, left });
   const drawing = draw(live, terminal);
-  const tell: Tell = { terminal, live, drawing, events };
-  const perform = async (signal: AbortSignal): Promise<CellResult["exitCode"]> => {
+  const reporter: Reporter = { terminal, live, drawing, events };
+  const perform = async (signal: AbortSignal): Promise<ExitCode> => {
     const ended = await performCampaign({
       record,
       parallel,
@@ -82,13 +83,13 @@ export async function performSession(session: CampaignSession, terminal: Termina
       program: process.argv[1] ?? "",
       signal,
       note: (text) => terminal.err(text),
-      onStart: (cell, place) => tellStart(cell, { run: place + 1 }, tell),
+      onStart: (cell, place) => reportStart(cell, { run: place + 1 }, reporter),
       onNothing: (cell) => live.ended(cellTitle(cell), null),
       onResult: (result, done, all, place) =>
-        tellResult(result, `${String(done).padStart(4)}/${all}`, { run: place + 1 }, tell),
+        reportResult(result, `${String(done).padStart(4)}/${all}`, { run: place + 1 }, reporter),
     });
     live.canary();
-    const canary = await canaryOf(session, signal, tell);
+    const canary = await canaryOf(session, signal, reporter);
     const stopped = ended ?? (signal.aborted ? "interrupted" : null);
     const rows = record.places.flatMap((place) => {
       const cell = header.cells[place];
@@ -96,8 +97,8 @@ export async function performSession(session: CampaignSession, terminal: Termina
     });
     const summary = summarise(campaignOfHeader(header), rows, { shard: header.shard, stopped, canary });
     drawing.stop();
-    tellSummary(summary, directory, performance.now() - startedMs, terminal);
-    if (stopped !== null || open() > 0) terminal.err(`go on  minos campaign --resume ${quoted(directory)}`);
+    printSummary(summary, directory, performance.now() - startedMs, terminal);
+    if (stopped !== null || open() > 0) terminal.err(`resume  minos campaign --resume ${quoted(directory)}`);
     const { valid, exit_code, counts, not_run } = summary;
     events({ type: "campaign-ended", valid, exit_code, counts, not_run, stopped });
     return exit_code;
@@ -123,29 +124,34 @@ function liveOf({ record, parallel, timeMs }: CampaignSession): CampaignLive {
   });
 }
 
-interface Tell {
+interface Reporter {
   readonly terminal: Terminal;
   readonly live: CampaignLive;
   readonly drawing: ReturnType<typeof draw>;
   readonly events: Events;
 }
 
-/** What names a run in its events: its place, or its lie. */
+/** Identifies a run in events, by its number or its canary lie. */
 type Which = { readonly run: number } | { readonly canary: string };
 
-function tellStart(cell: Cell, which: Which, { live, drawing, events }: Tell): void {
+function reportStart(cell: Cell, which: Which, { live, drawing, events }: Reporter): void {
   const title = cellTitle(cell);
   live.started(title);
-  drawing.told();
+  drawing.refresh();
   events({ type: "run-started", ...which, title });
 }
 
-function tellResult(result: CellResult, head: string, which: Which, { terminal, live, drawing, events }: Tell): void {
+function reportResult(
+  result: CellResult,
+  head: string,
+  which: Which,
+  { terminal, live, drawing, events }: Reporter,
+): void {
   const { cell, exitCode, document, durationMs } = result;
   const title = cellTitle(cell);
   live.ended(title, word[exitCode]);
   terminal.err(`${head} ${line(result)}`);
-  drawing.told();
+  drawing.refresh();
   const { valid, report } = document ?? {};
   events({
     type: "run-ended",
@@ -158,11 +164,11 @@ function tellResult(result: CellResult, head: string, which: Which, { terminal, 
   });
 }
 
-/** Once a campaign, in its first shard; what was found is kept for a campaign that is resumed. */
+/** Runs the canary once per campaign, in the first shard. Stores the result for --resume. */
 async function canaryOf(
   { record, prepared, parallel }: CampaignSession,
   signal: AbortSignal,
-  tell: Tell,
+  reporter: Reporter,
 ): Promise<CanarySummary | null> {
   const { header, directory } = record;
   if (!header.canary || (header.shard !== null && header.shard.index !== 1)) return null;
@@ -179,8 +185,8 @@ async function canaryOf(
       const plan = cell.entry === undefined ? [] : ["--plan", planFile(directory, cell.entry)];
       return [...plan, ...header.flags, "--store", directory, "--name", `canary-${cell.canary ?? "none"}`];
     },
-    onStart: (cell: Cell) => tellStart(cell, whichOf(cell), tell),
-    onResult: (result: CellResult) => tellResult(result, "canary   ", whichOf(result.cell), tell),
+    onStart: (cell: Cell) => reportStart(cell, whichOf(cell), reporter),
+    onResult: (result: CellResult) => reportResult(result, "canary   ", whichOf(result.cell), reporter),
   };
   const lies = await runCanary(options, prepared, before);
   writeJson(file, lies);

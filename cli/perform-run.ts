@@ -6,6 +6,7 @@ import {
   progressLine,
   readStoredHistory,
   rerunLine,
+  rerunOfReplay,
   run,
   type ExitCode,
   type PreparedRun,
@@ -21,7 +22,7 @@ import { endOfRun } from "./run-end.js";
 import type { Terminal } from "./terminal.js";
 import { printStrength, printVerdict, resultDocument } from "./verdict-text.js";
 
-/** Where nobody watches, a line this often is enough. */
+/** Time between progress lines when the output is not a terminal. */
 const quietEveryMs = 5000;
 
 function observerFor(terminal: Terminal): RunObserver {
@@ -45,15 +46,32 @@ export async function performRun(
   storeRoot: string,
   terminal: Terminal,
 ): Promise<RunResult & { readonly interrupted: boolean }> {
-  const said = "healing, stopping and judging what there is (once more to leave at once)";
-  return interruptible(terminal, said, async (signal) => {
+  const notice = "healing, stopping and judging what there is (once more to leave at once)";
+  return interruptible(terminal, notice, async (signal) => {
     const result = await run({ rerun: null, ...prepared, storeRoot, observer: observerFor(terminal), signal });
     return { ...result, interrupted: signal.aborted };
   });
 }
 
-/** Runs, then prints what `run-end.ts` says, with --explain after all that it leaves out; the exit code is the verdict's. */
-export async function runAndTell(
+/** Simulates the plan of a replay file, and stores the run with its report. */
+export function runReplay(
+  file: string,
+  options: Pick<Parameters<typeof run>[0], "plan" | "system" | "storeRoot" | "observer">,
+): Promise<RunResult> {
+  const createCluster = (): never => {
+    throw new Error("a replay needs no cluster");
+  };
+  return run({
+    ...options,
+    provenance: {},
+    createCluster,
+    signal: new AbortController().signal,
+    rerun: rerunOfReplay(file),
+  });
+}
+
+/** Runs a plan, prints its result (in detail with --explain), and returns the exit code. */
+export async function runAndPrint(
   prepared: PreparedRun & { readonly freezeForMs?: number | null },
   words: { readonly store: string; readonly explain?: boolean },
   terminal: Terminal,
@@ -88,7 +106,7 @@ function faultsOf({ faultsFile }: RunDirectory): readonly HistoryEvent[] {
   return lines.filter((line) => line !== "").map((line) => JSON.parse(line) as HistoryEvent);
 }
 
-/** Shorter to read and to type, where it lies below. */
+/** Makes a path relative if it is below the current folder. */
 function fromHere(path: string): string {
   const short = relative(process.cwd(), path);
   return short.startsWith("..") ? path : short;

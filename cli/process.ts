@@ -1,19 +1,19 @@
-// The process around one command: whatever happens in it ends in a documented exit code and, with --json, in one whole document.
+// Wraps a command, so that it always ends with a documented exit code and a whole --json document.
 import { catchAll, exitCodes, ModuleError, moduleErrorOf, tellModuleError, type ExitCode } from "../campaign/index.js";
 import { runCli, wantsJson } from "./cli.js";
 import { endOnSignals, interruptAll, LeftAtOnce } from "./interrupt.js";
-import { tellError } from "./tell-error.js";
+import { printError } from "./print-error.js";
 import { createTerminal } from "./terminal.js";
 
-/** What a crash leaves running is healed and stopped as after Ctrl-C, if it takes no longer than this. */
+/** How long to heal and stop after a crash, as after Ctrl-C. */
 const cleanEndMs = 60_000;
 
 /** Performs a command, then ends the process. */
 export async function performInProcess(words: readonly string[]): Promise<void> {
   const terminal = createTerminal(wantsJson(words));
-  // Results alone go to standard output: what a user's module prints there is a message like any other.
+  // Only results go to standard output. Output of a user's module goes to standard error.
   process.stdout.write = process.stderr.write.bind(process.stderr);
-  // A message that nobody can read changes nothing.
+  // A lost message must not change the result.
   process.stderr.on("error", () => undefined);
 
   let isOver = false;
@@ -34,17 +34,17 @@ export async function performInProcess(words: readonly string[]): Promise<void> 
     const error = moduleErrorOf(thrown) ?? thrown;
     if (error instanceof ModuleError && tellModuleError(error)) return;
     if (failed !== null) return;
-    failed = tellError(error, terminal);
+    failed = printError(error, terminal);
     if (error instanceof LeftAtOnce || !interruptAll()) void leave(failed);
     else setTimeout(() => void leave(failed ?? exitCodes.crash), cleanEndMs).unref();
   };
   const exit = catchAll(onThrown);
-  // Without a document to print, a signal may end the process as it always does: at once.
+  // Without --json, a signal may end the process at once.
   if (terminal.json) endOnSignals();
   process.on("exit", () => {
     if (isOver) return;
-    // Nothing was left to wait for, and the command had not ended.
-    process.exitCode = tellError(new Error("the command ended before it was done"), terminal);
+    // The event loop ran empty before the command ended.
+    process.exitCode = printError(new Error("the command ended before it was done"), terminal);
     terminal.end();
   });
 

@@ -1,4 +1,4 @@
-// Shows what a run says at its end: at most eight lines of 80 columns for a valid one, and first of all what happened for the others.
+// Tests the closing lines of a run, for each verdict.
 import { createColors } from "picocolors";
 import { expect, test } from "vitest";
 import { reasonWith, type FaultSpan, type Verdict, type Violation } from "../checker/index.js";
@@ -42,7 +42,7 @@ test.each([
   expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(80);
 });
 
-test("the verdict, what was done, what the run cannot have seen, the report, how to repeat it", () => {
+test("a valid run prints its verdict, load, blind spots, report and rerun command", () => {
   const counts = { operations: 12, ok: 10, fail: 1, info: 1 };
   expect(said({ counts, checkers: [] }, { faults: faults.slice(0, 3) })).toEqual([
     "✓ valid      12 operations are consistent.",

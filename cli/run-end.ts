@@ -1,5 +1,6 @@
-// What a run says at its end, at most eight lines of a terminal for a valid one: the verdict, what was done, what the run cannot have seen, the
-// report, how to repeat it. What is unknown or broken says first what happened and what to do next. All the rest is in the report.
+// The closing lines of a run: verdict, load, blind spots, report, and how to repeat it. A valid run
+// takes at most eight lines. Any other run first says what happened and what to do next.
+import { stripVTControlCharacters } from "node:util";
 import { formatErrors, type FaultSpan, type UnknownReason, type Verdict } from "../checker/index.js";
 import { quoted } from "../campaign/index.js";
 import { blindSpots } from "../nemesis/index.js";
@@ -13,7 +14,7 @@ export interface EndOfRun {
   /** The run's folder, and its report. */
   readonly directory: string;
   readonly report: string;
-  /** The command that does it again. */
+  /** The command that repeats the run. */
   readonly again: string;
   readonly isSimulated: boolean;
 }
@@ -21,28 +22,21 @@ export interface EndOfRun {
 const columns = 80;
 const labelColumns = 12;
 
-/** Sentences are folded; paths and commands are not, so that they can be copied. */
+/** Formats the closing lines. Paths and commands are not wrapped, so that they can be copied. */
 export function endOfRun(end: EndOfRun, colors: Terminal["colors"]): readonly string[] {
   const { verdict, report, again } = end;
   const word = verdictWord(verdict, colors);
-  return [
-    ...(verdict.valid === true
-      ? validLines(end, word)
-      : verdict.valid
-        ? unknownLines(end, word)
-        : brokenLines(end, word)),
-    labelled("report", report),
-    labelled("again", again),
-  ];
+  const linesOf = verdict.valid === "unknown" ? unknownLines : verdict.valid ? validLines : brokenLines;
+  return [...linesOf(end, word), labelled("report", report), labelled("again", again)];
 }
 
 function validLines({ verdict, faults }: EndOfRun, word: string): readonly string[] {
   const kinds = faults.flatMap(({ kind, confirmedOn }) => (confirmedOn === null ? [] : [kind]));
   const unseen = blindSpots(kinds).flatMap(({ topic }) => topic ?? []);
   return [
-    ...folded(word, "✓ valid", meaningOf(verdict)),
-    ...folded("did", "did", whatWasDone(verdict, faults)),
-    ...folded("cannot see", "cannot see", unseen.join(", ")),
+    ...folded(word, meaningOf(verdict)),
+    ...folded("did", whatWasDone(verdict, faults)),
+    ...folded("cannot see", unseen.join(", ")),
   ];
 }
 
@@ -53,12 +47,8 @@ function brokenLines({ verdict, faults, directory, isSimulated }: EndOfRun, word
   const folder = quoted(directory);
   const look = isSimulated ? `minos trace ${folder}` : `minos logs ${folder} --around violation`;
   return [
-    ...folded(
-      word,
-      "✗ VIOLATION",
-      first === undefined ? verdict.summary : `${first.class}${key}: ${first.sentence}${more}`,
-    ),
-    ...folded("did", "did", whatWasDone(verdict, faults)),
+    ...folded(word, first === undefined ? verdict.summary : `${first.class}${key}: ${first.sentence}${more}`),
+    ...folded("did", whatWasDone(verdict, faults)),
     labelled("look", look),
   ];
 }
@@ -67,26 +57,26 @@ function unknownLines({ verdict, faults }: EndOfRun, word: string): readonly str
   const [first, ...others] = verdict.unknown;
   const more = others.length === 0 ? "" : ` (${others.length} more in the report)`;
   return [
-    ...folded(word, "? unknown", meaningOf(verdict)),
-    ...(first === undefined ? [] : folded("why", "why", `${first.brief ?? first.sentence}${more}`)),
-    ...folded("did", "did", whatWasDone(verdict, faults)),
-    ...formatErrors(verdict.errors ?? [], 1).flatMap((line) => folded("", "", line)),
-    ...(first === undefined ? [] : folded("next", "next", nextSteps[first.code])),
+    ...folded(word, meaningOf(verdict)),
+    ...(first === undefined ? [] : folded("why", `${first.brief ?? first.sentence}${more}`)),
+    ...folded("did", whatWasDone(verdict, faults)),
+    ...formatErrors(verdict.errors ?? [], 1).flatMap((line) => folded("", line)),
+    ...(first === undefined ? [] : folded("next", nextSteps[first.code])),
   ];
 }
 
-/** What to do about a run that tells nothing. */
+/** What to do about each reason for an unknown verdict. */
 const nextSteps: Readonly<Record<UnknownReason["code"], string>> = {
   vacuous: "run it for longer (--time-limit 2m) or with another --seed",
   weak: "run it for longer (--time-limit 2m) or with another --seed",
   starved: "run it again while nothing else keeps this machine busy",
-  "not-settled": "give the system more time to recover: --recovery-bound 1m; minos logs --errors tells what kept it",
-  budget: "let the checker take more: --checker-time 10m, --checker-memory 4096",
-  interrupted: "run it again, once what is told above is corrected",
-  infrastructure: "minos doctor tells what works on this machine; then run it again",
+  "not-settled": "give the system more time to recover: --recovery-bound 1m; minos logs --errors shows what delayed it",
+  budget: "raise the checker's limits: --checker-time 10m, --checker-memory 4096",
+  interrupted: "fix the problem above, then run it again",
+  infrastructure: "minos doctor shows what works on this machine; then run it again",
   "checker-threw":
     "correct the workload's judge, if it is yours; else keep the run's folder and report this as a bug of Minos",
-  "nothing-to-judge": "look why no operation was answered: the reasons above, and minos logs --errors",
+  "nothing-to-judge": "find out why no operation was answered: see the reasons above and minos logs --errors",
   malformed: "keep the run's folder and report this as a bug of Minos",
   "not-applicable": "choose a workload whose model fits the system",
 };
@@ -100,22 +90,21 @@ function whatWasDone({ counts }: Verdict, faults: readonly FaultSpan[]): string 
   return `${asked}; ${kinds.length === 0 ? "no faults" : `faults: ${kinds.join(", ")}`}`;
 }
 
-const labelled = (label: string, text: string): string => `${label.padEnd(labelColumns)} ${text}`;
+function labelled(label: string, text: string): string {
+  const width = stripVTControlCharacters(label).length;
+  return `${label}${" ".repeat(Math.max(0, labelColumns - width))} ${text}`;
+}
 
-/** `plain` is the label without colours. */
-function folded(label: string, plain: string, text: string): readonly string[] {
+/** Wraps the text beside its label. */
+function folded(label: string, text: string): readonly string[] {
   const lines: string[] = [];
   let line = "";
-  // `minos logs` stays on one line: the terminal shows it as it works where it is read.
+  // Keep `minos logs` on one line, so that the terminal can rewrite it, e.g. to `npx minos logs`.
   for (const word of text.split(/(?<!\bminos) /)) {
     if (line !== "" && line.length + 1 + word.length > columns - labelColumns - 1) {
       lines.push(line);
       line = word;
     } else line = line === "" ? word : `${line} ${word}`;
   }
-  const [first, ...rest] = [...lines, line];
-  return [
-    `${label}${" ".repeat(Math.max(0, labelColumns - plain.length))} ${first}`,
-    ...rest.map((one) => labelled("", one)),
-  ];
+  return [...lines, line].map((one, index) => labelled(index === 0 ? label : "", one));
 }

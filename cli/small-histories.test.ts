@@ -1,5 +1,5 @@
-// Small files that stand for kinds of histories that people check, each with the exit code of `minos check` and words that its answer must
-// have, or must not. The README.md of each folder below test/histories says what is right for each file, and why.
+// Checks the exit code and output of `minos check` on small, typical histories. The README.md in
+// each folder of test/histories explains the expected results.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";

@@ -1,6 +1,5 @@
-// The terminal as the commands see it: results on standard output, everything else on standard error, colours only where a
-// person looks and NO_COLOR does not forbid them. With --json standard output holds one JSON document and nothing else, however the
-// command ends.
+// Results go to standard output, everything else to standard error. Colours need a terminal and
+// respect NO_COLOR. With --json, standard output holds exactly one JSON document.
 import { createColors } from "picocolors";
 import { asTyped, minosCommand } from "../campaign/index.js";
 import { Output } from "./output.js";
@@ -16,7 +15,7 @@ export interface Terminal {
   out(text: string): void;
   /** The one JSON document of --json, printed when the command ends; silent without. */
   document(value: object): void;
-  /** With --json: a value on one line, where many follow one another; silent without. */
+  /** Prints a value as one JSON line; silent without --json. */
   line(value: unknown): void;
   /** Progress, warnings, errors. */
   err(text: string): void;
@@ -24,19 +23,17 @@ export interface Terminal {
   status(text: string): void;
 }
 
-/** What a command's owner does with its terminal, and the few commands whose document is no plain value. */
+/** A terminal that also controls when and how the --json document is printed. */
 export interface CommandTerminal extends Terminal {
   readonly output: Output;
-  /** Prints the document at once, for a command that goes on. */
-  tellNow(): void;
   /**
-   * With --json: begins a document whose one long list is printed while it grows. The answer adds an entry, and waits for a slow reader.
-   * What `document` is given then follows the list.
+   * Starts a --json document with a streamed list. The returned function adds an entry and waits
+   * for a slow reader. The fields given to `document` follow the list.
    */
   list(name: string, before: object): (entry: unknown) => Promise<boolean>;
-  /** Adds what went wrong to the document, which is made of it where the command had given none. */
+  /** Adds an error to the document, and creates the document if needed. */
   fail(error: object): void;
-  /** Prints the document, if there is one and it was not printed before. */
+  /** Prints the document, at most once. A command that keeps running may call this early. */
   end(): void;
 }
 
@@ -75,12 +72,11 @@ export function createTerminal(json: boolean, options: TerminalOptions = {}): Co
     document: (value) => document.give(value),
     line: (value) => document.line(value),
     list: (name, before) => document.list(name, before),
-    tellNow: () => document.end(),
     fail: (error) => document.fail(error),
     end: () => document.end(),
     err(text) {
       clear();
-      // Lines for GitHub are read elsewhere than where they are written.
+      // GitHub annotations are read on other machines, so their commands are not rewritten.
       process.stderr.write(`${text.startsWith("::") ? text : asTyped(text, called)}\n`);
     },
     status(text) {
@@ -93,10 +89,10 @@ export function createTerminal(json: boolean, options: TerminalOptions = {}): Co
   };
 }
 
-/** Fields of a document that hold commands or speak of some. */
+/** Document fields that may contain commands. */
 const commandFields: ReadonlySet<string> = new Set(["again", "command", "hint", "next", "rerun"]);
 
-/** What --json prints: always whole, and never a second one. */
+/** The output of --json: one complete document. */
 class JsonDocument {
   readonly #isWanted: boolean;
   readonly #output: Output;
@@ -133,7 +129,7 @@ class JsonDocument {
   }
 
   list(name: string, before: object): (entry: unknown) => Promise<boolean> {
-    if (!this.#isWanted) throw new Error("a list of a document that nobody asked for");
+    if (!this.#isWanted) throw new Error("a streamed list needs --json");
     const head = this.#text(before).slice(0, -1);
     this.#output.write(`${head}${head === "{" ? "" : ", "}${JSON.stringify(name)}: [`);
     this.#printed = "open list";

@@ -1,4 +1,4 @@
-// A run's trace on the terminal: the options that choose from it, and its lines. Shared by `minos trace` and `minos replay --trace`.
+// Filters and prints a trace, for `minos trace` and `minos replay --trace`.
 import type { Command } from "commander";
 import { parseDuration, readTrace, UsageError, type RunDirectory } from "../campaign/index.js";
 import type { TraceEvent } from "../cluster/index.js";
@@ -41,7 +41,7 @@ function filterOf(words: TraceWords): TraceFilter {
   };
 }
 
-/** Prints what was chosen of a run's trace: lines for people, or with --json one object a line. */
+/** Prints the selected events of a trace as text, or with --json as one object per line. */
 export function printTrace(directory: RunDirectory, words: TraceWords, terminal: Terminal): void {
   const filter = filterOf(words);
   const trace = readTrace(directory);

@@ -1,12 +1,11 @@
-// Shows that wrong words are refused before anything starts, with exit code 254 and a sentence that names the word, and that help is
-// complete.
+// Wrong arguments are refused by name with exit code 254, and the help is complete.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { documentOf } from "../test/testing/minos.js";
 import { folderWith, perform } from "./testing/perform.js";
 
-describe("wrong words", () => {
+describe("wrong arguments", () => {
   test.each([
     [["run", "--frobnicate"], "--frobnicate"],
     [["run", "--nodes", "many"], '--nodes: "many" is no whole number'],
@@ -62,7 +61,7 @@ describe("help", () => {
     expect(ended.out).toContain("0 valid, 1 violation, 2 unknown, 254 bad usage, 255 crash");
   });
 
-  test("minos alone shows the help and is no success", async () => {
+  test("minos alone shows the help and fails", async () => {
     const ended = await perform([]);
     expect(ended.code).toBe(254);
   });

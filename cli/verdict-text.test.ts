@@ -1,4 +1,4 @@
-// Shows what a person reads on a terminal of a run's test strength: figures with their floors and limits, and the floors that were not asked.
+// Tests how the terminal shows test strength.
 import { createColors } from "picocolors";
 import { expect, test } from "vitest";
 import { boundOf, measureRun, type Measure, type Verdict } from "../checker/index.js";
@@ -25,7 +25,7 @@ function printed(strength: readonly Measure[]): readonly string[] {
   return lines;
 }
 
-test("figures stand with their floor or limit, others are left to the report, and reasons for no floor are told once each", () => {
+test("only measures with a bound are shown, and each reason for a waived floor appears once", () => {
   const notAsked = (reason: string) => ({ kind: "not-asked", reason }) as const;
   expect(
     printed([

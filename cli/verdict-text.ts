@@ -1,4 +1,4 @@
-// A verdict as a person reads it on a terminal.
+// Formats a verdict for the terminal.
 import type { RunResult } from "../campaign/index.js";
 import { measureWords, type MeasureBound, type MeasureId, type Verdict } from "../checker/index.js";
 import type { Terminal } from "./terminal.js";
@@ -18,15 +18,15 @@ export function printVerdict(verdict: Verdict, terminal: Terminal): void {
   }
   const more = verdict.violations.length - 5;
   if (more > 0) terminal.out(`  and ${more} more`);
-  // Beside a violation, doubts about how much more could have been seen are noise; the verdict's file keeps them.
+  // Reasons for "unknown" are noise next to a violation. The verdict file keeps them.
   if (verdict.valid !== false) {
     for (const reason of verdict.unknown) terminal.out(`  ${colors.yellow(reason.code)}: ${reason.sentence}`);
   }
   for (const warning of verdict.warnings) terminal.out(`  ${colors.yellow("warning")}: ${warning}`);
 }
 
-/** Told even though they have no bound: they say most of how much a history could have shown. */
-const alwaysTold: readonly MeasureId[] = ["exposing_read_share", "corruptions_caught_share"];
+/** Shown even without a bound, because they are the best indicators of test strength. */
+const alwaysShown: readonly MeasureId[] = ["exposing_read_share", "corruptions_caught_share"];
 
 /** Test strength in a few lines: how much the run could have shown. */
 export function printStrength(verdict: Verdict, terminal: Terminal): void {
@@ -39,9 +39,9 @@ export function printStrength(verdict: Verdict, terminal: Terminal): void {
     const value = Number(measure.value.toFixed(3));
     if (bound?.kind === "not-asked")
       notAsked.set(bound.reason, [...(notAsked.get(bound.reason) ?? []), `${name} ${value}`]);
-    const isTold = alwaysTold.includes(id) && measure.subject === null;
-    if (!isTold && (bound === null || bound.kind === "not-asked")) continue;
-    const how = isTold ? terminal.colors.dim(` (${meaning})`) : "";
+    const isShown = alwaysShown.includes(id) && measure.subject === null;
+    if (!isShown && (bound === null || bound.kind === "not-asked")) continue;
+    const how = isShown ? terminal.colors.dim(` (${meaning})`) : "";
     terminal.out(`  ${name}: ${value}${unit === "share" ? "" : ` ${unit}`}${terminal.colors.dim(asked(bound))}${how}`);
   }
   for (const [reason, names] of notAsked) terminal.out(`  no floor, ${reason}: ${names.join(", ")}`);
@@ -52,7 +52,7 @@ function asked(bound: MeasureBound | null): string {
   return bound.kind === "at-least" ? ` (floor ${bound.value})` : ` (at most ${bound.value})`;
 }
 
-/** What --json prints of a run; paths are absolute. */
+/** The --json document of a run. Paths are absolute. */
 export function resultDocument(result: RunResult, seed: number): Readonly<Record<string, unknown>> {
   const { verdict, directory } = result;
   return {

@@ -1,4 +1,4 @@
-// minos bisect: finds the commit that brought a failure, also one that shows in some runs only.
+// minos bisect: finds the commit that introduced a failure, even an intermittent one.
 import { resolve } from "node:path";
 import type { Command } from "commander";
 import {

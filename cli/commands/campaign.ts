@@ -1,4 +1,4 @@
-// minos campaign: the default plan once, or a matrix of workloads × nemeses × mutants × seeds, with one summary.
+// minos campaign: runs the default plan once, or a matrix of workloads × nemeses × mutants × seeds.
 import { cpus } from "node:os";
 import type { Command } from "commander";
 import {
@@ -23,7 +23,7 @@ import {
   UsageError,
   type Campaign,
   type Cell,
-  type CellResult,
+  type ExitCode,
   type PreparedRun,
   type Shard,
 } from "../../campaign/index.js";
@@ -32,7 +32,7 @@ import type { Session } from "../cli.js";
 import { addFreezeOptions, freezeForMs, type FreezeWords } from "../freeze-options.js";
 import { addRunOptions, knobsFrom, requestFrom, settingsFrom, type RunWords } from "../knob-options.js";
 import { performSession, type CampaignSession } from "../perform-campaign.js";
-import { runAndTell } from "../perform-run.js";
+import { runAndPrint } from "../perform-run.js";
 import type { Terminal } from "../terminal.js";
 
 interface CampaignWords extends RunWords, FreezeWords {
@@ -78,16 +78,12 @@ export function registerCampaign(program: Command, session: Session): void {
   );
 }
 
-async function performWords(
-  file: string | undefined,
-  words: CampaignWords,
-  terminal: Terminal,
-): Promise<CellResult["exitCode"]> {
+async function performWords(file: string | undefined, words: CampaignWords, terminal: Terminal): Promise<ExitCode> {
   if (words.budget !== undefined) parseDuration(words.budget, "--budget");
   if (words.resume !== undefined) return performSession(await resume(words, words.resume), terminal);
   if (file !== undefined) {
     const asked = overridden(await readCampaign(file), words);
-    if (words.dryRun === true) return tellRuns(asked.cells, terminal);
+    if (words.dryRun === true) return printRuns(asked.cells, terminal);
     return performSession(await begin(words, asked), terminal);
   }
   const cells = matrixOf({
@@ -97,21 +93,18 @@ async function performWords(
     seeds: words.seeds === undefined ? [] : parseSeeds(words.seeds),
   });
   if (words.parallel !== undefined) parallelFrom(words.parallel);
-  if (words.dryRun === true) return tellRuns(cells, terminal);
-  if (cells.length === 1 && words.canary !== true && wordsOfManyRuns.every((word) => words[word] === undefined))
+  if (words.dryRun === true) return printRuns(cells, terminal);
+  if (cells.length === 1 && words.canary !== true && campaignOnlyOptions.every((word) => words[word] === undefined))
     return oneRun(words, cells[0], terminal);
-  const { canary, ...rest } = words;
+  const { canary: _, ...rest } = words;
   const prepared = await prepareRun(requestFrom(rest), settingsFrom(rest));
-  return performSession(
-    await begin(rest, campaignOfWords({ ...rest, ...(canary === true ? { canary } : {}) }, cells, prepared)),
-    terminal,
-  );
+  return performSession(await begin(rest, campaignOfWords(words, cells, prepared)), terminal);
 }
 
-/** Whoever says one of these wants what a campaign keeps and tells, also of a single run. */
-const wordsOfManyRuns = ["seeds", "parallel", "budget", "shard", "events", "name"] as const;
+/** Any of these options makes even a single run a campaign, with its record and summary. */
+const campaignOnlyOptions = ["seeds", "parallel", "budget", "shard", "events", "name"] as const;
 
-/** Words beside a file choose among what it asks for, and add the canary. */
+/** Applies `--on` to a campaign file, and refuses options that conflict with the file. */
 function overridden(asked: Campaign, words: CampaignWords): Campaign {
   for (const name of ["seeds", "workloads", "nemeses", "mutants", "plan"] as const)
     if (words[name] !== undefined)
@@ -121,12 +114,12 @@ function overridden(asked: Campaign, words: CampaignWords): Campaign {
       );
   const { on } = words;
   if (typeof on !== "string") return asked;
-  // The same runs, wherever: those that differ in that alone become one.
+  // Runs that differed only in their cluster become one.
   const cells = new Map(asked.cells.map((cell) => [JSON.stringify({ ...cell, on }), { ...cell, on }]));
   return campaign({ ...asked, cells: [...cells.values()] });
 }
 
-function tellRuns(cells: readonly Cell[], terminal: Terminal): CellResult["exitCode"] {
+function printRuns(cells: readonly Cell[], terminal: Terminal): ExitCode {
   for (const [at, cell] of cells.entries()) terminal.out(`${String(at + 1).padStart(4)} ${cellTitle(cell)}`);
   terminal.out(`${cells.length} runs`);
   terminal.document({ runs: cells });
@@ -136,11 +129,7 @@ function tellRuns(cells: readonly Cell[], terminal: Terminal): CellResult["exitC
 const list = (text: string | undefined): readonly string[] =>
   text === undefined ? [] : text.split(",").filter(Boolean);
 
-async function oneRun(
-  words: CampaignWords,
-  cell: Cell | undefined,
-  terminal: Terminal,
-): Promise<CellResult["exitCode"]> {
+async function oneRun(words: CampaignWords, cell: Cell | undefined, terminal: Terminal): Promise<ExitCode> {
   const flags = {
     ...words,
     ...(cell?.workload == null ? {} : { workload: cell.workload }),
@@ -153,10 +142,10 @@ async function oneRun(
     `campaign "${plan.name}" on ${plan.on}: ${plan.nodes} nodes in groups of ${plan.replication}, ` +
       `${plan.time_limit_ms / 1000} s of ${plan.workload.name} under ${plan.nemesis.faults.length} faults, seed ${plan.seed}`,
   );
-  return runAndTell({ ...prepared, freezeForMs: freezeForMs(words, plan) }, words, terminal);
+  return runAndPrint({ ...prepared, freezeForMs: freezeForMs(words, plan) }, words, terminal);
 }
 
-/** The runs that the words ask for, with the file that they may start from as the one plan. */
+/** Builds a campaign from the options, with `--plan` as its only plan. */
 function campaignOfWords(words: CampaignWords, cells: readonly Cell[], prepared: PreparedRun): Campaign {
   const plan = words.plan === undefined ? {} : readPlanFields(words.plan);
   return campaign({
@@ -169,7 +158,7 @@ function campaignOfWords(words: CampaignWords, cells: readonly Cell[], prepared:
   });
 }
 
-/** Refuses what cannot run before the first of a hundred runs does: every combination but for its seeds. */
+/** Validates every combination, ignoring seeds, before the first run starts. */
 async function prepareAll(
   words: CampaignWords,
   { plans, cells }: Pick<Campaign, "plans" | "cells">,
@@ -183,7 +172,7 @@ async function prepareAll(
   const kinds = new Map(cells.map((cell) => [JSON.stringify({ ...cell, seed: null }), cell]));
   let first: PreparedRun | null = null;
   let failed: ModuleError | null = null;
-  // Each run loads its module itself, and tells what fails in it: the others are made all the same.
+  // Each run loads its module and reports its errors itself. The other runs still take place.
   onModuleError(() => undefined);
   for (const kind of kinds.values()) {
     try {
@@ -206,7 +195,7 @@ async function begin(words: CampaignWords, asked: Campaign): Promise<CampaignSes
     parallel: words.parallel === undefined ? asked.parallel : parallelFrom(words.parallel),
     shard,
     flags: passedOn(words),
-    words: textsOf(words),
+    words: runOptionsOf(words),
     build: prepared.plan.build,
   });
   return sessionOf(words, CampaignRecord.create(words.store, header, new Date()), prepared);
@@ -219,7 +208,7 @@ async function resume(words: CampaignWords, word: string): Promise<CampaignSessi
   if (prepared.plan.build !== header.build)
     throw new UsageError(
       `the campaign was begun with another build of ${prepared.plan.system}: its runs cannot be counted together`,
-      "begin it anew",
+      "start a new campaign",
     );
   return sessionOf(words, record, prepared);
 }
@@ -247,7 +236,7 @@ function shardFrom(text: string, cells: number): Shard {
   return { index, of };
 }
 
-/** Null: as many as there is room for. */
+/** Parses --parallel; null means auto. */
 function parallelFrom(text: string): number | null {
   if (text === "auto") return null;
   const most = Math.max(8, cpus().length * 2);
@@ -261,8 +250,8 @@ const ownWords: ReadonlySet<string> = new Set(
   "seeds workloads nemeses mutants parallel budget shard resume events name json plan store".split(" "),
 );
 
-/** What was said that a run is to hear, too. */
-function textsOf(words: CampaignWords): Readonly<Record<string, string>> {
+/** The options that are passed on to each run. */
+function runOptionsOf(words: CampaignWords): Readonly<Record<string, string>> {
   return Object.fromEntries(
     Object.entries(words).flatMap(([name, value]) =>
       ownWords.has(name) || typeof value !== "string" ? [] : [[name, value] as const],
@@ -273,7 +262,7 @@ function textsOf(words: CampaignWords): Readonly<Record<string, string>> {
 /** The flags of this command that `minos run` understands too. */
 function passedOn(words: CampaignWords): readonly string[] {
   knobsFrom(words);
-  return Object.entries(textsOf(words)).flatMap(([name, value]) => [
+  return Object.entries(runOptionsOf(words)).flatMap(([name, value]) => [
     `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`,
     value,
   ]);

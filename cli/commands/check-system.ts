@@ -1,4 +1,4 @@
-// minos check-system: tries a description on its running system and says what of it is wrong, missing or never used.
+// minos check-system: tests a description on the running system, and reports its flaws.
 import type { Command } from "commander";
 import { exitCodeOf, prepareRun, systemNamed, trialOf, tryDescription, type Finding } from "../../campaign/index.js";
 import type { Session } from "../cli.js";
@@ -25,11 +25,11 @@ export function registerCheckSystem(program: Command, session: Session): void {
       const { plan } = prepared;
       const seconds = Math.round((plan.time_limit_ms + system.timing.bootTimeoutMs) / 1000);
       terminal.err(
-        `tries ${file} on ${plan.nodes} nodes: some ${seconds} seconds, with ${plan.nemesis.faults.length} faults`,
+        `testing ${file} on ${plan.nodes} nodes: about ${seconds} seconds, with ${plan.nemesis.faults.length} faults`,
       );
       const result = await performRun(prepared, words.store, terminal);
       const { valid, findings } = tryDescription(prepared.system, plan, result);
-      for (const finding of findings) tell(finding, terminal);
+      for (const finding of findings) printFinding(finding, terminal);
       terminal.out(`\n${conclusionOf(findings, valid, result.verdict.summary)}`);
       terminal.out(`report   ${result.directory.reportFile}`);
       terminal.document({ valid, findings, summary: result.verdict.summary, directory: result.directory.path });
@@ -37,7 +37,7 @@ export function registerCheckSystem(program: Command, session: Session): void {
     });
 }
 
-function tell({ kind, sentence, advice }: Finding, { out, colors }: Terminal): void {
+function printFinding({ kind, sentence, advice }: Finding, { out, colors }: Terminal): void {
   const colour = { wrong: colors.red, missing: colors.yellow, unused: colors.dim }[kind];
   out(`${colour(kind.padEnd(8))} ${sentence}`);
   out(`         → ${advice}`);
@@ -46,7 +46,7 @@ function tell({ kind, sentence, advice }: Finding, { out, colors }: Terminal): v
 function conclusionOf(findings: readonly Finding[], valid: boolean | "unknown", summary: string): string {
   const count = findings.filter(({ kind }) => kind === "wrong").length;
   if (count > 0)
-    return `${count} ${count === 1 ? "thing is" : "things are"} wrong: correct them first, for verdicts would not be the system's`;
-  if (valid !== true) return `nothing is wrong with the description, and the run ended so: ${summary}`;
+    return `${count} ${count === 1 ? "thing is" : "things are"} wrong: fix the description first, or verdicts will be unreliable`;
+  if (valid !== true) return `nothing is wrong with the description, but the run was not valid: ${summary}`;
   return "nothing is wrong with the description";
 }

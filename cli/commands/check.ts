@@ -45,7 +45,7 @@ export function registerCheck(program: Command, session: Session): void {
       const files = historyFiles(words);
       const documents: unknown[] = [];
       const codes: ExitCode[] = [];
-      // For the sake of the document; without one a signal ends it all at once, also amid a file.
+      // Only --json needs a clean end, for its document. Otherwise a signal ends the process.
       const interrupt = terminal.json ? listenForInterrupt() : null;
       for (const [place, file] of files.entries()) {
         await setImmediate();
@@ -71,14 +71,14 @@ export function registerCheck(program: Command, session: Session): void {
     });
 }
 
-/** On a terminal one line that is drawn again; elsewhere a line now and then, once something takes long. */
+/** Shows progress: a redrawn line on a terminal, otherwise a line every two seconds. */
 function progressTo(terminal: Terminal, of: string): (doing: string) => void {
   const everyMs = terminal.live ? 100 : 2_000;
-  let toldMs = terminal.live ? -Infinity : performance.now();
+  let printedMs = terminal.live ? -Infinity : performance.now();
   return (doing) => {
     const nowMs = performance.now();
-    if (nowMs - toldMs < everyMs) return;
-    toldMs = nowMs;
+    if (nowMs - printedMs < everyMs) return;
+    printedMs = nowMs;
     if (terminal.live) terminal.status(`${of}${doing}`);
     else terminal.err(`${of}${doing}`);
   };

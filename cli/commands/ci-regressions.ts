@@ -1,4 +1,5 @@
-// minos ci add makes a regression of a run that failed; minos ci renew finds the bugs again of those whose schedules no longer meet them.
+// minos ci add turns a failed run into a regression. minos ci renew finds new schedules for
+// regressions that no longer trigger their bug.
 import { basename, resolve } from "node:path";
 import { Option, type Command } from "commander";
 import {
@@ -14,24 +15,20 @@ import {
   type ReadingFields,
   type RegressionFile,
 } from "../../campaign/index.js";
-import type { JsonValue } from "../../history/index.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
+import type { JudgeWords } from "../judge-options.js";
 import { durationOption, failedCasMeanings, jsonOption } from "../options.js";
 import type { Terminal } from "../terminal.js";
 
-/** Of minos ci itself. */
+/** Options of the parent command, minos ci. */
 interface SharedWords {
   readonly regressions: string;
   readonly store: string;
 }
 
-interface AddWords {
+interface AddWords extends Pick<JudgeWords, "model" | "initial" | "keyed" | "failedCas"> {
   readonly measure?: (typeof measureNames)[number];
-  readonly model?: string;
-  readonly initial?: JsonValue;
-  readonly keyed?: boolean;
-  readonly failedCas?: (typeof failedCasMeanings)[number];
   readonly name?: string;
   readonly title?: string;
   readonly knownBad?: string;
@@ -87,7 +84,7 @@ async function performAdd(path: string, words: AddWords & SharedWords, terminal:
     }),
   );
   terminal.out(`${folder}: ${regression.title}`);
-  for (const line of toldOf(regression)) terminal.out(line);
+  for (const line of requirementsOf(regression)) terminal.out(line);
   terminal.out(`run it   minos ci --only ${basename(folder)}`);
   terminal.document({ folder: resolve(folder), regression });
   return exitCodes.valid;
@@ -137,8 +134,8 @@ function readingOf({ model, initial, keyed, failedCas }: AddWords): ReadingField
   };
 }
 
-/** What it will ask for. */
-function toldOf(regression: RegressionFile): readonly string[] {
+/** Describes what the regression will require. */
+function requirementsOf(regression: RegressionFile): readonly string[] {
   switch (regression.kind) {
     case "schedule":
       return [
@@ -154,6 +151,6 @@ function toldOf(regression: RegressionFile): readonly string[] {
         `known bad ${regression.known_bad}: ${regression.classes.join(", ")}, on ${regression.on}, seeds ${regression.seeds.join(", ")}`,
       ];
     case "performance":
-      return [`known bad ${regression.known_bad}: slower; more than ${regression.band * 100} % is no noise`];
+      return [`known bad ${regression.known_bad}: slower; more than ${regression.band * 100} % counts as a regression`];
   }
 }

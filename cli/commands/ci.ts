@@ -1,5 +1,5 @@
-// minos ci: runs the regressions, each on the build of now and on its known-bad build, then the canary, then simulated seeds as long as there is
-// time.
+// minos ci: runs each regression on the current and the known-bad build, then the canary, then
+// simulated seeds until the budget ends.
 import { appendFileSync, writeFileSync } from "node:fs";
 import { join, relative, resolve, sep } from "node:path";
 import type { Command } from "commander";
@@ -22,8 +22,6 @@ import {
   performTrials,
   readRegressions,
   replayOf,
-  rerunOfReplay,
-  run,
   sarifOf,
   silentObserver,
   systemNamed,
@@ -41,6 +39,7 @@ import type { Session } from "../cli.js";
 import { registerRegressionCommands } from "./ci-regressions.js";
 import { interruptible } from "../interrupt.js";
 import { durationOption } from "../options.js";
+import { runReplay } from "../perform-run.js";
 import type { Terminal } from "../terminal.js";
 
 interface CiWords {
@@ -83,7 +82,7 @@ export function registerCi(program: Command, session: Session): void {
   registerRegressionCommands(ci, session);
 }
 
-/** Seeds of the commit have no end of their own. */
+/** The parts that end without a budget. The seeds of the commit would run forever. */
 const withoutBudget: readonly Part[] = ["regressions", "canary", "fixed seeds"];
 
 async function performCi(words: CiWords, terminal: Terminal): Promise<ExitCode> {
@@ -94,8 +93,8 @@ async function performCi(words: CiWords, terminal: Terminal): Promise<ExitCode> 
   const regressions = chosenRegressions(readRegressions(words.regressions), words.only);
   const parts: readonly Part[] =
     words.only !== undefined ? ["regressions"] : budgetMs === null ? withoutBudget : [...withoutBudget, lastPart];
-  const said = "ending what runs (once more to leave at once)";
-  const { told, allowed } = await interruptible(terminal, said, async (signal) => {
+  const notice = "ending what runs (once more to leave at once)";
+  const { attributed, allowed } = await interruptible(terminal, notice, async (signal) => {
     const surroundings = { program: process.argv[1] ?? "", storeRoot: words.store, signal };
     const results = await performTrials({
       trials: await trialsOf({ regressions, parts, commit: await commitHere() }, surroundings),
@@ -108,14 +107,17 @@ async function performCi(words: CiWords, terminal: Terminal): Promise<ExitCode> 
     const kept: CiResult[] = [];
     for (const result of results) kept.push(await keepViolation(result, words.store, terminal));
     const leftMs = budgetMs === null ? Infinity : budgetMs - (performance.now() - beganMs);
-    // After an interrupt nothing may stay unknown, for nobody has seen the rest.
-    return { told: await withAttributions(kept, base, { leftMs, signal }), allowed: signal.aborted ? 0 : tolerated };
+    // An interrupted run has not seen everything, so it tolerates no unknown results.
+    return {
+      attributed: await withAttributions(kept, base, { leftMs, signal }),
+      allowed: signal.aborted ? 0 : tolerated,
+    };
   });
-  const exitCode = exitCodeOfCi(told, allowed);
-  for (const line of ciLines(told, allowed)) terminal.out(line);
-  terminal.document(documentOf(told, exitCode, allowed));
-  writeFiles(told, words);
-  tellGitHub(told, allowed, terminal);
+  const exitCode = exitCodeOfCi(attributed, allowed);
+  for (const line of ciLines(attributed, allowed)) terminal.out(line);
+  terminal.document(documentOf(attributed, exitCode, allowed));
+  writeFiles(attributed, words);
+  reportToGitHub(attributed, allowed, terminal);
   return exitCode;
 }
 
@@ -129,7 +131,7 @@ function allowedBy(word: string | undefined): number {
   return percent / 100;
 }
 
-/** A violation's replay file, and the run kept with its report. */
+/** Writes a violation's replay file, and stores the run with its report. */
 async function keepViolation(result: TrialResult, store: string, terminal: Terminal): Promise<CiResult> {
   const { trial, outcome } = result;
   if (outcome.kind !== "violated") return { ...result, replayFile: null, reportFile: null };
@@ -141,21 +143,11 @@ async function keepViolation(result: TrialResult, store: string, terminal: Termi
   const { plan } = good;
   writeJson(replayFile, replayOf(good));
   try {
-    const { directory } = await run({
-      plan,
-      provenance: {},
-      system: await systemNamed(plan.system)(plan.mutant),
-      createCluster: () => {
-        throw new Error("a regression needs no cluster");
-      },
-      storeRoot: store,
-      observer: silentObserver,
-      signal: new AbortController().signal,
-      rerun: rerunOfReplay(replayFile),
-    });
+    const system = await systemNamed(plan.system)(plan.mutant);
+    const { directory } = await runReplay(replayFile, { plan, system, storeRoot: store, observer: silentObserver });
     return { ...result, replayFile, reportFile: relative(process.cwd(), directory.reportFile) };
   } catch (error) {
-    // The violation stands without its picture.
+    // The violation counts even without a report.
     terminal.err(`no report: ${messageOf(error)}`);
     return { ...result, replayFile, reportFile: null };
   }
@@ -197,8 +189,8 @@ function writeFiles(results: readonly CiResult[], { junit, sarif }: CiWords): vo
   if (sarif !== undefined) writeJson(sarif, sarifOf(results, packageInfo().version, toUri));
 }
 
-/** On standard error, where GitHub reads commands too: standard output may be a JSON document. */
-function tellGitHub(results: readonly CiResult[], allowed: number, terminal: Terminal): void {
+/** Writes annotations and the job summary. Uses standard error, because stdout may hold JSON. */
+function reportToGitHub(results: readonly CiResult[], allowed: number, terminal: Terminal): void {
   const { GITHUB_ACTIONS: actions, GITHUB_STEP_SUMMARY: summary } = process.env;
   if (actions === "true") for (const line of annotationsOf(results, toUri)) terminal.err(line);
   if (summary !== undefined && summary !== "") appendFileSync(summary, jobSummaryOf(results, allowed));

@@ -1,4 +1,4 @@
-// minos clean: removes what interrupted runs left behind; runs whose owner lives are left alone. With --older: stored runs that are over.
+// minos clean: removes what runs with dead owners left behind, or with --older, old stored runs.
 import type { Command } from "commander";
 import {
   exitCodes,
@@ -68,13 +68,13 @@ function removeOld(age: string, { store, dryRun }: CleanWords, terminal: Termina
 
 const megabytes = (bytes: number): string => `${(bytes / 1e6).toFixed(1)} MB`;
 
-/** Milliseconds. Days, too, of which other durations know nothing. */
+/** Parses an age into milliseconds. Unlike other durations it may be given in days. */
 function ageOf(text: string): number {
   const days = /^(\d+(?:\.\d+)?)d$/.exec(text)?.[1];
   return days === undefined ? parseDuration(text, "--older") : Number(days) * 86_400_000;
 }
 
-/** Where no engine answers there can be no containers of ours within reach: said, and no failure. */
+/** Cleans up Docker. A missing engine is reported, but is not a failure. */
 async function cleanContainers(say: (text: string) => void): Promise<CleanReport> {
   const { cleanDocker, probeDocker } = await import("../../docker/index.js");
   const probe = await probeDocker();

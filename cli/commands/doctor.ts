@@ -1,7 +1,5 @@
-// minos doctor: what works on this machine, what will be refused and why, and the suite's own pulse: a history that is right
-// must be found right, and one with a planted lie wrong.
-import { accessSync, constants } from "node:fs";
-import { delimiter, join } from "node:path";
+// minos doctor: reports what works on this machine, and what is refused and why. It also tests the
+// checker on a correct history and on one with a planted lie.
 import type { Command } from "commander";
 import {
   clusterFactory,
@@ -10,21 +8,15 @@ import {
   historyText,
   huntPlan,
   simulateAndJudge,
-  systems,
+  systemNamed,
 } from "../../campaign/index.js";
 import { judge } from "../../checker/index.js";
-import {
-  findFaketime,
-  installFaketime,
-  nodeNames,
-  type Capabilities,
-  type SystemUnderTest,
-} from "../../cluster/index.js";
+import { findFaketime, findProgram, installFaketime, nodeNames, type SystemUnderTest } from "../../cluster/index.js";
 import type { HistoryEvent, JsonValue } from "../../history/index.js";
 import type { Finding as ProbeFinding } from "../../docker/index.js";
 import type { Session } from "../cli.js";
 
-/** The whole look is over within a minute, also where an engine takes its time over each answer. */
+/** These limits keep the command under a minute, even with a slow engine. */
 const dockerLimitMs = 30_000;
 const packetsLimitMs = 15_000;
 
@@ -46,11 +38,12 @@ export function registerDoctor(program: Command, session: Session): void {
       const { terminal } = session;
       const { colors } = terminal;
       const startedMs = performance.now();
+      const system = await systemNamed("store")(null);
       const findings = [
-        ...(await localFindings()),
-        ...(await simulationFindings()),
-        ...(await dockerFindings()),
-        ...pulse(),
+        ...(await localFindings(system)),
+        ...(await simulationFindings(system)),
+        ...(await dockerFindings(system)),
+        ...selfTest(),
       ];
       for (const { what, works, detail, optional } of findings) {
         const mark = works ? colors.green("✓") : optional ? colors.yellow("–") : colors.red("✗");
@@ -65,7 +58,13 @@ export function registerDoctor(program: Command, session: Session): void {
     });
 }
 
-function capabilityFindings(where: string, capabilities: Capabilities): readonly Finding[] {
+/** Lists the faults that this kind of cluster refuses for the store. Starts nothing. */
+async function refusals(
+  where: "local" | "docker" | "simulation",
+  system: SystemUnderTest,
+): Promise<readonly Finding[]> {
+  const create = await clusterFactory(where, { toxiproxy: null, baseImage: null });
+  const { capabilities } = create({ system, nodes: nodeNames(3), replication: 3, runId: "doctor", directory: "." });
   return Object.entries(capabilities).flatMap(([name, capability]) =>
     capability.able
       ? []
@@ -73,21 +72,9 @@ function capabilityFindings(where: string, capabilities: Capabilities): readonly
   );
 }
 
-/** What a cluster of this kind refuses to do to the store; nothing is started for it. */
-async function refusals(
-  where: "local" | "docker" | "simulation",
-  system: SystemUnderTest,
-): Promise<readonly Finding[]> {
-  const create = await clusterFactory(where, { toxiproxy: null, baseImage: null });
-  const { capabilities } = create({ system, nodes: nodeNames(3), replication: 3, runId: "doctor", directory: "." });
-  return capabilityFindings(where, capabilities);
-}
-
-async function localFindings(): Promise<readonly Finding[]> {
-  const system = await systems.get("store")?.(null);
-  if (system === undefined) return [{ what: "local", works: false, detail: "the store is not built", optional: false }];
+async function localFindings(system: SystemUnderTest): Promise<readonly Finding[]> {
   const faketime = findFaketime();
-  const proxy = onPath("toxiproxy-server");
+  const proxy = findProgram("toxiproxy-server");
   return [
     { what: "Node.js", works: true, detail: process.version, optional: false },
     { what: "store", works: true, detail: `build ${system.buildHash?.slice(0, 12) ?? "unknown"}`, optional: false },
@@ -103,27 +90,26 @@ async function localFindings(): Promise<readonly Finding[]> {
   ];
 }
 
-/** One seed of the hunt twice: it must be judged, and come out the same. */
-async function simulationFindings(): Promise<readonly Finding[]> {
-  const system = await systems.get("store")?.(null);
-  const deterministic = await system?.deterministic?.();
-  if (system === undefined || deterministic === undefined)
+/** Simulates one seed twice. Both runs must give the same history, without a violation. */
+async function simulationFindings(system: SystemUnderTest): Promise<readonly Finding[]> {
+  const deterministic = await system.deterministic?.();
+  if (deterministic === undefined)
     return [{ what: "simulation", works: false, detail: "the store cannot be simulated", optional: false }];
   const plan = huntPlan(1, { system, deterministic, mutant: null, timeLimitMs: 2_000, ratePerS: 50 });
   const first = await simulateAndJudge(plan, system, deterministic);
   const second = await simulateAndJudge(plan, system, deterministic);
   const same = historyText(first.run) === historyText(second.run);
   const works = same && first.verdict.valid !== false;
-  const told = same ? first.verdict.summary : "one seed gave two histories";
-  const detail = works ? "virtual time in this process; seed 1 twice, the same bytes" : told;
+  const problem = same ? first.verdict.summary : "one seed gave two histories";
+  const detail = works ? "virtual time in this process; seed 1 twice, the same bytes" : problem;
   return [{ what: "simulation", works, detail, optional: false }, ...(await refusals("simulation", system))];
 }
 
-async function dockerFindings(): Promise<readonly Finding[]> {
+async function dockerFindings(system: SystemUnderTest): Promise<readonly Finding[]> {
   const { probeDocker, probePackets } = await import("../../docker/index.js");
   const probe = await within(dockerLimitMs, probeDocker());
   if (probe === null) {
-    const detail = `it did not tell what it can do within ${formatDuration(dockerLimitMs)}`;
+    const detail = `it did not answer within ${formatDuration(dockerLimitMs)}`;
     return [{ what: "docker: engine", works: false, detail, optional: true }];
   }
   const found = (what: string, finding: ProbeFinding): Finding => ({
@@ -136,7 +122,6 @@ async function dockerFindings(): Promise<readonly Finding[]> {
     const engine = found("engine", probe.engine);
     return [{ ...engine, detail: `${engine.detail}${probe.hint === null ? "" : `; ${probe.hint}`}` }];
   }
-  const system = await systems.get("store")?.(null);
   const packets = await within(packetsLimitMs, probePackets());
   const late: ProbeFinding = { works: false, reason: `not found out within ${formatDuration(packetsLimitMs)}` };
   return [
@@ -147,7 +132,7 @@ async function dockerFindings(): Promise<readonly Finding[]> {
     found("socket counters", probe.socketCounters),
     found("limits", probe.limits),
     found("packet rules", packets ?? late),
-    ...(system === undefined ? [] : await refusals("docker", system)),
+    ...(await refusals("docker", system)),
   ];
 }
 
@@ -157,20 +142,7 @@ async function within<T>(ms: number, task: Promise<T>): Promise<T | null> {
   return Promise.race([task, late]).finally(() => clearTimeout(timer));
 }
 
-function onPath(program: string): string | null {
-  for (const folder of (process.env.PATH ?? "").split(delimiter)) {
-    const file = join(folder, program);
-    try {
-      accessSync(file, constants.X_OK);
-      return file;
-    } catch {
-      continue;
-    }
-  }
-  return null;
-}
-
-/** One put and two reads; the second read answers `last`. */
+/** A history of two puts and a read that returns `last`. */
 function control(last: JsonValue): readonly HistoryEvent[] {
   const steps: readonly (readonly [string, JsonValue, JsonValue])[] = [
     ["put", 1, { previous: null }],
@@ -199,7 +171,7 @@ function control(last: JsonValue): readonly HistoryEvent[] {
   ];
 }
 
-function pulse(): readonly Finding[] {
+function selfTest(): readonly Finding[] {
   const verdictOf = (last: JsonValue) =>
     judge({ mode: "history", events: control(last), model: "cas-register", initial: null });
   const green = verdictOf(2);

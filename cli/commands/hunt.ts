@@ -1,5 +1,5 @@
-// minos hunt: simulates seed after seed on all processors until it finds a violation or reaches a limit. It shrinks the failing run
-// and writes a replay file.
+// minos hunt: simulates seeds on all processors until it finds a violation or reaches a limit. It
+// shrinks the failing run and writes a replay file.
 import { basename, join, resolve } from "node:path";
 import { Option, type Command } from "commander";
 import {
@@ -78,7 +78,7 @@ export function registerHunt(program: Command, session: Session): void {
     });
 }
 
-/** Earlier flags of a hunt meant something else than in the other commands. Throws UsageError with the new spelling. */
+/** Refuses the old flags of a hunt with a UsageError that gives the new spelling. */
 function refuseEarlierFlags({ seeds, runTime, timeLimit, searchTime }: HuntWords): void {
   const isLimitOfSearch = timeLimit !== undefined && searchTime === undefined;
   if (seeds === undefined && runTime === undefined && !isLimitOfSearch) return;
@@ -88,7 +88,7 @@ function refuseEarlierFlags({ seeds, runTime, timeLimit, searchTime }: HuntWords
     now.push(`--search-time ${timeLimit ?? "60s"}`);
   if (runTime !== undefined) now.push(`--time-limit ${runTime}`);
   throw new UsageError(
-    "of a hunt, --runs is the number of seeds, --search-time ends the search, and --time-limit (only beside --search-time) " +
+    "in a hunt, --runs is the number of seeds, --search-time ends the search, and --time-limit (only beside --search-time) " +
       "is the length of the load in each run",
     `write ${now.join(" ")}`,
   );
@@ -108,7 +108,7 @@ async function performHunt(words: HuntWords, terminal: Terminal): Promise<ExitCo
       ? null
       : String(parseKnob(mutantKnob, words.mutant, "--mutant"));
   const timeLimitMs = parseDuration(words.timeLimit ?? "10s", "--time-limit");
-  // Built here once, so that a wrong word is told before any thread starts.
+  // Build it here first, so that a wrong name is reported before any thread starts.
   const system = await systemNamed(words.system)(mutant);
   terminal.err(`hunting from seed ${firstSeed} on ${threads} threads${mutant === null ? "" : `, mutant ${mutant}`}`);
   const report = await interruptible(terminal, null, (signal) =>
@@ -136,10 +136,7 @@ async function performHunt(words: HuntWords, terminal: Terminal): Promise<ExitCo
   const [found] = report.violated;
   const deterministic = await deterministicOf(system);
   const base = { system, deterministic, mutant, timeLimitMs, ratePerS };
-  const replay =
-    found === undefined
-      ? null
-      : await keepReplay({ found, base, shrinkMs: keepGoing ? 0 : words.shrinkTime, words, terminal });
+  const replay = found === undefined ? null : await keepReplay(found, base, words, terminal);
   terminal.document(documentOf(report, replay));
   if (report.violations > 0) return exitCodes.violation;
   if (report.threw > 0)
@@ -152,18 +149,7 @@ function hasShownNothing({ valid, void: voided }: HuntReport): boolean {
 }
 
 function progressOf(progress: HuntProgress): string {
-  const {
-    runs,
-    unknown,
-    void: voided,
-    violations,
-    threw,
-    simulatedMs,
-    elapsedMs,
-    processorMs,
-    states,
-    chanceOfNews,
-  } = progress;
+  const { runs, unknown, violations, threw, simulatedMs, elapsedMs, processorMs, states, chanceOfNews } = progress;
   const parts = [
     `${count.format(runs)} runs`,
     `${(simulatedMs / 3_600_000).toFixed(2)} simulated hours`,
@@ -173,12 +159,12 @@ function progressOf(progress: HuntProgress): string {
     `${unknown} unknown`,
     `${violations} violations`,
   ];
-  if (voided > 0) parts.push(`${voided} void`);
+  if (progress.void > 0) parts.push(`${progress.void} void`);
   if (threw > 0) parts.push(`${threw} crashed`);
   return parts.join("  ");
 }
 
-/** What the runs were like, in a line each. */
+/** One line for the distribution of each size of a run. */
 function sizesOf({ perRun }: HuntReport): readonly string[] {
   if (perRun === null) return [];
   const line = (name: string, { least, p10, median, p90, most }: typeof perRun.faults, unit: number): string =>
@@ -193,26 +179,23 @@ function sizesOf({ perRun }: HuntReport): readonly string[] {
   ];
 }
 
-interface KeepReplay {
-  readonly found: HuntReport["violated"][number];
-  readonly base: Parameters<typeof huntPlan>[1];
-  readonly shrinkMs: number;
-  readonly words: HuntWords;
-  readonly terminal: Terminal;
-}
-
-async function keepReplay({ found, base, shrinkMs, words, terminal }: KeepReplay) {
+async function keepReplay(
+  found: HuntReport["violated"][number],
+  base: Parameters<typeof huntPlan>[1],
+  words: HuntWords,
+  terminal: Terminal,
+) {
   const { system, deterministic } = base;
   const plan = huntPlan(found.seed, base);
   const whole = await simulateAndJudge(plan, system, deterministic);
   let hunted: JudgedSimulation = whole;
-  if (shrinkMs > 0) {
+  if (words.keepGoing !== true && words.shrinkTime > 0) {
     const shrunk = await shrink({
       plan,
       system,
       deterministic,
       classes: found.classes,
-      limitMs: shrinkMs,
+      limitMs: words.shrinkTime,
       onProgress: ({ tried, faults, operations }) =>
         terminal.status(`shrinking: ${tried} tried, ${faults} faults, ${operations} operations`),
     });
@@ -227,7 +210,7 @@ async function keepReplay({ found, base, shrinkMs, words, terminal }: KeepReplay
   }
   const folder = join(resolve(words.store), "hunt");
   makeFolder(folder);
-  // A patch of one's own is named by its path.
+  // A user's own patch is named by its path.
   const bug = base.mutant === null ? "" : `-${basename(base.mutant, ".json")}`;
   const file = join(folder, `seed-${found.seed}${bug}.replay.json`);
   writeJson(file, replayOf(hunted));

@@ -1,8 +1,8 @@
-// minos init: a description, a client and a plan for a user's own system, which run at once, against a toy that the user replaces.
+// minos init: writes a working description, client and plan, and a toy server for users to replace.
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import type { Command } from "commander";
-import { exitCodes, isInstalledFor, makeFolder, packageInfo, quoted, UsageError } from "../../campaign/index.js";
+import { isInstalledFor, makeFolder, packageInfo, quoted, UsageError } from "../../campaign/index.js";
 import type { Session } from "../cli.js";
 
 export function registerInit(program: Command, session: Session): void {
@@ -20,14 +20,14 @@ export function registerInit(program: Command, session: Session): void {
           `${path} has ${existing.join(", ")} already; nothing was written`,
           "give a directory without them",
         );
-      // A project of the user's own stays as it is.
+      // Leave an existing project unchanged.
       const isProject = existsSync(join(directory, "package.json"));
       const isInstalled = isInstalledFor(directory);
       const files = new Map([...scaffold, ...(isInstalled || isProject ? [] : projectFiles(directory))]);
       for (const [file, content] of files) {
         const target = join(directory, file);
         makeFolder(dirname(target));
-        // Exclusive: a file that came meanwhile stays as it is.
+        // Never overwrite a file, even one created since the check.
         writeFileSync(target, content, { flag: "wx" });
         terminal.out(`wrote    ${join(path, file)}`);
       }
@@ -36,7 +36,6 @@ export function registerInit(program: Command, session: Session): void {
       const steps = [
         ...(below === "" ? [] : [`cd ${quoted(below)}`]),
         ...(isInstalled ? [] : install),
-        // As it works there, with Minos installed.
         "npx minos run --plan plan.yaml",
       ];
       terminal.out(`\ntry it   ${steps.join(" && ")}`);
@@ -44,7 +43,6 @@ export function registerInit(program: Command, session: Session): void {
         `then     replace server/ by your system, step by step: ${join(packageInfo().root, ownSystemGuide)}`,
       );
       terminal.document({ directory, files: [...files.keys()], next: steps });
-      session.exitCode = exitCodes.valid;
     });
 }
 
@@ -58,7 +56,7 @@ function scaffoldFiles(): ReadonlyMap<string, string> {
   return new Map(files.map((file) => [relative(scaffold, file), readFileSync(file, "utf8")]));
 }
 
-/** With them `npm install` makes `npx minos` and the types work. Minos comes from where it lies: no registry has it. */
+/** Files that make `npm install` set up `npx minos` and its types, from this copy of Minos. */
 function projectFiles(directory: string): readonly (readonly [string, string])[] {
   const { root } = packageInfo();
   const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {

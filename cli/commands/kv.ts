@@ -49,7 +49,7 @@ export function registerKv(program: Command, session: Session): void {
   );
 }
 
-/** `7` is a number, `null` nothing, `"7"` and anything that is not a JSON scalar a text. */
+/** Parses a JSON scalar. Anything else is taken as a string. */
 function parseValue(text: string): JsonValue {
   try {
     const value = JSON.parse(text) as JsonValue;

@@ -1,9 +1,8 @@
-// minos logs: all nodes' logs of a stored run as one, on the runner's clock, with the faults that struck in between. Streamed: a log is never read whole.
+// minos logs: streams the merged logs and faults of a stored run, on the runner's clock.
 import { existsSync, readFileSync } from "node:fs";
 import type { Command } from "commander";
 import { messageOf } from "../../history/index.js";
 import {
-  exitCodes,
   mergedLogs,
   operationTime,
   parseDuration,
@@ -54,7 +53,6 @@ export function registerLogs(program: Command, session: Session): void {
       const { terminal } = session;
       const directory = runDirectoryAt(path);
       await printLogs(directory, await queryOf(directory, path, words), terminal);
-      session.exitCode = exitCodes.valid;
     });
 }
 
@@ -63,7 +61,7 @@ async function queryOf(directory: RunDirectory, path: string, words: LogWords): 
     throw new UsageError(`${path} is not a run: it has no history.jsonl`, "give a folder below store/");
   const plan = JSON.parse(readFileSync(directory.planFile, "utf8")) as Plan;
   if (plan.on === "simulation")
-    throw new UsageError("nodes of a simulated run write no logs", `minos trace ${path} tells what happened inside`);
+    throw new UsageError("nodes of a simulated run write no logs", `minos trace ${path} shows what happened inside`);
   const known = nodeNames(plan.nodes).map(String);
   const nodes = words.node?.split(",").map((name) => name.trim()) ?? known;
   for (const node of nodes)
@@ -109,7 +107,7 @@ async function momentOf(
   return { fromNs: atNs, toNs: atNs };
 }
 
-/** Of the earliest violation whose time is known. */
+/** The time of the earliest violation that has one. */
 function violationTime(directory: RunDirectory): number {
   if (!existsSync(directory.verdictFile)) throw new UsageError(`${directory.path} has not been judged`);
   const { violations } = readVerdict(JSON.parse(readFileSync(directory.verdictFile, "utf8")));
@@ -122,7 +120,7 @@ function violationTime(directory: RunDirectory): number {
 async function printLogs(directory: RunDirectory, query: LogQuery, terminal: CommandTerminal): Promise<void> {
   const counts = { lines: 0, byRunnersClock: 0, events: 0 };
   const list = terminal.json ? terminal.list("entries", { run: directory.path }) : null;
-  const tell = (entry: LogEntry): Promise<boolean> => {
+  const print = (entry: LogEntry): Promise<boolean> => {
     if (list !== null) return list(documentOf(entry));
     terminal.out(logText(entry, terminal.colors));
     return terminal.output.drained();
@@ -133,7 +131,7 @@ async function printLogs(directory: RunDirectory, query: LogQuery, terminal: Com
       counts.lines += 1;
       if (entry.clock === "runner") counts.byRunnersClock += 1;
     }
-    if (!(await tell(entry))) return;
+    if (!(await print(entry))) return;
   }
   const { lines, byRunnersClock, events } = counts;
   terminal.document({ lines, lines_by_runners_clock: byRunnersClock, events });

@@ -1,7 +1,7 @@
 // minos maelstrom: the store as a node of Maelstrom's lin-kv workload, on standard input and output.
 import { randomUUID } from "node:crypto";
 import type { Command } from "commander";
-import { deterministicOf, exitCodes, systemNamed } from "../../campaign/index.js";
+import { deterministicOf, systemNamed } from "../../campaign/index.js";
 import { MaelstromNode } from "../../simulation/index.js";
 import type { Session } from "../cli.js";
 import { numberOption } from "../options.js";
@@ -28,11 +28,10 @@ export function registerMaelstrom(program: Command, session: Session): void {
         ...(replication === undefined ? {} : { replication }),
       });
       await serve(node, deterministic.tickMs, session.terminal.output);
-      session.exitCode = exitCodes.valid;
     });
 }
 
-/** Until standard input ends. Rejects when the node panics: Maelstrom then sees a dead process, as it should. */
+/** Serves until standard input ends. Rejects on a panic, so that Maelstrom sees a dead process. */
 function serve(node: MaelstromNode, tickMs: number, output: Output): Promise<void> {
   return new Promise((resolve, reject) => {
     const print = (lines: readonly string[]): void => {

@@ -1,9 +1,9 @@
-// minos merge: the summaries of a campaign's shards, made into the one that the campaign would have had.
+// minos merge: joins the summaries of a campaign's shards into one.
 import { readFileSync } from "node:fs";
 import type { Command } from "commander";
 import { messageOf } from "../../history/index.js";
 import { makeFolder, mergeSummaries, UsageError, type CampaignSummary } from "../../campaign/index.js";
-import { tellSummary } from "../campaign-text.js";
+import { printSummary } from "../campaign-text.js";
 import type { Session } from "../cli.js";
 
 export function registerMerge(program: Command, session: Session): void {
@@ -16,7 +16,7 @@ export function registerMerge(program: Command, session: Session): void {
       const summary = mergeSummaries(files.map((file) => [file, readSummary(file)] as const));
       const tookMs = summary.results.reduce((sum, { duration_ms: durationMs }) => sum + durationMs, 0);
       makeFolder(words.out);
-      tellSummary(summary, words.out, tookMs, session.terminal);
+      printSummary(summary, words.out, tookMs, session.terminal);
       session.exitCode = summary.exit_code;
     });
 }

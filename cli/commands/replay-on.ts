@@ -1,4 +1,4 @@
-// minos replay FILE --on local|docker: the schedule of a simulated run on a real cluster, several times, and how often it shows the same.
+// minos replay FILE --on local|docker: counts how often a real cluster reproduces a simulated run.
 import {
   deterministicOf,
   clusterFactory,
@@ -28,16 +28,8 @@ export interface ReplayOn {
   readonly terminal: Terminal;
 }
 
-export async function replayOn({
-  path,
-  file,
-  system,
-  on,
-  times,
-  ratePerS,
-  store,
-  terminal,
-}: ReplayOn): Promise<ExitCode> {
+export async function replayOn(replay: ReplayOn): Promise<ExitCode> {
+  const { path, file, system, on, times, ratePerS, store, terminal } = replay;
   const deterministic = await deterministicOf(system);
   const { plan } = file;
   const simulated = await simulateAndJudge(plan, system, deterministic);

@@ -1,18 +1,11 @@
-// minos replay: runs a replay file again in simulation, keeps it in the store with its report, and says whether it gave the same bytes.
+// minos replay: simulates a replay file, stores the run, and checks that the history is identical.
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { Option, type Command } from "commander";
-import {
-  exitCodeOf,
-  exitCodes,
-  readReplayFile,
-  rerunOfReplay,
-  run,
-  systemNamed,
-  UsageError,
-} from "../../campaign/index.js";
+import { exitCodeOf, exitCodes, readReplayFile, systemNamed, UsageError } from "../../campaign/index.js";
 import type { Session } from "../cli.js";
 import { numberOption } from "../options.js";
+import { runReplay } from "../perform-run.js";
 import { replayOn } from "./replay-on.js";
 import { addTraceOptions, printTrace, type TraceWords } from "../trace-options.js";
 import { printVerdict } from "../verdict-text.js";
@@ -67,20 +60,10 @@ export function registerReplay(program: Command, session: Session): void {
       session.exitCode = await replayOn({ path, file, system, on, times, ratePerS, store: words.store, terminal });
       return;
     }
-    const result = await run({
-      plan,
-      provenance: {},
-      system,
-      createCluster: () => {
-        throw new Error("a replay needs no cluster");
-      },
-      storeRoot: words.store,
-      observer: { note: (text) => terminal.err(terminal.colors.dim(text)), progress: () => undefined },
-      signal: new AbortController().signal,
-      rerun: rerunOfReplay(path),
-    });
-    const bytes = readFileSync(result.directory.historyFile);
-    const identical = createHash("sha256").update(bytes).digest("hex") === file.history_sha256;
+    const observer = { note: (text: string) => terminal.err(terminal.colors.dim(text)), progress: () => undefined };
+    const result = await runReplay(path, { plan, system, storeRoot: words.store, observer });
+    const sha256 = createHash("sha256").update(readFileSync(result.directory.historyFile)).digest("hex");
+    const identical = sha256 === file.history_sha256;
     const { verdict } = result;
     if (words.trace === true) printTrace(result.directory, words, terminal);
     printVerdict(verdict, terminal);
@@ -94,12 +77,12 @@ export function registerReplay(program: Command, session: Session): void {
       mutant: plan.mutant,
       build: system.buildHash,
       identical,
-      history_sha256: createHash("sha256").update(bytes).digest("hex"),
+      history_sha256: sha256,
       counts: verdict.counts,
       violations: verdict.violations,
       unknown: verdict.unknown,
     });
-    // The same build that gives other bytes is a crash of ours: determinism is the promise.
+    // The same build must give the same bytes. Anything else is a bug of Minos.
     session.exitCode = !identical && system.buildHash === plan.build ? exitCodes.crash : exitCodeOf(verdict.valid);
   });
 }

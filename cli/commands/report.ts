@@ -1,10 +1,9 @@
-// minos report: the HTML report of a stored run, built again from its files, or of any recorded history, and on demand a picture of it.
+// minos report: builds the HTML report, or a picture, of a stored run or a recorded history.
 import { existsSync, statSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
 import type { Command } from "commander";
 import {
   documentReport,
-  exitCodes,
   rebuildReport,
   runDirectoryAt,
   UsageError,
@@ -69,11 +68,10 @@ export function registerReport(program: Command, session: Session): void {
       }
       const { valid, summary } = input.verdict;
       terminal.document({ report: page, pictures, valid, summary });
-      session.exitCode = exitCodes.valid;
     });
 }
 
-/** The run that a path means, by its directory or by its own record in it; null: it is a history from elsewhere. Throws UsageError. */
+/** Finds a stored run by its folder or history file; null for other files. Throws UsageError. */
 function runAt(path: string): RunDirectory | null {
   const found = statSync(path, { throwIfNoEntry: false });
   if (found === undefined) throw new UsageError(`there is no ${path}`, "give a run's directory or a history's file");

@@ -4,7 +4,7 @@ import { prepareRun } from "../../campaign/index.js";
 import type { Session } from "../cli.js";
 import { addFreezeOptions, freezeForMs, type FreezeWords } from "../freeze-options.js";
 import { addRunOptions, requestFrom, settingsFrom, type RunWords } from "../knob-options.js";
-import { runAndTell } from "../perform-run.js";
+import { runAndPrint } from "../perform-run.js";
 
 export function registerRun(program: Command, session: Session): void {
   const command = program
@@ -20,6 +20,6 @@ export function registerRun(program: Command, session: Session): void {
       `${plan.workload.name} on ${plan.on}: ${plan.nodes} nodes in groups of ${plan.replication}, ${plan.time_limit_ms / 1000} s, ` +
         `${plan.nemesis.faults.length} faults, seed ${plan.seed}${plan.mutant === null ? "" : `, mutant ${plan.mutant}`}`,
     );
-    session.exitCode = await runAndTell({ ...prepared, freezeForMs: freeze }, words, terminal);
+    session.exitCode = await runAndPrint({ ...prepared, freezeForMs: freeze }, words, terminal);
   });
 }

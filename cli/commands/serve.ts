@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import type { Command } from "commander";
-import { exitCodes, serveStore, UsageError } from "../../campaign/index.js";
+import { serveStore, UsageError } from "../../campaign/index.js";
 import type { Session } from "../cli.js";
 import { numberOption } from "../options.js";
 import { interruptible } from "../interrupt.js";
@@ -26,9 +26,8 @@ export function registerServe(program: Command, session: Session): void {
       });
       terminal.out(`${words.store} at ${colors.bold(server.url)}  (Ctrl-C ends it)`);
       terminal.document({ url: server.url, store: words.store });
-      terminal.tellNow();
+      terminal.end();
       await interruptible(terminal, null, (signal) => once(signal, "abort"));
       await server.close();
-      session.exitCode = exitCodes.valid;
     });
 }

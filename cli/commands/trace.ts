@@ -1,7 +1,7 @@
-// minos trace: what happened inside a simulated run, line by line: messages, requests, writes, changes of role and ballot, faults.
+// minos trace: prints the messages, requests, writes, state changes and faults of a simulated run.
 import { existsSync } from "node:fs";
 import type { Command } from "commander";
-import { exitCodes, runDirectoryAt, UsageError } from "../../campaign/index.js";
+import { runDirectoryAt, UsageError } from "../../campaign/index.js";
 import type { Session } from "../cli.js";
 import { addTraceOptions, printTrace, type TraceWords } from "../trace-options.js";
 
@@ -18,6 +18,5 @@ export function registerTrace(program: Command, session: Session): void {
       throw new UsageError(`${path} is not a run: it has no history.jsonl`, "give a folder below store/");
     }
     printTrace(directory, words, session.terminal);
-    session.exitCode = exitCodes.valid;
   });
 }

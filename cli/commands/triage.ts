@@ -1,4 +1,4 @@
-// minos triage: the violations of a store by fingerprint, and what has become of each.
+// minos triage: groups stored violations by fingerprint, and shows the state of each group.
 import { existsSync } from "node:fs";
 import type { Command } from "commander";
 import { exitCodes, quoted, readRuns, triage, UsageError, type TriageGroup } from "../../campaign/index.js";
@@ -15,7 +15,7 @@ export function registerTriage(program: Command, session: Session): void {
       const { terminal } = session;
       const runs = await readRuns(words.store);
       const groups = triage(runs);
-      for (const group of groups) tell(group, terminal);
+      for (const group of groups) printGroup(group, terminal);
       const sum = groups.length === 0 ? "no violation" : `${groups.length} different violations`;
       terminal.out(`${groups.length === 0 ? "" : "\n"}${runs.length} runs in ${words.store}: ${sum}`);
       terminal.document({ runs: runs.length, groups });
@@ -25,7 +25,7 @@ export function registerTriage(program: Command, session: Session): void {
     });
 }
 
-function tell(
+function printGroup(
   { fingerprint, subject, state, count, now, before, first, last, cheapest }: TriageGroup,
   terminal: Terminal,
 ): void {

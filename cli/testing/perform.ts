@@ -1,5 +1,5 @@
-// Performs a command in this process, as `minos` does in its own, and gives what it printed and its exit code. Tests of words, help and files
-// need no more; what a process of its own shows (signals, descriptors, real clusters) is for the end-to-end tests.
+// Runs a command in this process, and returns its output and exit code. Signals, descriptors and
+// real clusters need the end-to-end tests.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -15,7 +15,7 @@ export interface Performed {
   readonly err: string;
 }
 
-/** One command at a time: the working folder is the process's. */
+/** Runs a command. Calls must not overlap, because they change the working folder. */
 export async function perform(words: readonly string[], cwd = process.cwd()): Promise<Performed> {
   let [out, err] = ["", ""];
   const stream = new Writable({
@@ -43,7 +43,7 @@ export async function perform(words: readonly string[], cwd = process.cwd()): Pr
   }
 }
 
-/** A folder with these files, removed at the test's end, and a way to perform commands in it. */
+/** Creates a temporary folder with these files, for running commands in it. */
 export function folderWith(files: Readonly<Record<string, string | Uint8Array>>) {
   const cwd = mkdtempSync(join(tmpdir(), "minos-cli-"));
   onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));

@@ -1,4 +1,4 @@
-// What a command says when it fails: on standard error what went wrong and what to do, in the document of --json the same, and the exit code.
+// Reports a failed command: the error and a hint, on standard error and in the --json document.
 import { CommanderError } from "commander";
 import { messageOf } from "../history/index.js";
 import { exitCodes, ModuleError, UsageError, type ExitCode } from "../campaign/index.js";
@@ -15,11 +15,11 @@ interface Failure {
 
 /** For errors of the operating system that a user can do something about. */
 const hints: Readonly<Record<string, string>> = {
-  EMFILE: "too few files may be open at a time: raise the limit, e.g. ulimit -n 4096",
+  EMFILE: "too many open files: raise the limit, e.g. ulimit -n 4096",
   ENFILE: "this machine has too many files open",
   ENOSPC: "the disk is full: make room, or name another place with --store",
-  EDQUOT: "your share of the disk is used up: make room, or name another place with --store",
-  EACCES: "you may not do that there: name another place with --store",
+  EDQUOT: "your disk quota is used up: make room, or name another place with --store",
+  EACCES: "permission denied: name another place with --store",
   EROFS: "nothing can be written there: name another place with --store",
 };
 
@@ -39,7 +39,7 @@ function failureOf(error: unknown): Failure {
       code: "module",
       exitCode: exitCodes.unknown,
       message,
-      hint: "nothing is said of the system: correct the module",
+      hint: "this says nothing about the system: fix the module",
     };
   if (error instanceof Interrupted) return { code: "interrupted", exitCode: exitCodes.unknown, message, hint: null };
   if (error instanceof LeftAtOnce) return { code: "interrupted", exitCode: exitCodes.crash, message, hint: error.hint };
@@ -48,20 +48,20 @@ function failureOf(error: unknown): Failure {
   return { code: "crash", exitCode: exitCodes.crash, message, hint };
 }
 
-/** Says it, and answers with the exit code. */
-export function tellError(error: unknown, terminal: CommandTerminal): ExitCode {
+/** Prints the error, and returns its exit code. */
+export function printError(error: unknown, terminal: CommandTerminal): ExitCode {
   const { colors } = terminal;
   const { code, exitCode, message, hint } = failureOf(error);
   terminal.status("");
   terminal.err(`${colors.red("minos:")} ${message}`);
   if (hint !== null) terminal.err(colors.dim(hint));
   if (error instanceof ClusterError && error.logTail.length > 0) {
-    terminal.err("the node's last words:");
+    terminal.err("the end of the node's log:");
     for (const line of error.logTail.slice(-20)) terminal.err(`  ${line}`);
   }
   if (code === "crash" && !(error instanceof ClusterError) && process.env["MINOS_DEBUG"] !== undefined)
     terminal.err(error instanceof Error ? (error.stack ?? "") : "");
-  // As of a run that was cut short: a campaign that is resumed makes it again.
+  // Mark it as interrupted, so that a resumed campaign repeats the run.
   const verdict = code === "module" ? { valid: "unknown", unknown: [{ code: "interrupted", sentence: message }] } : {};
   terminal.fail({ ...verdict, error: { code, message, hint } });
   return exitCode;
