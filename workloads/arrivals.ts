@@ -1,22 +1,22 @@
-// When operations are due. In an open loop the seed says so, whether or not the system keeps up: a closed loop stops asking while
-// the system stalls and so hides the stall (coordinated omission).
+// Decides when operations are due. An open loop follows the seed, even if the system lags. A closed
+// loop stops sending while the system stalls, which hides the stall (coordinated omission).
 import type { Random } from "../history/index.js";
 
 /** An operation that is due, and the threads that may carry it out; at least one. */
 export interface Arrival {
-  /** The same for all of one burst, and for no other. */
+  /** Equal only for the operations of one burst. */
   readonly intendedMs: number;
   readonly threads: readonly number[];
 }
 
 export interface ArrivalSource {
-  /** Takes in everything that was due by now; beyond the end only when `keepGoing`. */
+  /** Queues all arrivals that are due by now. Continues past the end only with `keepGoing`. */
   advance(nowMs: number, keepGoing: boolean): void;
-  /** The operation that is due first and for which one of these threads is free; null when there is none. */
+  /** Takes the earliest due arrival that one of these threads can serve, or null. */
   take(freeThreads: readonly number[]): Arrival | null;
-  /** The thread has finished what it began with an arrival. */
+  /** Reports that the thread has finished its arrival. */
   completed(thread: number, nowMs: number): void;
-  /** When something is due next; null: only a completion can tell. */
+  /** When the next arrival is due; null if that depends on a completion. */
   readonly nextMs: number | null;
   readonly dropped: number;
 }
@@ -24,11 +24,11 @@ export interface ArrivalSource {
 /** The factor of the rate at a time, and when it changes next. */
 export type RateAt = (atMs: number) => { readonly factor: number; readonly untilMs: number };
 
-/** Waits this long from `fromMs` where time runs as fast as the rate's factor says. */
+/** The end of a gap that starts at `fromMs`, with time scaled by the rate's factor. */
 function afterGap(fromMs: number, gapMs: number, rate: RateAt | null): number {
   if (rate === null) return fromMs + gapMs;
   let [atMs, leftMs] = [fromMs, gapMs];
-  // Each turn goes on to the next phase, and some phase of each round has a rate above 0.
+  // This ends because each round has a phase with a rate above 0.
   for (;;) {
     const { factor, untilMs } = rate(atMs);
     const lengthMs = untilMs - atMs;
@@ -44,7 +44,7 @@ export class Arrivals implements ArrivalSource {
   #nextMs: number;
   #dropped = 0;
 
-  /** `limit` is the longest backlog: arrivals beyond it are dropped and counted. `burst` operations are due at a time, after as many gaps. */
+  /** Arrivals beyond a backlog of `limit` are dropped and counted. `burst` arrive at once. */
   constructor(
     readonly random: Random,
     readonly meanGapMs: number,
@@ -62,7 +62,6 @@ export class Arrivals implements ArrivalSource {
 
   advance(nowMs: number, keepGoing = false): void {
     const endMs = keepGoing ? Number.POSITIVE_INFINITY : this.endMs;
-    // Each turn moves time on, and arrivals end with the load.
     while (this.#nextMs <= nowMs && this.#nextMs < endMs) {
       for (let one = 0; one < this.burst; one += 1) {
         if (this.#backlog.length < this.limit) this.#backlog.push(this.#nextMs);
@@ -71,7 +70,7 @@ export class Arrivals implements ArrivalSource {
       this.#nextMs = this.#after(this.#nextMs);
     }
     if (nowMs >= endMs) {
-      // What waited for a thread until the end of the load is load that was not given.
+      // Arrivals that still wait at the end of the load count as dropped.
       this.#dropped += this.#backlog.length;
       this.#backlog.length = 0;
     }
@@ -84,7 +83,7 @@ export class Arrivals implements ArrivalSource {
   }
 
   completed(): void {
-    // Whether the system keeps up changes nothing.
+    // An open loop ignores completions.
   }
 
   get nextMs(): number {
@@ -96,7 +95,7 @@ export class Arrivals implements ArrivalSource {
   }
 }
 
-/** A closed loop: each thread pauses after its answer, so that all of them together reach the rate when answers take no time. */
+/** A closed loop: each thread pauses after its answer. Instant answers give the full rate. */
 export class ClosedLoop implements ArrivalSource {
   /** When each thread is due; Infinity while it is at work. */
   readonly #dueMs: number[];

@@ -1,6 +1,5 @@
-// What every workload must show: it is what its seed makes it, it uses every function that it names and every thread, no step is asked
-// of a busy thread, a correct store is judged valid (by the model and by the workload's own judge, which had something to judge), and a
-// store that lies is convicted, by the judge that the workload brings where it brings one. The store is a map in virtual time.
+// Tests for every workload, against a map in virtual time. A workload is deterministic, and uses
+// all its functions and threads. A correct store is valid, and a lying store is not.
 import { describe, expect, test } from "vitest";
 import { checkLinearizability, decide } from "../checker/index.js";
 import { workloads } from "./registry.js";
@@ -20,7 +19,7 @@ function play(workload: Workload, seed: number, store: Partial<StoreBehaviour> =
   return { run, ...played, own: run.judge?.({ operations: played.operations, events: played.events }) ?? null };
 }
 
-/** The final reads are asked for when the load is over: only then is it known which keys there are. */
+/** Creates the final reads after the load, because only then are all keys known. */
 function finalOf(run: ReturnType<Workload["create"]>): ReturnType<typeof run.finalReads> {
   let reads: ReturnType<typeof run.finalReads> | null = null;
   const made = (): ReturnType<typeof run.finalReads> => (reads ??= run.finalReads(10_000));
@@ -31,11 +30,11 @@ function finalOf(run: ReturnType<Workload["create"]>): ReturnType<typeof run.fin
   };
 }
 
-/** Each but the scenarios, whose script and fault have tests of their own. */
+/** All workloads but the scenarios, which have their own tests. */
 const generated = [...workloads.values()].filter(({ ownFaults }) => ownFaults === null);
 
 describe.each(generated.map((workload) => [workload.name, workload] as const))("%s", (_, workload) => {
-  test("is what its seed makes it", () => {
+  test("depends only on its seed", () => {
     const [once, again, other] = [play(workload, 1), play(workload, 1), play(workload, 2)];
     expect(JSON.stringify(again.events) === JSON.stringify(once.events)).toBe(true);
     expect(JSON.stringify(other.planned) === JSON.stringify(once.planned)).toBe(false);

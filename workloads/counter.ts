@@ -1,16 +1,16 @@
-// Counters, one a key, raised and lowered by cas. Their texts come back again and again (5 → 6 → 5), so a cas that is done twice, or that
-// two nodes granted, finds the value that it expects; only the sum betrays it.
+// One counter per key, changed by cas. Totals recur (5 → 6 → 5), so a cas that runs twice, or that
+// two nodes grant, finds the value it expects. Only the sum reveals it.
 import { checkCounter, type CheckerResult } from "../checker/index.js";
 import type { Operation } from "../history/index.js";
 import { countOutcomes, derivedOf, derivedRead, judgeDerived, objectKey } from "./derived.js";
-import { objectText, parseObject, sightings, swapOf, swapTask } from "./objects.js";
+import { objectText, sightings, swapOf, swapTask, type Change } from "./objects.js";
 import { objectWorkload } from "./object-workload.js";
 import { share, wholeNumber } from "./options.js";
 import type { Workload, WorkloadHistory } from "./workload.js";
 
 const totalOf = (text: string): number | null => (/^-?\d+$/.test(text) ? Number(text) : null);
 
-/** The history of the counters: `add` of an amount, which answers the new total, and `get`. A cas that certainly did nothing is left out. */
+/** Derives the counters' history of `add` and `get`. Omits each cas that certainly failed. */
 export function counterHistory(operations: readonly Operation[]): readonly Operation[] {
   const derived: Operation[] = [];
   for (const operation of operations) {
@@ -50,15 +50,14 @@ export const counter: Workload = objectWorkload({
   judgedBy: "whether each total fits the additions so far",
   judge,
   writer({ random, own }) {
-    return (key, known, nowMs) => {
+    return (key, known) => {
       const sign = random.chance(own("subtract_share")) ? -1 : 1;
       const amount = sign * random.integer(1, own("max_amount"));
-      const add = (seen: string): string | null => {
-        const object = parseObject(seen);
-        const total = object === null ? null : totalOf(object.rest);
-        return object === null || total === null ? null : objectText(object.made, `${total + amount}`);
+      const add: Change = ({ made, rest }) => {
+        const total = totalOf(rest);
+        return total === null ? null : objectText(made, `${total + amount}`);
       };
-      return swapTask(key, add, random.chance(0.5) ? known : null, nowMs);
+      return swapTask(key, add, random.chance(0.5) ? known : null);
     };
   },
 });

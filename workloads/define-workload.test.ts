@@ -1,5 +1,4 @@
-// Shows that a workload of one's own is driven as every other one is: each key first once, the rate and the end of the plan, the same seed twice the
-// same, its judge asked; and that a definition which lacks something, or chooses what it may not, is refused with a sentence.
+// A user's workload runs like the built-in ones, and a wrong definition is refused with a reason.
 import { expect, onTestFinished, test } from "vitest";
 import { nodeNames } from "../cluster/index.js";
 import { defineWorkload, type WorkloadDefinition } from "./define-workload.js";
@@ -65,17 +64,17 @@ test("each key is asked once before any is asked twice, at about the plan's rate
   expect(driven(undefined, 4)).not.toEqual(all);
 });
 
-test("what is chosen has to be one of its functions and one of the run's keys", () => {
+test("a choice must use one of its functions and one of the run's keys", () => {
   const choosing = (chosen: { readonly function: string; readonly key?: string }) =>
     defineWorkload({ ...definition, begin: () => ({ next: () => ({ input: null, ...chosen }) }) });
-  expect(() => driven(choosing({ function: "cas" }))).toThrow('mine chose "cas", which is none of its functions');
+  expect(() => driven(choosing({ function: "cas" }))).toThrow('mine chose "cas", which is not one of its functions');
   expect(() => driven(choosing({ function: "get", key: "x" }))).toThrow(
-    'chose the key "x", which is none of the run\'s',
+    'chose the key "x", which is not one of the run\'s keys',
   );
 });
 
 test.each([
-  [{ name: "My workload" }, "small letters, digits and dashes"],
+  [{ name: "My workload" }, "lowercase letters, digits and dashes"],
   [{ description: "" }, "has no description"],
   [{ begin: undefined }, 'has no function "begin"'],
   [{ functions: ["put"] }, 'needs "get" among its functions'],

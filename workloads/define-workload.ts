@@ -1,4 +1,5 @@
-// Workloads of a user's own: what clients do next, as a plain value; arrivals, keys, pinned threads and final reads are as in every other one.
+// Workloads that users define. A user chooses the next operation; Minos provides arrivals, keys,
+// pinned threads and final reads.
 import { createRandom, type JsonValue, type Random } from "../history/index.js";
 import type { CheckerResult } from "../checker/index.js";
 import type { NodeName } from "../cluster/index.js";
@@ -9,43 +10,43 @@ import type { Workload, WorkloadHistory, WorkloadOptions } from "./workload.js";
 
 /** What a client may look at when it chooses its next operation. */
 export interface Choice {
-  /** Drawn from the seed: the only chance that a workload may use. */
+  /** Seeded. A workload must not use any other source of randomness. */
   readonly random: Random;
-  /** Of the run's keys, by the distribution that the plan asks for; first of all each key once. */
+  /** The suggested key: first each key once, then by the plan's key distribution. */
   readonly key: string;
-  /** Operations that went to `key` before: a run in which a key was never written shows nothing of it. */
+  /** Earlier operations on `key`. Write when it is 0: an unwritten key shows nothing. */
   readonly asked: number;
   readonly keys: readonly string[];
   readonly thread: number;
   /** The node that the thread is pinned to. */
   readonly node: NodeName;
-  /** Operations chosen before, in the whole run: good for values that are never written twice. */
+  /** Earlier operations in the whole run; useful for unique values. */
   readonly count: number;
 }
 
 /** One run's load. */
 export interface DefinedLoad {
-  /** The next operation, of `choice` and what was answered alone. `key` may be another one of `keys`. */
+  /** Chooses the next operation from `choice` and earlier answers. `key` may be any of `keys`. */
   next(choice: Choice): { readonly function: string; readonly input: JsonValue; readonly key?: string };
-  /** Told of each answer, in the order in which they come. */
+  /** Receives each answer, in order of arrival. */
   answered?(update: GeneratorUpdate): void;
 }
 
-/** `export const workloads: readonly WorkloadDefinition[]` in the module of a system of one's own. */
+/** A custom workload. Export a list of these as `workloads` from your system's module. */
 export interface WorkloadDefinition {
   readonly name: string;
   readonly description: string;
   /** The model that judges it (docs/checker.md). Default: `cas-register`. */
   readonly model?: string;
-  /** What its operations are; of the system's. `get` is needed for the final reads. */
+  /** The system's functions that it calls. The final reads need `get`. */
   readonly functions: readonly string[];
-  /** Called once for each run: what a load remembers must be its own, or the same seed would not do the same twice. */
+  /** Called once per run. Keep all state inside, so that the same seed gives the same load. */
   readonly begin: () => DefinedLoad;
-  /** Expectations beyond the model: pure, from the whole history. */
+  /** Checks expectations beyond the model. Must be a pure function of the history. */
   readonly judge?: (history: WorkloadHistory) => CheckerResult;
 }
 
-/** Throws an Error that says what the definition lacks. */
+/** Creates a workload. Throws an Error that says what the definition lacks. */
 export function defineWorkload(definition: WorkloadDefinition): Workload {
   const { name, description, model = "cas-register", functions, judge } = definition;
   refuse(definition);
@@ -57,7 +58,7 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
 
 function refuse({ name, description, functions, begin }: WorkloadDefinition): void {
   if (typeof name !== "string" || !/^[a-z][a-z0-9-]*$/.test(name))
-    throw new Error(`a workload's name is in small letters, digits and dashes, not ${JSON.stringify(name)}`);
+    throw new Error(`a workload's name consists of lowercase letters, digits and dashes, not ${JSON.stringify(name)}`);
   if (typeof description !== "string" || description === "") throw new Error(`the workload ${name} has no description`);
   if (typeof begin !== "function") throw new Error(`the workload ${name} has no function "begin"`);
   if (!Array.isArray(functions) || !functions.includes("get"))
@@ -87,10 +88,10 @@ function loadOf(
     count += 1;
     asked.set(chosen.key ?? key, (asked.get(chosen.key ?? key) ?? 0) + 1);
     if (!definition.functions.includes(chosen.function))
-      throw new Error(`the workload ${definition.name} chose "${chosen.function}", which is none of its functions`);
+      throw new Error(`the workload ${definition.name} chose "${chosen.function}", which is not one of its functions`);
     if (chosen.key !== undefined && !keys.includes(chosen.key))
       throw new Error(
-        `the workload ${definition.name} chose the key ${JSON.stringify(chosen.key)}, which is none of the run's`,
+        `the workload ${definition.name} chose the key ${JSON.stringify(chosen.key)}, which is not one of the run's keys`,
       );
     return { function: chosen.function, input: chosen.input, key: chosen.key ?? key };
   };

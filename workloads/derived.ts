@@ -1,5 +1,6 @@
-// Derived histories: what clients did to the higher objects, worked out of what they did to the store. Each derived operation carries the
-// index of the operation of the store that decided it, so that what a checker says of it can be looked up in the run.
+// Derives the history of sets, counters and locks from the operations on the store. A derived
+// operation keeps the index of the store operation that decided it, so violations point into the
+// run.
 import type { CheckerResult, UnknownReason, Violation } from "../checker/index.js";
 import type { JsonValue, Operation, Outcome } from "../history/index.js";
 
@@ -9,10 +10,7 @@ export interface Attempt {
   readonly effect: "done" | "unknown" | "none";
 }
 
-/**
- * The outcome over all tries: one that was done settles it; else one of unknown outcome leaves it unknown, however certainly the others
- * were refused; only when each was refused for certain did it not happen.
- */
+/** `ok` if any try succeeded, else `info` if any is unknown, else `fail`. */
 function outcomeOf(attempts: readonly Attempt[]): Outcome {
   if (attempts.some(({ effect }) => effect === "done")) return "ok";
   return attempts.some(({ effect }) => effect === "unknown") ? "info" : "fail";
@@ -26,8 +24,8 @@ export interface DerivedCall {
 }
 
 /**
- * One derived operation of all its tries, from the call of the first that may have done it to the return of the one that did. Tries that
- * certainly changed nothing count for the outcome and not for the time. Throws when there is none.
+ * Merges tries into one operation. It spans from the first call that may have worked to the return
+ * of the one that did. Throws without a try.
  */
 export function derivedOf(attempts: readonly Attempt[], call: DerivedCall): Operation {
   const outcome = outcomeOf(attempts);
@@ -56,7 +54,7 @@ const keyOf = (derived: JsonValue): JsonValue =>
   Array.isArray(derived) ? ((derived as readonly JsonValue[])[0] ?? null) : derived;
 
 export interface DerivedCounts {
-  /** What the run was for, done for certain; with none there is nothing to judge. */
+  /** The number of acknowledged changes. With none there is nothing to judge. */
   readonly done: number;
   readonly what: string;
   /** What was judged, in a sentence for the report. */
@@ -64,7 +62,7 @@ export interface DerivedCounts {
   readonly details: { readonly [name: string]: JsonValue };
 }
 
-/** Composes what the checkers of a derived history say into the workload's own result, with violations at the store's own keys. */
+/** Combines the results for a derived history, and maps violations back to the store's keys. */
 export function judgeDerived(
   workload: string,
   results: readonly Pick<CheckerResult, "violations">[],
@@ -74,7 +72,7 @@ export function judgeDerived(
     .flatMap((result) => result.violations)
     .map((violation) => ({ ...violation, key: keyOf(violation.key) }));
   const unknown: readonly UnknownReason[] =
-    done > 0 ? [] : [{ code: "nothing-to-judge", sentence: `${workload}: no ${what} is known to have been done` }];
+    done > 0 ? [] : [{ code: "nothing-to-judge", sentence: `${workload}: no ${what} was acknowledged` }];
   const valid = violations.length > 0 ? false : unknown.length > 0 ? "unknown" : true;
   return { checker: workload, valid, violations, unknown, details: { sentence, ...details } };
 }

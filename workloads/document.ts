@@ -32,10 +32,7 @@ function section(workload: Workload): string {
   return [`## ${name}`, description, facts.join("\n"), ...(own.length === 0 ? [] : [optionTable(own)])].join("\n\n");
 }
 
-/**
- * Measured, not worked out: the bugs are those of the catalog and of `testing/planted-bugs.ts`, the figures those of the runs that the page
- * describes.
- */
+/** Measured with `npm run workloads:finds`, on bugs of mutants/ and `testing/planted-bugs.ts`. */
 const finds: readonly (readonly [workload: string, bug: string, found: string, others: string])[] = [
   [
     "register",
@@ -45,18 +42,18 @@ const finds: readonly (readonly [workload: string, bug: string, found: string, o
   ],
   [
     "register-small",
-    "a cas that finds its new value there already is taken for a repetition and answered ok",
+    "a cas that finds its new value there already counts as a retry and succeeds",
     "8 of 8, after 9 operations",
     "unique-ids 8 of 8 after 15, scenario-2 after 17, failover after 29",
   ],
   [
     "cas-contention",
-    "two cas on a key that are decided one after the other are both held against what was there before the first",
+    "two consecutive cas on a key are both compared with the value before the first",
     "8 of 8, after 10 operations",
     "register-small 8 of 8 after 15, unique-ids after 16",
   ],
   ["set", "a value longer than 64 characters is cut off", "8 of 8", "none"],
-  ["counter", "a sign is lost: what is below zero is stored as if it were above", "8 of 8", "none"],
+  ["counter", "negative numbers are stored without their sign", "8 of 8", "none"],
   [
     "mutex",
     "a get of the key that the same connection has just swapped is answered from the local map",
@@ -65,9 +62,9 @@ const finds: readonly (readonly [workload: string, bug: string, found: string, o
   ],
   [
     "unique-ids",
-    "a client that lost a cas and asks again with the value that it was told succeeds, whoever came in between",
+    "a cas that is retried with the observed value always succeeds, even after another write",
     "8 of 8, after 73 operations",
-    "cas-contention 8 of 8 after 104, monotonic after 149 (by the clock a little sooner: it asks for more), register-small 7 of 8",
+    "cas-contention 8 of 8 after 104, monotonic after 149 (but a little sooner, because it sends more), register-small 7 of 8",
   ],
   [
     "monotonic",
@@ -79,13 +76,13 @@ const finds: readonly (readonly [workload: string, bug: string, found: string, o
   ["mixed", "the map holds eight keys and forgets the oldest for another", "5 of 8", "none"],
   [
     "scenario-1",
-    "a key that reads as the number zero counts as none: what is written to it is lost",
+    "a key that parses as zero counts as missing, so writes to it are lost",
     "8 of 8, after 22 operations",
     "none",
   ],
   [
     "scenario-2",
-    "a number is kept in one byte: of 290 the low eight bits remain",
+    "a number is kept in one byte: 290 loses its high bit",
     "8 of 8, after 31 operations",
     "cas-contention 8 of 8 after 301, mixed 8 of 8 after 927",
   ],

@@ -1,8 +1,8 @@
-// The end of every run: each key read through each node, by threads pinned to it. What a node kept to itself shows here.
+// Reads each key through each node at the end of a run, which exposes a node that diverged.
 import type { JsonValue } from "../cluster/index.js";
 import type { Generator, GeneratorStep } from "./generator.js";
 
-/** Between two tries of one read that was not answered. */
+/** Delay before an unanswered read is retried. */
 const retryAfterMs = 100;
 
 interface PendingRead {
@@ -11,8 +11,8 @@ interface PendingRead {
 }
 
 /**
- * Reads until every (key, node) was answered `ok` or `boundMs` has passed. Thread t belongs to node t mod `nodes`. Nodes of `without` are
- * not asked.
+ * Reads until every (key, node) was answered `ok` or `boundMs` has passed. Thread t belongs to node
+ * t mod `nodes`. Skips the nodes in `without`.
  */
 export function finalReads(
   keys: readonly JsonValue[],

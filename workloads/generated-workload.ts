@@ -1,35 +1,35 @@
-// What all generated workloads have in common: a table of options, keys spread over the groups, and final reads.
+// Shared by all generated workloads: a table of options, spread keys, and final reads.
 import type { JsonValue, Random } from "../history/index.js";
 import type { Arrival, ArrivalSource } from "./arrivals.js";
 import { finalReads } from "./final-reads.js";
 import type { Generator, GeneratorContext, GeneratorStep, PlannedOperation } from "./generator.js";
 import { spreadKeys } from "./keys.js";
-import { commonProblems, numberOf, type OwnOption } from "./options.js";
+import { commonProblems, valueOf, type OwnOption } from "./options.js";
 import type { Workload, WorkloadOptions, WorkloadRun } from "./workload.js";
 
 export interface Beginning {
   readonly keys: readonly string[];
   readonly options: WorkloadOptions;
   readonly seed: number;
-  /** The workload's own numbers. */
+  /** Reads a numeric option of the workload. */
   readonly own: (name: string) => number;
 }
 
 interface Begun {
   readonly load: Generator;
   readonly judge?: WorkloadRun["judge"];
-  /** The keys in the end, if not those of the beginning. */
+  /** The final keys, if the load creates new ones. */
   readonly keys?: () => readonly JsonValue[];
 }
 
-/** `more`: what else is wrong with the workload's own numbers. */
+/** Builds a workload. `more` finds further problems with its options. */
 export function generatedWorkload(
   about: Omit<Workload, "ownOptions" | "ownFaults" | "problems" | "create">,
   table: readonly OwnOption[],
   begin: (beginning: Beginning) => Begun,
   more: (own: Beginning["own"]) => readonly string[] = () => [],
 ): Workload {
-  const ownOf = (options: WorkloadOptions) => (name: string) => numberOf(table, options.own, name);
+  const ownOf = (options: WorkloadOptions) => (name: string) => Number(valueOf(table, options.own, name));
   const problems = (options: WorkloadOptions): readonly string[] => {
     const common = commonProblems(about.name, table, options);
     return common.length > 0 ? common : more(ownOf(options));
@@ -56,7 +56,7 @@ export function generatedWorkload(
   };
 }
 
-/** The next step of a load: `ahead`, if there is one; else what `choose` makes of an operation that is due; else a wait. */
+/** The next step of a load: an operation from `ahead`, else a due arrival, else a wait. */
 export function nextStep(
   arrivals: ArrivalSource,
   endMs: number,
@@ -75,11 +75,11 @@ export function nextStep(
   return { type: "wait", untilMs: timeIsUp ? nextMs : Math.min(nextMs ?? Infinity, endMs) };
 }
 
-/** The first thread of each node, where each has more than one: a writer hangs on a leader that is cut off. */
+/** Each node's first thread only reads, if it has several: writers hang on an isolated leader. */
 export const readsOnly = (thread: number, { nodes, concurrency }: WorkloadOptions): boolean =>
   thread < nodes.length && concurrency >= 2 * nodes.length;
 
-/** Every node with a free thread is as likely as any other; its reading thread comes first. */
+/** Picks a node with a free thread uniformly, and prefers its read-only thread. */
 export function readerAmong(
   threads: readonly number[],
   nodeOf: (thread: number) => number,

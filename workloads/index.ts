@@ -1,6 +1,5 @@
-// What clients do. A workload is a seeded generator of operations together with the model that judges them and what it expects
-// beyond the model. Generators are pure state machines: the run loop in campaign/ drives them with real clients, the
-// simulation with virtual ones.
+// A workload is a seeded generator of operations, a model that judges them, and further checks.
+// Generators are pure state machines. The run loop in campaign/ drives them.
 export type { Choice, DefinedLoad, WorkloadDefinition } from "./define-workload.js";
 export { defineWorkload } from "./define-workload.js";
 export { workloadsDocument } from "./document.js";

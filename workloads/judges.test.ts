@@ -1,6 +1,4 @@
-// Shows of each workload with a judge of its own what that calls wrong and what it does not: totals of counters, ids handed out twice, two
-// owners of a lock, tokens and versions that fall. Histories are made by hand, one operation a line; none of these judges looks at anything
-// but the operations of the store.
+// Tests the judges of counter, unique-ids, mutex and monotonic on hand-written histories.
 import { describe, expect, test } from "vitest";
 import { counter, counterHistory } from "./counter.js";
 import { monotonic } from "./monotonic.js";
@@ -36,15 +34,15 @@ describe("counter", () => {
     expect(judge([...raised, mismatch("1:7", "1:9", "1:1"), get("1:3")])).toMatchObject({ valid: false });
   });
 
-  test("a counter that another put began is another counter", () => {
+  test("a new put starts a new counter", () => {
     expect(judge([put("2:0", "info"), ...raised, get("2:0")])).toMatchObject(fine);
   });
 
-  test("a cas from one counter to another that a put began is no addition to either", () => {
+  test("a cas between two different counters adds to neither", () => {
     expect(counterHistory(handMade(cas("1:4", "2:0"), cas("1:4", "2:9", "info")))).toEqual([]);
   });
 
-  test("a refused cas is a sight of the total and no addition", () => {
+  test("a refused cas observes the total and adds nothing", () => {
     const derived = counterHistory(handMade(mismatch("1:7", "1:9", "1:1")));
     expect(derived.map(({ function: name, output, outcome }) => [name, output, outcome])).toEqual([["get", 1, "ok"]]);
   });
@@ -53,14 +51,14 @@ describe("counter", () => {
 describe("unique-ids", () => {
   const judge = judgeOf(uniqueIds);
 
-  test("an id belongs to the one whose cas took it", () => {
+  test("an id belongs to the client whose cas took it", () => {
     expect(judge([put("1:0"), cas("1:0", "1:1"), cas("1:1", "1:2"), get("1:2")])).toMatchObject(fine);
     const twice = judge([put("1:0"), cas("1:0", "1:1"), cas("1:0", "1:1", "ok", { callNs: 11, returnNs: 14 })]);
     expect(twice).toMatchObject({ valid: false, classes: ["forked CAS"] });
     expect(twice.result?.violations[0]?.operations).toEqual([1, 2]);
   });
 
-  test("an id that a cas of unknown outcome may have taken is nobody's", () => {
+  test("a cas with an unknown outcome owns no id", () => {
     expect(judge([put("1:0"), cas("1:0", "1:1", "info"), cas("1:0", "1:1")])).toMatchObject(fine);
   });
 
@@ -69,7 +67,7 @@ describe("unique-ids", () => {
     expect(judge([cas("1:0", "1:1"), cas("2:0", "2:1")])).toMatchObject(fine);
   });
 
-  test("nobody sees less than was handed out before", () => {
+  test("a read never sees less than an id granted earlier", () => {
     expect(judge([cas("1:0", "1:1"), get("1:0")])).toMatchObject({ valid: false, classes: ["stale read"] });
     // They overlap: either may have come first.
     expect(judge([cas("1:0", "1:1"), get("1:0", { callNs: 4 })])).toMatchObject(fine);
@@ -89,7 +87,7 @@ describe("mutex", () => {
     expect(judge(turns).result?.details).toMatchObject({ acquired: 2, released: 1 });
   });
 
-  test("two owners at once are one too many", () => {
+  test("two owners at once are a violation", () => {
     const granted = judge([lock, a, cas("1:0:", "1:1:b", "ok", { callNs: 11, returnNs: 14 })]);
     expect(granted).toMatchObject({ valid: false, classes: ["forked CAS"] });
     expect(judge([lock, a, b])).toMatchObject({ valid: false, classes: ["lock held twice"] });
@@ -104,7 +102,7 @@ describe("mutex", () => {
     expect(judge([lock, a, free, cas("1:1:", "1:2:c", "info"), b])).toMatchObject(fine);
   });
 
-  test("who looks at a lock that is held sees its owner", () => {
+  test("a read of a held lock sees its owner", () => {
     expect(judge([lock, a, get("1:0:")]).classes).toContain("stale read");
   });
 
@@ -126,10 +124,10 @@ describe("monotonic", () => {
   const at = (place: number, row: Row): Row => ({ ...row, key: `k${place}` });
   const raised = [at(0, cas("1:0", "1:3")), at(1, cas("1:0", "1:3"))];
 
-  test("who saw a version finds at least that at the keys before it, whatever the keys after it hold", () => {
+  test("a version seen at one key bounds the earlier keys, but not the later ones", () => {
     expect(judge([...raised, at(0, get("1:3")), at(2, get("1:0"))])).toMatchObject(fine);
     expect(judge([...raised, at(0, get("1:0"))])).toMatchObject({ valid: false, classes: ["stale read"] });
-    // The writer's own cas at the first key is out of the history: what the second key shows is enough.
+    // The history lacks the cas at the first key. The second key is evidence enough.
     expect(judge([at(1, cas("1:0", "1:3")), at(0, get("1:2"))])).toMatchObject({ valid: false });
   });
 
@@ -137,11 +135,11 @@ describe("monotonic", () => {
     expect(judge([...raised, at(1, get("1:2"))])).toMatchObject({ valid: false, classes: ["stale read"] });
   });
 
-  test("keys of another chain, and a chain that another put began, say nothing", () => {
+  test("different chains, and different generations of a chain, are not compared", () => {
     expect(judge([...raised, at(4, get("1:0")), at(0, get("2:0"))])).toMatchObject(fine);
   });
 
-  test("a rise of unknown outcome says nothing until somebody has seen it", () => {
+  test("a raise with an unknown outcome counts only once it was seen", () => {
     expect(judge([...raised, at(1, cas("1:3", "1:4", "info")), at(0, get("1:3"))])).toMatchObject(fine);
     const seen = [...raised, at(1, cas("1:3", "1:4", "info")), at(1, get("1:4")), at(0, get("1:3"))];
     expect(judge(seen)).toMatchObject({ valid: false });

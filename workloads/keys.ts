@@ -1,12 +1,12 @@
-// Keys, evenly spread over the groups that serve them: a hash alone may leave a group with nothing to do.
+// Spreads keys evenly over the groups. A hash alone might leave a group idle.
 import type { GroupLayout, JsonValue } from "../cluster/index.js";
 
-/** Names tried before giving up: a system that never sends a key to one of its groups has a fault of its own. */
+/** How many names to try. A system that maps none of them to some group has a bug. */
 const maxCandidates = 100_000;
 
 /**
- * The first `count` of `k0`, `k1`, … such that no group has more than one key more than another. Throws when a group
- * serves none of the names tried.
+ * Picks `count` keys from `k0`, `k1`, … so that group sizes differ by at most one. Throws if a
+ * group serves none of the names.
  */
 export function spreadKeys(
   count: number,
@@ -22,7 +22,7 @@ export function spreadKeys(
     const group = groupOfKey(key);
     const left = groups.length === 0 ? 1 : (room.get(group) ?? 0);
     if (left === 0) continue;
-    // With a remainder only so many groups may have one key more.
+    // Only `remainder` groups may have an extra key.
     const fuller = [...room.values()].filter((value) => value === 0).length;
     const remainder = count % Math.max(1, groups.length);
     if (groups.length > 0 && remainder > 0 && left === 1 && fuller >= remainder) continue;

@@ -1,5 +1,4 @@
-// Shows the shapes of a load: phases change the rate when they say and leave the rest as it was, keys are drawn by their distribution, a burst
-// asks one key at one moment, and a closed loop waits for its answers. Seeds are fixed.
+// Tests phases, key distributions, bursts and the closed loop, with fixed seeds.
 import { describe, expect, test } from "vitest";
 import { createRandom, type JsonValue } from "../history/index.js";
 import { arrivalsOf, pickerOf } from "./load-shape.js";
@@ -7,7 +6,7 @@ import { mixed, register } from "./register.js";
 import { testOptions } from "./testing/options.js";
 import { simulate } from "./testing/simulated-store.js";
 
-/** When operations were due in so many milliseconds, if each is carried out at once. */
+/** The arrival times within a period, if each operation completes at once. */
 function dueTimes(own: { readonly [name: string]: JsonValue }, lengthMs: number): readonly number[] {
   const arrivals = arrivalsOf(createRandom(5), { ...testOptions, own, timeLimitMs: lengthMs });
   const threads = Array.from({ length: testOptions.concurrency }, (_, thread) => thread);
@@ -48,7 +47,7 @@ describe("phases", () => {
     expect(rush / 10).toBeLessThan(660);
   });
 
-  test("of one factor, 1, change nothing at all", () => {
+  test("with the factor 1 change nothing", () => {
     const plain = dueTimes({}, 5_000);
     const phased = dueTimes({ phases: [{ for_ms: 100_000, rate: 1 }] }, 5_000);
     expect(phased).toEqual(plain);
@@ -130,7 +129,7 @@ describe("a burst", () => {
     const byMoment = groupsOf(operations, ({ intendedMs }) => intendedMs);
     const pairs = byMoment.filter(({ length }) => length === 2);
     expect(pairs.length / byMoment.length).toBeGreaterThan(0.9);
-    // The first operations write the keys that nobody wrote yet.
+    // The first operations initialise the keys.
     const onOneKey = pairs.filter(([one, other]) => one?.key === other?.key);
     expect(onOneKey.length / pairs.length).toBeGreaterThan(0.9);
   });
@@ -140,7 +139,7 @@ describe("a burst", () => {
     const { operations } = simulate({ nodes: 6, concurrency: 18, seed: 4, latencyMs: 8 }, [run.load]);
     const keys = groupsOf(operations, ({ key }) => key);
     expect(keys.length).toBeGreaterThan(10 * testOptions.keys);
-    // It is retired with its twentieth operation; what else of a burst was under way by then may follow.
+    // The twentieth operation retires it. The rest of that burst may still follow.
     expect(keys.flatMap((all) => all.slice(20)).length).toBeGreaterThan(5);
     const afterwards = keys.flatMap((all) => all.slice(23));
     expect(afterwards.filter((one) => one.function !== "get")).toEqual([]);

@@ -1,4 +1,5 @@
 // The shape of a load: when operations are due, and which keys they go to.
+import * as v from "valibot";
 import type { JsonValue, Random } from "../history/index.js";
 import { Arrivals, ClosedLoop, type ArrivalSource, type RateAt } from "./arrivals.js";
 import { oneOf, valueOf, wholeNumber, type OwnOption } from "./options.js";
@@ -6,27 +7,18 @@ import type { WorkloadOptions } from "./workload.js";
 
 const phasesAtMost = 100;
 
-/** One stretch of the load. */
-interface LoadPhase {
-  readonly forMs: number;
-  /** Times the plan's rate; 0 is a pause. */
-  readonly rate: number;
-}
-
-function phaseIn(value: JsonValue): LoadPhase | null {
-  if (value === null || typeof value !== "object" || Array.isArray(value)) return null;
-  const fields = value as { readonly [name: string]: JsonValue };
-  const { for_ms: forMs, rate, ...rest } = fields;
-  if (typeof forMs !== "number" || !(forMs >= 1) || typeof rate !== "number" || !(rate >= 0 && rate <= 1000))
-    return null;
-  return Object.keys(rest).length === 0 ? { forMs, rate } : null;
-}
+/** The phases of a load. `rate` is a factor of the plan's rate; 0 is a pause. */
+const phasesSchema = v.array(
+  v.strictObject({
+    for_ms: v.pipe(v.number(), v.minValue(1)),
+    rate: v.pipe(v.number(), v.minValue(0), v.maxValue(1000)),
+  }),
+);
 
 function phasesProblem(value: JsonValue): string | null {
   if (!Array.isArray(value) || value.length > phasesAtMost) return `is not a list of at most ${phasesAtMost} phases`;
-  const phases = (value as readonly JsonValue[]).map(phaseIn);
-  if (phases.includes(null)) return "has a phase that is not {for_ms, rate}: a length and a factor from 0 to 1000";
-  if (phases.length > 0 && phases.every((phase) => phase?.rate === 0)) return "has no phase with a rate above 0";
+  if (!v.is(phasesSchema, value)) return "has a phase that is not {for_ms, rate}: a length and a factor from 0 to 1000";
+  if (value.length > 0 && value.every(({ rate }) => rate === 0)) return "has no phase with a rate above 0";
   return null;
 }
 
@@ -53,7 +45,7 @@ export const shapeOptions = [
 
 const mostInBurst = 20;
 
-/** An option of loads that ask one key several things at a time. */
+/** For loads that can send several operations to one key at once. */
 export const burstOption = wholeNumber(
   "burst",
   1,
@@ -61,30 +53,29 @@ export const burstOption = wholeNumber(
   "number of operations that start at the same time on one key, from different clients (only with an open loop); the rate stays the same",
 );
 
-/** The factor of the rate at a time, and when it changes next; without phases it is 1 for ever. */
-function rateOf(phases: readonly LoadPhase[]): RateAt | null {
+/** The rate over time; null without phases, when it is constant. */
+function rateOf(phases: v.InferOutput<typeof phasesSchema>): RateAt | null {
   if (phases.length === 0) return null;
-  const roundMs = phases.reduce((sum, { forMs }) => sum + forMs, 0);
+  const roundMs = phases.reduce((sum, { for_ms }) => sum + for_ms, 0);
   return (atMs) => {
     const round = Math.floor(atMs / roundMs);
     let endMs = round * roundMs;
-    for (const { forMs, rate } of phases) {
-      endMs += forMs;
+    for (const { for_ms, rate } of phases) {
+      endMs += for_ms;
       if (atMs < endMs) return { factor: rate, untilMs: endMs };
     }
     // Rounding put it at the end of the round: the next one begins.
-    return { factor: phases[0]?.rate ?? 1, untilMs: endMs + (phases[0]?.forMs ?? roundMs) };
+    return { factor: phases[0]?.rate ?? 1, untilMs: endMs + (phases[0]?.for_ms ?? roundMs) };
   };
 }
 
-/** When operations are due, by the options. `burst`: how many at a time. */
+/** Creates the arrivals that the options describe, `burst` at a time. */
 export function arrivalsOf(random: Random, options: WorkloadOptions, burst = 1): ArrivalSource {
   const { ratePerS, timeLimitMs, concurrency, own } = options;
-  const phases = valueOf(shapeOptions, own, "phases") as readonly JsonValue[];
-  const rate = rateOf(phases.flatMap((phase) => phaseIn(phase) ?? []));
+  const rate = rateOf(v.parse(phasesSchema, valueOf(shapeOptions, own, "phases")));
   if (valueOf(shapeOptions, own, "loop") === "closed")
     return new ClosedLoop(random, (1000 * concurrency) / ratePerS, concurrency, rate);
-  // As many may wait as there are threads: each of them then starts late by about one operation at most.
+  // With a backlog of one per thread, an arrival starts at most about one operation late.
   return new Arrivals(random, 1000 / ratePerS, timeLimitMs, concurrency, rate, burst);
 }
 

@@ -1,26 +1,22 @@
-// Versions that go from key to key: a writer raises the first key of a chain to its version, and only when that was acknowledged the second,
-// and so on; readers go the other way. Who saw a version at a key must find at least that at every key before it, though other nodes, and
-// other groups, serve them: it is real time over several keys that is judged here.
+// Tests real-time order across keys. A writer raises the keys of a chain to its version, each after
+// the previous one was acknowledged. Readers go the other way. After a client sees a version at one
+// key, all earlier keys must have at least that version, even in other groups.
 import type { CheckerResult } from "../checker/index.js";
 import type { ClientReply, JsonValue } from "../cluster/index.js";
 import type { Random } from "../history/index.js";
 import { judgeDerived } from "./derived.js";
 import { pickerOf } from "./load-shape.js";
-import { answerOf, objectText, parseObject, sightings, swapOf } from "./objects.js";
+import { answerOf, numberIn, objectText, parseObject, sightings, swapOf } from "./objects.js";
 import { taskWorkload } from "./object-workload.js";
 import { wholeNumber } from "./options.js";
 import { checkRising, type Observation } from "./rising.js";
-import type { Task, TaskSource, TaskStep } from "./task-load.js";
+import { getOf, type Task, type TaskSource, type TaskStep } from "./task-load.js";
 import type { Workload, WorkloadHistory } from "./workload.js";
-
-const versionIn = (text: string): number | null => (/^\d+$/.test(text) ? Number(text) : null);
 
 interface Chain {
   readonly keys: readonly string[];
   state: "no" | "being made" | "there";
 }
-
-const getOf = (key: JsonValue): TaskStep => ({ function: "get", key, input: null });
 
 class ChainTasks implements TaskSource {
   readonly #chains: readonly Chain[];
@@ -33,8 +29,8 @@ class ChainTasks implements TaskSource {
     this.#pick = pick;
   }
 
-  /** From the last key to the first, or from the one that was just written. */
-  read(_thread: number, key: JsonValue | null): Task {
+  /** Reads a chain backwards, from its last key or from the one just written. */
+  read(key: JsonValue | null): Task {
     const chain = this.#chains.find(({ keys }) => keys.some((one) => one === key)) ?? this.#pick(this.#chains);
     const from = key === null ? -1 : chain.keys.findIndex((one) => one === key);
     const waiting = from === -1 ? [...chain.keys] : chain.keys.slice(0, from + 1);
@@ -46,14 +42,14 @@ class ChainTasks implements TaskSource {
     return { first, after: ({ outcome }) => (outcome === "ok" ? next() : null) };
   }
 
-  write(thread: number): Task {
+  write(): Task {
     const unmade = this.#chains.find(({ state }) => state === "no");
     if (unmade !== undefined) return this.#make(unmade);
     const there = this.#chains.filter(({ state }) => state === "there");
-    return there.length === 0 ? this.read(thread, null) : this.#raise(this.#pick(there));
+    return there.length === 0 ? this.read(null) : this.#raise(this.#pick(there));
   }
 
-  /** All keys of a chain by puts of one number; where one of them is not acknowledged, all again with another number. */
+  /** Puts one object number into all keys. If a put is not acknowledged, the chain starts over. */
   #make(chain: Chain): Task {
     chain.state = "being made";
     this.#made += 1;
@@ -74,7 +70,7 @@ class ChainTasks implements TaskSource {
     };
   }
 
-  /** Key after key to a version of its own; ends where somebody else is ahead, or an answer is not certain. */
+  /** Raises each key to a new version. Stops at a higher version or an uncertain answer. */
   #raise({ keys }: Chain): Task {
     this.#version += 1;
     const version = this.#version;
@@ -91,9 +87,9 @@ class ChainTasks implements TaskSource {
           return key === undefined ? null : getOf(key);
         }
         const object = parseObject(answer.seen);
-        const there = object === null ? null : versionIn(object.rest);
+        const there = object === null ? null : numberIn(object.rest);
         if (object === null || there === null || there >= version) return null;
-        // A late put made it another chain's beginning.
+        // After a late put the key belongs to another generation of the chain.
         made ??= object.made;
         if (object.made !== made) return null;
         return { ...step, function: "cas", input: { expected: answer.seen, new: objectText(made, `${version}`) } };
@@ -102,7 +98,7 @@ class ChainTasks implements TaskSource {
   }
 }
 
-/** Keys in chains of this length; a rest of one key is a chain of its own. */
+/** Splits keys into chains of this length. The last one may be shorter. */
 function chainsOf(keys: readonly string[], length: number): readonly (readonly string[])[] {
   const chains: (readonly string[])[] = [];
   for (let first = 0; first < keys.length; first += length) chains.push(keys.slice(first, first + length));
@@ -122,14 +118,14 @@ function judgeChains(chains: readonly (readonly string[])[], { operations }: Wor
       if (low === null || high === null) return;
       observations.push({ operation, object: [place.chain, made], position: place.position, low, high });
     };
-    for (const { made, rest } of sightings(operation)) observe(made, versionIn(rest), versionIn(rest));
+    for (const { made, rest } of sightings(operation)) observe(made, numberIn(rest), numberIn(rest));
     const swap = swapOf(operation);
     if (swap?.effect !== "done") continue;
     raised += 1;
-    observe(swap.made, versionIn(swap.from), versionIn(swap.to));
+    observe(swap.made, numberIn(swap.from), numberIn(swap.to));
   }
   const rising = checkRising("monotonic", "stale read", "at version", observations);
-  const sentence = `${raised} times a key of a chain was raised, and ${rising.compared} answers were held against what was known of its chain before.`;
+  const sentence = `Keys were raised ${raised} times, and ${rising.compared} answers were compared with earlier answers of their chain.`;
   const details = { raised, observations: observations.length, compared: rising.compared };
   return judgeDerived("monotonic", [rising], { done: raised, what: "rise of a version", sentence, details });
 }

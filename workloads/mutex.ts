@@ -1,15 +1,16 @@
-// Locks by cas with fencing tokens, and what they guard. Keys come in pairs: a lock `token:owner` and a guarded counter `token,count`. A client
-// takes the lock with the next token, reads it back, writes to what is guarded with its token, and lets go. Whoever finds a lock held for
-// long breaks it, for its owner's answer may have been lost; then it is the token that keeps an owner who was only slow from writing.
+// Locks by cas, with fencing tokens. Keys come in pairs: a lock `token:owner` and a guarded counter
+// `token,count`. A client takes the lock with the next token, reads it back, writes the counter and
+// releases the lock. Clients break a lock that is held too long, because its owner's answer may be
+// lost. The token then stops an owner that was only slow.
 import { describeAnswers, checkCounter, type CheckerResult, type Violation } from "../checker/index.js";
 import type { ClientReply, JsonValue } from "../cluster/index.js";
-import type { Operation } from "../history/index.js";
+import { countWhile, type Operation } from "../history/index.js";
 import { derivedOf, derivedRead, judgeDerived, objectKey } from "./derived.js";
 import { objectWorkload, type ObjectContext } from "./object-workload.js";
 import { answerOf, objectText, parseObject, sightings, swapOf, type Swap } from "./objects.js";
 import { wholeNumber } from "./options.js";
 import { checkRising, type Observation } from "./rising.js";
-import { readOf, type Task, type TaskStep } from "./task-load.js";
+import { getOf, readOf, type Task, type TaskStep } from "./task-load.js";
 import type { Workload, WorkloadHistory } from "./workload.js";
 
 interface Lock {
@@ -18,7 +19,7 @@ interface Lock {
   readonly owner: string;
 }
 interface Guarded {
-  /** Of the last write. */
+  /** The token of the last write. */
   readonly token: number;
   readonly count: number;
 }
@@ -36,7 +37,7 @@ function guardedIn(text: string): Guarded | null {
 const lockText = ({ token, owner }: Lock): string => `${token}:${owner}`;
 const guardedText = ({ token, count }: Guarded): string => `${token},${count}`;
 
-/** A swap of a lock: taken by an owner, or let go, by that owner or by somebody who broke it. */
+/** A cas that acquires or releases a lock. Breaking a lock counts as a release. */
 interface LockSwap extends Swap {
   readonly kind: "acquire" | "release";
   readonly owner: string;
@@ -51,7 +52,7 @@ function lockSwapOf(swap: Swap): LockSwap | null {
   return null;
 }
 
-/** When an owner surely held a lock: from the answer to its acquire to the first call of any release that may have worked. */
+/** When an owner surely held a lock: from its acquire's return to the first possible release. */
 interface Holding {
   readonly acquire: LockSwap;
   readonly fromNs: number;
@@ -74,32 +75,24 @@ function holdingsOf(swaps: readonly LockSwap[]): readonly Holding[] {
     .toSorted((one, other) => one.fromNs - other.fromNs);
 }
 
-/** The last holding that had surely begun when an operation began and surely lasted when it was answered. */
+/** The latest holding that began before the operation, if it covers the whole operation. */
 function heldDuring(holdings: readonly Holding[], { callNs, returnNs }: Operation): Holding | null {
-  let [low, high] = [0, holdings.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((holdings[middle]?.fromNs ?? Infinity) < callNs) low = middle + 1;
-    else high = middle;
-  }
-  const holding = holdings[low - 1];
+  const begun = countWhile(holdings.length, (at) => (holdings[at]?.fromNs ?? Infinity) < callNs);
+  const holding = holdings[begun - 1];
   return holding !== undefined && (returnNs ?? Infinity) < holding.untilNs ? holding : null;
 }
 
 const shownAtMost = 5;
 
-/** What a lock's violations have in common, by class. */
+/** The last part of the fingerprint, by class. */
 const shapes = {
   "forked CAS": "two owners",
   "lock held twice": "two owners",
   "stale read": "owner not seen",
 } as const;
 
-/** Whether two owners held one lock at once, or somebody saw it otherwise than held while it was. At most five violations a lock. */
-function checkLock(
-  swaps: readonly LockSwap[],
-  sights: readonly { readonly operation: Operation; readonly owner: string }[],
-): readonly Violation[] {
+/** Finds up to five cases of two owners at once, or of a read that missed the owner. */
+function checkLock({ swaps, sights }: LockHistory): readonly Violation[] {
   const violations: Violation[] = [];
   const found = (kind: keyof typeof shapes, operation: Operation, but: string, by: Operation): void => {
     if (violations.length >= shownAtMost) return;
@@ -185,12 +178,12 @@ function judge({ operations }: WorkloadHistory): CheckerResult {
   const acquired = count("acquire", "done");
   const written = guarded.filter((operation) => operation.function === "add" && operation.outcome === "ok").length;
   const results = [
-    { violations: histories.flatMap((one) => checkLock(one.swaps, one.sights)) },
+    { violations: histories.flatMap(checkLock) },
     checkRising("mutex", "stale read", "with token", tokens),
     checkRising("mutex", "resurrected write", "with token", fences),
     checkCounter(guarded, 0),
   ];
-  const sentence = `Locks were taken ${acquired} times and let go ${count("release", "done")} times; ${written} writes were made under their tokens.`;
+  const sentence = `Locks were taken ${acquired} times and released ${count("release", "done")} times; ${written} writes were made under their tokens.`;
   const details = {
     acquired,
     acquires_unknown: count("acquire", "unknown"),
@@ -207,10 +200,10 @@ interface Memory {
   readonly sinceMs: number;
 }
 
-/** One client's way through a lock: take it, look at it, write to what it guards, let go. */
+/** Acquires a lock, reads it back, writes the guarded key, and releases the lock. */
 class LockTask implements Task {
   readonly first: TaskStep;
-  #stage: "taking" | "looking" | "writing" | "letting go" | "done" = "taking";
+  #stage: "taking" | "looking" | "writing" | "releasing" = "taking";
   /** The text of the lock while this client holds it. */
   #mine: { readonly made: number; readonly lock: Lock } | null = null;
 
@@ -221,7 +214,7 @@ class LockTask implements Task {
     readonly breakAfterMs: number,
     readonly memory: Map<string, Memory>,
   ) {
-    this.first = readOf(lockKey).first;
+    this.first = getOf(lockKey);
   }
 
   after(reply: ClientReply, step: TaskStep, nowMs: number): TaskStep | null {
@@ -231,22 +224,21 @@ class LockTask implements Task {
       case "taking":
         return answer.swapped ? this.#taken(step) : this.#take(answer.seen, nowMs);
       case "looking":
-        if (this.guardedKey === null) return this.#letGo();
+        if (this.guardedKey === null) return this.#release();
         this.#stage = "writing";
-        return readOf(this.guardedKey).first;
+        return getOf(this.guardedKey);
       case "writing":
-        return answer.swapped ? this.#letGo() : this.#write(answer.seen);
-      case "letting go":
-      case "done":
+        return answer.swapped ? this.#release() : this.#write(answer.seen);
+      case "releasing":
         return null;
     }
   }
 
   #taken(step: TaskStep): TaskStep | null {
-    // A lock that was only broken is there for everybody again.
+    // This client only broke the lock, so it is free now.
     if (this.#mine === null) return null;
     this.#stage = "looking";
-    return readOf(step.key).first;
+    return getOf(step.key);
   }
 
   #take(seen: JsonValue, nowMs: number): TaskStep | null {
@@ -272,14 +264,15 @@ class LockTask implements Task {
     const object = parseObject(seen);
     const guarded = object === null ? null : guardedIn(object.rest);
     const token = this.#mine?.lock.token ?? 0;
-    // Somebody with a later token was here: this client's lock was broken, and it must not write any more.
-    if (object === null || guarded === null || guarded.token > token || this.guardedKey === null) return this.#letGo();
+    // A later token means that this client's lock was broken, so it must not write.
+    if (object === null || guarded === null || guarded.token > token || this.guardedKey === null)
+      return this.#release();
     const next = objectText(object.made, guardedText({ token, count: guarded.count + 1 }));
     return swap(this.guardedKey, seen, next);
   }
 
-  #letGo(): TaskStep | null {
-    this.#stage = "letting go";
+  #release(): TaskStep | null {
+    this.#stage = "releasing";
     if (this.#mine === null) return null;
     const { made, lock } = this.#mine;
     const held = objectText(made, lockText(lock));

@@ -1,5 +1,5 @@
-// What all workloads of higher objects have in common: one object a key, made by a put, then read and swapped by many threads at once,
-// and judged twice: the store's own history by its model, and the history of the objects that follows from it.
+// Shared by the workloads of sets, counters and locks. A put creates one object per key, and many
+// threads read and swap it. Minos judges both the store's history and the derived history.
 import type { CheckerResult } from "../checker/index.js";
 import type { JsonValue, Random } from "../history/index.js";
 import { generatedWorkload } from "./generated-workload.js";
@@ -12,13 +12,12 @@ import type { Workload, WorkloadHistory, WorkloadOptions } from "./workload.js";
 export interface ObjectContext {
   readonly random: Random;
   readonly objects: Objects;
-  /** The workload's own numbers. */
+  /** Reads a numeric option of the workload. */
   readonly own: (name: string) => number;
-  readonly options: WorkloadOptions;
 }
 
-/** What a writing thread is to do with the object of a key. `known`: what somebody saw there last, null when nobody did. */
-export type ObjectWriter = (key: string, known: string | null, nowMs: number, thread: number) => Task;
+/** Creates the task that changes a key's object. `known` is the value last seen there. */
+export type ObjectWriter = (key: string, known: string | null) => Task;
 
 export interface ObjectSpecification {
   readonly name: string;
@@ -30,7 +29,7 @@ export interface ObjectSpecification {
   readonly empty: (key: string, place: number) => string;
   readonly prefers?: NonNullable<Workload["prefers"]>;
   readonly judgedBy: string;
-  /** Who is beaten to it tries again at once, so that tasks meet on a key however quick the system is. */
+  /** Losers retry at once, so tasks overlap on a key however fast the system is. */
   readonly isContended?: true;
   judge(history: WorkloadHistory, keys: readonly string[], own: (name: string) => number): CheckerResult;
   writer(context: ObjectContext): ObjectWriter;
@@ -43,7 +42,7 @@ export function objectWorkload(specification: ObjectSpecification): Workload {
     ...specification,
     source(random, keys, own, options) {
       const objects = new Objects(keys, specification.empty);
-      return new ObjectTasks(random, objects, options, specification.writer({ random, objects, own, options }));
+      return new ObjectTasks(random, objects, options, specification.writer({ random, objects, own }));
     },
   });
 }
@@ -78,7 +77,7 @@ export function taskWorkload(specification: TaskSpecification): Workload {
 }
 
 class ObjectTasks implements TaskSource {
-  /** What somebody saw last in each key. */
+  /** The value last seen at each key. */
   readonly #known = new Map<JsonValue, string>();
   readonly #pick: <T>(random: Random, items: readonly T[]) => T;
 
@@ -91,18 +90,18 @@ class ObjectTasks implements TaskSource {
     this.#pick = pickerOf(options);
   }
 
-  read(_thread: number, key: JsonValue | null): Task {
+  read(key: JsonValue | null): Task {
     return this.#watched(readOf(key ?? this.#pick(this.random, this.objects.keys)));
   }
 
-  write(thread: number, nowMs: number): Task {
+  write(): Task {
     const making = this.objects.make();
     if (making !== null) return making;
     const { there } = this.objects;
-    // All are being made: wait and see.
-    if (there.length === 0) return this.read(thread, null);
+    // No object exists yet, so read instead.
+    if (there.length === 0) return this.read(null);
     const key = this.#pick(this.random, there);
-    return this.#watched(this.writer(key, this.#known.get(key) ?? null, nowMs, thread));
+    return this.#watched(this.writer(key, this.#known.get(key) ?? null));
   }
 
   #watched(task: Task): Task {

@@ -1,22 +1,20 @@
-// Higher objects kept in single keys of the store: a set, a counter, a lock. What an object holds is a text, and cas swaps one text for
-// the next.
-//
-// Each text begins with the number of the put that made the object (`7:…`), and no two puts of a run have the same. So an object is a key
-// and such a number. A put whose outcome nobody knows may take effect at any time and would wipe what was added since, quite rightly;
-// with the number a reader sees that this is another object, and no checker takes it for a loss.
+// Stores a set, counter or lock as a string in one key. A cas replaces the string.
+// Each string begins with the unique number of the put that created the object (`7:…`). A put with
+// an unknown outcome may take effect late and legally erase later additions. The number shows that
+// this is a different object, so checkers do not report a loss.
 import type { ClientReply, JsonValue } from "../cluster/index.js";
-import type { Operation } from "../history/index.js";
-import { readOf, type Task, type TaskStep } from "./task-load.js";
+import { fieldOf, type Operation } from "../history/index.js";
+import { getOf, type Task, type TaskStep } from "./task-load.js";
 
-/** An object as a text tells it. */
+/** A parsed object string. */
 export interface ObjectText {
   readonly made: number;
   /** What follows the number. */
   readonly rest: string;
 }
 
-/** Null: no text of an object. */
-export function parseObject(value: JsonValue): ObjectText | null {
+/** Parses an object string; null for any other value. */
+export function parseObject(value: JsonValue | undefined): ObjectText | null {
   if (typeof value !== "string") return null;
   const found = /^(\d+):(.*)$/.exec(value);
   return found === null ? null : { made: Number(found[1]), rest: found[2] ?? "" };
@@ -24,13 +22,9 @@ export function parseObject(value: JsonValue): ObjectText | null {
 
 export const objectText = (made: number, rest: string): string => `${made}:${rest}`;
 
-export function fieldsOf(value: JsonValue): { readonly [name: string]: JsonValue } {
-  return value !== null && typeof value === "object" && !Array.isArray(value)
-    ? (value as { readonly [name: string]: JsonValue })
-    : {};
-}
+export const numberIn = (text: string): number | null => (/^\d+$/.test(text) ? Number(text) : null);
 
-/** Makes the objects of a run, each by one put, and tells which of them are there. */
+/** Creates the objects of a run, each by one put, and tracks which exist. */
 export class Objects {
   readonly #made = new Map<JsonValue, "being made" | "there">();
   #last = 0;
@@ -47,7 +41,7 @@ export class Objects {
     return this.#last;
   }
 
-  /** A task that makes an object of the first key without one; null when none is left to be made. */
+  /** A task that creates the next missing object; null if none is missing. */
   make(): Task | null {
     const key = this.keys.find((one) => !this.#made.has(one));
     if (key === undefined) return null;
@@ -68,29 +62,29 @@ export class Objects {
   }
 }
 
-/** The text that is to take the place of the one seen, or null: nothing to be done. */
-export type Change = (seen: string, nowMs: number) => string | null;
+/** Returns the string that replaces the object, or null for no change. */
+export type Change = (object: ObjectText) => string | null;
 
 /**
- * Reads a key and swaps what it holds by `change`; where somebody else was faster, again, from what the refusal told. `known` saves the
- * read. Ends at the first answer that is no mismatch: after an unknown one a second cas could do the same thing twice.
+ * Reads a key and applies `change` by cas. `known` saves the read. Retries only after a mismatch:
+ * after an unknown outcome, a second cas could apply the change twice.
  */
-export function swapTask(key: string, change: Change, known: string | null, nowMs: number): Task {
-  const swap = (seen: JsonValue, at: number): TaskStep | null => {
-    if (typeof seen !== "string") return null;
-    const next = change(seen, at);
+export function swapTask(key: string, change: Change, known: string | null): Task {
+  const swap = (seen: JsonValue): TaskStep | null => {
+    const object = parseObject(seen);
+    const next = object === null ? null : change(object);
     return next === null ? null : { function: "cas", key, input: { expected: seen, new: next } };
   };
   return {
-    first: (known === null ? null : swap(known, nowMs)) ?? readOf(key).first,
-    after(reply, step, at) {
+    first: swap(known) ?? getOf(key),
+    after(reply, step) {
       const answer = answerOf(reply, step);
-      return answer === null || answer.swapped ? null : swap(answer.seen, at);
+      return answer === null || answer.swapped ? null : swap(answer.seen);
     },
   };
 }
 
-/** What a key held at last by the answer to a step, and whether the step put it there; null: nothing certain. */
+/** The key's value after a step, and whether the step wrote it; null unless the step was ok. */
 export function answerOf(
   { outcome, output }: ClientReply,
   step: TaskStep,
@@ -98,25 +92,23 @@ export function answerOf(
   if (outcome !== "ok") return null;
   if (step.function === "get") return { seen: output, swapped: false };
   if (step.function === "put") return { seen: step.input, swapped: true };
-  const { status, observed = null } = fieldsOf(output);
-  return status === "ok"
-    ? { seen: fieldsOf(step.input)["new"] ?? null, swapped: true }
-    : { seen: observed, swapped: false };
+  return fieldOf(output, "status") === "ok"
+    ? { seen: fieldOf(step.input, "new") ?? null, swapped: true }
+    : { seen: fieldOf(output, "observed") ?? null, swapped: false };
 }
 
-/** Every moment at which an operation was told what a key held: gets, refused cas, and what a put says that it replaced. */
+/** The object that an operation observed: by a get, a refused cas, or a put's previous value. */
 export function sightings(operation: Operation): readonly ObjectText[] {
   const { function: name, output, outcome } = operation;
   if (outcome !== "ok") return [];
   if (name === "get") return listOf(parseObject(output));
-  const { status, observed = null, previous = null } = fieldsOf(output);
-  if (name === "put") return listOf(parseObject(previous));
-  return status === "ok" ? [] : listOf(parseObject(observed));
+  if (name === "put") return listOf(parseObject(fieldOf(output, "previous")));
+  return fieldOf(output, "status") === "ok" ? [] : listOf(parseObject(fieldOf(output, "observed")));
 }
 
 const listOf = <T>(value: T | null): readonly T[] => (value === null ? [] : [value]);
 
-/** A cas that may have swapped one text of an object for another of the same object. */
+/** A cas between two states of the same object. */
 export interface Swap {
   readonly operation: Operation;
   readonly made: number;
@@ -126,15 +118,14 @@ export interface Swap {
   readonly effect: "done" | "unknown" | "none";
 }
 
-/** Null for what is no cas within one object. */
+/** Parses a cas within one object; null for any other operation. */
 export function swapOf(operation: Operation): Swap | null {
   if (operation.function !== "cas") return null;
-  const input = fieldsOf(operation.input);
-  const from = parseObject(input["expected"] ?? null);
-  const to = parseObject(input["new"] ?? null);
+  const from = parseObject(fieldOf(operation.input, "expected"));
+  const to = parseObject(fieldOf(operation.input, "new"));
   if (from === null || to === null || from.made !== to.made) return null;
   const { outcome, output } = operation;
-  const done = outcome === "ok" && fieldsOf(output)["status"] === "ok";
+  const done = outcome === "ok" && fieldOf(output, "status") === "ok";
   const effect = outcome === "info" ? "unknown" : done ? "done" : "none";
   return { operation, made: from.made, from: from.rest, to: to.rest, effect };
 }

@@ -1,4 +1,4 @@
-// A workload's own options: what each may be, its default and its meaning, in one table from which checks and docs come.
+// A workload's own options. One table gives their validation, defaults and documentation.
 import type { JsonValue } from "../history/index.js";
 import type { WorkloadOptions } from "./workload.js";
 
@@ -6,7 +6,7 @@ export interface OwnOption {
   readonly name: string;
   readonly default: JsonValue;
   readonly meaning: string;
-  /** What is wrong with a value, as the end of a sentence that names it; null: nothing. */
+  /** The end of an error sentence about the value; null if it is valid. */
   problem(value: JsonValue): string | null;
 }
 
@@ -36,18 +36,14 @@ export function oneOf(name: string, choices: readonly string[], meaning: string)
   return { name, default: choices[0] ?? "", meaning, problem };
 }
 
-/** The value given, or the default. Throws for an option that the table does not have: that is a slip of the workload. */
+/** The given value or the default. Throws if the table lacks the option, which is a bug. */
 export function valueOf(table: readonly OwnOption[], own: WorkloadOptions["own"], name: string): JsonValue {
   const option = table.find((one) => one.name === name);
   if (option === undefined) throw new Error(`no own option is called ${name}`);
   return own[name] ?? option.default;
 }
 
-export function numberOf(table: readonly OwnOption[], own: WorkloadOptions["own"], name: string): number {
-  return Number(valueOf(table, own, name));
-}
-
-/** What is wrong with the options that every generated load has in common, a sentence each. */
+/** Validates the options of a generated load, and returns one sentence per problem. */
 export function commonProblems(
   workload: string,
   table: readonly OwnOption[],

@@ -1,5 +1,4 @@
-// Shows what sets the workloads of registers apart: two values that come and go, cas on few keys, clients that roam, keys that are born and
-// retired. The store is a map in virtual time.
+// Tests what distinguishes the register workloads, against a map in virtual time.
 import { describe, expect, test } from "vitest";
 import type { JsonValue } from "../history/index.js";
 import { casContention, failover, mixed, registerSmall } from "./register.js";
@@ -49,7 +48,7 @@ describe("failover", () => {
     expect(perNode.size).toBe(6);
   });
 
-  test("leaves a node that did not answer, and stays where it is answered but for the share that it is told", () => {
+  test("leaves a node that did not answer, and otherwise moves only by roam_share", () => {
     const run = failover.create({ ...testOptions, own: { roam_share: 0 } }, 1);
     const reply = { output: null, error: null, attempts: 1, systemIndex: null };
     const visited: (string | undefined)[] = [];
@@ -69,7 +68,7 @@ describe("failover", () => {
 describe("mixed", () => {
   const { operations, run, planned } = play(mixed);
 
-  test("retires keys and bears fresh ones of the same group all the time", () => {
+  test("keeps replacing keys with new ones of the same group", () => {
     const first = new Map<JsonValue, number>();
     for (const { key, callNs } of operations) if (!first.has(key)) first.set(key, callNs);
     const born = [...first].filter(([, callNs]) => callNs > 1e9);
@@ -97,7 +96,7 @@ describe("mixed", () => {
     expect(run.keys.length).toBeGreaterThan(testOptions.keys + 4);
   });
 
-  test("keeps a key that no acknowledged write has made, however often it was asked for", () => {
+  test("never retires a key without an acknowledged write", () => {
     const { load, keys } = mixed.create({ ...testOptions, keys: 1, groups: [], own: { retire_after: 5 } }, 1);
     const asked = new Set<JsonValue>();
     const reply = { outcome: "fail" as const, output: null, error: "refused", attempts: 0, systemIndex: null };

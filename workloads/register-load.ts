@@ -1,5 +1,4 @@
-// The load of registers: get, put and cas over several keys, made so that each kind of wrong answer leaves a trace. `register.ts` says
-// what the workloads that use it have in common and where they differ.
+// Generates get, put and cas over several keys. `register.ts` explains the design.
 import type { NodeName } from "../cluster/index.js";
 import { createRandom, type JsonValue, type Random } from "../history/index.js";
 import type { Arrival, ArrivalSource } from "./arrivals.js";
@@ -9,28 +8,28 @@ import { arrivalsOf, pickerOf } from "./load-shape.js";
 import { answerOf } from "./objects.js";
 import type { WorkloadOptions } from "./workload.js";
 
-/** Where the loads of registers differ. */
+/** The parameters in which register workloads differ. */
 export interface RegisterShape {
-  /** Tells the streams of one seed apart. */
+  /** Names the random stream. */
   readonly label: string;
   /** Share of operations, and of keys. */
   readonly readShare: number;
   readonly casShare: number;
   readonly smallDomainShare: number;
   readonly followUpShare: number;
-  /** The values of a small-domain key, in the order in which cas goes round them. */
+  /** The values of a small-domain key, in the order in which cas cycles through them. */
   readonly domain: readonly string[];
-  /** A cas expects the value seen last this often; else an older one, so that mismatches are seen too. */
+  /** Chance that a cas expects the newest value. The others cause mismatches on purpose. */
   readonly expectNewest: number;
-  /** Clients that move on to another node: always after an answer that is none, and before this share of operations. Null: pinned. */
+  /** Chance of changing nodes before an operation; errors always cause a change. Null: pinned. */
   readonly roamShare: number | null;
-  /** After so many operations a key is retired and a fresh one of its group takes its place. Null: never. */
+  /** A new key of the same group replaces a key after this many operations. Null: never. */
   readonly retireAfter: number | null;
   /** Operations that are due at once, on one key. */
   readonly burst: number;
 }
 
-/** Values of a key that were seen last; a cas expects one of them. */
+/** How many recent values of a key are kept for cas to expect. */
 const maxRecent = 4;
 /** Keys just written that wait for a read through another node. */
 const maxFollowUps = 32;
@@ -43,7 +42,7 @@ const retiredReadShare = 0.05;
 interface KeyState {
   readonly key: string;
   readonly smallDomain: boolean;
-  /** Newest last; null is not among them, for an absent value cannot be swapped. */
+  /** Newest last. Never null, because an absent value cannot be swapped. */
   readonly recent: JsonValue[];
   written: boolean;
   /** A write was acknowledged. */
@@ -88,7 +87,7 @@ export class RegisterLoad implements Generator {
     this.#options = options;
     const small = smallDomainKeys(keys, options, shape.smallDomainShare);
     this.#states = keys.map((key, place) => {
-      // As if some had been in use for a while, so that they do not all retire at once.
+      // Stagger the counts, so that the keys do not all retire at once.
       const used = shape.retireAfter === null ? 0 : Math.floor((place * shape.retireAfter) / keys.length);
       return { ...fresh(key, small.has(key)), operations: used };
     });
@@ -98,7 +97,7 @@ export class RegisterLoad implements Generator {
     this.#lastName = Math.max(0, ...keys.map((key) => Number(key.slice(1))));
   }
 
-  /** Every key with an acknowledged write, or all where none is ever retired. */
+  /** All keys; if keys retire, only those with an acknowledged write. */
   get keys(): readonly string[] {
     const states = [...this.#byKey.values()];
     const wanted = this.#shape.retireAfter === null ? states : states.filter(({ acknowledged }) => acknowledged);
@@ -112,7 +111,7 @@ export class RegisterLoad implements Generator {
   #choose({ intendedMs, threads: freeThreads }: Arrival): PlannedOperation {
     const random = this.#random;
     const burst = this.#burst?.intendedMs === intendedMs ? this.#burst.state : null;
-    // A key that is retired is read at most.
+    // A retired key is only read.
     const burstOnLive = burst !== null && this.#states.includes(burst) ? burst : null;
     const plan = (thread: number, state: KeyState, name: string, input: JsonValue): PlannedOperation => {
       this.#burst = this.#shape.burst > 1 ? { intendedMs, state } : null;
@@ -123,7 +122,7 @@ export class RegisterLoad implements Generator {
     const draw = random.unit();
     const writers = freeThreads.filter((thread) => !readsOnly(thread, this.#options));
     const unwritten = this.#states.find((state) => !state.written);
-    // A write that finds none but reading threads free becomes a read: that is when reads tell most.
+    // If only read-only threads are free, a write becomes a read. Reads reveal most just then.
     if (writers.length === 0 || (unwritten === undefined && draw < this.#shape.readShare)) {
       const followUp = burst === null && random.chance(this.#shape.followUpShare) ? this.#followUps.pop() : undefined;
       const elsewhere = freeThreads.filter((thread) => this.#nodeOf(thread) !== followUp?.node);
@@ -167,7 +166,7 @@ export class RegisterLoad implements Generator {
     return this.#pick(this.#random, this.#states);
   }
 
-  /** Retires a key that had its share, once a write to it was acknowledged. */
+  /** Counts an operation. Retires the key at its limit, once a write was acknowledged. */
   #count(state: KeyState): void {
     const { retireAfter } = this.#shape;
     state.operations += 1;
@@ -193,7 +192,7 @@ export class RegisterLoad implements Generator {
     throw new Error(`none of ${namesTried} names belongs to group ${group}`);
   }
 
-  /** A value seen of late; null when none was. */
+  /** A recently seen value; null if there is none. */
   #expectedOf(state: KeyState): JsonValue {
     const newest = state.recent.at(-1) ?? null;
     if (newest === null || this.#random.chance(this.#shape.expectNewest)) return newest;
@@ -238,7 +237,7 @@ export class RegisterLoad implements Generator {
   }
 }
 
-/** Every group gets its share of both sorts of keys: its first keys are of the small domain. */
+/** Takes the first keys of each group, so that every group gets both sorts of keys. */
 function smallDomainKeys(keys: readonly string[], options: WorkloadOptions, share: number): ReadonlySet<string> {
   const byGroup = new Map<number, string[]>();
   for (const key of keys) {

@@ -1,6 +1,5 @@
-// Shows that the register workload finds bugs and gives no false alarms: whatever the seed, a history of a correct store is judged
-// valid, and a history of a store with stale reads, lost writes or repeated writes is judged a violation. The store is a map in
-// virtual time; the judge is the real one. Seeds are fixed and named by each test, so one test name repeats a failure.
+// The register workload finds stale reads, lost writes and repeated writes, without false alarms.
+// The store is a map in virtual time, and the judge is the real one. Each test names its seed.
 import { describe, expect, test } from "vitest";
 import { checkLinearizability, type ViolationClass } from "../checker/index.js";
 import { nodeNames } from "../cluster/index.js";

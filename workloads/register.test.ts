@@ -1,6 +1,4 @@
-// Shows that the register workload is what its seed makes it, spreads its load as it says, never writes a unique value twice,
-// lets most cas succeed, reads through other nodes what was just written, and counts the load that it could not give. The
-// store is a map in virtual time.
+// Tests the load of the register workload against a map in virtual time.
 import { describe, expect, test } from "vitest";
 import { nodeNames } from "../cluster/index.js";
 import type { JsonValue } from "../history/index.js";
@@ -158,7 +156,7 @@ test("a stall leaves arrivals waiting, counts those it drops, and stamps when th
   const load = loadOf(planned);
   expect(run.load.droppedArrivals()).toBeGreaterThan(400);
   expect(run.load.droppedArrivals() + load.length).toBeGreaterThan(3_700);
-  // One for each thread was under way, and as many waited: all of them were due during the stall, none after it.
+  // Each thread had one operation open and one waiting, all due during the stall.
   const due = load.filter(({ intendedMs }) => intendedMs > 5_000 && intendedMs < 8_000);
   expect(due.length).toBeGreaterThanOrEqual(30);
   expect(due.length).toBeLessThanOrEqual(40);
@@ -175,7 +173,7 @@ test("while every writing thread hangs on one node, its reading thread goes on",
   expect(new Set(given.map(({ thread, function: name }) => `${name}@${thread}`))).toEqual(new Set(["get@2"]));
 });
 
-test("load goes on beyond its time while it is asked to, and ends when it no longer is", () => {
+test("the load continues past its time limit only while keepGoing is set", () => {
   const { load } = register.create({ ...options, timeLimitMs: 1_000 }, 5);
   const late: PlannedOperation[] = [];
   for (let nowMs = 0; nowMs < 3_000; nowMs += 5) {

@@ -1,22 +1,23 @@
-// Registers: get, put and cas over several keys, made so that each kind of wrong answer leaves a trace.
+// Registers: get, put and cas over several keys. Each kind of wrong answer leaves a trace.
 //
-// - Keys of unique values: no value is ever written twice in a run, so a read names the write that it saw: a lost, stale or
-//   resurrected write cannot hide behind an equal value.
-// - Keys of a small domain: values go round A → B → C → A by cas, so that a cas applied twice, or a cas that two nodes granted,
-//   breaks the chain although every single value looks familiar.
-// - Reads follow writes at once and through other nodes: a follower or a deposed leader that answers by itself is caught.
-// - One thread of each node only reads (where a node has several). On a leader that is cut off every write hangs until its
-//   time-out; without a thread that never writes, hardly anybody would be left to ask it for a stale value.
-// - Each key is first of all written, so that no read is of nothing only.
+// - Some keys get unique values, so a read identifies its write. A lost, stale or resurrected
+//   write cannot hide behind an equal value.
+// - Other keys cycle A → B → C → A by cas. A cas that runs twice, or that two nodes grant, breaks
+//   the cycle.
+// - Reads follow writes at once, through other nodes. This catches a follower or deposed leader
+//   that answers locally.
+// - One thread of each node only reads, if the node has several. Writes hang on an isolated
+//   leader, and would leave no thread to get a stale value from it.
+// - Each key is written first, so that reads see more than the initial value.
 //
-// `register` does all that; the others do one thing more, or more of one thing.
+// `register` does all of this. The other workloads add or stress one aspect.
 import { generatedWorkload } from "./generated-workload.js";
 import { burstOption, shapeOptions } from "./load-shape.js";
 import { share, wholeNumber, type OwnOption } from "./options.js";
 import { RegisterLoad } from "./register-load.js";
 import type { Workload } from "./workload.js";
 
-/** The values of a small-domain key, in the order in which cas goes round them. */
+/** The values of a small-domain key, in the order in which cas cycles through them. */
 export const smallDomain = ["A", "B", "C"] as const;
 
 interface RegisterSpecification {
@@ -77,15 +78,13 @@ function registerWorkload(specification: RegisterSpecification): Workload {
   );
 }
 
+const standardMix = { reads: 0.45, cas: 0.3, small: 0.5, domain: smallDomain, expectNewest: 0.85 };
+
 export const register = registerWorkload({
   name: "register",
   description:
     "Clients read, write and compare-and-set several keys, spread evenly over the groups. On some keys no value is written twice, so each read shows which write it saw. On the others cas cycles through A, B and C, so a cas that runs twice breaks the cycle. Reads often follow a write through another node, and one client of each node only reads.",
-  reads: 0.45,
-  cas: 0.3,
-  small: 0.5,
-  domain: smallDomain,
-  expectNewest: 0.85,
+  ...standardMix,
 });
 
 export const registerSmall = registerWorkload({
@@ -103,7 +102,7 @@ export const registerSmall = registerWorkload({
 export const casContention = registerWorkload({
   name: "cas-contention",
   description:
-    "Many clients compete for a few keys, almost only with cas. Each expects the value that it saw last, and writes a new one. Of those that expect the same value, only one may succeed.",
+    "Many clients compete for a few keys, almost only with cas. Each expects the value that it saw last, and writes a new one. If several expect the same value, only one may succeed.",
   prefers: { keys: 2 },
   reads: 0.15,
   cas: 0.8,
@@ -116,11 +115,7 @@ export const failover = registerWorkload({
   name: "failover",
   description:
     "Like `register`, but clients change nodes: after a missing answer, and sometimes without a reason. Real clients with a list of nodes do the same. Their sessions continue across elections. To find stale reads, use `register`, where clients stay on one node.",
-  reads: 0.45,
-  cas: 0.3,
-  small: 0.5,
-  domain: smallDomain,
-  expectNewest: 0.85,
+  ...standardMix,
   roam: share("roam_share", 0.05, "share of operations before which a client changes the node without a reason"),
 });
 
@@ -128,10 +123,6 @@ export const mixed = registerWorkload({
   name: "mixed",
   description:
     "Like `register`, but keys come and go. After a number of operations, a new key of the same group replaces an old one, also during faults. Clients still read old keys now and then, and at the end through every node.",
-  reads: 0.45,
-  cas: 0.3,
-  small: 0.5,
-  domain: smallDomain,
-  expectNewest: 0.85,
+  ...standardMix,
   retire: wholeNumber("retire_after", 150, [1, 1_000_000], "number of operations after which a new key replaces a key"),
 });

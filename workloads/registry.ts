@@ -31,7 +31,7 @@ const shipped: ReadonlySet<string> = new Set(all.keys());
 /** Every workload, by its name: those that ship with Minos, and those that were added. */
 export const workloads: ReadonlyMap<string, Workload> = all;
 
-/** Adds a user's own. Throws an Error where it is none, or has the name of one that ships with Minos; one added before is replaced. */
+/** Adds or replaces a user's workload. Throws if it is invalid or has a built-in name. */
 export function addWorkload(definition: WorkloadDefinition): void {
   const workload = defineWorkload(definition);
   if (shipped.has(workload.name))

@@ -1,15 +1,15 @@
-// What only rises: the last id handed out, a lock's token, a version that goes from key to key. Whoever begins after an answer that showed
-// so much must not see less. No search: one pass over the operations by time.
+// Checks numbers that only rise, such as ids, tokens and versions. An operation must not see less
+// than an answer that came before its call. This takes one pass in time order, and no search.
 import { describeAnswers, type Violation, type ViolationClass } from "../checker/index.js";
 import type { JsonValue, Operation } from "../history/index.js";
 
-/** What an answered operation shows: at some moment of it the number went from `low` to `high`; for a read they are equal. */
+/** During the operation the number went from `low` to `high`. For a read they are equal. */
 export interface Observation {
   /** The operation of the store itself. */
   readonly operation: Operation;
   /** Observations of different objects are not compared. */
   readonly object: JsonValue;
-  /** Where several keys form one object: what is known at one holds for all of lower position as well. 0 for a single key. */
+  /** The key's place in its object, or 0. A number seen here also bounds all lower positions. */
   readonly position: number;
   readonly low: number;
   readonly high: number;
@@ -23,7 +23,7 @@ export interface RisingResult {
 
 const shownAtMost = 5;
 
-/** At most five violations an object. `class`: of an observation that shows less than there was. */
+/** Reports up to five violations of class `kind` per object. */
 export function checkRising(
   checker: string,
   kind: ViolationClass,
@@ -37,14 +37,11 @@ export function checkRising(
     if (known === undefined) objects.set(name, [observation]);
     else known.push(observation);
   }
-  const violations: Violation[] = [];
-  let compared = 0;
-  for (const own of objects.values()) {
-    const found = checkOne(checker, kind, what, own);
-    violations.push(...found.violations);
-    compared += found.compared;
-  }
-  return { violations, compared };
+  const results = [...objects.values()].map((own) => checkOne(checker, kind, what, own));
+  return {
+    violations: results.flatMap(({ violations }) => violations),
+    compared: results.reduce((sum, { compared }) => sum + compared, 0),
+  };
 }
 
 const returned = ({ operation }: Observation): number => operation.returnNs ?? Infinity;
@@ -57,7 +54,7 @@ function checkOne(
 ): RisingResult {
   const byCall = observations.toSorted((one, other) => one.operation.callNs - other.operation.callNs);
   const byReturn = observations.toSorted((one, other) => returned(one) - returned(other));
-  /** The most that was known at each position, of all answers so far. */
+  /** The highest answer so far at each position. */
   const most: (Observation | undefined)[] = [];
   const violations: Violation[] = [];
   let compared = 0;
@@ -65,7 +62,7 @@ function checkOne(
   for (const observation of byCall) {
     for (; next < byReturn.length; next += 1) {
       const answered = byReturn[next];
-      // What touches may stand before or after.
+      // Operations that touch in time count as concurrent.
       if (answered === undefined || returned(answered) >= observation.operation.callNs) break;
       const before = most[answered.position];
       if (before === undefined || answered.high > before.high) most[answered.position] = answered;

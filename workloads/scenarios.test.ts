@@ -1,5 +1,5 @@
-// Shows that each scenario asks what the course project's scenario asks, passes against a correct store, and does not pass
-// against one that answers wrongly; and that scenario 3 asserts the death that its published version missed.
+// Each scenario matches the course project, passes on a correct store and fails on a wrong one.
+// Scenario 3 also proves the kill that the original missed.
 import { describe, expect, test } from "vitest";
 import { nodeNames } from "../cluster/index.js";
 import type { FaultStage, HistoryEvent, JsonValue, Operation } from "../history/index.js";

@@ -1,4 +1,4 @@
-// The three scenarios of the course project that the store comes from, on six nodes, each with the answers that it must get.
+// The three scenarios of the store's original course project, with their expected answers.
 import type { CheckerResult, UnknownReason, Violation, ViolationClass } from "../checker/index.js";
 import type { FaultEvent, HistoryEvent, JsonValue, NodeEvent, Operation, TimeNs } from "../history/index.js";
 import { finalReads } from "./final-reads.js";
@@ -8,7 +8,7 @@ import type { Workload, WorkloadHistory, WorkloadOptions } from "./workload.js";
 const range = (first: number, last: number): readonly number[] =>
   Array.from({ length: last - first + 1 }, (_, offset) => first + offset);
 
-/** Answers are compared field by field as far as expected; more fields in an answer do no harm. */
+/** Compares the expected fields, and ignores any others in the answer. */
 function agrees(expected: JsonValue, actual: JsonValue): boolean {
   if (expected === null || typeof expected !== "object" || Array.isArray(expected)) return expected === actual;
   if (actual === null || typeof actual !== "object" || Array.isArray(actual)) return false;
@@ -25,18 +25,12 @@ const cas = (key: string, expected: number, next: number, status: "ok" | "mismat
   expected: { status, observed },
 });
 
-const wrongAnswer: Readonly<Record<string, ViolationClass>> = {
-  get: "stale read",
-  cas: "forked CAS",
-  put: "lost write",
-};
-
 interface Interval {
   readonly fromNs: TimeNs;
   readonly toNs: TimeNs;
 }
 
-/** Judges each step of a chain by the operations that carried it out; `during`: answers count only inside this interval. */
+/** Checks the answers to each step. With `during`, each step needs an answer in that interval. */
 function judgeChains(
   checker: string,
   chains: readonly (readonly ScriptStep[])[],
@@ -67,10 +61,11 @@ function judgeChains(
       (operation) => operation.function === step.function && operation.key === step.key && sameInput(operation, step),
     );
     const answered = tries.filter(({ outcome }) => outcome === "ok");
-    const wrong = answered.find(({ output }) => !agrees(putOutput(step, output), output));
+    // A put returns the previous value, which differs for a retry, so any answer will do.
+    const wrong = answered.find(({ output }) => step.function !== "put" && !agrees(step.expected, output));
     if (wrong !== undefined) {
       const said = `${step.function} of key ${JSON.stringify(step.key)} answered ${JSON.stringify(wrong.output)}`;
-      const kind = wrongAnswer[step.function] ?? "stale read";
+      const kind = step.function === "cas" ? "forked CAS" : "stale read";
       violations.push(violation(kind, step, `${said} where ${JSON.stringify(step.expected)} is right.`, wrong));
     } else if (during !== null) {
       const inside = answered.some(
@@ -88,25 +83,15 @@ function judgeChains(
   return { checker, valid: violations.length > 0 ? false : unknown.length > 0 ? "unknown" : true, violations, unknown };
 }
 
-/** A put's answer tells the value before, which a repeated put rightly answers otherwise: any answer will do. */
-function putOutput(step: ScriptStep, output: JsonValue): JsonValue {
-  return step.function === "put" ? output : step.expected;
-}
-
-interface Scenario {
+interface Scenario extends Partial<Pick<Workload, "ownFaults" | "problems">> {
   readonly name: string;
   readonly description: string;
   readonly chains: readonly (readonly ScriptStep[])[];
   readonly startMs: number;
+  readonly judge?: (history: WorkloadHistory) => CheckerResult;
 }
 
-function scenarioWorkload(
-  scenario: Scenario,
-  more: Partial<Pick<Workload, "ownFaults">> & {
-    readonly problems?: Workload["problems"];
-    readonly judge?: (history: WorkloadHistory) => CheckerResult;
-  },
-): Workload {
+function scenarioWorkload(scenario: Scenario): Workload {
   const { name, description, chains, startMs } = scenario;
   const keys = [...new Set(chains.flat().map((step) => step.key))];
   const problems = (options: WorkloadOptions): readonly string[] => [
@@ -114,7 +99,7 @@ function scenarioWorkload(
     ...(options.concurrency < options.nodes.length
       ? [`concurrency ${options.concurrency} is less than the ${options.nodes.length} nodes`]
       : []),
-    ...(more.problems?.(options) ?? []),
+    ...(scenario.problems?.(options) ?? []),
   ];
   return {
     name,
@@ -124,7 +109,7 @@ function scenarioWorkload(
     ownOptions: [],
     prefers: { keys: keys.length, nodes: 6 },
     // Without a schedule of its own a scenario runs undisturbed.
-    ownFaults: more.ownFaults ?? (() => []),
+    ownFaults: scenario.ownFaults ?? (() => []),
     // Every step, and the final reads through each node.
     floors: () => ({ completedOperations: chains.flat().length, operationsPerNode: keys.length }),
     problems,
@@ -133,45 +118,39 @@ function scenarioWorkload(
         keys,
         load: scriptLoad({ chains, startMs, endMs: options.timeLimitMs }, options.nodes.length),
         finalReads: (boundMs, without) => finalReads(keys, options.nodes, boundMs, without),
-        judge: more.judge ?? ((history) => judgeChains(name, chains, history, null)),
+        judge: scenario.judge ?? ((history) => judgeChains(name, chains, history, null)),
       };
     },
   };
 }
 
-export const scenario1 = scenarioWorkload(
-  {
-    name: "scenario-1",
-    description: "Keys 0 to 10 start with the value key + 10, and a get returns it.",
-    chains: range(0, 10).map((key) => [put(`${key}`, key + 10), get(`${key}`, key + 10)]),
-    startMs: 0,
-  },
-  {},
-);
+export const scenario1 = scenarioWorkload({
+  name: "scenario-1",
+  description: "Keys 0 to 10 start with the value key + 10, and a get returns it.",
+  chains: range(0, 10).map((key) => [put(`${key}`, key + 10), get(`${key}`, key + 10)]),
+  startMs: 0,
+});
 
-export const scenario2 = scenarioWorkload(
-  {
-    name: "scenario-2",
-    description:
-      "Keys 20 to 30 start with their own number. A cas to ten times the number succeeds for odd keys and fails for even ones. Gets show the results.",
-    chains: range(20, 30).map((key) => {
-      const odd = key % 2 === 1;
-      const swap = odd ? cas(`${key}`, key, 10 * key, "ok", key) : cas(`${key}`, 10 * key, key, "mismatch", key);
-      return [put(`${key}`, key), swap, get(`${key}`, odd ? 10 * key : key)];
-    }),
-    startMs: 0,
-  },
-  {},
-);
+export const scenario2 = scenarioWorkload({
+  name: "scenario-2",
+  description:
+    "Keys 20 to 30 start with their own number. A cas to ten times the number succeeds for odd keys and fails for even ones. Gets show the results.",
+  chains: range(20, 30).map((key) => {
+    const odd = key % 2 === 1;
+    const swap = odd ? cas(`${key}`, key, 10 * key, "ok", key) : cas(`${key}`, 10 * key, key, "mismatch", key);
+    return [put(`${key}`, key), swap, get(`${key}`, odd ? 10 * key : key)];
+  }),
+  startMs: 0,
+});
 
-/** The kill comes first and the operations when a new leader may be expected: well after four usual election timeouts. */
+/** Operations start well over four election timeouts after the kill, when a new leader exists. */
 const killAtMs = 500;
 const deadForMs = 7_000;
 const operationsFromMs = 3_500;
 
 const scenario3Chains = range(30, 40).map((key) => [put(`${key}`, key), get(`${key}`, key)]);
 
-/** From the death as it was confirmed to the moment at which the heal was asked for. */
+/** The interval from the confirmed kill to the heal request. */
 function deathOf(events: readonly HistoryEvent[]): (Interval & { readonly nodes: readonly string[] }) | null {
   const kills = events.filter((event): event is FaultEvent => event.type === "fault" && event.kind === "kill");
   const on = kills.find((event) => event.stage === "confirmed-on");
@@ -180,7 +159,7 @@ function deathOf(events: readonly HistoryEvent[]): (Interval & { readonly nodes:
   return { fromNs: on.time, toNs: healed?.time ?? Number.MAX_SAFE_INTEGER, nodes: on.targets };
 }
 
-/** The published scenario killed nobody and nobody noticed; so the death itself is asserted, from two sources. */
+/** Also proves the kill from two sources, because the original scenario silently killed no node. */
 function judgeScenario3(history: WorkloadHistory): CheckerResult {
   const unknown = (sentence: string): CheckerResult => ({
     checker: "scenario-3",
@@ -197,24 +176,20 @@ function judgeScenario3(history: WorkloadHistory): CheckerResult {
   return judgeChains("scenario-3", scenario3Chains, history, death);
 }
 
-export const scenario3 = scenarioWorkload(
-  {
-    name: "scenario-3",
-    description:
-      "Minos kills the leader of one group. Keys 30 to 40 must still work, because a majority is alive. The run also checks that the node died.",
-    chains: scenario3Chains,
-    startMs: operationsFromMs,
-  },
-  {
-    judge: judgeScenario3,
-    ownFaults: () => [{ kind: "kill", target: { by: "leader", group: 0 }, at_ms: killAtMs, for_ms: deadForMs }],
-    problems: (options) => [
-      ...(options.timeLimitMs < killAtMs + deadForMs
-        ? [`scenario-3 needs a time limit of at least ${(killAtMs + deadForMs) / 1000} s`]
-        : []),
-      ...(options.groups.some(({ members }) => members.length < 3)
-        ? ["scenario-3 needs groups of at least three, so that a quorum outlives the kill"]
-        : []),
-    ],
-  },
-);
+export const scenario3 = scenarioWorkload({
+  name: "scenario-3",
+  description:
+    "Minos kills the leader of one group. Keys 30 to 40 must still work, because a majority is alive. The run also checks that the node died.",
+  chains: scenario3Chains,
+  startMs: operationsFromMs,
+  judge: judgeScenario3,
+  ownFaults: () => [{ kind: "kill", target: { by: "leader", group: 0 }, at_ms: killAtMs, for_ms: deadForMs }],
+  problems: (options) => [
+    ...(options.timeLimitMs < killAtMs + deadForMs
+      ? [`scenario-3 needs a time limit of at least ${(killAtMs + deadForMs) / 1000} s`]
+      : []),
+    ...(options.groups.some(({ members }) => members.length < 3)
+      ? ["scenario-3 needs groups of at least three, so that a quorum outlives the kill"]
+      : []),
+  ],
+});

@@ -1,5 +1,4 @@
-// Scripted workloads: a few short chains of operations with the answers they must get. Chains run side by side; within a chain
-// each step waits for the one before.
+// Runs short chains of operations with expected answers. Chains run in parallel, steps in order.
 import type { JsonValue } from "../cluster/index.js";
 import type { Generator, GeneratorStep, PlannedOperation } from "./generator.js";
 
@@ -15,11 +14,11 @@ export interface Script {
   readonly chains: readonly (readonly ScriptStep[])[];
   /** No step starts earlier. */
   readonly startMs: number;
-  /** A chain that is not through by then is given up. */
+  /** Unfinished chains are abandoned at this time. */
   readonly endMs: number;
 }
 
-/** Between two tries of one step, on another node each time. */
+/** Delay before a step is retried on another node. */
 const retryAfterMs = 100;
 
 interface Chain {
@@ -28,14 +27,14 @@ interface Chain {
   at: number;
   tries: number;
   notBeforeMs: number;
-  /** Its thread while one is open. */
+  /** The thread of its open operation. */
   thread: number | null;
   givenUp: boolean;
 }
 
 /**
- * A step refused for certain (`fail`) is tried again through another node; so is one of unknown outcome when doing it twice
- * changes nothing (a get, or a put of a value that only this chain writes). A cas of unknown outcome ends its chain.
+ * Creates the generator of a script. A failed step is retried through another node. So is a get or
+ * put with an unknown outcome, because both are idempotent here. An unknown cas ends its chain.
  */
 export function scriptLoad(script: Script, nodes: number): Generator {
   const chains: Chain[] = script.chains.map((steps, number) => ({

@@ -1,16 +1,16 @@
-// Sets that only grow, one a key, kept as a text and grown by cas. A lost cas is an element that no later read shows, a stale read
-// lacks what was there, and a cas that two nodes granted loses one of two elements.
+// One grow-only set per key, changed by cas. A lost cas, a stale read, and a cas that two nodes
+// granted each show as a missing element.
 import { checkMonotonic, checkSet, type CheckerResult } from "../checker/index.js";
 import type { JsonValue, Operation } from "../history/index.js";
 import { countOutcomes, derivedOf, derivedRead, judgeDerived, objectKey, type Attempt } from "./derived.js";
-import { objectText, parseObject, sightings, swapOf, swapTask } from "./objects.js";
+import { objectText, sightings, swapOf, swapTask, type Change } from "./objects.js";
 import { wholeNumber } from "./options.js";
 import { objectWorkload } from "./object-workload.js";
 import type { Workload, WorkloadHistory } from "./workload.js";
 
 const elementsOf = (text: string): readonly number[] => (text === "" ? [] : text.split(",").map(Number));
 
-/** The element that a swap adds; null where it is no addition. */
+/** The element that a swap adds; null if it is not an addition. */
 function addedBy(from: string, to: string): number | null {
   const before = from === "" ? "" : `${from},`;
   if (!to.startsWith(before)) return null;
@@ -68,17 +68,15 @@ export const set: Workload = objectWorkload({
   judge,
   writer({ random, objects, own }) {
     let lastElement = 0;
-    return (key, known, nowMs) => {
+    return (key, known) => {
       lastElement += 1;
       const element = lastElement;
-      const grow = (seen: string): string | null => {
-        const object = parseObject(seen);
-        if (object === null) return null;
+      const grow: Change = (object) => {
         const elements = elementsOf(object.rest);
         if (elements.length >= own("max_elements")) return objectText(objects.nextNumber(), "");
         return objectText(object.made, [...elements, element].join(","));
       };
-      return swapTask(key, grow, random.chance(0.5) ? known : null, nowMs);
+      return swapTask(key, grow, random.chance(0.5) ? known : null);
     };
   },
 });

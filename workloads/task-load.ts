@@ -1,5 +1,5 @@
-// Loads of higher operations: each arrival is a task of several steps, which one thread does one after the other, the next by what
-// the last one answered. Adding to a set is: get it, swap it for one more by cas, and again where somebody else was faster.
+// A load of multi-step tasks. One thread runs the steps of a task, each chosen from the last
+// answer. For example, adding to a set is a get, a cas, and a retry after each mismatch.
 import type { ClientReply, JsonValue } from "../cluster/index.js";
 import { createRandom, type Random } from "../history/index.js";
 import type { ArrivalSource } from "./arrivals.js";
@@ -18,34 +18,33 @@ export interface TaskStep {
 export interface Task {
   readonly first: TaskStep;
   /**
-   * The next step, by the answer to the last; null: it is through. Told of every reply, also of unknown outcome, after which
-   * it may go on (as another process).
+   * Returns the next step, or null when the task is done. It also gets unknown outcomes, after
+   * which the task may continue as a new process.
    */
   after(reply: ClientReply, step: TaskStep, nowMs: number): TaskStep | null;
 }
 
 export interface TaskSource {
-  /** A task that only reads; `key`: it was just written, and the thread belongs to another node. */
-  read(thread: number, key: JsonValue | null): Task;
-  write(thread: number, nowMs: number): Task;
+  /** A read-only task. A given `key` was just written through another node. */
+  read(key: JsonValue | null): Task;
+  write(): Task;
 }
 
+export const getOf = (key: JsonValue): TaskStep => ({ function: "get", key, input: null });
+
 /** A task that only reads one key. */
-export const readOf = (key: JsonValue): Task => ({
-  first: { function: "get", key, input: null },
-  after: () => null,
-});
+export const readOf = (key: JsonValue): Task => ({ first: getOf(key), after: () => null });
 
 /** Keys just written that wait for a read through another node. */
 const maxFollowUps = 32;
 const followUpShare = 0.5;
-/** Steps of one task; a client that is beaten to it so often gives up. */
+/** A task gives up after this many steps. */
 const maxSteps = 20;
 
 interface Underway {
   readonly task: Task;
   steps: number;
-  /** The step to be begun when its thread is free again, and since when it could have been. */
+  /** The step that waits for its thread, and when it became due. */
   next: { readonly step: TaskStep; readonly dueMs: number } | null;
 }
 
@@ -58,7 +57,7 @@ export class TaskLoad implements Generator {
   readonly #options: WorkloadOptions;
   readonly #readShare: number;
 
-  /** `label` tells the streams of one seed apart. */
+  /** `label` names the random stream. */
   constructor(
     source: (random: Random) => TaskSource,
     options: WorkloadOptions,
@@ -75,13 +74,13 @@ export class TaskLoad implements Generator {
   }
 
   next(context: GeneratorContext): GeneratorStep {
-    const { nowMs, freeThreads } = context;
+    const { freeThreads } = context;
     const idle = freeThreads.filter((thread) => !this.#underway.has(thread));
     return nextStep(
       this.#arrivals,
       this.#options.timeLimitMs,
       { ...context, freeThreads: idle },
-      ({ threads, intendedMs }) => this.#begin(threads, intendedMs, nowMs),
+      ({ threads, intendedMs }) => this.#begin(threads, intendedMs),
       () => this.#goOn(freeThreads),
     );
   }
@@ -98,20 +97,20 @@ export class TaskLoad implements Generator {
     return null;
   }
 
-  #begin(threads: readonly number[], intendedMs: number, nowMs: number): PlannedOperation {
+  #begin(threads: readonly number[], intendedMs: number): PlannedOperation {
     const random = this.#random;
     const writers = threads.filter((thread) => !readsOnly(thread, this.#options));
     const wantsRead = random.chance(this.#readShare);
-    // A write that finds none but reading threads free becomes a read: that is when reads tell most.
+    // If only read-only threads are free, a write becomes a read. Reads reveal most just then.
     if (writers.length > 0 && !wantsRead) {
       const thread = random.pick(writers);
-      return this.#start(thread, this.#source.write(thread, nowMs), intendedMs);
+      return this.#start(thread, this.#source.write(), intendedMs);
     }
     const followUp = random.chance(followUpShare) ? this.#followUps.pop() : undefined;
     const nodeOf = (thread: number): number => thread % this.#options.nodes.length;
     const elsewhere = threads.filter((thread) => nodeOf(thread) !== followUp?.node);
     const thread = readerAmong(elsewhere.length > 0 ? elsewhere : threads, nodeOf, random, this.#options);
-    return this.#start(thread, this.#source.read(thread, followUp?.key ?? null), intendedMs);
+    return this.#start(thread, this.#source.read(followUp?.key ?? null), intendedMs);
   }
 
   #start(thread: number, task: Task, intendedMs: number): PlannedOperation {

@@ -1,21 +1,16 @@
-// Ids out of numbers that are raised by one by cas, one sequence a key: whoever's cas succeeds owns the number. Nearly every operation is
-// a cas on a contended key, and a number granted twice is the plainest of all wrong answers.
-import type { CheckerResult, Violation } from "../checker/index.js";
-import { describeAnswers } from "../checker/index.js";
+// One id sequence per key. A client that increments it by cas owns the new id. Nearly every
+// operation is a contended cas, and an id granted twice is an obvious violation.
+import { describeAnswers, type CheckerResult, type Violation } from "../checker/index.js";
 import type { Operation } from "../history/index.js";
 import { judgeDerived, objectKey } from "./derived.js";
-import { objectText, parseObject, sightings, swapOf, swapTask } from "./objects.js";
+import { numberIn, objectText, sightings, swapOf, swapTask, type Change } from "./objects.js";
 import { objectWorkload } from "./object-workload.js";
 import { checkRising, type Observation } from "./rising.js";
 import type { Workload, WorkloadHistory } from "./workload.js";
 
 const shownAtMost = 5;
 
-function numberIn(text: string): number | null {
-  return /^\d+$/.test(text) ? Number(text) : null;
-}
-
-/** Ids handed out, and every sight of a sequence. `unknown`: cas that may have taken an id without telling anybody. */
+/** Collects granted ids and observations. `unknown` counts cas with an unknown outcome. */
 function idsOf(operations: readonly Operation[]): {
   readonly granted: readonly Observation[];
   readonly seen: readonly Observation[];
@@ -85,11 +80,10 @@ export const uniqueIds: Workload = objectWorkload({
   judgedBy: "whether each id was given out only once, and later ids are greater",
   judge,
   writer({ random }) {
-    const raise = (seen: string): string | null => {
-      const object = parseObject(seen);
-      const last = object === null ? null : numberIn(object.rest);
-      return object === null || last === null ? null : objectText(object.made, `${last + 1}`);
+    const raise: Change = ({ made, rest }) => {
+      const last = numberIn(rest);
+      return last === null ? null : objectText(made, `${last + 1}`);
     };
-    return (key, known, nowMs) => swapTask(key, raise, random.chance(0.8) ? known : null, nowMs);
+    return (key, known) => swapTask(key, raise, random.chance(0.8) ? known : null);
   },
 });

@@ -29,12 +29,12 @@ export interface WorkloadHistory {
 }
 
 export interface WorkloadRun {
-  /** Every key that the run may touch, or, where keys are born on the way, has touched; each is read through every node at the end. */
+  /** The run's keys, including any created so far. The final reads cover all of them. */
   readonly keys: readonly JsonValue[];
   readonly load: Generator;
-  /** Reads every key once through every node, by threads pinned to it, until all are answered or `boundMs` has passed; not through those of `without`. */
+  /** Reads every key through every node not in `without`, for at most `boundMs`. */
   finalReads(boundMs: number, without?: ReadonlySet<string>): Generator;
-  /** Expectations beyond the model, e.g. a scenario's exact answers. Pure; null where the model says it all. */
+  /** Checks expectations beyond the model, e.g. a scenario's exact answers. Pure. */
   readonly judge: ((history: WorkloadHistory) => CheckerResult) | null;
 }
 
@@ -49,21 +49,21 @@ export interface Workload {
   /** Kebab-case name of the model that judges it. */
   readonly model: string;
   readonly functions: readonly string[];
-  /** Keys are born while it runs: which there are is known at the end only. */
+  /** The workload creates keys while it runs, so they are known only at the end. */
   readonly bearsKeys?: boolean;
-  /** What its own judge looks at beside the model, as the end of a sentence: "judged by the model … and by …". */
+  /** What its own judge checks. Completes the sentence "judged by the model … and by …". */
   readonly judgedBy?: string;
   /** Its own options: default and meaning of each. */
   readonly ownOptions: readonly { readonly name: string; readonly default: JsonValue; readonly meaning: string }[];
-  /** Options that this workload insists on, over the plan's defaults but not over what the user said. */
+  /** Overrides the plan's defaults, but not the user's choices. */
   readonly prefers?: { readonly keys?: number; readonly nodes?: number };
-  /** The schedule that belongs to it (JSON of faults), instead of a drawn one; null: whatever the plan says. */
+  /** A fixed schedule (faults as JSON) that replaces the drawn one; null: the plan decides. */
   readonly ownFaults: ((options: WorkloadOptions) => readonly JsonValue[]) | null;
-  /** What a whole run must at least have done to show anything, where that does not follow from rate and time. */
+  /** The minimum work of a meaningful run, if that does not follow from rate and time. */
   readonly floors?: (options: WorkloadOptions) => WorkloadFloors;
-  /** Which of the floors of a run its load cannot promise, and why. */
+  /** The floors that this load cannot guarantee, with the reason. */
   readonly floorsBeyond?: Readonly<Partial<Record<keyof FurtherFloors, string>>>;
-  /** What is wrong with the options, a sentence each. */
+  /** Returns one sentence for each problem with the options. */
   problems(options: WorkloadOptions): readonly string[];
   create(options: WorkloadOptions, seed: number): WorkloadRun;
 }

@@ -1,4 +1,4 @@
-// Histories made by hand, one operation a line: each is called 10 ns after the one before and answered 5 ns later, unless told otherwise.
+// Builds histories by hand. By default calls are 10 ns apart, and each returns after 5 ns.
 import type { JsonValue, Operation, Outcome } from "../../history/index.js";
 
 export interface Row {

@@ -1,12 +1,11 @@
-// Bugs that one workload is there to find: patches of the store in the form of `--mutant FILE`, for tests. Each is the kind of mistake that
-// systems do make, and leaves the others' loads alone or nearly so. docs/workloads.md says what was measured; what follows from it is shown
-// by `campaign/workload-bugs.test.ts`.
+// Realistic bugs that each suit one workload, as patches for `--mutant FILE`. docs/workloads.md has
+// the measurements, and `campaign/workload-bugs.test.ts` tests them.
 
 export interface PlantedBug {
   /** The workload that finds it. */
   readonly workload: string;
   readonly title: string;
-  /** No other workload found it in the runs that were measured; else this one found it first. */
+  /** True if no other workload found it in the measurements; false if this one was only first. */
   readonly alone: boolean;
   readonly file: string;
   readonly find: string;
@@ -17,7 +16,7 @@ const stateMachine = "core/key-value-state-machine.ts";
 
 const atTheNode = "    const waiter: Waiter = { origin: node, incarnation, connection, id: request.id };\n";
 
-/** Answers a get that `when` says from the map of whatever node was asked, if that is of the key's group. */
+/** Answers gets that match `when` from the local map of any node in the key's group. */
 const localGet = (when: string): Pick<PlantedBug, "file" | "find" | "replace"> => ({
   file: "core/node.ts",
   find: atTheNode,
@@ -70,7 +69,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     workload: "register-small",
     alone: false,
-    title: "a cas that finds its new value there already is taken for a repetition and answered ok",
+    title: "a cas that finds its new value there already counts as a retry and succeeds",
     file: stateMachine,
     find: '        if (observed !== operation.expected) return { function: "cas", status: "mismatch", observed, index };\n',
     replace:
@@ -81,8 +80,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     workload: "cas-contention",
     alone: false,
-    title:
-      "two cas on a key that are decided one after the other are both held against what was there before the first",
+    title: "two consecutive cas on a key are both compared with the value before the first",
     file: stateMachine,
     find: '        if (observed !== operation.expected) return { function: "cas", status: "mismatch", observed, index };\n',
     replace:
@@ -96,7 +94,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     workload: "counter",
     alone: true,
-    title: "a sign is lost: what is below zero is stored as if it were above",
+    title: "negative numbers are stored without their sign",
     file: stateMachine,
     find: "#set(cell: Cell | undefined, key: string, value: Value): void {\n",
     replace:
@@ -134,25 +132,25 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     workload: "unique-ids",
     alone: false,
-    title: "a client that lost a cas and asks again with the value that it was told succeeds, whoever came in between",
+    title: "a cas that is retried with the observed value always succeeds, even after another write",
     file: "core/replica.ts",
     find: "        const result = this.stateMachine.apply(operation, index);\n",
     replace:
-      "        const memory = this as unknown as { told?: Map<number, { key: string; value: unknown }> };\n" +
-      "        const told = (memory.told ??= new Map());\n" +
+      "        const memory = this as unknown as { refusals?: Map<number, { key: string; value: unknown }> };\n" +
+      "        const refusals = (memory.refusals ??= new Map());\n" +
       "        const { function: name, key } = operation;\n" +
-      "        const last = told.get(session);\n" +
+      "        const last = refusals.get(session);\n" +
       '        if (name === "cas" && last?.key === key && last.value === operation.expected)\n' +
       '          this.stateMachine.apply({ function: "put", key, value: operation.expected }, index);\n' +
       "        const result = this.stateMachine.apply(operation, index);\n" +
       '        const isLost = result.function === "cas" && result.status === "mismatch";\n' +
-      "        if (isLost) told.set(session, { key, value: result.observed });\n" +
-      "        else told.delete(session);\n",
+      "        if (isLost) refusals.set(session, { key, value: result.observed });\n" +
+      "        else refusals.delete(session);\n",
   },
   {
     workload: "scenario-1",
     alone: true,
-    title: "a key that reads as the number zero counts as none: what is written to it is lost",
+    title: "a key that parses as zero counts as missing, so writes to it are lost",
     file: stateMachine,
     find: "#set(cell: Cell | undefined, key: string, value: Value): void {\n",
     replace: "#set(cell: Cell | undefined, key: string, value: Value): void {\n    if (Number(key) === 0) return;\n",
@@ -160,7 +158,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     workload: "scenario-2",
     alone: false,
-    title: "a number is kept in one byte: of 290 the low eight bits remain",
+    title: "a number is kept in one byte: 290 loses its high bit",
     file: stateMachine,
     find: "#set(cell: Cell | undefined, key: string, value: Value): void {\n",
     replace:

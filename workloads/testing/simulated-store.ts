@@ -1,5 +1,5 @@
-// A store of one map in virtual time and a run loop around it, for tests of generators: what a workload asks of it becomes a
-// history. It is perfect unless told to misbehave in one of the ways that the workloads must be able to show.
+// A map in virtual time with a run loop, which turns a generator into a history. It is correct
+// unless an option makes it misbehave.
 import type { ClientReply } from "../../cluster/index.js";
 import { createRandom, type HistoryEvent, type JsonValue, type Operation, operationsOf } from "../../history/index.js";
 import type { Generator, PlannedOperation } from "../generator.js";
@@ -12,17 +12,17 @@ export interface StoreBehaviour {
   readonly latencyMs: number;
   /** Share of operations whose reply is lost; half of these take effect all the same. */
   readonly lostReplies?: number;
-  /** Reads through node 0 see the map as it was so long ago. */
+  /** Reads through node 0 are stale by this much. */
   readonly staleMs?: number;
   /** Share of puts that are answered and never done. */
   readonly lostPuts?: number;
   /** Share of cas that are answered `ok` and never done. */
   readonly lostCas?: number;
-  /** Share of cas that are granted without a look at what is there. */
+  /** Share of cas that succeed without comparing. */
   readonly blindCas?: number;
-  /** Share of puts and cas that are done a second time, this much later at most (the retry of an answered request). */
+  /** Share of puts and cas that are applied again later, and the longest delay. */
   readonly repeats?: { readonly share: number; readonly withinMs: number };
-  /** Nobody is answered for the length of the stall. */
+  /** No operation is answered during the stall. */
   readonly stall?: { readonly fromMs: number; readonly toMs: number };
 }
 
