@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=../docs/schemas/campaign.schema.json
-# Every night: four workloads under six mixes of faults, and each lie of the canary once; in containers with `--on docker`. See docs/campaigns.md
+# Four workloads under six presets, plus the canary; see docs/campaigns.md.
+# Add `--on docker` to run in containers.
 name: nightly
 plan:
   on: local

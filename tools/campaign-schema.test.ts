@@ -1,5 +1,5 @@
-// Shows that the published JSON Schema of campaign files takes what the parser takes, the examples among it, and refuses what the parser
-// refuses; and that each workload, preset and knob is in it.
+// The JSON Schema of campaign files agrees with the parser, and has every workload, preset and
+// knob.
 import { readFileSync } from "node:fs";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { describe, expect, test } from "vitest";

@@ -1,8 +1,6 @@
-// The JSON Schema of campaign files, for editors and for whoever writes such files by a program: made from the registries that the parser
-// reads too, so that a new workload, fault or knob is in it. docs/schemas/campaign.schema.json; `npx tsx tools/generated-docs.ts` writes it.
-// It cannot say what needs a second look at a value: a duration in words against its limits, the order of a range of seeds, or whether what a
-// module's path names is there. The parser says those.
-import { floorNames, knobs, type Knob } from "../campaign/index.js";
+// Builds docs/schemas/campaign.schema.json from the registries that the parser also reads. Only the
+// parser checks the limits of duration strings, the order of seed ranges, and module paths.
+import { floorNames, knobByName, knobs, type Knob } from "../campaign/index.js";
 import { faultKinds, presetNames } from "../nemesis/index.js";
 import { workloads } from "../workloads/index.js";
 
@@ -13,11 +11,8 @@ const seedWords: Schema = { type: "string", pattern: "^\\s*\\d+(\\.\\.\\d+)?\\s*
 const seed: Schema = { type: "integer", minimum: 0, maximum: 2 ** 32 - 1 };
 const workload: Schema = { enum: [...workloads.keys()] };
 
-function nemesisWords(): Schema {
-  const kinds = `(?:${[...new Set(Object.values(faultKinds).map(({ kind }) => kind))].join("|")})`;
-  return { type: "string", pattern: `^(?:${presetNames.join("|")}|${kinds}(?:,${kinds})*)$` };
-}
-const nemesis = nemesisWords();
+const kinds = `(?:${Object.keys(faultKinds).join("|")})`;
+const nemesis: Schema = { type: "string", pattern: `^(?:${presetNames.join("|")}|${kinds}(?:,${kinds})*)$` };
 
 function typeOf(knob: Knob): Schema {
   if (knob.name === "workload") return workload;
@@ -39,7 +34,7 @@ function typeOf(knob: Knob): Schema {
 }
 
 function knobNamed(name: string): Knob {
-  const knob = knobs.find((one) => one.name === name);
+  const knob = knobByName(name);
   if (knob === undefined) throw new Error(`no knob is called ${name}`);
   return knob;
 }
@@ -56,7 +51,7 @@ const orFields = (word: Schema, properties: Schema, more: Schema = {}): Schema =
   anyOf: [word, fields(properties, more), { type: "null" }],
 });
 
-/** As a plan file has them; null is what a stored plan writes where nothing was chosen. */
+/** The fields of a plan file. A stored plan has null where nothing was chosen. */
 function planFields(): Schema {
   const faults = list({ anyOf: [{ $ref: "fault.schema.json" }, { $ref: "composition.schema.json" }] });
   const properties = Object.fromEntries(
@@ -73,15 +68,15 @@ function planFields(): Schema {
       faults,
       floors: fields(Object.fromEntries(floorNames.map((name) => [name, { type: "number", minimum: 0 }]))),
       checker: fields(checker),
-      version: { description: "Of a stored plan; decides nothing." },
-      build: { description: "Of a stored plan; decides nothing." },
-      floors_not_asked: { description: "Of a stored plan; decides nothing." },
+      version: { description: "Written into stored plans; ignored." },
+      build: { description: "Written into stored plans; ignored." },
+      floors_not_asked: { description: "Written into stored plans; ignored." },
     },
     { description: "Fields of a plan that every run starts from: docs/plans.md." },
   );
 }
 
-export function campaignSchema(): Schema {
+function campaignSchema(): Schema {
   const plan = { $ref: "#/$defs/plan" };
   const word = (name: string): Schema => typeOf(knobNamed(name));
   const matrix = fields(
@@ -93,7 +88,7 @@ export function campaignSchema(): Schema {
       seeds: { description: '"1..20", [1, 2, 7] or 7.', anyOf: [seed, seedWords, list({ anyOf: [seed, seedWords] })] },
       plan,
     },
-    { description: "Every combination is a run; what is left out takes the plan's own." },
+    { description: "Every combination is a run; missing fields come from the plan." },
   );
   const excluded = fields({
     workload: { type: "string" },
@@ -109,12 +104,16 @@ export function campaignSchema(): Schema {
     description: "A campaign file, YAML or JSON: docs/campaigns.md. Made by tools/generated-docs.ts.",
     ...fields(
       {
-        name: { type: "string", pattern: "^[a-z0-9][a-z0-9-]*$", description: "Of the campaign's folder." },
+        name: { type: "string", pattern: "^[a-z0-9][a-z0-9-]*$", description: "Names the campaign's folder." },
         plan,
         matrix: { anyOf: [{ $ref: "#/$defs/matrix" }, { ...list({ $ref: "#/$defs/matrix" }), minItems: 1 }] },
-        exclude: { ...list(excluded), description: "What agrees in all that is given is not run." },
+        exclude: { ...list(excluded), description: "Skips runs that match all given fields." },
         canary: { type: "boolean", description: "Let clients lie, too: docs/test-strength.md." },
-        parallel: { type: "integer", minimum: 1, description: "Runs at a time; without: as the machine allows." },
+        parallel: {
+          type: "integer",
+          minimum: 1,
+          description: "Runs at a time; default: as many as the machine allows.",
+        },
         budget: fields({ runs: { type: "integer", minimum: 1 }, time: duration }),
       },
       { required: ["matrix"] },
@@ -123,7 +122,6 @@ export function campaignSchema(): Schema {
   };
 }
 
-/** As it stands in the file. */
 export function campaignSchemaText(): string {
   return `${JSON.stringify(campaignSchema(), null, 2)}\n`;
 }

@@ -1,5 +1,4 @@
-// Shows that the import rules hold in this tree and that the check can fail: a tree made on the spot breaks each kind of
-// rule once, and each is named with its file and line.
+// This repository obeys the import rules, and the check finds each kind of violation.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";

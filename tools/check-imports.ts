@@ -1,7 +1,7 @@
-// Fails when a room imports what ARCHITECTURE.md does not allow: another room that its row does not name, a room's inside
-// instead of its index.ts, a value where only types are allowed, or anything but its own files in a pure folder.
+// Checks the import rules of ARCHITECTURE.md. A room is a top-level folder. It may import only the
+// index.ts of the rooms in its row, and some only as types. A pure folder imports only itself.
 //   npx tsx tools/check-imports.ts [ROOT]
-// Exits 1 with one line a violation, and 2 when it found nothing to look at (a check that looked at nothing is no check).
+// Exits with 1 and one line per violation, or with 2 if it found no files to check.
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { parseSync } from "oxc-parser";
@@ -18,7 +18,7 @@ function lineAt(source: string, offset: number): number {
 }
 
 /** Every static import, re-export and literal dynamic import of a source file. */
-export function importsOf(path: string, source: string): readonly ImportFound[] {
+function importsOf(path: string, source: string): readonly ImportFound[] {
   const parsed = parseSync(path, source);
   const [problem] = parsed.errors;
   if (problem !== undefined) throw new Error(`${path}: ${problem.message}`);
@@ -45,7 +45,7 @@ export function importsOf(path: string, source: string): readonly ImportFound[] 
 }
 
 /** What is wrong with one import of the file at `path` (relative to the root), or null. */
-export function problemWith(path: string, found: ImportFound): string | null {
+function problemWith(path: string, found: ImportFound): string | null {
   const room = path.split("/")[0] ?? "";
   const rule = rooms[room];
   if (rule === undefined || isTest(path)) return null;
@@ -98,7 +98,7 @@ function folderOf(path: string): string | null {
   return rest.length === 0 ? null : `${room}/${folder}`;
 }
 
-/** Imports of values by which a folder depends on itself by way of another folder of its room. */
+/** Finds cycles of value imports between the folders of one room. */
 function circlesIn(imports: readonly { readonly path: string; readonly found: ImportFound }[]): readonly string[] {
   const edges = imports.flatMap(({ path, found: { specifier, typeOnly, line } }) => {
     if (typeOnly || isTest(path) || !specifier.startsWith(".")) return [];

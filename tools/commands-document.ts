@@ -26,7 +26,7 @@ const guides: Readonly<Record<string, string>> = {
 };
 
 /** Every command of `minos` by the words that call it, such as `minos ci add`. */
-export function allCommands(): ReadonlyMap<string, Command> {
+function allCommands(): ReadonlyMap<string, Command> {
   const found = new Map<string, Command>();
   const add = (command: Command, before: string): void => {
     for (const inner of command.commands) {
@@ -50,7 +50,7 @@ function optionRows(command: Command): readonly (readonly string[])[] {
     .map((option) => [`\`${option.flags}\``, help.optionDescription(option)]);
 }
 
-/** `ofRun`: the options of `minos run`. */
+/** The section of one command. `ofRun` holds the options of `minos run`. */
 function section(words: string, command: Command, ofRun: readonly (readonly string[])[]): string {
   const help = command.createHelp();
   const isLikeRun = words === "minos campaign";

@@ -37,7 +37,7 @@ export const compositionSchemaText = (): string =>
   schemaText(
     "composition.schema.json",
     "Composition",
-    "Faults made of faults, in the schedule of a plan file: docs/faults.md has an example of each. What stands inside one is checked when the file is read.",
+    "Faults made of faults, in the schedule of a plan file: docs/faults.md has an example of each. Nested items are checked when the file is read.",
     compositions,
     { group, target, choices },
   );

@@ -1,5 +1,4 @@
-// Shows that the table of faults and clusters is true: with the capabilities that a cluster has, a schedule of one fault of the kind
-// is accepted where the table says yes, and refused with the table's reason everywhere else.
+// The table of faults and clusters agrees with what `checkSchedule` accepts and refuses.
 import { describe, expect, test } from "vitest";
 import { nodeNames } from "../cluster/index.js";
 import { checkSchedule, faultKinds, parseFaults, type FaultKind } from "../nemesis/index.js";

@@ -1,5 +1,4 @@
-// Which fault runs on which cluster, asked of the clusters themselves: one that is never booted says what it can do, and by the same
-// answers plans are refused.
+// The table of faults by cluster. It comes from the same capabilities by which plans are refused.
 import type { Capabilities, ClusterKind, ClusterOptions } from "../cluster/index.js";
 import { nodeNames } from "../cluster/index.js";
 import { createDockerCluster } from "../docker/index.js";
@@ -9,7 +8,7 @@ import { simulationCapabilities } from "../simulation/index.js";
 import { tinySystem } from "../test/tiny-system/description.js";
 import { table } from "./table.js";
 
-/** A system as the store is to a cluster: it tells links apart, and refuses a node that comes back with an empty disk. */
+/** A stand-in that has the same capabilities as the store. */
 const system = {
   ...tinySystem(),
   name: "the store",
@@ -30,7 +29,7 @@ export function capabilitiesByCluster(): Readonly<Record<ClusterKind, Capabiliti
   };
   return {
     simulation: simulationCapabilities(system),
-    // The table is of a machine that has what can be installed.
+    // The table assumes that all optional tools are installed.
     local: createLocalCluster({ ...options, faketime: "libfaketimeMT.so.1" }).capabilities,
     docker: createDockerCluster({ ...options, faketime: "libfaketimeMT.so.1", noSlowDisks: null }).capabilities,
   };

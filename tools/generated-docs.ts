@@ -1,6 +1,6 @@
-// Docs that are made from registries, so that they cannot go stale: the knobs of a plan, the planted bugs, the schema of campaign files.
+// Generates docs and schemas from the code, so that they cannot go stale.
 //   npx tsx tools/generated-docs.ts   writes them; a test compares them.
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { formatDuration, knobs, type Knob } from "../campaign/index.js";
 import { missingMutants, mutants, type Mutant } from "../mutants/index.js";
@@ -33,7 +33,7 @@ function defaultOf(knob: Knob): string {
   return knob.kind === "duration" ? formatDuration(knob.default) : String(knob.default);
 }
 
-export function plansDocument(): string {
+function plansDocument(): string {
   return `# Plans
 
 On this page you look up the fields of a plan. A plan decides everything about a run.
@@ -96,9 +96,7 @@ ${conviction} On real machines: ${shownBy[realCluster.shows]}; ${realCluster.why
 `;
 }
 
-/** The latest measured scoreboard, or that none was kept. */
 function scoreboardSection(): string {
-  if (!existsSync(scoreboardFile)) return "None is kept. `npm run mutants -- --write` measures one.";
   const board = JSON.parse(readFileSync(scoreboardFile, "utf8")) as Scoreboard;
   return `\`npm run mutants -- --write\` measures this table:
 
@@ -107,10 +105,7 @@ ${describeConditions(board)}
 ${table(tableHead, board.rows.map(cellsOf))}`;
 }
 
-/** The latest kept rates on real processes, or that none are kept. */
 function realRatesSection(): string {
-  if (!existsSync(realRatesFile))
-    return "None are kept. `tools/real-rates.ts` makes them of the summaries of campaigns.";
   const rates = JSON.parse(readFileSync(realRatesFile, "utf8")) as RealRates;
   return `This table shows how often a bug shows on real processes, with the default plan and the seeds ${rates.rows[0]?.seeds ?? ""}.
 An unknown run counts as one without a violation. The interval is that of Wilson (1927).
@@ -122,7 +117,7 @@ An unknown run counts as one without a violation. The interval is that of Wilson
 ${table(realRatesHead, realRateCells(rates))}`;
 }
 
-export function mutantsDocument(): string {
+function mutantsDocument(): string {
   const all = [...mutants.values()];
   const rows = all.map(({ id, kind, title, checkers, classes, realCluster }) => [
     `\`${id}\``,
@@ -146,7 +141,7 @@ bug. The correct store passes the same schedules. \`regressions/\` keeps a simul
 
 | column | meaning |
 | --- | --- |
-| kind | *must*: a hunt has to find the bug. *should*: a hunt may miss it. *control*: looks like a bug but is none, so no check may report it |
+| kind | *must*: a hunt has to find the bug. *should*: a hunt may miss it. *control*: looks like a bug but is correct, so no check may report it |
 | checkers, classes | the checks that can find the bug, and the kinds of violation that they report |
 | real machines | whether the bug can show on real machines. *rarely*: only by a coincidence within one round trip or one fsync. *no*: only if a disk loses or tears writes |
 

@@ -1,4 +1,4 @@
-// Which room may import which, as data. The table is the one of ARCHITECTURE.md; `check-imports.ts` holds the code to it.
+// The import table of ARCHITECTURE.md as data. `check-imports.ts` enforces it.
 
 /** `value`: anything; `type`: only `import type`. */
 export type Permission = "value" | "type";
@@ -47,10 +47,10 @@ export const rooms: Readonly<Record<string, Room>> = {
   bench: { may: value(...allButCliAndBench, "campaign", "cli") },
 };
 
-/** Node's own modules that would bring input, output, time or chance into the pure core. Any import of a package there is wrong. */
+/** Folders that import nothing from outside, which keeps out I/O, time and randomness. */
 export const pureFolders: readonly string[] = ["system/store/core/"];
 
-/** Tests join rooms freely; they are no part of the product. */
+/** Tests may import any room, because they are not part of the product. */
 export function isTest(path: string): boolean {
   return path.endsWith(".test.ts") || path.includes("/testing/");
 }

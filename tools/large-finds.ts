@@ -1,10 +1,10 @@
-// How small shrinking makes large failures: for each planted bug it looks, seed after seed, for a failing run of at least 500 operations and 20
-// faults, as a hunt would have met it, makes that run smaller, and prints it before and after, with the processor seconds until it was small
-// and until shrinking ended.
+// Measures shrinking. For each planted bug it finds a failing run with at least 500 operations and
+// 20 faults, shrinks it, and prints both sizes and the processor time.
 //   npm run mutants:shrink
 //   npm run mutants:shrink -- --seed 1 --only M08,M13 --search-time 60s --shrink-time 30s
-// Seeds are tried in turn under three loads, since a bug that shows at once has to be asked quickly. Both limits are in processor seconds, for
-// others may use the machine. Exit code 1: fewer than 80 % of the bugs that must be found became small.
+// Seeds rotate through three loads, because a bug that shows early needs a high rate to make a
+// large run. Both limits are processor time, so other work does not disturb them.
+// Exit code 1: fewer than 80 % of the "must" bugs became small.
 import { parseArgs } from "node:util";
 import {
   deterministicOf,
@@ -14,44 +14,34 @@ import {
   simulate,
   simulateAndJudge,
   systemNamed,
-  type JudgedSimulation,
   type Plan,
 } from "../campaign/index.js";
 import type { DeterministicSystem, SystemUnderTest } from "../cluster/index.js";
 import { mutants, type Mutant } from "../mutants/index.js";
+import { sizeOf, sizeText, type Size } from "./scoreboard.js";
 
 const large = { operations: 500, faults: 20 };
 const small = { operations: 20, faults: 5 };
 const neededShare = 0.8;
 const seedsMax = 100_000;
 
-/** Load and its length that seeds take turns with. */
+/** The loads that seeds rotate through. */
 const loads = [
   { ratePerS: 50, timeLimitMs: 30_000 },
   { ratePerS: 100, timeLimitMs: 20_000 },
   { ratePerS: 400, timeLimitMs: 10_000 },
 ] as const;
 
-interface Size {
-  readonly operations: number;
-  readonly faults: number;
-  readonly nodes: number;
-}
-
 function processorS(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1e6;
 }
 
-const sizeOf = ({ plan, run, verdict }: JudgedSimulation): Size => {
-  return { operations: verdict.counts.operations, faults: run.faults, nodes: plan.nodes };
-};
-
 function isLarge({ operations, faults }: Size): boolean {
   return operations >= large.operations && faults >= large.faults;
 }
 
-/** Of the same run when no violation ends it. */
+/** The size of the run if the violation does not stop it. */
 async function sizeUnstopped(plan: Plan, system: SystemUnderTest, deterministic: DeterministicSystem): Promise<Size> {
   const run = await simulate({ plan, system, deterministic, sink: null, live: false, invariants: false });
   const operations = run.events.filter((event) => event.type === "invoke").length;
@@ -70,11 +60,11 @@ async function shrinkLarge(mutant: Mutant, firstSeed: number, searchMs: number, 
     const load = loads[tried % loads.length] ?? loads[0];
     const plan = huntPlan(firstSeed + tried, { system, deterministic, mutant: mutant.id, ...load });
     if (mostFaults(plan) < large.faults) continue;
-    // A bug may keep a group from ever having a leader: such a run throws before its load, and is none.
+    // Skip runs that throw before their load, e.g. because the bug prevents any election.
     const hunted = await simulateAndJudge(plan, system, deterministic).catch(() => null);
     if (hunted?.verdict.valid !== false) continue;
     const atViolation = sizeOf(hunted);
-    // Late in the search, a run counts that is large when it goes on after the violation: some bugs show in the first operations of every run.
+    // Some bugs show at the start of every run. So late in the search, count the unstopped size.
     const goesOn = !isLarge(atViolation) && processorS() - beganS > searchMs / 2000;
     const before = goesOn ? await sizeUnstopped(plan, system, deterministic) : atViolation;
     if (!isLarge(before)) continue;
@@ -109,7 +99,7 @@ async function shrinkLarge(mutant: Mutant, firstSeed: number, searchMs: number, 
   return null;
 }
 
-/** What a plan's schedule, triggers and scenes can strike at most: one that cannot be large need not be run. */
+/** An upper bound on a plan's faults, for skipping plans that cannot be large. */
 function mostFaults({ nemesis }: Plan): number {
   const { triggers = [], scenes = [] } = nemesis.options as unknown as {
     readonly triggers?: readonly { readonly times: number }[];
@@ -118,8 +108,6 @@ function mostFaults({ nemesis }: Plan): number {
   const struck = triggers.reduce((sum, { times }) => sum + times, 0);
   return nemesis.faults.length + struck + scenes.reduce((sum, { steps }) => sum + (steps?.length ?? 1), 0);
 }
-
-const textOf = ({ operations, faults, nodes }: Size): string => `${operations}, ${faults}, ${nodes}`;
 
 async function main(): Promise<number> {
   const text = { type: "string" } as const;
@@ -154,8 +142,8 @@ async function main(): Promise<number> {
     const cells = [
       mutant.id,
       String(seed),
-      textOf(before) + (goesOn ? " *" : ""),
-      textOf(after),
+      sizeText(before) + (goesOn ? " *" : ""),
+      sizeText(after),
       smallAfterS?.toFixed(1) ?? "never",
       shrinkS.toFixed(1),
       clockS.toFixed(1),
@@ -164,7 +152,7 @@ async function main(): Promise<number> {
   }
   process.stdout.write(
     `${reached} of ${chosen.length} became at most ${small.operations} operations and ${small.faults} faults` +
-      `${without === 0 ? "" : `; of ${without} no run large enough was found`}\n`,
+      `${without === 0 ? "" : `; ${without} had no run that was large enough`}\n`,
   );
   return reached >= neededShare * chosen.length ? 0 : 1;
 }

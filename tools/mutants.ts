@@ -1,11 +1,12 @@
-// The scoreboard of planted bugs: hunts for each from fresh seeds, with the one swarm that every hunt uses, and prints what was found,
-// how soon, by which checker, and how small it became, a line a bug as it comes.
+// Measures the scoreboard: hunts each planted bug from fresh seeds. Prints how soon it was found,
+// by which checker, and how far it shrank.
 //   npm run mutants
-//   npm run mutants -- --hunts 3 --search-time 30s --only M08,M13 --seed 1 --threads 1 --shrink-time 30s --json
-//   npm run mutants -- --write       keeps the whole table in mutants/scoreboard.json and docs/mutants.md
-//   npm run mutants -- --resume rows.jsonl --seed 1      rows that the file holds from an interrupted run are not measured again
-// A hunt for a bug that must be found lasts at most `--search-time`, for one that should be found `--should-search-time`; a control gets
-// `--control-runs` seeds. Exit code 1: a bug that must be found was not found in every hunt, or a control was convicted.
+//   npm run mutants -- --hunts 3 --search-time 30s --only M08,M13 --threads 1 --json
+//   npm run mutants -- --write      updates mutants/scoreboard.json and docs/mutants.md
+//   npm run mutants -- --resume rows.jsonl --seed 1      reuses the rows of an interrupted run
+// Limits: `--search-time` for "must" bugs, `--should-search-time` for "should" bugs,
+// `--control-runs` for controls, and `--shrink-time`.
+// Exit code 1: a hunt missed a "must" bug, or a control had a violation.
 import { spawnSync } from "node:child_process";
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { cpus } from "node:os";
@@ -16,10 +17,11 @@ import { machineName } from "./real-rates.js";
 import {
   cellsOf,
   firstSeedOf,
-  isAsItMustBe,
+  isAsExpected,
   keptRows,
   rowOf,
   scoreboardFile,
+  sizeOf,
   tableHead,
   type Conditions,
   type Find,
@@ -29,16 +31,14 @@ import {
   type Scoreboard,
 } from "./scoreboard.js";
 
-/** However slow the machine is. */
+/** Enough even on a slow machine. */
 const controlLimitMs = 3_600_000;
-const findsKept = 1;
 
 async function score(mutant: Mutant, place: number, conditions: Conditions): Promise<Row> {
   const { hunts, must_limit_s, should_limit_s, control_seeds, run_s, rate_per_s, threads, seed } = conditions;
   const isControl = mutant.kind === "control";
   const limitS = mutant.kind === "must" ? must_limit_s : should_limit_s;
   const hunted: Hunted[] = [];
-  const finds: Find[] = [];
   for (let at = 0; at < (isControl ? 1 : hunts); at += 1) {
     const report = await hunt({
       system: "store",
@@ -54,13 +54,16 @@ async function score(mutant: Mutant, place: number, conditions: Conditions): Pro
       onResult: () => undefined,
     });
     hunted.push(report);
-    finds.push(...report.violated.slice(0, findsKept));
     process.stderr.write(
       `${mutant.id} hunt ${at + 1}: ${report.violations === 0 ? "nothing" : `${report.violations} found`} in ${report.runs} runs, ` +
         `${(report.processorMs / 1000).toFixed(1)} core-s, ${(report.elapsedMs / 1000).toFixed(1)} s\n`,
     );
   }
-  const shrunk = await shrinkFirst(mutant, finds, conditions);
+  const shrunk = await shrinkFirst(
+    mutant,
+    hunted.flatMap(({ violated }) => violated),
+    conditions,
+  );
   return rowOf(mutant, hunted, shrunk);
 }
 
@@ -78,15 +81,14 @@ async function shrinkFirst(mutant: Mutant, [find]: readonly Find[], conditions: 
     deterministic,
     classes: find.classes,
     limitMs: shrinkS * 1000,
-    // The first that it tells of is the run as it was found.
+    // The first progress report describes the original run.
     onProgress: ({ operations, faults }) => (from ??= { operations, faults }),
   });
   const spent = process.cpuUsage(began);
   if (shrunk === null || from === null) return null;
-  const { plan: smaller, run, verdict } = shrunk.hunted;
   return {
     from: { ...(from as { readonly operations: number; readonly faults: number }), nodes: plan.nodes },
-    to: { operations: verdict.counts.operations, faults: run.faults, nodes: smaller.nodes },
+    to: sizeOf(shrunk.hunted),
     seconds: shrunk.elapsedMs / 1000,
     core_seconds: (spent.user + spent.system) / 1e6,
   };
@@ -140,7 +142,7 @@ async function conditionsOf(values: ReturnType<typeof readWords>): Promise<Condi
   };
 }
 
-/** Keeps the scoreboard and makes the page anew, in a process of its own that reads it. */
+/** Saves the scoreboard, and regenerates the docs in a new process. */
 function write(board: Scoreboard): void {
   writeFileSync(scoreboardFile, `${JSON.stringify(board, null, 2)}\n`);
   for (const words of [
@@ -189,7 +191,7 @@ async function main(): Promise<number> {
       print([id, kind, `no feature: ${needs}`, ...tableHead.slice(3).map(() => "")]);
   const board: Scoreboard = { conditions, date: new Date().toISOString().slice(0, 10), machine: machineName(), rows };
   if (values.json === true) process.stdout.write(`${JSON.stringify({ ...board, missing: missingMutants }, null, 2)}\n`);
-  const wrong = rows.filter((row) => !isAsItMustBe(row));
+  const wrong = rows.filter((row) => !isAsExpected(row));
   if (wrong.length > 0) process.stderr.write(`not as it is meant to be: ${wrong.map(({ id }) => id).join(", ")}\n`);
   if (values.write === true) write(board);
   return wrong.some(({ kind }) => kind !== "should") ? 1 : 0;

@@ -1,13 +1,9 @@
-// Mutation testing of the checker with Stryker: what is changed in a place must make a test fail. Part by part, each against the
-// tests that are meant for it, so that a mutant costs a second or two: `npm run mutation`, or `npm run mutation -- verifier weaker`.
-// Ends with a line for each part and one for all of them.
-//
-// The tests of a part are quick ones: where hundreds of mutants are tried on them (MUTATION_TESTS is set then), property tests look at
-// fewer histories, by fixed seeds. Of live and corruptions a mutant that survives costs several seconds all the same.
-//
-// Left out, because what they do is worth nothing without real threads, which take longer to start than a mutant may cost:
-// checker/parallel, checker/common/worker-file.ts and the two files of checker/live that talk to a worker; their tests are *.local.test.ts.
-// checker/testing is the tests' own.
+// Mutation testing of the checker with Stryker: `npm run mutation [-- verifier weaker]`. Each part
+// runs only against its own tests, so that a mutant costs a second or two.
+// While MUTATION_TESTS is set, property tests use fewer histories and fixed seeds. A surviving
+// mutant of `live` or `corruptions` still costs several seconds.
+// Code that needs real threads is left out, because they start too slowly: checker/parallel,
+// checker/common/worker-file.ts and the two worker files of checker/live. So is checker/testing.
 import { spawn } from "node:child_process";
 
 interface Part {
@@ -16,7 +12,7 @@ interface Part {
   readonly tests: readonly string[];
 }
 
-/** Brute force in a second or two, in place of the fuzz tests that lie beside the engines. */
+/** Quick brute-force tests, instead of the engines' long fuzz tests. */
 const engineTests = [
   "checker/engines/corner-cases.test.ts",
   "checker/engines/engines.property.test.ts",
@@ -115,7 +111,7 @@ interface Score {
   readonly notCovered: number;
 }
 
-/** What Stryker's table says of all files of a part; null where it did not come so far. */
+/** Parses the "All files" row of Stryker's table; null if it is missing. */
 function scoreIn(output: string): Score | null {
   const row = /^All files\s*\|([\d.\s|NaN/]+)$/m.exec(output)?.[1];
   if (row === undefined) return null;
@@ -130,7 +126,7 @@ function lineOf(name: string, { killed, timedOut, survived, notCovered }: Score)
   return `${name.padEnd(12)} killed ${killed}, timed out ${timedOut}, survived ${survived}, no coverage ${notCovered}: ${caught} of ${all}, ${share}`;
 }
 
-/** Runs Stryker on a part, showing what it says. */
+/** Runs Stryker on a part, and echoes its output. */
 function measure({ mutate, tests }: Part): Promise<{ readonly status: number | null; readonly output: string }> {
   const files = mutate.flatMap((one) => (one.endsWith("/") ? [`${one}**/*.ts`, `!${one}**/*.test.ts`] : [one]));
   return new Promise((resolve, reject) => {

@@ -1,5 +1,4 @@
-// Shows that README and docs/ can be followed: each `minos` command in them is one that exists, with options and values that it takes, and each
-// link between pages leads somewhere.
+// Every `minos` command in README and docs/ is valid, and every link has a target.
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { CommanderError } from "commander";
@@ -13,14 +12,14 @@ const pages = ["README.md", ...readdirSync("docs").flatMap((name) => (name.endsW
 const textOf = (page: string): string => readFileSync(page, "utf8");
 const silent = createTerminal(true);
 
-/** As a shell splits them; comments are left out. */
+/** Splits a line like a shell, without comments. */
 function wordsOf(line: string): readonly string[] {
   const words = line.match(/(?:'[^']*'|"[^"]*"|[^\s'"])+/g) ?? [];
   const comment = words.findIndex((word) => word.startsWith("#"));
   return (comment < 0 ? words : words.slice(0, comment)).map((word) => word.replaceAll(/['"]/g, ""));
 }
 
-/** What would be run by this line of a page, if a `minos` command is in it: alone, or behind a label such as `again`. */
+/** The `minos` command in a line, alone or after a label such as `again`. */
 function commandsIn(line: string): readonly string[] {
   return line
     .split(/ && | \| /)
@@ -37,14 +36,14 @@ const typed = (text: string): readonly string[] =>
 const named = (text: string): readonly string[] =>
   [...text.replaceAll(codeBlock, "").matchAll(/`([^`\n]+)`/g)].flatMap(([, code = ""]) => commandsIn(code));
 
-/** Why `minos` would refuse the words before it did anything; null: it would not. */
+/** Why `minos` would refuse these arguments; null if it accepts them. */
 async function refusal(line: string): Promise<CommanderError | Error | null> {
   const program = programOf({ terminal: silent, exitCode: exitCodes.valid });
   for (const command of program.commands.flatMap((one) => [one, ...one.commands])) {
     if (command.commands.length > 0 && command.name() !== "ci") continue;
     command.action(() => {
       const given: Readonly<Record<string, unknown>> = command.opts();
-      // Of a campaign --canary is a switch, and no lie's name.
+      // In a campaign --canary is a switch and takes no value.
       if (["run", "campaign"].includes(command.name())) knobsFrom({ ...given, canary: undefined });
       for (const option of command.options) {
         const value = given[option.attributeName()];

@@ -1,5 +1,4 @@
-// Shows how runs of campaigns become rates: the last campaign of a bug counts, the unknown are told and count as not shown, and a bug that
-// only a simulated disk shows says so. Pure.
+// Tests how the runs of campaigns become rates.
 import { expect, test } from "vitest";
 import { realRateCells, realRates, renewedRates } from "./real-rates.js";
 
@@ -20,7 +19,7 @@ test("the last campaign of each bug counts, in the order of the catalog", () => 
   ]);
 });
 
-test("each bug has a row, controls have none, and what has no runs says why", () => {
+test("each bug but the controls has a row, with a reason if it has no runs", () => {
   const cells = realRateCells({ machine: "", note: "", rows: realRates([earlier, later]) });
   const rows = new Map(cells.map((row) => [row[0], row.slice(2)]));
   expect(rows.get("`M01`")).toEqual(["1 of 2 (1 unknown)", "50 %, 9 % to 91 %", "stale read 1"]);
@@ -29,7 +28,7 @@ test("each bug has a row, controls have none, and what has no runs says why", ()
   expect(rows.has("`C1`")).toBe(false);
 });
 
-test("new figures take the place of those of the same bugs, and the machine of each is told", () => {
+test("new rates replace old ones, and all machines are named", () => {
   const known = { machine: "one", note: "old", rows: realRates([earlier]) };
   const renewed = renewedRates(known, { machine: "other", note: "", rows: realRates([later]) });
   expect(renewed).toMatchObject({ machine: "one and other", note: "old" });

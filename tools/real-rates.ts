@@ -1,8 +1,8 @@
-// How often each planted bug shows on real processes or containers: a table of the results of campaigns, for docs/mutants.md.
+// Tabulates for docs/mutants.md how often each planted bug shows on real clusters.
 //   minos campaign --mutants M01,M02 --seeds 1..20 --on local
-//   npx tsx tools/real-rates.ts store/campaigns/register/*/summary.json [--write] [--note "3 runs at a time beside other work"]
-// Of a bug that is in several summaries the last one counts. `--write` keeps the figures where the docs take them from, and there those of
-// bugs that are in none.
+//   npx tsx tools/real-rates.ts store/campaigns/register/*/summary.json [--write] [--note TEXT]
+// If several summaries have a bug, the last one counts. `--write` updates the stored rates of these
+// bugs and keeps the others.
 import { readFileSync, writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { resolve } from "node:path";
@@ -45,7 +45,7 @@ export function realRates(summaries: readonly (readonly SummaryRun[])[]): readon
   });
 }
 
-/** The figures kept so far with new ones in the place of those of the same bugs. */
+/** Merges new rates into the stored ones, replacing those of the same bugs. */
 export function renewedRates(known: RealRates, { machine, note, rows }: RealRates): RealRates {
   const all = [...known.rows.filter(({ id }) => !rows.some((row) => row.id === id)), ...rows];
   return {

@@ -1,12 +1,11 @@
-// Shows that no two hunts of a scoreboard share a seed, that a row says of its finds what they were, what passes as it must be, and that
-// an interrupted scoreboard goes on only with rows of the same conditions.
+// Tests the scoreboard's seeds, rows, pass criteria and --resume.
 import { expect, test } from "vitest";
 import { mutants } from "../mutants/index.js";
 import {
   cellsOf,
   convictedBy,
   firstSeedOf,
-  isAsItMustBe,
+  isAsExpected,
   keptRows,
   rowOf,
   tableHead,
@@ -51,17 +50,17 @@ test("no two hunts of the catalog share a seed, even at the end of the seeds", (
   expect(() => firstSeedOf(0, 40, 0)).toThrow(RangeError);
 });
 
-test("core-seconds are of the hunts that found it; runs of all; finds are counted once a hunt", () => {
+test("core-seconds count successful hunts, runs count all, and each hunt has at most one find", () => {
   const row = rowOf(bug, [hunted(1000, find(1), find(2)), hunted(60_000), hunted(3000, find(3))], nothing);
   expect(row).toMatchObject({ hunts: 3, found: 2, runs: 30, unknown: 3, core_seconds: { median: 1, p90: 3 } });
   expect(row.classes).toEqual({ "stale read": 2 });
   expect(row.first_find).toEqual({ seed: 1, by: ["linearizability"], classes: ["stale read"] });
-  expect(isAsItMustBe(row)).toBe(false);
-  expect(isAsItMustBe(rowOf(bug, [hunted(1000, find(1))], nothing))).toBe(true);
-  expect(isAsItMustBe(rowOf(bug, [], nothing))).toBe(false);
+  expect(isAsExpected(row)).toBe(false);
+  expect(isAsExpected(rowOf(bug, [hunted(1000, find(1))], nothing))).toBe(true);
+  expect(isAsExpected(rowOf(bug, [], nothing))).toBe(false);
 });
 
-test("an invariant is told by its name, and the most frequent comes first", () => {
+test("invariants are listed by name, the most frequent first", () => {
   const broken = { checkers: ["invariants"], invariants: ["claims are durable"] };
   expect(convictedBy(broken)).toEqual(["invariant: claims are durable"]);
   const row = rowOf(bug, [hunted(1, find(1)), hunted(1, find(2, broken)), hunted(1, find(3, broken))], nothing);
@@ -73,11 +72,11 @@ test("an invariant is told by its name, and the most frequent comes first", () =
 
 test("a control counts every convicted run, and passes only when there were runs and none crashed", () => {
   const control = { ...bug, kind: "control" } as const;
-  expect(isAsItMustBe(rowOf(control, [hunted(1)], nothing))).toBe(true);
+  expect(isAsExpected(rowOf(control, [hunted(1)], nothing))).toBe(true);
   expect(rowOf(control, [hunted(1, find(1), find(2))], nothing)).toMatchObject({ found: 2 });
-  expect(isAsItMustBe(rowOf(control, [hunted(1, find(1))], nothing))).toBe(false);
-  expect(isAsItMustBe({ ...rowOf(control, [hunted(1)], nothing), threw: 1 })).toBe(false);
-  expect(isAsItMustBe({ ...rowOf(control, [hunted(1)], nothing), runs: 0 })).toBe(false);
+  expect(isAsExpected(rowOf(control, [hunted(1, find(1))], nothing))).toBe(false);
+  expect(isAsExpected({ ...rowOf(control, [hunted(1)], nothing), threw: 1 })).toBe(false);
+  expect(isAsExpected({ ...rowOf(control, [hunted(1)], nothing), runs: 0 })).toBe(false);
 });
 
 test("a line of the table has a cell for each heading, and says what was shrunk", () => {
@@ -101,7 +100,7 @@ test("a line of the table has a cell for each heading, and says what was shrunk"
   expect(cellsOf(rowOf(bug, [hunted(1)], nothing))).toHaveLength(tableHead.length);
 });
 
-test("only rows of the same conditions are taken over, the latest of each bug, and no line that was cut off", () => {
+test("--resume takes each bug's latest complete row with the same conditions", () => {
   const row = rowOf(bug, [hunted(1, find(1))], nothing);
   const line = (kept: unknown): string => `${JSON.stringify(kept)}\n`;
   const text =

@@ -1,12 +1,12 @@
-// What the scoreboard of planted bugs says, apart from how it is measured: the seeds that each hunt begins with, rows made of finds, the table, and
-// which rows of an earlier, interrupted run still count. Pure: `tools/mutants.ts` hunts and writes.
-import { distributionOf, type HuntReport } from "../campaign/index.js";
+// The pure parts of the scoreboard: seeds, rows and the table. `tools/mutants.ts` runs the hunts.
+import { isDeepStrictEqual } from "node:util";
+import { distributionOf, type HuntReport, type JudgedSimulation } from "../campaign/index.js";
 import type { Mutant } from "../mutants/index.js";
 
 /** Where the latest full scoreboard is kept; `docs/mutants.md` shows it. */
 export const scoreboardFile = "mutants/scoreboard.json";
 
-/** Everything that a row's figures depend on. Rows measured under other conditions are not comparable. */
+/** Everything that a row depends on. Only rows with equal conditions are comparable. */
 export interface Conditions {
   readonly seed: number;
   readonly hunts: number;
@@ -17,7 +17,7 @@ export interface Conditions {
   readonly rate_per_s: number;
   readonly shrink_s: number;
   readonly threads: number;
-  /** Of the system without any bug. */
+  /** The build hash of the system without a bug. */
   readonly build: string;
 }
 
@@ -27,20 +27,28 @@ export interface Size {
   readonly nodes: number;
 }
 
+export const sizeOf = ({ plan, run, verdict }: JudgedSimulation): Size => ({
+  operations: verdict.counts.operations,
+  faults: run.faults,
+  nodes: plan.nodes,
+});
+
+export const sizeText = ({ operations, faults, nodes }: Size): string => `${operations}, ${faults}, ${nodes}`;
+
 export interface Row {
   readonly id: string;
   readonly kind: Mutant["kind"];
   readonly title: string;
-  /** Of a control 1: all its seeds are one hunt. */
+  /** 1 for a control, whose seeds form one hunt. */
   readonly hunts: number;
   readonly found: number;
   readonly runs: number;
-  /** Runs without a verdict, and such as crashed. */
+  /** Runs without a verdict; `threw` counts those that crashed. */
   readonly unknown: number;
   readonly threw: number;
-  /** Of the hunts that found it; null: none did. */
+  /** Over the hunts that found the bug; null if none did. */
   readonly core_seconds: { readonly median: number; readonly p90: number } | null;
-  /** What convicted it, with the number of hunts whose find it convicted: checkers, and invariants by their names. */
+  /** For each checker or invariant, the number of hunts in which it found the bug. */
   readonly by: Readonly<Record<string, number>>;
   readonly classes: Readonly<Record<string, number>>;
   readonly first_find: {
@@ -48,7 +56,7 @@ export interface Row {
     readonly by: readonly string[];
     readonly classes: readonly string[];
   } | null;
-  /** The first find, as it was and made smaller; null: none, or shrinking was not asked for. */
+  /** The first find before and after shrinking; null without a find or without shrinking. */
   readonly shrunk: {
     readonly from: Size;
     readonly to: Size;
@@ -70,8 +78,8 @@ const seedsApart = 100_000;
 const huntsMax = 1_000;
 
 /**
- * The first seed of a hunt: no two hunts of one scoreboard share a seed, whatever is chosen with `--only`.
- * `place` is the bug's place in the catalog.
+ * The first seed of a hunt. No two hunts share a seed, and `--only` does not change the seeds.
+ * `place` is the bug's index in the catalog.
  */
 export function firstSeedOf(seed: number, place: number, hunt: number): number {
   if (hunt >= huntsMax || place >= 40)
@@ -81,7 +89,7 @@ export function firstSeedOf(seed: number, place: number, hunt: number): number {
 
 export type Find = Pick<HuntReport["violated"][number], "seed" | "checkers" | "classes" | "invariants">;
 
-/** Checkers, with each invariant in place of the checker of invariants. */
+/** The checkers that found the bug, with each invariant listed by name. */
 export function convictedBy({ checkers, invariants }: Pick<Find, "checkers" | "invariants">): readonly string[] {
   return [...checkers.filter((checker) => checker !== "invariants"), ...invariants.map((name) => `invariant: ${name}`)];
 }
@@ -120,7 +128,7 @@ export function rowOf(
   };
 }
 
-/** Most frequent first, equals by name. */
+/** Counts words: most frequent first, ties by name. */
 function countOf(words: readonly string[]): Readonly<Record<string, number>> {
   const counts = new Map<string, number>();
   for (const word of words) counts.set(word, (counts.get(word) ?? 0) + 1);
@@ -129,8 +137,8 @@ function countOf(words: readonly string[]): Readonly<Record<string, number>> {
   );
 }
 
-/** Whether a row says what must be: found in every hunt, or a control that nothing convicted and whose runs all had a verdict. */
-export function isAsItMustBe({ kind, found, hunts, runs, threw }: Row): boolean {
+/** A bug must be found in every hunt. A control must run without a violation or crash. */
+export function isAsExpected({ kind, found, hunts, runs, threw }: Row): boolean {
   if (kind === "control") return found === 0 && threw === 0 && runs > 0;
   return found === hunts && hunts > 0;
 }
@@ -153,7 +161,6 @@ export function cellsOf(row: Row): readonly string[] {
     Object.entries(of)
       .map(([word, count]) => `${word} ${count}`)
       .join(", ");
-  const size = ({ operations, faults, nodes }: Size): string => `${operations}, ${faults}, ${nodes}`;
   return [
     row.id,
     row.kind,
@@ -162,12 +169,12 @@ export function cellsOf(row: Row): readonly string[] {
     cores?.p90.toFixed(1) ?? "",
     counts(row.by),
     counts(row.classes),
-    shrunk === null ? "" : `${size(shrunk.from)} → ${size(shrunk.to)}`,
+    shrunk === null ? "" : `${sizeText(shrunk.from)} → ${sizeText(shrunk.to)}`,
     shrunk === null ? "" : shrunk.core_seconds.toFixed(1),
   ];
 }
 
-/** In a sentence or two, for those who read the table. */
+/** Lists the conditions for readers of the table. */
 export function describeConditions({ conditions: of, date, machine }: Scoreboard): string {
   return [
     `- ${of.hunts} hunts for each bug, all from different seeds, on ${of.threads} threads`,
@@ -179,18 +186,13 @@ export function describeConditions({ conditions: of, date, machine }: Scoreboard
   ].join("\n");
 }
 
-export function isSame(one: Conditions, other: Conditions): boolean {
-  const names = Object.keys(one) as (keyof Conditions)[];
-  return names.length === Object.keys(other).length && names.every((name) => one[name] === other[name]);
-}
-
-/** A line of the file that rows are kept in while a run goes. */
+/** One line of the `--resume` file. */
 export interface KeptRow {
   readonly conditions: Conditions;
   readonly row: Row;
 }
 
-/** Rows that an interrupted run left behind under the same conditions; a line that was cut off amid its writing is none. */
+/** Reads the rows that were measured under the same conditions. Skips truncated lines. */
 export function keptRows(text: string, conditions: Conditions): ReadonlyMap<string, Row> {
   const rows = new Map<string, Row>();
   for (const line of text.split("\n")) {
@@ -201,7 +203,7 @@ export function keptRows(text: string, conditions: Conditions): ReadonlyMap<stri
     } catch {
       continue;
     }
-    if (isSame(conditions, kept.conditions)) rows.set(kept.row.id, kept.row);
+    if (isDeepStrictEqual(conditions, kept.conditions)) rows.set(kept.row.id, kept.row);
   }
   return rows;
 }

@@ -1,10 +1,9 @@
-// Makes the runs that the pictures of the report are of, and the pictures: a valid run, a violation in containers, one from simulation with its
-// diagram, an unknown, a vacuous run, and a campaign's page.
+// Makes runs and takes screenshots of their reports, and of a campaign's page.
 //   npm run screenshots                            all of them, into store/screenshots
 //   npm run screenshots -- --only violation,valid  these
 //   npm run screenshots -- --into docs/images      elsewhere
-// Needs the build, a Chromium on PATH or in MINOS_CHROMIUM, and for `violation` Docker. Real runs: values differ from time to time. Fails when a run
-// ends with another verdict than its picture is to show, or a picture has more than 300 kB.
+// Needs the build, Chromium (on PATH or in MINOS_CHROMIUM), and Docker for `violation`. Values of
+// real runs vary. Fails on an unexpected verdict, or on a picture over 300 kB.
 import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -16,50 +15,33 @@ import { findChromium, launchChromium, openReport } from "../reports/testing/bro
 
 interface Picture {
   readonly name: string;
-  readonly words: readonly string[];
+  /** Options of `minos run`. */
+  readonly options: string;
   readonly exitCode: number;
   readonly height: number;
-  /** Sections of which there is a picture beside the one of the first screen. */
+  /** Sections that get their own picture, besides the first screen. */
   readonly sections?: readonly string[];
 }
 
 const pictures: readonly Picture[] = [
-  { name: "valid", words: ["--on", "local", "--seed", "2", "--time-limit", "20s"], exitCode: 0, height: 1000 },
-  {
-    name: "violation",
-    words: ["--on", "docker", "--mutant", "M14", "--seed", "1", "--time-limit", "20s"],
-    exitCode: 1,
-    height: 1120,
-  },
+  { name: "valid", options: "--on local --seed 2 --time-limit 20s", exitCode: 0, height: 1000 },
+  { name: "violation", options: "--on docker --mutant M14 --seed 1 --time-limit 20s", exitCode: 1, height: 1120 },
   {
     name: "simulation",
-    words: ["--on", "simulation", "--mutant", "M14", "--seed", "3"],
+    options: "--on simulation --mutant M14 --seed 3",
     exitCode: 1,
     height: 1120,
     sections: ["messages"],
   },
   {
     name: "unknown",
-    words: [
-      "--on",
-      "simulation",
-      "--seed",
-      "5",
-      "--time-limit",
-      "60s",
-      "--rate",
-      "1500",
-      "--keys",
-      "2",
-      "--checker-time",
-      "100ms",
-    ],
+    options: "--on simulation --seed 5 --time-limit 60s --rate 1500 --keys 2 --checker-time 100ms",
     exitCode: 2,
     height: 1000,
   },
   {
     name: "vacuous",
-    words: ["--on", "simulation", "--seed", "5", "--time-limit", "10s", "--rate", "6", "--keys", "40"],
+    options: "--on simulation --seed 5 --time-limit 10s --rate 6 --keys 40",
     exitCode: 2,
     height: 1000,
   },
@@ -77,7 +59,7 @@ const width = 1300;
 const limitBytes = 300_000;
 const program = fileURLToPath(new URL("../dist/cli/main.js", import.meta.url));
 
-/** Runs the command and answers its exit code. */
+/** Runs the command and returns its exit code. */
 function minos(words: readonly string[]): number {
   console.log(`minos ${words.join(" ")}`);
   const { status } = spawnSync(process.execPath, [program, ...words], { stdio: ["ignore", "ignore", "inherit"] });
@@ -100,7 +82,7 @@ async function draw(browser: Browser, page: string, path: string, height: number
     height,
     ready: "html[data-ready], main",
   });
-  // Two frames: the canvases draw in the one after they were laid out.
+  // Wait two frames, because canvases draw one frame after layout.
   await opened.page.evaluate("new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))");
   if (section !== undefined) {
     await opened.page.evaluate(`document.querySelector("#${section}").scrollIntoView({ behavior: "instant" })`);
@@ -115,8 +97,8 @@ async function draw(browser: Browser, page: string, path: string, height: number
 }
 
 async function drawRun(browser: Browser, store: string, into: string, picture: Picture): Promise<void> {
-  const { name, words, exitCode, height, sections = [] } = picture;
-  demand(name, minos(["run", "--store", store, "--name", name, ...words]), exitCode);
+  const { name, options, exitCode, height, sections = [] } = picture;
+  demand(name, minos(["run", "--store", store, "--name", name, ...options.split(" ")]), exitCode);
   const page = join(newest(join(store, name)), "report.html");
   await draw(browser, page, join(into, `report-${name}.png`), height);
   for (const section of sections)
@@ -124,7 +106,7 @@ async function drawRun(browser: Browser, store: string, into: string, picture: P
 }
 
 async function drawCampaign(browser: Browser, store: string, into: string): Promise<void> {
-  // The first is what the second is compared with.
+  // The page compares the second campaign with the first.
   for (const seeds of ["1..2", "1..3"]) {
     const file = join(store, "nightly.yaml");
     writeFileSync(file, campaign(seeds));

@@ -1,4 +1,4 @@
-// What a mutant has to survive: the tests named by MUTATION_TESTS, joined by commas. tools/mutation.ts sets it.
+// Runs the tests that tools/mutation.ts lists in MUTATION_TESTS, separated by commas.
 import { defineConfig } from "vitest/config";
 
 const include = (process.env["MUTATION_TESTS"] ?? "").split(",").filter(Boolean);

@@ -1,9 +1,9 @@
-// Which planted bug each workload finds, how often and how soon: plays every workload against every bug in simulation, over several seeds,
-// judged by what the clients saw only, and tells for each workload the bugs that it finds alone or before all others.
+// Measures how often and how soon each workload finds each planted bug, for docs/workloads.md. Runs
+// are simulated, and judged only by what the clients saw.
 //   npm run workloads:finds
-//   npm run workloads:finds -- --seeds 1..8 --workloads register,set --bugs M33,M15 --time-limit 8s --json FILE
-// Bugs are those of workloads/testing/planted-bugs.ts (by `workload: title`, named by their workload) and of mutants/. Without --bugs:
-// the former, and M15, M33 and M50. The figures of docs/workloads.md come from here.
+//   npm run workloads:finds -- --seeds 1..8 --workloads set --bugs M33 --time-limit 8s --json FILE
+// Bugs come from workloads/testing/planted-bugs.ts (named by their workload) and from mutants/. The
+// default is all of the former, plus M15, M33 and M50.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -30,19 +30,19 @@ interface Row {
   readonly workload: string;
   readonly found: number;
   readonly runs: number;
-  /** Medians over all runs, of which one without a violation counts as later than all; null: most had none. */
+  /** Medians over all runs; a miss counts as infinitely late. Null if most runs missed. */
   readonly median_seconds: number | null;
   readonly median_operations: number | null;
 }
 
 interface BugRows {
   readonly bug: string;
-  /** Best first; those that never found it are not here. */
+  /** Best first, without workloads that never found the bug. */
   readonly rows: readonly Row[];
 }
 
 async function play(workload: string, mutant: string, seed: number, timeLimitMs: number): Promise<Found> {
-  // A script knows how long it takes.
+  // Scenarios need a minimum time.
   const limit = workload.startsWith("scenario-") ? Math.max(timeLimitMs, scriptMs) : timeLimitMs;
   const flags = { workload, mutant, seed, on: "simulation", time_limit_ms: limit };
   const { plan, system } = await prepareRun({ flags, file: null }, { toxiproxy: null, baseImage: null });
@@ -57,7 +57,7 @@ async function play(workload: string, mutant: string, seed: number, timeLimitMs:
   return { seconds: at / 1e9, operations: operations.filter(({ callNs }) => callNs <= at).length };
 }
 
-/** What scenario-3 needs. */
+/** The time that scenario-3 needs. */
 const scriptMs = 8_000;
 
 function medianOf(values: readonly number[]): number | null {

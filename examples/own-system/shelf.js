@@ -1,8 +1,9 @@
-// Shelf under test: what Minos must know of it. `npx minos run --system ./examples/own-system/shelf.js --nodes 3 --replication 3`
+// Describes Shelf to Minos. Run it:
+// npx minos run --system ./examples/own-system/shelf.js --nodes 3 --replication 3
 import { request } from "node:http";
 import { fileURLToPath } from "node:url";
 
-/** One client of one node: an operation at a time, and the truth about what became of it. */
+/** A client of one node. It sends one operation at a time and reports an honest outcome. */
 class ShelfClient {
   #address;
   #asked = null;
@@ -66,7 +67,7 @@ export function shelf(reads) {
     peerAddressing: "per-observer",
     ports: { client: 7001, peer: 7002, admin: 7003 },
     stopSignal: "SIGTERM",
-    // The primary never changes, so a node that returns cannot take itself for one that it no longer is.
+    // The primary never changes, so a returning node cannot be a stale primary.
     timing: { electionTimeoutMs: 500, bootTimeoutMs: 10_000, loadAfterReturnMs: 500 },
     crashPatterns: [/Error:/],
     filesToCollect: ["changes.jsonl"],

@@ -1,10 +1,11 @@
-// A client: it talks to one node, carries out one operation at a time, and tells the truth about what became of it.
+// A client of one node. It sends one operation at a time and reports an honest outcome.
 import { request } from "node:http";
 import type { Address, Client, ClientAnswer, ClientHooks, ClientInvocation, JsonValue } from "minos-suite/cluster";
 
 /**
- * Refusals after which the operation was certainly not carried out, and never will be. TODO: your system's own, and only those that it documents
- * as definite. An error code is seldom enough: etcd's gateway answers 503 to writes that took effect.
+ * Errors that guarantee that the operation did not and will not happen.
+ * TODO: list only those that your system documents as definite. A status code is seldom enough:
+ * etcd's gateway answers 503 to writes that took effect.
  */
 const definiteRefusals = [/the first node is away/];
 
@@ -14,8 +15,10 @@ export class ToyClient implements Client {
   constructor(private readonly address: Address) {}
 
   /**
-   * The outcome decides whether verdicts can be believed. `ok`: it was answered. `fail`: it certainly did not happen. `info`: nobody knows, which is
-   * what any other error means, a time-out above all. After `ok` and `fail` this client is asked again; after `info` it is closed and replaced.
+   * Performs one operation. Verdicts are only as reliable as its outcome:
+   * - `ok`: it was answered.
+   * - `fail`: it certainly did not happen.
+   * - `info`: unknown, as after a timeout or any other error. Minos then replaces this client.
    */
   async invoke({ function: name, key, input, timeoutMs }: ClientInvocation, hooks: ClientHooks): Promise<ClientAnswer> {
     let isSent = false;
@@ -28,7 +31,7 @@ export class ToyClient implements Client {
       return { outcome: "ok", output: await this.#ask({ function: name, key, input }, called, () => hooks.returned()) };
     } catch (thrown) {
       const error = (thrown as Error).message;
-      // A read changes nothing, whatever became of it.
+      // A read never changes anything.
       const isCertain = !isSent || name === "get" || definiteRefusals.some((refusal) => refusal.test(error));
       return { outcome: isCertain ? "fail" : "info", error };
     } finally {
@@ -36,7 +39,10 @@ export class ToyClient implements Client {
     }
   }
 
-  /** TODO: say it in your system's own protocol. Call `called` just before the first byte leaves, and `returned` when the answer is there. */
+  /**
+   * TODO: use your system's protocol. Call `called` just before the first byte leaves, and
+   * `returned` when the answer arrives.
+   */
   #ask(operation: JsonValue, called: () => void, returned: () => void): Promise<JsonValue> {
     return new Promise((resolve, reject) => {
       const asked = request({ ...this.address, path: "/", method: "POST", agent: false }, (answer) => {

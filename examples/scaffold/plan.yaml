@@ -1,9 +1,9 @@
-# What clients do and what goes wrong. Every field: docs/plans.md; any flag of `minos run` overrides it.
+# The workload and the faults. docs/plans.md lists all fields; flags of `minos run` override them.
 name: toy
-system: ./system.mts # from where minos is called
+system: ./system.mts # relative to the current folder
 nodes: 3
 replication: 3
-workload: register # reads, writes and compare-and-set of a few keys; `minos run --workload nothing` lists the others
+workload: register # get, put and cas; `minos run --workload nothing` lists the others
 keys: 5
 rate_per_s: 100
 nemesis: gentle # then standard, brutal, or kinds: kill,pause,partition

@@ -1,4 +1,4 @@
-// What Minos must know of your system. Run it: npx minos run --plan plan.yaml
+// Describes your system to Minos. Run it: npx minos run --plan plan.yaml
 import { fileURLToPath } from "node:url";
 import type { Address, NodeStatus, SystemUnderTest } from "minos-suite/cluster";
 import { ToyClient } from "./client.mjs";
@@ -12,8 +12,8 @@ async function status({ host, port }: Address, signal: AbortSignal): Promise<Nod
     nodes: NodeStatus["node"][];
     home: NodeStatus["node"];
   };
-  // `leader` is whom faults that aim at leaders hit. Your system may tell more: a `ballot` (its term or epoch), and how much of its log is decided
-  // (`decidedIndex`, `logHash`). It is held to each word of these, so leave out what it does not have.
+  // Faults that aim at a leader hit `leader`. You may add `ballot` (term or epoch), `decidedIndex`
+  // and `logHash`. Minos checks each of them, so leave out what your system does not have.
   return { node, ready: true, groups: [{ group: 0, members: nodes, leader: home }] };
 }
 
@@ -21,11 +21,11 @@ const system: SystemUnderTest = {
   name: "toy",
   version: "1",
   buildHash: null,
-  // What it claims, and what its clients can do (docs/workloads.md says which workload needs what).
+  // The system's model and functions. docs/workloads.md lists what each workload needs.
   model: "cas-register",
   initialValue: null,
   functions: ["get", "put", "cas"],
-  // Each node is told its own address for each peer. "shared": all use one name, and directed faults are refused.
+  // Each node gets its own address for each peer. With "shared", link faults are refused.
   peerAddressing: "per-observer",
   ports: { client: 7001, peer: 7002, admin: 7003 },
   stopSignal: "SIGTERM",
@@ -35,11 +35,12 @@ const system: SystemUnderTest = {
   wipedNodeMayRejoin: false,
   refuses: (nodes, replication) => (nodes === replication ? null : "all nodes are one group"),
   launch: (context) => ({
-    // TODO: your program. A folder with JavaScript runs as a process or in an image made of it; other kinds:
+    // TODO: your program. A JavaScript folder runs as a process or in a container. Other kinds:
     //   { kind: "executable", path: "/usr/bin/my-server" }                          --on local
     //   { kind: "image", reference: "my/server:1.2", command: ["--serve"] }          --on docker
     program: { kind: "node", directory: fileURLToPath(new URL("server", import.meta.url)), entry: "server.js" },
-    // TODO: how a node learns its name, where to listen, and how *it* must dial each peer (a proxy: that is how links are cut).
+    // TODO: pass the node its name, listen addresses and peer addresses. It must dial exactly these
+    // peers: they are the proxies that cut links.
     args: [JSON.stringify({ ...context, peers: Object.fromEntries(context.peers) })],
     environment: {},
     files: [],

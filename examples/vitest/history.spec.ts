@@ -1,4 +1,4 @@
-// A history that your own code recorded is judged by one line. No cluster is needed.
+// One line judges a history that your own code recorded. It needs no cluster.
 import { checkSet, defineModel, type RecordedOperation } from "minos-suite/checker";
 import type { HistoryChecker } from "minos-suite/vitest";
 import { expect, test } from "vitest";
@@ -19,7 +19,7 @@ test("a read of what was replaced has no place in any order", () => {
   expect([...history, stale]).not.toBeLinearizable("cas-register");
 });
 
-/** What an object of yours does, one call at a time. */
+/** A sequential model of your own object. */
 const ticketOffice = defineModel<number, { draw: { input: null; output: number } }>({
   name: "ticket-office",
   initial: () => 0,

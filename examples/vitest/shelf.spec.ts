@@ -1,5 +1,6 @@
-// A system under test inside vitest: shelf, the small server of ../own-system, which knows nothing of Minos. Each run of the campaign is a
-// test, and `clusterTest` gives a test a cluster of its own. A failing test tells the report, the seed and the line that does it again.
+// Tests shelf, the small server in ../own-system, from vitest. Each run of the campaign is a test,
+// and `clusterTest` gives a test its own cluster. A failing test prints the report, the seed and
+// the command that repeats it.
 import { fileURLToPath } from "node:url";
 import { campaign, clusterTest } from "minos-suite/vitest";
 import { expect } from "vitest";

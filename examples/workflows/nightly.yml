@@ -1,4 +1,4 @@
-# Each night: a campaign in containers, in four parts on four machines, and one summary of all of them.
+# Each night: a campaign in containers, sharded over four machines, with one summary.
 name: minos nightly
 on:
   schedule:
@@ -11,7 +11,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     strategy:
-      # One part's violation says nothing of the others.
+      # A violation in one shard must not cancel the others.
       fail-fast: false
       matrix:
         shard: [1, 2, 3, 4]
@@ -50,7 +50,7 @@ jobs:
       - uses: actions/download-artifact@v4
         with:
           path: parts
-      # A part that is missing is refused: what did not run was not looked at.
+      # `minos merge` fails if a shard is missing.
       - shell: bash
         run: |
           mapfile -d '' -t parts < <(find parts -name 'summary-*-of-4.json' -not -path '*/latest/*' -print0)

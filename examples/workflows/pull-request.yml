@@ -1,4 +1,4 @@
-# Each pull request, in less than five minutes: the regressions, a minute of simulation, one run with real processes.
+# Each pull request, in under five minutes: regressions, a minute of simulation, one local run.
 name: minos
 on: pull_request
 permissions:

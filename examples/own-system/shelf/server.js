@@ -1,6 +1,6 @@
-// Shelf: a key-value server as one finds it in many places. The first node is the primary: it writes each change to its disk before it
-// answers, and sends it to the others. They pass writes on to it, and answer reads from what they have. HTTP everywhere.
-// It has a bug. READS=primary mends it.
+// Shelf: a typical primary-backup key-value server over HTTP. The first node is the primary. It
+// writes each change to disk, answers, and sends the change to the others. They forward writes and
+// answer reads locally. That is a bug, and `reads: "primary"` fixes it.
 import { existsSync, fsyncSync, mkdirSync, openSync, readFileSync, writeSync } from "node:fs";
 import { createServer, request } from "node:http";
 import { join } from "node:path";
@@ -18,7 +18,7 @@ function take(change) {
   values.set(change.key, change.value);
 }
 if (isPrimary && existsSync(path)) {
-  // A last line without its end was never answered for.
+  // An incomplete last line was never acknowledged.
   for (const line of readFileSync(path, "utf8").split("\n").slice(0, -1)) take(JSON.parse(line));
 }
 const file = isPrimary ? openSync(path, "a") : null;
@@ -43,7 +43,7 @@ function perform({ function: name, key: given, input }) {
   return { status: "ok", observed };
 }
 
-/** Resolves to { code, body }; code 0: nobody was there, so nothing was asked. */
+/** Resolves to { code, body }. Code 0: the connection was refused, so nothing was sent. */
 function post(address, url, body) {
   return new Promise((resolve) => {
     const asked = request({ ...address, path: url, method: "POST", timeout: 400, agent: false }, (answer) => {
@@ -68,22 +68,22 @@ function serve({ host, port }, answerTo) {
   }).listen(port, host);
 }
 
-// The primary tells every other node what it has not got yet, and that it is there.
-async function tell(address) {
+// The primary sends each node its missing changes. This is also its heartbeat.
+async function replicate(address) {
   for (let has = 0; ;) {
     const { code, body } = await post(address, "/changes", { from: has, changes: changes.slice(has, has + 1000) });
     if (code === 200) has = JSON.parse(body);
     if (code !== 200 || has >= changes.length) await new Promise((wake) => setTimeout(wake, 50));
   }
 }
-/** The others only say that they are there. */
+/** The others only send heartbeats. */
 async function greet(address) {
   for (;;) {
     await post(address, "/hello", node);
     await new Promise((wake) => setTimeout(wake, 50));
   }
 }
-for (const address of Object.values(peers)) void (isPrimary ? tell(address) : greet(address));
+for (const address of Object.values(peers)) void (isPrimary ? replicate(address) : greet(address));
 
 let heardMs = 0;
 serve(listen.peer, async (url, body) => {

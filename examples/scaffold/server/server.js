@@ -1,4 +1,5 @@
-// A toy, to be replaced by your own system: registers at the first node; the others pass every operation on to it. HTTP with JSON everywhere.
+// A toy server: replace it with your system. The first node holds all registers, and the others
+// forward every operation to it, as JSON over HTTP.
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { createServer, request } from "node:http";
 import { join } from "node:path";
@@ -7,7 +8,7 @@ const { node, nodes, listen, peers, dataDirectory } = JSON.parse(process.argv[2]
 const home = nodes[0];
 mkdirSync(dataDirectory, { recursive: true });
 
-/** Survives kills: written beside and renamed before anything is answered. */
+/** A value that survives kills: it is written to a new file and renamed before any answer. */
 function durable(name, initial) {
   const path = join(dataDirectory, name);
   let value = existsSync(path) ? JSON.parse(readFileSync(path, "utf8")) : initial;
@@ -35,7 +36,7 @@ function perform({ function: name, key: given, input }) {
   return { status: "ok", observed };
 }
 
-/** Resolves to { code, text }; code 0: nobody was there, so nothing was asked. */
+/** Resolves to { code, text }. Code 0: the connection was refused, so nothing was sent. */
 function post(address, path, text) {
   return new Promise((resolve) => {
     const asked = request({ ...address, path, method: "POST", timeout: 400, agent: false }, (answer) => {
@@ -71,7 +72,7 @@ serve(listen.client, async (_, text) => {
 });
 serve(listen.admin, () => ok({ node, nodes, home }));
 
-// Peers say all the time that they are there: a link that carries nothing shows no fault.
+// Peers send heartbeats, because a fault cannot be confirmed on an idle link.
 async function greet(peer) {
   for (;;) {
     await post(peer, "/hello", "");
