@@ -12,12 +12,8 @@ import type { AnyFunctions, DefinedModel, FunctionTable } from "./models/define-
 import type { EngineName } from "./engines/engine.js";
 import { byClock } from "./explain/in-words.js";
 import { splitByKey, validateOperations, type KeyHistory } from "./common/keys.js";
-import {
-  joinKeys,
-  malformedResult,
-  resolveModel,
-  type LinearizabilityResult,
-} from "./linearizability/linearizability.js";
+import { joinKeys, malformedResult, type LinearizabilityResult } from "./linearizability/linearizability.js";
+import { resolveModel } from "./models/index.js";
 import type { AnyModel } from "./common/model.js";
 import { judgeParts } from "./parallel/judge-parts.js";
 
@@ -80,8 +76,6 @@ export interface CheckOptions {
   readonly everyKey?: boolean;
 }
 
-const explainedKeys = 20;
-
 /**
  * Is the history linearizable? `valid` with a linearization of each key, false with an explained core, or "unknown" with the reason:
  * a budget ran out, or the history is no history. Rejects only for an unknown model's name, an aborted signal, what a model of
@@ -119,15 +113,8 @@ export async function check(
   const results = new Map<KeyHistory, LinearizabilityResult>();
   const told = { operationsJudged: 0, violations: 0, configurations: 0 };
   await judgeParts(parts, chosen, {
+    ...options,
     initial: options.initial ?? initialOf(history),
-    budget: options.budget,
-    engine: options.engine,
-    explainMs: options.explainMs,
-    explainKeys: explainedKeys,
-    threads: options.threads,
-    modelModule: options.modelModule,
-    everyKey: options.everyKey ?? false,
-    signal,
     startedMs,
     onVisited: (configurations) => {
       told.configurations += configurations;

@@ -1,10 +1,11 @@
 // Only the verdict: for callers that judge many histories and want an explanation of few, and for benchmarks. `check` and
 // `checkLinearizability` come to the same verdicts and say why.
-import { MalformedHistory, type JsonValue, type Operation } from "../history/index.js";
+import type { JsonValue, Operation } from "../history/index.js";
 import { Budget, BudgetExhausted, type BudgetLimits } from "./common/budget.js";
 import { EngineDoesNotApply, judgeOperations, type EngineName, type Prepared } from "./engines/engine.js";
-import { splitByKey, validateOperations, type KeyHistory } from "./common/keys.js";
-import { indicesOf, linearizationCheck, resolveModel } from "./linearizability/linearizability.js";
+import { refusedOperation, splitByKey, type KeyHistory } from "./common/keys.js";
+import { indicesOf, linearizationCheck } from "./linearizability/linearizability.js";
+import { resolveModel } from "./models/index.js";
 import type { AnyModel } from "./common/model.js";
 import { readOneKey, type OneKey } from "./linearizability/one-key.js";
 import { bytesPerOperation } from "./engines/register/columns.js";
@@ -77,12 +78,8 @@ export function decide(operations: readonly Operation[], model: string | AnyMode
   });
   if (quick !== null && quick !== "done") return decision(false, quick, null);
   if (quick === "done") return decision(reason === null ? true : "unknown", null, reason);
-  try {
-    validateOperations(operations, chosen);
-  } catch (error) {
-    if (error instanceof MalformedHistory) return decision("unknown", null, error.message);
-    throw error;
-  }
+  const malformed = refusedOperation(operations, chosen);
+  if (malformed !== null) return decision("unknown", null, malformed.message);
   // Small keys first: a hard one cannot take their time away.
   const keys = [...splitByKey(operations, chosen.partition)];
   keys.sort((one, other) => one.operations.length - other.operations.length);

@@ -20,7 +20,7 @@ export { formatExplanation } from "./explain/format.js";
 export { formatErrors, type ErrorCount } from "./common/errors.js";
 export { furtherFloorNames, type FurtherFloors } from "./strength/floors.js";
 export * from "./common/judge-input.js";
-export { engineNames } from "./engines/engine.js";
+export { engineNames, type EngineName } from "./engines/engine.js";
 export * from "./common/measure.js";
 export { runnerStrain } from "./strength/runner-lag.js";
 export { readVerdict, strengthOf } from "./read-verdict.js";
@@ -28,7 +28,6 @@ export { judge } from "./judge.js";
 export { refusedOperation } from "./common/keys.js";
 export {
   checkLinearizability,
-  type EngineName,
   type LinearizabilityOptions,
   type LinearizabilityResult,
 } from "./linearizability/linearizability.js";
@@ -72,6 +71,5 @@ export {
 export { grouped } from "./common/values.js";
 export * from "./common/verdict.js";
 export { isAsBad, withChecker } from "./common/worst-first.js";
-export type { CoreClaim } from "./verifier/verifier-core.js";
-export { verifyCore } from "./verifier/verifier-core.js";
+export { verifyCore, type CoreClaim } from "./verifier/verifier-core.js";
 export { registerSpecification, verifyLinearization, type Specification } from "./verifier/verifier.js";

@@ -19,7 +19,8 @@ import { byClock } from "./explain/in-words.js";
 import { faultSpans } from "./common/faults.js";
 import type { JudgedRun, JudgeInput } from "./common/judge-input.js";
 import { countErrors } from "./common/errors.js";
-import { checkLinearizability, resolveModel, type LinearizabilityResult } from "./linearizability/linearizability.js";
+import { checkLinearizability, type LinearizabilityResult } from "./linearizability/linearizability.js";
+import { resolveModel } from "./models/index.js";
 import { notSettled, withoutLosses } from "./checkers/not-settled.js";
 import { isStarved } from "./strength/runner-lag.js";
 import { measureStrength, weaknesses } from "./strength/test-strength.js";
@@ -270,7 +271,6 @@ function endsProperly({ events }: JudgeInput): boolean {
 
 /** Reads of all keys through all nodes come when the system has settled; null where it has not, or nobody knows. */
 function settledSince(events: readonly HistoryEvent[]): number | null {
-  if (events.some((event) => event.type === "runner" && event.what === "not-settled")) return null;
   const reads = events.find((event) => event.type === "phase" && event.phase === "final-read");
   return reads === undefined || reads.type === "header" ? null : reads.time;
 }

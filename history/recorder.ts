@@ -15,6 +15,7 @@ import type {
   RunnerEvent,
 } from "./event.js";
 import type { TimeNs } from "./operation.js";
+import { formatEvent } from "./jsonl.js";
 import type { AppendSink } from "./sink.js";
 
 /** Nanoseconds since the run began, from one monotonic clock; may stand still, must never go back. */
@@ -163,7 +164,7 @@ export class Recorder {
   #append(event: HistoryEvent): void {
     if (this.#events.length >= this.#maxEvents)
       throw new RecorderMisuse(`more than ${this.#maxEvents} events in one run`);
-    this.#sink?.append(`${JSON.stringify(event)}\n`);
+    this.#sink?.append(formatEvent(event));
     if ("time" in event) this.#lastNs = event.time;
     this.#events.push(event);
     for (const listener of this.#listeners) listener(event);

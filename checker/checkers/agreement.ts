@@ -1,7 +1,7 @@
 // Agreement: replicas of one group that decided equally much decided the same.
 import { seconds } from "../explain/moments.js";
 import type { NodeDecisions, StatusSample } from "../common/judge-input.js";
-import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
+import { resultOf, systemViolation, type CheckerResult } from "../common/verdict.js";
 
 interface Seen {
   readonly node: string;
@@ -32,7 +32,7 @@ export function checkAgreement(decisions: readonly NodeDecisions[], statuses: re
       if (decidedIndex !== undefined && hash !== "") look(group, decidedIndex, { node, hash, timeNs });
   for (const { node, group, decisions: log } of decisions)
     for (const { index, hash } of log) look(group, index, { node, hash, timeNs: null });
-  const violations = [...first].map(([group, { index, one, other }]): Violation => {
+  const violations = [...first].map(([group, { index, one, other }]) => {
     const when = [one.timeNs, other.timeNs].filter((time) => time !== null);
     const timeNs = when.length === 0 ? null : Math.max(...when);
     const at = timeNs === null ? "" : ` (seen at ${seconds(timeNs)})`;
@@ -40,15 +40,8 @@ export function checkAgreement(decisions: readonly NodeDecisions[], statuses: re
       one.node === other.node
         ? `node ${one.node} itself gave two`
         : `nodes ${one.node} and ${other.node} have different`;
-    return {
-      class: "replica divergence",
-      checker: "agreement",
-      sentence: `In group ${group}, ${who} logs of the first ${index} decisions: ${one.hash} and ${other.hash}${at}.`,
-      key: null,
-      operations: [],
-      timeNs,
-      fingerprint: "replica divergence/agreement/log",
-    };
+    const sentence = `In group ${group}, ${who} logs of the first ${index} decisions: ${one.hash} and ${other.hash}${at}.`;
+    return systemViolation("replica divergence", "agreement", "log", timeNs, sentence);
   });
   return resultOf("agreement", violations, { compared });
 }

@@ -4,7 +4,7 @@ import type { HistoryEvent, JsonValue, Operation, TimeNs } from "../../history/i
 import type { FaultSpan } from "../common/faults.js";
 import { secondsOf } from "../explain/moments.js";
 import type { JudgeGroup } from "../common/judge-input.js";
-import type { CheckerResult, UnknownReason, Violation } from "../common/verdict.js";
+import { resultOf, type CheckerResult, type UnknownReason, type Violation } from "../common/verdict.js";
 
 export interface AvailabilityInput {
   readonly events: readonly HistoryEvent[];
@@ -35,8 +35,7 @@ export function checkAvailability(input: AvailabilityInput): CheckerResult {
     // Time in which nobody asked says nothing.
     const asked = own.reduce((least, one) => Math.min(least, askedNs(one, events)), Infinity);
     const deadline = (own.length === 0 ? since : Math.max(since, asked)) + boundMs * 1e6;
-    const answered = own.flatMap(({ outcome, returnNs }) => (outcome === "ok" && returnNs !== null ? [returnNs] : []));
-    const first = answered.length === 0 ? null : answered.reduce((least, time) => Math.min(least, time), Infinity);
+    const [first = null] = answersOf(own);
     served.push({ group, after_ms: first === null ? null : Math.round((first - since) / 1e6) });
     if (first !== null && first <= deadline) continue;
     if (first === null && (own.length === 0 || end < deadline)) {
@@ -59,14 +58,7 @@ export function checkAvailability(input: AvailabilityInput): CheckerResult {
       fingerprint: "unavailable/availability/group",
     });
   }
-  const valid = violations.length > 0 ? false : unknown.length > 0 ? "unknown" : true;
-  return {
-    checker: "availability",
-    valid,
-    violations,
-    unknown,
-    details: { quiet_since_ns: since, served, ...gapsOf(input) },
-  };
+  return resultOf("availability", violations, { quiet_since_ns: since, served, ...gapsOf(input) }, unknown);
 }
 
 /** When it was meant to begin: a client that finds no connection calls late, or never. */

@@ -3,7 +3,7 @@
 // ballot's text does not begin with a number, a node must at least never come back to one that it has left.
 import { seconds, secondsOf } from "../explain/moments.js";
 import type { StatusSample } from "../common/judge-input.js";
-import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
+import { resultOf, systemViolation, type CheckerResult, type Violation } from "../common/verdict.js";
 
 interface Reign {
   readonly node: string;
@@ -29,7 +29,8 @@ export function checkBallots(statuses: readonly StatusSample[]): CheckerResult {
   let samples = 0;
   const found = (group: number, what: string, timeNs: number, sentence: string): void => {
     const name = `${what} ${group}`;
-    if (!violations.has(name)) violations.set(name, violationOf(what, timeNs, sentence));
+    if (violations.has(name)) return;
+    violations.set(name, systemViolation("replica divergence", "ballots", what, timeNs, sentence));
   };
   for (const { timeNs, node, incarnation, groups } of statuses)
     for (const { group, leader = null, leads, ballot = "" } of groups) {
@@ -90,16 +91,4 @@ function promise(promises: Map<string, Promised>, who: string, ballot: string): 
   const [was, is] = [before, ballot].map((text) => /^\d+/.exec(text)?.[0]);
   const fell = was !== undefined && is !== undefined && Number(is) < Number(was);
   return fell || known.left.has(ballot) ? before : null;
-}
-
-function violationOf(what: string, timeNs: number, sentence: string): Violation {
-  return {
-    class: "replica divergence",
-    checker: "ballots",
-    sentence,
-    key: null,
-    operations: [],
-    timeNs,
-    fingerprint: `replica divergence/ballots/${what}`,
-  };
 }

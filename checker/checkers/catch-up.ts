@@ -3,7 +3,7 @@
 // takes its majority.
 import { seconds } from "../explain/moments.js";
 import type { JudgeGroup, StatusSample } from "../common/judge-input.js";
-import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
+import { resultOf, systemViolation, type CheckerResult, type Violation } from "../common/verdict.js";
 
 export interface CatchUpInput {
   readonly statuses: readonly StatusSample[];
@@ -55,13 +55,6 @@ function progressOf(
 }
 
 function behind(group: number, node: string, last: Progress, target: number, boundMs: number): Violation {
-  return {
-    class: "unavailable",
-    checker: "catch-up",
-    sentence: `Node ${node} never caught up with group ${group}: at ${seconds(last.timeNs)} it had ${last.decided} decisions, though every fault was healed and the group had ${target} of them ${boundMs} ms before.`,
-    key: null,
-    operations: [],
-    timeNs: last.timeNs,
-    fingerprint: "unavailable/catch-up/replica",
-  };
+  const sentence = `Node ${node} never caught up with group ${group}: at ${seconds(last.timeNs)} it had ${last.decided} decisions, though every fault was healed and the group had ${target} of them ${boundMs} ms before.`;
+  return systemViolation("unavailable", "catch-up", "replica", last.timeNs, sentence);
 }

@@ -2,7 +2,7 @@
 import type { HistoryEvent, JsonValue } from "../../history/index.js";
 import { seconds } from "../explain/moments.js";
 import { fieldOf } from "../common/values.js";
-import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
+import { resultOf, systemViolation, type CheckerResult, type Violation } from "../common/verdict.js";
 
 export function checkCrashes(events: readonly HistoryEvent[]): CheckerResult {
   const violations: Violation[] = [];
@@ -13,15 +13,7 @@ export function checkCrashes(events: readonly HistoryEvent[]): CheckerResult {
       event.what === "exited"
         ? `Node ${event.node} exited at ${seconds(event.time)}${howOf(event.detail)}, and nobody had asked it to.`
         : `Node ${event.node} panicked at ${seconds(event.time)}${lineOf(event.detail)}.`;
-    violations.push({
-      class: "crash",
-      checker: "crash",
-      sentence,
-      key: null,
-      operations: [],
-      timeNs: event.time,
-      fingerprint: `crash/crash/${event.what}`,
-    });
+    violations.push(systemViolation("crash", "crash", event.what, event.time, sentence));
   }
   return resultOf("crash", violations);
 }

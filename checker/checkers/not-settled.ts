@@ -1,17 +1,14 @@
 // A run whose system had not settled when its final reads began. What is missing then was not seen again, and may be there all the same: on a disk
 // whose node is not back, or in a log that nobody has confirmed yet.
 import type { HistoryEvent } from "../../history/index.js";
-import { fieldOf } from "../common/values.js";
-import type { CheckerResult, UnknownReason } from "../common/verdict.js";
+import { fieldOf, listOf } from "../common/values.js";
+import { resultOf, type CheckerResult, type UnknownReason } from "../common/verdict.js";
 
 /** Null: it had settled, as far as the run looked. */
 export function notSettled(events: readonly HistoryEvent[]): UnknownReason | null {
   const event = events.find((one) => one.type === "runner" && one.what === "not-settled");
   if (event?.type !== "runner") return null;
-  const listed = (name: string): readonly string[] => {
-    const value = fieldOf(event.detail, name);
-    return Array.isArray(value) ? value.map(String) : [];
-  };
+  const listed = (name: string): readonly string[] => listOf(fieldOf(event.detail, name)).map(String);
   const missing = [
     ...listed("nodes").map((node) => `${node} answered nothing`),
     ...listed("groups").map((group) => `group ${group} accepted no write`),
@@ -32,6 +29,5 @@ export function withoutLosses(checker: CheckerResult): CheckerResult {
     sentence: `not seen again, but the system had not settled: ${sentence}`,
   }));
   const violations = checker.violations.filter((violation) => !lost.includes(violation));
-  const valid = violations.length > 0 ? false : "unknown";
-  return { ...checker, valid, violations, unknown: [...checker.unknown, ...unknown] };
+  return resultOf(checker.checker, violations, checker.details, [...checker.unknown, ...unknown]);
 }

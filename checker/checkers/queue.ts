@@ -9,7 +9,7 @@ import type { JsonValue, Operation } from "../../history/index.js";
 import { denial, type Claim } from "../explain/claims.js";
 import { inWords, type UntoldViolation } from "../explain/in-words.js";
 import { splitByKey } from "../common/keys.js";
-import { canonical, listOf } from "../common/values.js";
+import { canonical, getOrCreate, listOf } from "../common/values.js";
 import { resultOf, type CheckerResult, type Violation, type ViolationClass } from "../common/verdict.js";
 
 interface Element {
@@ -61,12 +61,8 @@ interface Found {
 function elementsOf(operations: readonly Operation[], initial: JsonValue): readonly Element[] {
   const elements = new Map<string, Element>();
   const of = (value: JsonValue): Element => {
-    const text = canonical(value);
-    const known = elements.get(text);
-    if (known !== undefined) return known;
-    const fresh: Element = { value, acknowledged: null, begunNs: Infinity, denied: null, put: 0, taken: [] };
-    elements.set(text, fresh);
-    return fresh;
+    const fresh = (): Element => ({ value, acknowledged: null, begunNs: Infinity, denied: null, put: 0, taken: [] });
+    return getOrCreate(elements, canonical(value), fresh);
   };
   for (const value of listOf(initial)) {
     const element = of(value);

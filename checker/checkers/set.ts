@@ -10,7 +10,7 @@ import type { JsonValue, Operation } from "../../history/index.js";
 import { denial, type Claim } from "../explain/claims.js";
 import { inWords, type UntoldViolation } from "../explain/in-words.js";
 import { splitByKey } from "../common/keys.js";
-import { canonical, listOf } from "../common/values.js";
+import { canonical, getOrCreate, listOf } from "../common/values.js";
 import { resultOf, type CheckerResult, type Violation, type ViolationClass } from "../common/verdict.js";
 
 interface Element {
@@ -115,12 +115,8 @@ function elementsOf(operations: readonly Operation[], reads: readonly Operation[
   const elements = new Map<string, Element>();
   const removed = new Set<string>();
   const of = (value: JsonValue): Element => {
-    const text = canonical(value);
-    const known = elements.get(text);
-    if (known !== undefined) return known;
-    const fresh: Element = { value, begun: null, denied: null, unknownOnly: false, known: null, shownBy: [] };
-    elements.set(text, fresh);
-    return fresh;
+    const fresh = (): Element => ({ value, begun: null, denied: null, unknownOnly: false, known: null, shownBy: [] });
+    return getOrCreate(elements, canonical(value), fresh);
   };
   const know = (element: Element, timeNs: number, by: Operation): void => {
     if (element.known === null || timeNs < element.known.timeNs) element.known = { timeNs, by };

@@ -34,6 +34,16 @@ export class BudgetExhausted extends Error {
   }
 }
 
+/** Runs a search. Returns null if its budget runs out. */
+export function withinBudget<Result>(search: () => Result): Result | null {
+  try {
+    return search();
+  } catch (error) {
+    if (error instanceof BudgetExhausted) return null;
+    throw error;
+  }
+}
+
 /**
  * Bytes in use by this thread's JavaScript: its heap with what is garbage in it, and what lies outside it, such as typed arrays.
  * Cheap enough to be asked inside a loop, now and then.

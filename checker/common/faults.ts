@@ -1,7 +1,7 @@
 // The faults of a run as intervals. The widest interval of a fault excuses (from request to confirmed healed); the narrowest is
 // evidence (from confirmed on to the request to heal).
 import type { FaultEvent, HistoryEvent, JsonValue, TimeNs } from "../../history/index.js";
-import { fieldOf, grouped } from "./values.js";
+import { fieldOf, grouped, listOf, numberIn } from "./values.js";
 
 export interface FaultSpan {
   readonly fault: number;
@@ -44,7 +44,7 @@ function spanOf(fault: number, stages: readonly FaultEvent[]): FaultSpan {
   const time = (stage: FaultEvent["stage"]) => stages.find((event) => event.stage === stage)?.time ?? null;
   const bad = stages.find(({ stage }) => stage === "void" || stage === "unconfirmed");
   const on = stages.find(({ stage }) => stage === "confirmed-on");
-  const unused = unusedOf((on ?? bad)?.evidence ?? null);
+  const unused = listOf(fieldOf((on ?? bad)?.evidence, "unused_links")).filter((link) => typeof link === "string");
   return {
     fault,
     kind: stages[0]?.kind ?? "unknown",
@@ -77,11 +77,6 @@ function whyOf(evidence: JsonValue): string {
   return Object.entries(late)
     .map(([node, why]) => `${node} was not ready: ${typeof why === "string" ? why : JSON.stringify(why)}`)
     .join("; ");
-}
-
-function unusedOf(evidence: JsonValue): readonly string[] {
-  const unused = fieldOf(evidence, "unused_links");
-  return Array.isArray(unused) ? unused.filter((link) => typeof link === "string") : [];
 }
 
 /** It was aimed at links that nobody used, and at no others: it counts as no fault. */
@@ -121,14 +116,10 @@ function belongTogether(one: FaultSpan, other: FaultSpan): boolean {
 }
 
 function cutOf(link: string, evidence: JsonValue): Cut {
-  const bytes = (name: string): number | null => {
-    const value = fieldOf(evidence, name);
-    return typeof value === "number" ? value : null;
-  };
   return {
     link,
-    offeredBytes: bytes("offered_bytes"),
-    deliveredBytes: bytes("delivered_bytes"),
+    offeredBytes: numberIn(evidence, "offered_bytes"),
+    deliveredBytes: numberIn(evidence, "delivered_bytes"),
     isRefused: fieldOf(evidence, "attempt") === "refused",
   };
 }
@@ -143,9 +134,6 @@ function sumOf(evidence: JsonValue, name: string): number | null {
   const own = fieldOf(evidence, name);
   if (typeof own === "number") return own;
   if (evidence === null || typeof evidence !== "object" || Array.isArray(evidence)) return null;
-  const parts = Object.values(evidence).flatMap((part: JsonValue) => {
-    const value = fieldOf(part, name);
-    return typeof value === "number" ? [value] : [];
-  });
+  const parts = Object.values(evidence).flatMap((part: JsonValue) => numberIn(part, name) ?? []);
   return parts.length === 0 ? null : parts.reduce((sum, value) => sum + value, 0);
 }

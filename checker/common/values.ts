@@ -1,7 +1,13 @@
 // JSON values compared by content, whatever the order of an object's fields.
-import type { JsonValue } from "../../history/index.js";
+import { fieldOf, type JsonValue } from "../../history/index.js";
 
-export { fieldOf } from "../../history/index.js";
+export { fieldOf };
+
+/** An object's field if it is a number, otherwise null. */
+export function numberIn(object: JsonValue, name: string): number | null {
+  const value = fieldOf(object, name);
+  return typeof value === "number" ? value : null;
+}
 
 /** Equal texts for equal values. */
 export function canonical(value: JsonValue): string {
@@ -35,7 +41,13 @@ export function addTo<Name, Item>(lists: Map<Name, Item[]>, name: Name, item: It
   else list.push(item);
 }
 
+export function getOrCreate<Name, Item>(items: Map<Name, Item>, name: Name, create: () => Item): Item {
+  let item = items.get(name);
+  if (item === undefined) items.set(name, (item = create()));
+  return item;
+}
+
 /** The items of a list; none of anything else. */
-export function listOf(value: JsonValue): readonly JsonValue[] {
+export function listOf(value: JsonValue | undefined): readonly JsonValue[] {
   return Array.isArray(value) ? (value as readonly JsonValue[]) : [];
 }

@@ -112,6 +112,18 @@ export interface Violation {
   readonly fingerprint: string;
 }
 
+/** A violation by a node or a group, which involves no key and no operations. */
+export function systemViolation(
+  name: ViolationClass,
+  checker: string,
+  shape: string,
+  timeNs: number | null,
+  sentence: string,
+): Violation {
+  const fingerprint = `${name}/${checker}/${shape}`;
+  return { class: name, checker, sentence, key: null, operations: [], timeNs, fingerprint };
+}
+
 /** Why a verdict is unknown, as a machine-readable code and a sentence. */
 export interface UnknownReason {
   readonly code:
@@ -160,9 +172,14 @@ export interface CheckerResult {
 }
 
 /** Valid unless it found a violation. `details`: figures for people. */
-export function resultOf(checker: string, violations: readonly Violation[], details?: JsonValue): CheckerResult {
-  const valid = violations.length === 0;
-  return { checker, valid, violations, unknown: [], ...(details === undefined ? {} : { details }) };
+export function resultOf(
+  checker: string,
+  violations: readonly Violation[],
+  details?: JsonValue,
+  unknown: readonly UnknownReason[] = [],
+): CheckerResult {
+  const valid = violations.length > 0 ? false : unknown.length > 0 ? "unknown" : true;
+  return { checker, valid, violations, unknown, ...(details === undefined ? {} : { details }) };
 }
 
 /** Of `verdict.json`; `read-verdict.ts` reads earlier versions. */

@@ -11,7 +11,7 @@ import { findOverwritten } from "./register/overwritten.js";
 import { searchRegister } from "./register/sweep.js";
 import { timelineOf } from "./register/timeline.js";
 import { withScratch, type Scratch } from "../common/scratch.js";
-import { searchWingGong } from "./general-search/index.js";
+import { searchWingGong } from "./general-search/wing-gong.js";
 
 /**
  * `no-search` judges registers whose written values are distinct, and texts that can be taken apart; `configuration-sets` every

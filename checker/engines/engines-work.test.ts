@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { createRandom, type JsonValue, type Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
 import { judgeOperations, type EngineName } from "./engine.js";
-import { resolveModel } from "../linearizability/linearizability.js";
+import { resolveModel } from "../models/index.js";
 import { anyModel } from "../common/model.js";
 import { casRegister } from "../models/index.js";
 import { cas, failedCas, get, operation, operations, put } from "../testing/builders.js";

@@ -9,11 +9,10 @@ import { canonical, fieldOf } from "../common/values.js";
 import type { ViolationClass } from "../common/verdict.js";
 import { denial, type Claim } from "./claims.js";
 import { repeatedWrite, seenLater } from "./likelihood.js";
+import type { ExplainInput } from "./explain-register.js";
 import type { RegisterFacts } from "./register-facts.js";
 
-export interface Evidence {
-  /** All operations of the key, failed ones too. */
-  readonly operations: readonly Operation[];
+export interface Evidence extends Pick<ExplainInput, "operations" | "attemptsOf" | "leaderChangesNs" | "settledNs"> {
   readonly facts: RegisterFacts;
   /** Of all operations of the key, where `facts` are of those only that the system itself puts in order; for what was seen later. */
   readonly allFacts: RegisterFacts;
@@ -25,12 +24,6 @@ export interface Evidence {
   readonly values: readonly string[];
   /** Text of the value that an operation writes or would have written, or null. */
   readonly wouldWrite: (operation: Operation) => string | null;
-  /** Attempts that the client made, where known. */
-  readonly attemptsOf: (operation: Operation) => number | null;
-  /** When leaders changed, where that is known. */
-  readonly leaderChangesNs: readonly number[];
-  /** From when on reads show the state, for the system had settled; null: it is not known to have. */
-  readonly settledNs: number | null;
   /** Whether the witness, had it begun earlier, would have been right. */
   readonly wasRightEarlier: () => boolean;
 }

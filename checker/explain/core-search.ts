@@ -8,7 +8,7 @@
 // placement needs to remember, besides what is placed and the value, only that latest call; the smaller the better. What may happen
 // any number of times matters only by the moments at which some operation of its kind may, which are a few disjoint intervals.
 import { countWhile } from "../../history/index.js";
-import { Budget, BudgetExhausted } from "../common/budget.js";
+import { Budget, withinBudget } from "../common/budget.js";
 import { addTo } from "../common/values.js";
 import { isWrite, lookedAt, type RegisterOperation } from "../engines/register/normalise.js";
 
@@ -100,12 +100,7 @@ export function isInconsistentCore(
   configurations: number,
 ): boolean {
   const budget = new Budget({ configurations, timeMs: 2_000 });
-  try {
-    return !new Placement(core, surroundings.movesAround(core, context), budget).explains();
-  } catch (error) {
-    if (error instanceof BudgetExhausted) return false;
-    throw error;
-  }
+  return withinBudget(() => new Placement(core, surroundings.movesAround(core, context), budget).explains()) === false;
 }
 
 /** What has been placed: all answered operations before `from`, in order of call, and those in `ahead`; and `used` of the unknown. */

@@ -1,27 +1,17 @@
 // What a violation's explanation adds to its core and sentence.
-import type { JsonValue, Operation } from "../../history/index.js";
-import type { AnyModel } from "../common/model.js";
 import type { Contradiction } from "../engines/register/columns.js";
 import type { NormalisedRegister } from "../engines/register/normalise.js";
 import type { Explanation, Violation } from "../common/verdict.js";
 import { judgeWeaker } from "../weaker/judge-weaker.js";
 import { legendOf } from "./in-words.js";
-import { partialLinearizations } from "./partials.js";
+import { partialLinearizations, type ViolatedKey } from "./partials.js";
 import { stalenessOf } from "./staleness.js";
 
 /** Below so much time for explaining there is none for details. */
 const leastTimeMs = 1_000;
 const maxLegend = 200;
 
-export interface DetailsInput {
-  readonly model: AnyModel;
-  readonly initial: JsonValue;
-  /** All of the key. */
-  readonly operations: readonly Operation[];
-  /** The same as clients asked them. */
-  readonly asked: readonly Operation[];
-  /** For explaining the violation, of which this takes a part. */
-  readonly timeMs: number;
+export interface DetailsInput extends ViolatedKey {
   /** The operations of a register; null: it is another model. */
   readonly normal: NormalisedRegister | Contradiction | null;
 }
@@ -32,16 +22,7 @@ export function withDetails(violation: Violation, input: DetailsInput): Violatio
   if (timeMs < leastTimeMs || culprit === undefined || timeNs === null) return violation;
   const core = violation.operations;
   const weaker = judgeWeaker(model, operations, initial, timeMs / 10, normal);
-  const partials = partialLinearizations({
-    model,
-    initial,
-    operations,
-    asked,
-    core,
-    culprit,
-    timeNs,
-    timeMs: timeMs / 10,
-  });
+  const partials = partialLinearizations({ ...input, core, culprit, timeNs, timeMs: timeMs / 10 });
   const named = new Set([
     ...core,
     culprit,

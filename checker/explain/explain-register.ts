@@ -79,7 +79,7 @@ function explainPart(
   { focus, known }: Part,
   time: ExplainingTime,
 ): UntoldViolation | null {
-  const { operations, attemptsOf, leaderChangesNs, settledNs, log } = input;
+  const { operations, log } = input;
   const first = firstContradiction(focus, known, () => time.oneSearch());
   if (first === null) return null;
   const { operation: last, trouble } = first;
@@ -87,16 +87,13 @@ function explainPart(
   const core = few ?? allOf(operations);
   const witness = witnessOf(last, core, focus.operations);
   const evidence: Evidence = {
-    operations,
+    ...input,
     facts: focus.operations === allFacts.normal ? allFacts : new RegisterFacts(focus.operations, operations),
     allFacts,
     witness,
     core: core.positions,
     values: focus.values,
     wouldWrite,
-    attemptsOf,
-    leaderChangesNs,
-    settledNs,
     wasRightEarlier: () => few !== null && wasRightEarlier(witness, few, focus.operations),
   };
   const logEvidence: LogEvidence = log === null ? { kind: "silent" } : logEvidenceOf(log, operations, input.initial);

@@ -33,12 +33,7 @@ export function legendOf(
   clock: Clock = "times",
 ): readonly { readonly operation: number; readonly text: string }[] {
   const named = operations.filter(({ index }) => indices.has(index));
-  let texts: readonly string[] = [];
-  withMoments((moments) => {
-    texts = named.map((operation) => line(operation, moments));
-    return "";
-  }, clock);
-  return named.map(({ index }, at) => ({ operation: index, text: texts[at] ?? "" }));
+  return withMoments((moments) => named.map((one) => ({ operation: one.index, text: line(one, moments) })), clock);
 }
 
 /** The same result with its moments told as those of the history's clock. */

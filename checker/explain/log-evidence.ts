@@ -79,11 +79,9 @@ export function missingWrites(
   operations: readonly Operation[],
   beforeNs = Number.POSITIVE_INFINITY,
 ): readonly MissingWrites[] {
-  const logged = grouped(log, ({ function: name, input }) => textOf(name, input));
-  const acknowledged = grouped(
-    operations.filter((one) => isAcknowledgedWrite(one) && one.returnNs !== null && one.returnNs < beforeNs),
-    ({ function: name, input }) => textOf(name, input),
-  );
+  const logged = grouped(log, requestOf);
+  const early = operations.filter((one) => isAcknowledgedWrite(one) && (one.returnNs ?? Infinity) < beforeNs);
+  const acknowledged = grouped(early, requestOf);
   return [...acknowledged].flatMap(([text, among]) => {
     const lacking = among.length - count(logged.get(text) ?? []);
     return lacking > 0 ? [{ lacking, among }] : [];
@@ -96,8 +94,8 @@ export function missingWrites(
  * log that is told ends before. Of n requests that read alike in the log, one was asked for no earlier than the n-th in the history.
  */
 export function toldUntilNs(log: readonly LoggedCommand[], operations: readonly Operation[]): number {
-  const alike = grouped(operations, ({ function: name, input }) => textOf(name, input));
-  const logged = grouped(log, ({ function: name, input }) => textOf(name, input));
+  const alike = grouped(operations, requestOf);
+  const logged = grouped(log, requestOf);
   let untilNs = Number.NEGATIVE_INFINITY;
   for (const [text, commands] of logged) {
     const calls = (alike.get(text) ?? []).map(({ callNs }) => callNs).toSorted((one, other) => one - other);
@@ -119,7 +117,7 @@ function count(commands: readonly LoggedCommand[]): number {
   return new Set(commands.map(({ id }) => id)).size;
 }
 
-function textOf(name: string, input: JsonValue): string {
+function requestOf({ function: name, input }: Pick<Operation, "function" | "input">): string {
   return `${name} ${canonical(input)}`;
 }
 
@@ -134,7 +132,7 @@ function replay(log: readonly LoggedCommand[], initial: JsonValue, again: boolea
   for (const { id, function: name, input } of log) {
     if (!again && seen.has(id)) continue;
     seen.add(id);
-    const text = textOf(name, input);
+    const text = requestOf({ function: name, input });
     const met = answers.get(text) ?? new Map<string, number>();
     answers.set(text, met);
     const was = canonical(state);
@@ -149,8 +147,7 @@ function replay(log: readonly LoggedCommand[], initial: JsonValue, again: boolea
 /** How many answers the log does not account for, each state met answering one operation at most. */
 function unexplained(operations: readonly Operation[], answers: Answers): number {
   let count = 0;
-  const alike = grouped(operations, ({ function: name, input }) => textOf(name, input));
-  for (const [text, group] of alike) {
+  for (const [text, group] of grouped(operations, requestOf)) {
     const left = new Map(answers.get(text));
     for (const operation of group) {
       const said = stateSaid(operation);

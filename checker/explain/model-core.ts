@@ -1,7 +1,7 @@
 // The core of an inconsistent history of any model: few operations that contradict each other, whatever the others did.
 import type { Operation } from "../../history/index.js";
-import { Budget, BudgetExhausted } from "../common/budget.js";
-import { searchWingGong } from "../engines/general-search/index.js";
+import { Budget, withinBudget } from "../common/budget.js";
+import { searchWingGong } from "../engines/general-search/wing-gong.js";
 import type { Model } from "../common/model.js";
 import { minimise, type Core } from "./minimise.js";
 
@@ -31,13 +31,10 @@ export function judgeCore<State>(
   isInside: (operation: Operation) => boolean,
 ): "consistent" | "inconsistent" | "unknown" {
   const weaker = operations.flatMap((operation) => (isInside(operation) ? [operation] : blindOf(model, operation)));
-  try {
-    const budget = new Budget({ configurations: 20_000, timeMs: 200 });
-    return searchWingGong(model, initial, weaker, budget).valid ? "consistent" : "inconsistent";
-  } catch (error) {
-    if (error instanceof BudgetExhausted) return "unknown";
-    throw error;
-  }
+  const budget = new Budget({ configurations: 20_000, timeMs: 200 });
+  const answer = withinBudget(() => searchWingGong(model, initial, weaker, budget));
+  if (answer === null) return "unknown";
+  return answer.valid ? "consistent" : "inconsistent";
 }
 
 /** An operation whose answer is forgotten; none where it can only have looked. */

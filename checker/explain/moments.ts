@@ -18,7 +18,7 @@ export interface Moments {
 }
 
 /** Writes a text that tells of moments. It is written twice: the first time shows which moments it tells of. */
-export function withMoments(write: (moments: Moments) => string, clock: Clock = "times"): string {
+export function withMoments<Text>(write: (moments: Moments) => Text, clock: Clock = "times"): Text {
   if (clock === "lines") return write(momentsOf("on", (line) => `line ${line}`));
   if (clock === "events") return write(momentsOf("at", (event) => `event ${event}`));
   const told = new Set<number>();

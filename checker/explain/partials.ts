@@ -1,26 +1,30 @@
 // What was known when a violation became certain can be put in order but for one operation of the core: which orders are these, and
 // why does the one have no place in them?
 import type { JsonValue, Operation } from "../../history/index.js";
-import { Budget, BudgetExhausted } from "../common/budget.js";
+import { Budget, withinBudget } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
 import { judgeOperations } from "../engines/engine.js";
 import type { AnyModel, Model } from "../common/model.js";
 import type { PartialLinearization } from "../common/verdict.js";
 import { subject } from "./sentence.js";
 
-export interface PartialsInput {
+export interface ViolatedKey {
   readonly model: AnyModel;
   readonly initial: JsonValue;
-  /** All of the key. */
+  /** All operations on the key, as they were judged. */
   readonly operations: readonly Operation[];
-  /** The same as clients asked them. */
+  /** The same operations as the clients sent them. */
   readonly asked: readonly Operation[];
+  /** The time limit for explaining. */
+  readonly timeMs: number;
+}
+
+export interface PartialsInput extends ViolatedKey {
   /** Operation.index. */
   readonly core: readonly number[];
   readonly culprit: number;
   /** When the violation became certain. */
   readonly timeNs: number;
-  readonly timeMs: number;
 }
 
 const maxPartials = 4;
@@ -113,14 +117,9 @@ class Partials<State> {
 
   #orderOf(operations: readonly Operation[], initial: JsonValue): readonly Operation[] | null {
     this.#judged += operations.length;
-    try {
-      const budget = new Budget({ timeMs: Math.max(1, this.#deadline - performance.now()), configurations: 100_000 });
-      const { answer } = judgeOperations(operations, this.input.model, initial, budget);
-      return answer.valid ? Array.from(answer.order).flatMap((position) => operations[position] ?? []) : null;
-    } catch (error) {
-      if (error instanceof BudgetExhausted) return null;
-      throw error;
-    }
+    const budget = new Budget({ timeMs: Math.max(1, this.#deadline - performance.now()), configurations: 100_000 });
+    const answer = withinBudget(() => judgeOperations(operations, this.input.model, initial, budget).answer);
+    return answer?.valid === true ? Array.from(answer.order).flatMap((position) => operations[position] ?? []) : null;
   }
 }
 

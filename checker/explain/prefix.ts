@@ -1,6 +1,6 @@
 // When did it become certain? The earliest return after which what was seen so far has no linearization.
-import type { Budget } from "../common/budget.js";
-import { BudgetExhausted } from "../common/budget.js";
+import { countWhile } from "../../history/index.js";
+import { withinBudget, type Budget } from "../common/budget.js";
 import type { EngineAnswer } from "../engines/engine.js";
 import { judgeWithoutSearch } from "../engines/no-search/index.js";
 import { bytesPerOperation, emptyColumns, kindNames } from "../engines/register/columns.js";
@@ -33,17 +33,14 @@ function knownAt(operations: readonly RegisterOperation[], time: number): Regist
 
 /** Null when it was not found inconsistent; a budget that runs out counts as that. */
 export function troubleWith(normal: NormalisedRegister, budget: Budget): Trouble | null {
-  try {
+  return withinBudget(() => {
     const quick = withoutSearch(normal, budget);
     if (quick !== "search") return quick;
     const tight = tighten(normal);
     if (!("values" in tight)) return { stuck: tight.operations.at(-1) ?? -1, conflict: [] };
     const answer = searchRegister(tight, budget);
     return answer.valid ? null : { stuck: answer.stuck ?? -1, conflict: [] };
-  } catch (error) {
-    if (error instanceof BudgetExhausted) return null;
-    throw error;
-  }
+  });
 }
 
 function withoutSearch({ operations, values }: NormalisedRegister, budget: Budget): Trouble | null | "search" {
@@ -150,11 +147,6 @@ function firstByGalloping(
     }
     high = probe;
   }
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (isBad(middle)) high = middle;
-    else low = middle + 1;
-  }
-  const operation = returns[low];
+  const operation = returns[low + countWhile(high - low, (offset) => !isBad(low + offset))];
   return operation === undefined || trouble === null ? null : { operation, trouble };
 }

@@ -1,6 +1,7 @@
 // What can be shown of one register's history without a search: by when an operation surely took effect, and which values can have been
 // there. Answers are believed; what nobody answered may have happened at any time from its call on, once.
 import type { Operation } from "../../history/index.js";
+import { getOrCreate } from "../common/values.js";
 import { isWrite, lookedAt, type RegisterOperation } from "../engines/register/normalise.js";
 import { statusIn } from "../engines/register/fields.js";
 
@@ -53,9 +54,7 @@ export class RegisterFacts {
   }
 
   #of(value: number): Sightings {
-    let known = this.#sightings.get(value);
-    if (known === undefined) this.#sightings.set(value, (known = { writers: [], observers: [] }));
-    return known;
+    return getOrCreate(this.#sightings, value, () => ({ writers: [], observers: [] }));
   }
 
   /** Those that had begun by a time, in order of call. */

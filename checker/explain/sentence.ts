@@ -47,12 +47,7 @@ function answered(operation: Operation, moments: Moments): string {
 
 /** The same, of operations that one sentence names: with enough digits to tell their times apart. */
 export function answers(...operations: readonly Operation[]): readonly string[] {
-  let told: readonly string[] = [];
-  withMoments((moments) => {
-    told = operations.map((operation) => answered(operation, moments));
-    return "";
-  });
-  return told;
+  return withMoments((moments) => operations.map((operation) => answered(operation, moments)));
 }
 
 /** What an operation did and when, for a list. */
@@ -73,14 +68,11 @@ export interface Told {
 /** A sentence made of these claims. `operations`: at least those that they name; `clock`: what the history's times are. */
 export function tell(claims: readonly Claim[], operations: readonly Operation[], clock: Clock = "times"): Told {
   const byIndex = new Map(operations.map((operation) => [operation.index, operation]));
-  let named: readonly number[] = [];
-  const sentence = withMoments((moments) => {
+  return withMoments((moments) => {
     const speaker = new Speaker(byIndex, moments);
-    const text = `${claims.map((claim) => speaker.say(claim)).join("")}.`;
-    named = [...speaker.named];
-    return text;
+    const sentence = `${claims.map((claim) => speaker.say(claim)).join("")}.`;
+    return { sentence, named: [...speaker.named] };
   }, clock);
-  return { sentence, named };
 }
 
 class Speaker {

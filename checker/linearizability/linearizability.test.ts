@@ -5,7 +5,8 @@ import type { JsonValue, Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
 import { EngineDoesNotApply, judgeOperations } from "../engines/engine.js";
-import { checkLinearizability, requireLinearization, resolveModel } from "./linearizability.js";
+import { checkLinearizability, linearizationCheck } from "./linearizability.js";
+import { resolveModel } from "../models/index.js";
 import { anyModel } from "../common/model.js";
 import { cas, get, operation, operations, put } from "../testing/builders.js";
 
@@ -145,14 +146,14 @@ describe("an answer that does not stand up", () => {
   const counter = operations((index) => operation(index, "add", 2, null, 0, 1), get(2, 2, 3));
 
   test("is thrown, naming the key, for a register and for any other model", () => {
-    expect(() => requireLinearization(key, resolveModel("cas-register"), null, [0, 1])).not.toThrow();
-    expect(() => requireLinearization(key, resolveModel("cas-register"), null, [1, 0])).toThrow(
+    expect(() => linearizationCheck(resolveModel("cas-register"), null)(key, [0, 1])).not.toThrow();
+    expect(() => linearizationCheck(resolveModel("cas-register"), null)(key, [1, 0])).toThrow(
       /^the linearization of key "k" does not stand up to the verifier: ./,
     );
     const other = { key: "c", operations: counter };
-    expect(() => requireLinearization(other, resolveModel("counter"), 0, [0, 1])).not.toThrow();
-    expect(() => requireLinearization(other, resolveModel("counter"), 0, [1, 0])).toThrow(CertificateMismatch);
-    expect(() => requireLinearization(other, resolveModel("counter"), 0, [0])).toThrow(CertificateMismatch);
+    expect(() => linearizationCheck(resolveModel("counter"), 0)(other, [0, 1])).not.toThrow();
+    expect(() => linearizationCheck(resolveModel("counter"), 0)(other, [1, 0])).toThrow(CertificateMismatch);
+    expect(() => linearizationCheck(resolveModel("counter"), 0)(other, [0])).toThrow(CertificateMismatch);
   });
 
   /** Refuses every get until it was asked so often, and none afterwards, or the other way round. */

@@ -1,6 +1,6 @@
 // Linearizability, key by key: validate, drop what says nothing, search, explain, and have the answer re-checked by the verifier.
-import { MalformedHistory, type JsonValue, type Operation } from "../../history/index.js";
-import { Budget, BudgetExhausted, type BudgetLimits, type BudgetWatch } from "../common/budget.js";
+import type { JsonValue, Operation } from "../../history/index.js";
+import { Budget, BudgetExhausted, withinBudget, type BudgetLimits, type BudgetWatch } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
 import {
   EngineDoesNotApply,
@@ -12,10 +12,9 @@ import {
 } from "../engines/engine.js";
 import { explainViolation } from "../explain/explain-violation.js";
 import type { LoggedCommand } from "../common/judge-input.js";
-import { splitByKey, validateOperations, type KeyHistory } from "../common/keys.js";
+import { refusedOperation, splitByKey, type KeyHistory } from "../common/keys.js";
 import type { AnyModel, Model } from "../common/model.js";
-import { casRegister } from "../models/index.js";
-import { resolveModel } from "../models/resolve-model.js";
+import { casRegister, resolveModel } from "../models/index.js";
 import { readOneKey, type OneKey } from "./one-key.js";
 import { bytesPerOperation } from "../engines/register/columns.js";
 import { withScratch } from "../common/scratch.js";
@@ -30,9 +29,6 @@ import {
   type Violation,
 } from "../common/verdict.js";
 import { show } from "../common/values.js";
-
-export type { EngineName } from "../engines/engine.js";
-export { resolveModel } from "../models/resolve-model.js";
 
 export interface LinearizabilityOptions {
   readonly initial: JsonValue;
@@ -81,12 +77,8 @@ export function checkLinearizability(
     return judgeKey({ key: one.key, operations }, chosen, options, budget, explain, { ...one, scratch });
   });
   if (quick !== null) return quick;
-  try {
-    validateOperations(operations, chosen);
-  } catch (error) {
-    if (!(error instanceof MalformedHistory)) throw error;
-    return malformedResult(error);
-  }
+  const malformed = refusedOperation(operations, chosen);
+  if (malformed !== null) return malformedResult(malformed);
   const budget = new Budget(options.budget, undefined, undefined, options.watch);
   const judged = new Map<KeyHistory, LinearizabilityResult>();
   const split = splitByKey(operations, chosen.partition);
@@ -159,8 +151,8 @@ function judgeKey(
     const { answer } = judgeOperations(operations, model, options.initial, spent, asked, onEngine, prepared);
     if (answer.valid) {
       const order = indicesOf(answer.order, operations, prepared);
-      requireLinearization(history, model, options.initial, order);
-      if (history !== given) requireLinearization(given, givenModel, options.initial, order);
+      linearizationCheck(model, options.initial)(history, order);
+      if (history !== given) linearizationCheck(givenModel, options.initial)(given, order);
       return result(order, null);
     }
     const timeMs = explain ? (options.explainMs ?? 5_000) : 300;
@@ -206,13 +198,10 @@ function explainLoosely(
 ): Violation | null {
   const operations = model.inRegisterWords?.(asked, true) ?? null;
   if (operations === null) return null;
-  try {
+  return withinBudget(() => {
     const { answer } = judgeOperations(operations, casRegister, options.initial, new Budget({ timeMs }));
     return answer.valid ? null : explainKey({ key, operations }, asked, casRegister, options, answer, timeMs);
-  } catch (error) {
-    if (error instanceof BudgetExhausted) return null;
-    throw error;
-  }
+  });
 }
 
 /** Why a key could not be judged. Throws what says that the checker is broken. */
@@ -227,15 +216,6 @@ function whyUnknown(error: unknown, { key, operations }: KeyHistory, budget: Bud
     return { code: "interrupted", sentence: `key ${show(key)}: ${error.sentence} ${howFar}` };
   const sentence = `key ${show(key)}: the ${error.budget} budget ran out (${error.sentence}) ${howFar}`;
   return { code: "budget", sentence };
-}
-
-export function requireLinearization(
-  history: KeyHistory,
-  model: AnyModel,
-  initial: JsonValue,
-  order: readonly number[] | Int32Array | Float64Array,
-): void {
-  linearizationCheck(model, initial)(history, order);
 }
 
 /** The verifier made ready for any number of keys. Throws CertificateMismatch. */
@@ -280,22 +260,13 @@ function explainKey(
   const { initial, attemptsOf = () => null, leaderChangesNs = [], settledNs = null, logOnKey = () => null } = options;
   const input = { key, initial, operations, attemptsOf, leaderChangesNs, settledNs, log: logOnKey(key), timeMs };
   const violation = explainViolation(model, input, found, asked);
-  const claim = (violation: Violation) => ({
-    operations: violation.operations,
-    context: violation.certificate?.context ?? ("own-window" as const),
-  });
-  if (model.register)
-    return withVerdictOf(violation, verifyCore(registerSpecification(initial), operations, claim(violation)));
-  return withVerdictOf(
-    violation,
-    model.open((opened) => verifyCore(specificationOf(opened, initial), operations, claim(violation), 300_000)),
-  );
-}
-
-/** A core that the verifier can explain away is no proof: something is broken, and the verdict must not stand on it. */
-function withVerdictOf(violation: Violation, checked: "inconsistent" | "consistent" | "undecided"): Violation {
   const { certificate } = violation;
   if (certificate === undefined) return violation;
+  const claim = { operations: violation.operations, context: certificate.context };
+  const checked = model.register
+    ? verifyCore(registerSpecification(initial), operations, claim)
+    : model.open((opened) => verifyCore(specificationOf(opened, initial), operations, claim, 300_000));
+  // If the verifier finds the core consistent, Minos is broken and must not give a verdict.
   if (checked === "consistent")
     throw new CertificateMismatch(`the core of a violation does not stand up to the verifier: ${violation.sentence}`);
   return { ...violation, certificate: { ...certificate, verified: checked === "inconsistent" } };

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import type { Operation } from "../../history/index.js";
 import { anyModel } from "../common/model.js";
 import { readOneKey } from "./one-key.js";
-import { resolveModel } from "./linearizability.js";
+import { resolveModel } from "../models/index.js";
 import { withScratch } from "../common/scratch.js";
 import { get, operation, operations, put } from "../testing/builders.js";
 

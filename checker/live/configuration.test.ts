@@ -1,6 +1,6 @@
 // Which configuration of the live sweep makes which superfluous: one case for each thing that may differ between two.
 import { describe, expect, test } from "vitest";
-import { addUsed, countUsed, Frontier, useOne, type Configuration } from "./configuration.js";
+import { addUsed, countUsed, Frontier, type Configuration } from "./configuration.js";
 
 function configuration(changes: Partial<Configuration<string>> = {}): Configuration<string> {
   return { state: "a", identity: "a", done: [0], free: [0], used: [], owing: false, superseded: false, ...changes };
@@ -92,6 +92,5 @@ test.each<readonly [readonly number[], number, number, readonly number[]]>([
   [[2, 3, 6, 2], 4, 5, [2, 3, 4, 5, 6, 2]],
 ])("of %j used up, %i changed by %i makes %j", (used, kind, change, sum) => {
   expect(addUsed(used, kind, change)).toEqual(sum);
-  if (change === 1) expect(useOne(used, kind)).toEqual(sum);
   expect(countUsed(sum, kind) - countUsed(used, kind)).toBe(change);
 });

@@ -108,11 +108,6 @@ export function countUsed(used: readonly number[], kind: number): number {
   return 0;
 }
 
-/** With one more of a kind used up. */
-export function useOne(used: readonly number[], kind: number): readonly number[] {
-  return addUsed(used, kind, 1);
-}
-
 /** With some more, or fewer, of a kind used up. */
 export function addUsed(used: readonly number[], kind: number, change: number): readonly number[] {
   const sum: number[] = [];

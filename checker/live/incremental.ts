@@ -10,7 +10,7 @@
 import type { CompleteEvent, HistoryEvent, InvokeEvent, JsonValue, Operation } from "../../history/index.js";
 import { heapInUse, heapLimitFor } from "../common/budget.js";
 import { secondsOf } from "../explain/moments.js";
-import { resolveModel } from "../models/resolve-model.js";
+import { resolveModel } from "../models/index.js";
 import { EngineGaveUp } from "./engine.js";
 import { ModelKey, RegisterKey, type LiveKey } from "./live-key.js";
 import { LiveOperation, valueKey, type ValueKey } from "./operation.js";

@@ -18,7 +18,6 @@ export type KeyStatus =
 const valid: KeyStatus = { kind: "valid" };
 
 export abstract class LiveKey {
-  readonly key: JsonValue;
   #status: KeyStatus = valid;
   /** Each operation stands here twice, for its call and for its return. */
   #queue: LiveOperation[] = [];
@@ -27,9 +26,7 @@ export abstract class LiveKey {
   /** Those that waited when it was given up. */
   #leftWaiting = 0;
 
-  constructor(key: JsonValue) {
-    this.key = key;
-  }
+  constructor(readonly key: JsonValue) {}
 
   get status(): KeyStatus {
     return this.#status;

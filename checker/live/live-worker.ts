@@ -19,11 +19,7 @@ function report(timeNs: number): void {
 
 port.on("message", (message: ToLiveWorker) => {
   if (message.kind === "end") {
-    port.postMessage({
-      kind: "ended",
-      verdict: checker.end(),
-      progress: checker.progress,
-    } satisfies FromLiveWorker);
+    port.postMessage({ kind: "ended", verdict: checker.end() } satisfies FromLiveWorker);
     port.close();
     return;
   }

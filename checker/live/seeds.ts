@@ -4,6 +4,7 @@
 // with a return lies before it as a whole. A chain without a return that could lie before it may do so as a whole, or not have
 // begun: a single write is free, anything longer is tried both ways. All other configurations are reached from these by steps.
 import type { Seed } from "./sweep.js";
+import { getOrCreate } from "../common/values.js";
 import { EngineGaveUp } from "./engine.js";
 import type { LiveOperation, ValueKey } from "./operation.js";
 import { chainOf, type Chain, type Generation, type Zones } from "./zones.js";
@@ -47,13 +48,8 @@ export function seedsOf(zones: Zones, maxSeeds: number): Seeds {
 
 function contentsOf(zones: Zones): Map<Chain, ChainContent> {
   const contents = new Map<Chain, ChainContent>();
-  const contentOf = (chain: Chain): ChainContent => {
-    const known = contents.get(chain);
-    if (known !== undefined) return known;
-    const content: ChainContent = { open: [], unknown: unknownWriters(chain.tail, null) };
-    contents.set(chain, content);
-    return content;
-  };
+  const contentOf = (chain: Chain): ChainContent =>
+    getOrCreate(contents, chain, () => ({ open: [], unknown: unknownWriters(chain.tail, null) }));
   for (const chain of zones.lastChains) contentOf(chain);
   for (const operation of zones.openOperations) {
     const { observed, written } = operation;

@@ -5,7 +5,7 @@
 // What keeps the sets small: reads are taken as soon as they are possible; operations that can stand for each other are used in
 // the order of their deadlines; a configuration that can do no more than another is dropped; and whether a blind write was hidden
 // by another is left open until somebody asks (configuration.ts).
-import { addUsed, bitsPerWord, countUsed, Frontier, useOne, type Configuration } from "./configuration.js";
+import { addUsed, bitsPerWord, countUsed, Frontier, type Configuration } from "./configuration.js";
 import { EngineGaveUp, type LiveEngine } from "./engine.js";
 import type { LiveOperation } from "./operation.js";
 import type { Rules } from "./rules.js";
@@ -74,7 +74,7 @@ export class Sweep<State> implements LiveEngine {
     const frontier = new Frontier<State>(this.#reads, this.#unknown.standIns);
     for (const { state, done, free, used } of seeds) {
       let usedUp: readonly number[] = [];
-      for (const operation of used) usedUp = useOne(usedUp, this.#unknown.add(operation, 0).id);
+      for (const operation of used) usedUp = addUsed(usedUp, this.#unknown.add(operation, 0).id, 1);
       frontier.add(this.#configuration(state, this.#bits(done), this.#bits(free), usedUp, false));
     }
     this.#configurations = frontier.list();
@@ -223,7 +223,7 @@ export class Sweep<State> implements LiveEngine {
     const state = this.#rules.after(from.state, kind.operation);
     if (state === undefined || this.#rules.identify(state) === from.identity) return;
     if (this.#rules.knownStandsForUnknown && this.#hasKnownTwin(from, kind)) return;
-    const used = useOne(from.used, kind.id);
+    const used = addUsed(from.used, kind.id, 1);
     this.#arrive(state, from.done.slice(), from.free.slice(), used, isBlind, true, meet);
   }
 

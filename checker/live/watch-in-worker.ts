@@ -90,10 +90,6 @@ class WorkerWatch implements LiveWatch {
     return ended;
   }
 
-  stop(): void {
-    this.#over();
-  }
-
   #flush(): void {
     if (this.#scheduled !== null) clearImmediate(this.#scheduled);
     this.#scheduled = null;
@@ -115,17 +111,17 @@ class WorkerWatch implements LiveWatch {
     const changed = message.verdict.valid !== this.#verdict.valid;
     this.#verdict = message.verdict;
     if (changed) this.#options.onVerdict(message.verdict, message.kind === "verdict" ? message.decidedByNs : null);
-    if (message.kind === "ended" || message.verdict.valid === false) this.#over();
+    if (message.kind === "ended" || message.verdict.valid === false) this.stop();
   }
 
   #fail(code: "budget" | "checker-threw", sentence: string): void {
     if (this.#isOver) return;
     this.#verdict = { valid: "unknown", unknown: [{ code, sentence }] };
     this.#options.onVerdict(this.#verdict, null);
-    this.#over();
+    this.stop();
   }
 
-  #over(): void {
+  stop(): void {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#batch = [];

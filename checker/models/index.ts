@@ -17,4 +17,12 @@ export function modelNamed(name: string): AnyModel | null {
   return builtIn.find((model) => model.name === name) ?? null;
 }
 
+/** Looks up a model by name, or returns the given model. Throws for an unknown name. */
+export function resolveModel(model: string | AnyModel): AnyModel {
+  if (typeof model !== "string") return model;
+  const known = modelNamed(model);
+  if (known === null) throw new Error(`model "${model}" is not one of ${modelNames.join(", ")}`);
+  return known;
+}
+
 export { casRegister, counter, kv, kvAppend, mutex, queue, register, set, unorderedQueue };

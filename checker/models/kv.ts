@@ -4,7 +4,7 @@
 //   delete → null                      put null
 //   delete → {previous}                put null → {previous}
 //   delete → {status: "not-found"}     get → null: nothing was there, nothing changed
-//   delete → {status: "ok"}            something was there: a register has no word for it, and the general search judges the key
+//   delete → {status: "ok"}            no equivalent, so the general search judges the key
 // put may not write null, so that whoever reads null knows what it means.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { anyModel, type Model } from "../common/model.js";

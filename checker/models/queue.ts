@@ -38,11 +38,6 @@ type QueueFunctions = {
   readonly dequeue: { readonly input: null; readonly output: JsonValue };
 };
 
-function without(state: Elements, element: string): Elements | null {
-  const place = state.indexOf(element);
-  return place === -1 ? null : state.toSpliced(place, 1);
-}
-
 /** In any order. An initial list of elements, or null for none. */
 export const unorderedQueue = defineModel<Elements, QueueFunctions>({
   name: "unordered-queue",
@@ -52,15 +47,12 @@ export const unorderedQueue = defineModel<Elements, QueueFunctions>({
     if (operation.function === "enqueue") return { state: [...state, canonical(operation.input)].sort() };
     if (operation.outcome === "info") {
       // Of an empty queue it takes nothing.
-      const rests = [...new Set(state)].flatMap((element) => {
-        const rest = without(state, element);
-        return rest === null ? [] : [rest];
-      });
+      const rests = [...new Set(state)].map((element) => state.toSpliced(state.indexOf(element), 1));
       return rests.length === 0 ? { state } : { states: rests };
     }
     if (operation.output === null) return state.length === 0 ? { state } : "illegal";
-    const left = without(state, canonical(operation.output));
-    return left === null ? "illegal" : { state: left };
+    const place = state.indexOf(canonical(operation.output));
+    return place === -1 ? "illegal" : { state: state.toSpliced(place, 1) };
   },
   refuses,
 });

@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import type { JsonValue, Operation } from "../../history/index.js";
 import { operation } from "../testing/builders.js";
 import { modelNamed } from "./index.js";
-import { resolveModel } from "./resolve-model.js";
+import { resolveModel } from "./index.js";
 
 type Outcome = Operation["outcome"];
 type Asked = readonly [name: string, input: JsonValue, output: JsonValue, outcome?: Outcome];

@@ -2,10 +2,9 @@
 // caller from his other work, and a thread can be ended at any moment: by a signal, by a violation in another key, or because a
 // model of the user's does not come back. Its heap is bounded: a search too large ends its thread and not the process.
 import type { Worker } from "node:worker_threads";
-import type { JsonValue } from "../../history/index.js";
 import type { BudgetLimits } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
-import type { EngineName } from "../engines/engine.js";
+import type { PartsOptions } from "./judge-parts.js";
 import type { KeyHistory } from "../common/keys.js";
 import { resultOfKey, type LinearizabilityResult } from "../linearizability/linearizability.js";
 import { show } from "../common/values.js";
@@ -13,20 +12,13 @@ import type { UnknownReason } from "../common/verdict.js";
 import { startWorker } from "../common/worker-file.js";
 import type { FromJudgeWorker, JudgeWorkerData, ModelReference, ToJudgeWorker } from "./messages.js";
 
-export interface ThreadsOptions {
+export interface ThreadsOptions extends PartsOptions {
   readonly model: ModelReference;
-  readonly initial: JsonValue;
-  readonly engine: EngineName | undefined;
-  readonly explainMs: number | undefined;
   /** How many violated keys are explained in full. */
   readonly explainKeys: number;
   readonly threads: number;
   /** Time left for all keys together, and memory for all threads together. */
   readonly budget: BudgetLimits & { readonly timeMs: number; readonly memoryMb: number };
-  readonly stopAtViolation: boolean;
-  readonly signal: AbortSignal | undefined;
-  readonly onVisited: (configurations: number) => void;
-  readonly onJudged: (part: KeyHistory, result: LinearizabilityResult) => void;
 }
 
 /** Beyond its budget, a thread gets this long to come back before it is ended. */
@@ -157,7 +149,7 @@ class Pool {
     this.#options.onJudged(part, result);
     if (result.valid !== false) return;
     this.#explained += 1;
-    if (this.#options.stopAtViolation) this.#stopOthers(part);
+    if (this.#options.everyKey !== true) this.#stopOthers(part);
   }
 
   #stopOthers(violated: KeyHistory): void {

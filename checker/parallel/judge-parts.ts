@@ -2,8 +2,7 @@
 // moment in the caller's thread, small ones first; those that turn out to be hard go to threads of their own, side by side.
 import { availableParallelism } from "node:os";
 import type { JsonValue } from "../../history/index.js";
-import type { BudgetLimits } from "../common/budget.js";
-import type { EngineName } from "../engines/engine.js";
+import type { CheckOptions } from "../check.js";
 import type { KeyHistory } from "../common/keys.js";
 import { checkLinearizability, type LinearizabilityResult } from "../linearizability/linearizability.js";
 import type { AnyModel } from "../common/model.js";
@@ -12,18 +11,8 @@ import { show } from "../common/values.js";
 import { judgeOnThreads, notJudged } from "./judge-on-threads.js";
 import type { ModelReference } from "./messages.js";
 
-export interface PartsOptions {
+export interface PartsOptions extends CheckOptions {
   readonly initial: JsonValue;
-  readonly budget: BudgetLimits | undefined;
-  readonly engine: EngineName | undefined;
-  readonly explainMs: number | undefined;
-  readonly explainKeys: number;
-  /** Default: as many as there are processors. 0: never leave the caller's thread. */
-  readonly threads: number | undefined;
-  /** Where other threads find a model that is no built-in. */
-  readonly modelModule: { readonly url: string; readonly exported: string } | undefined;
-  readonly everyKey: boolean;
-  readonly signal: AbortSignal | undefined;
   readonly startedMs: number;
   readonly onVisited: (configurations: number) => void;
   readonly onJudged: (part: KeyHistory, result: LinearizabilityResult) => void;
@@ -34,6 +23,8 @@ const sliceMs = 20;
 /** How long a key may take in the caller's thread before it counts as hard. */
 const momentMs = 100;
 const defaultLimits = { timeMs: 60_000, memoryMb: 1024 };
+/** How many violated keys are explained in full. */
+const explainedKeys = 20;
 
 /** Tells `onJudged` once of each part. Rejects with the signal's reason, or with what judging threw. */
 export async function judgeParts(parts: readonly KeyHistory[], model: AnyModel, options: PartsOptions): Promise<void> {
@@ -53,7 +44,12 @@ export async function judgeParts(parts: readonly KeyHistory[], model: AnyModel, 
     options.signal?.throwIfAborted();
     const timeMs = threads > 0 ? Math.min(momentMs, leftMs()) : leftMs();
     const beganMs = performance.now();
-    const result = judgeHere(part, model, options, timeMs, options.explainKeys - violations);
+    const result = checkLinearizability(part.operations, model, {
+      ...options,
+      budget: { ...options.budget, timeMs },
+      explainKeys: Math.max(0, explainedKeys - violations),
+      watch: options,
+    });
     const tookMs = performance.now() - beganMs;
     if (threads > 0 && result.valid === "unknown" && tookMs >= timeMs && leftMs() > 0) {
       hard.push(part);
@@ -66,7 +62,7 @@ export async function judgeParts(parts: readonly KeyHistory[], model: AnyModel, 
     }
   }
   if (hard.length === 0 || reference === null) return;
-  if (violated !== null && !options.everyKey) {
+  if (violated !== null && options.everyKey !== true) {
     const why = `it was not judged to the end, since key ${show(violated.key)} has a violation`;
     for (const part of hard) options.onJudged(part, notJudged(part, options.engine ?? "none", "interrupted", why));
     return;
@@ -75,27 +71,8 @@ export async function judgeParts(parts: readonly KeyHistory[], model: AnyModel, 
     ...options,
     model: reference,
     threads,
-    explainKeys: Math.max(0, options.explainKeys - violations),
+    explainKeys: Math.max(0, explainedKeys - violations),
     budget: { ...defaultLimits, ...options.budget, timeMs: leftMs() },
-    stopAtViolation: !options.everyKey,
-  });
-}
-
-function judgeHere(
-  { operations }: KeyHistory,
-  model: AnyModel,
-  options: PartsOptions,
-  timeMs: number,
-  explainKeys: number,
-): LinearizabilityResult {
-  const { initial, budget, engine, explainMs, signal, onVisited } = options;
-  return checkLinearizability(operations, model, {
-    initial,
-    budget: { ...budget, timeMs },
-    explainKeys: Math.max(0, explainKeys),
-    watch: { onVisited, signal },
-    engine,
-    explainMs,
   });
 }
 

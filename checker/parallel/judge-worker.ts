@@ -2,12 +2,12 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { checkLinearizability } from "../linearizability/linearizability.js";
 import type { AnyModel } from "../common/model.js";
-import { resolveModel } from "../models/resolve-model.js";
+import { resolveModel } from "../models/index.js";
 import type { FromJudgeWorker, JudgeWorkerData, ModelReference, ToJudgeWorker } from "./messages.js";
 
 const port = parentPort;
 if (port === null) throw new Error("this file runs in a worker thread only");
-const { model, initial, engine, explainMs } = workerData as JudgeWorkerData;
+const { model, ...options } = workerData as JudgeWorkerData;
 const tellEveryMs = 50;
 
 function tell(message: FromJudgeWorker): void {
@@ -31,14 +31,7 @@ function judge(found: AnyModel, { operations, budget, explainKeys }: ToJudgeWork
     untold = 0;
     toldMs = performance.now();
   };
-  const result = checkLinearizability(operations, found, {
-    initial,
-    budget,
-    explainKeys,
-    watch: { onVisited },
-    engine,
-    explainMs,
-  });
+  const result = checkLinearizability(operations, found, { ...options, budget, explainKeys, watch: { onVisited } });
   tell({ kind: "visited", configurations: untold });
   return { kind: "judged", result };
 }

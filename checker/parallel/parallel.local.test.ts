@@ -30,13 +30,10 @@ function judge(parts: readonly (readonly Operation[])[], options: Partial<Thread
   const done = judgeOnThreads(histories, {
     model: { kind: "built-in", name: "cas-register" },
     initial: 0,
-    engine: undefined,
-    explainMs: undefined,
     explainKeys: 20,
     threads: 2,
     budget: { timeMs: 60_000, memoryMb: 512 },
-    stopAtViolation: true,
-    signal: undefined,
+    startedMs: performance.now(),
     onVisited: () => {},
     onJudged: (part, result) => results.set(Number(part.key), result.valid),
     ...options,
@@ -58,7 +55,7 @@ describe("keys on threads", () => {
       get(3, 6, 8),
       put(3, 6, 7),
     );
-    const { done, results } = judge([easy, wrong, chain, easy, wrong], { stopAtViolation: false });
+    const { done, results } = judge([easy, wrong, chain, easy, wrong], { everyKey: true });
     await done;
     const here = await check(together([easy, wrong, chain, easy, wrong]), "cas-register", { initial: 0, threads: 0 });
     expect(byKey(results)).toEqual(here.keys.map(({ key, valid }) => [key, valid]));
@@ -77,7 +74,7 @@ describe("keys on threads", () => {
   });
 
   test("unless asked not to", async () => {
-    const { done, results } = judge([wrong, easy, wrong], { stopAtViolation: false, threads: 1 });
+    const { done, results } = judge([wrong, easy, wrong], { everyKey: true, threads: 1 });
     await done;
     expect(byKey(results)).toEqual([
       [0, false],

@@ -2,7 +2,8 @@
 import { describe, expect, test } from "vitest";
 import { createRandom, type JsonValue, type Operation } from "../../history/index.js";
 import { measureCorruptions } from "./corruptions.js";
-import { checkLinearizability, resolveModel } from "../linearizability/linearizability.js";
+import { checkLinearizability } from "../linearizability/linearizability.js";
+import { resolveModel } from "../models/index.js";
 import type { MeasureId } from "../common/measure.js";
 import { weaknesses } from "./test-strength.js";
 import { measureWords } from "../common/measure.js";

@@ -35,19 +35,6 @@ export interface FurtherFloors {
   readonly max_runner_lag_share?: number;
 }
 
-export const furtherFloorNames = [
-  "mean_concurrency",
-  "in_flight_at_fault",
-  "called_during_fault",
-  "leader_changes_open",
-  "leaders_deposed",
-  "sent_to_deposed",
-  "cut_links_proved",
-  "node_share",
-  "max_runner_lag_p99_ms",
-  "max_runner_lag_share",
-] as const satisfies readonly (keyof FurtherFloors)[];
-
 type FloorsInput = Required<Pick<JudgedRun, "events" | "operations" | "faults" | "nodes">>;
 
 /** The most that may be, for measures where less is better. */
@@ -99,6 +86,8 @@ const figures: Readonly<Record<keyof FurtherFloors, (input: FloorsInput) => numb
     return median === 0 ? 0 : runnerLag(events).p99Ms / median;
   },
 };
+
+export const furtherFloorNames = Object.keys(figures) as readonly (keyof FurtherFloors)[];
 
 const aSecondNs = 1_000_000_000;
 

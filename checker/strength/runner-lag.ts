@@ -2,7 +2,7 @@
 // whose runner or machine had no time is `unknown: starved`: what it shows is no fault of the system.
 import type { HistoryEvent, Operation } from "../../history/index.js";
 import type { Measure, MeasureId } from "../common/measure.js";
-import { fieldOf } from "../common/values.js";
+import { numberIn } from "../common/values.js";
 
 /** Above the limit of one of these a run is starved rather than weak. */
 export const runnerMeasures: ReadonlySet<MeasureId> = new Set([
@@ -24,13 +24,9 @@ export function runnerLag(events: readonly HistoryEvent[]): RunnerLag {
   let [p99Ms, throttledMs]: [number | null, number | null] = [null, null];
   for (const event of events) {
     if (event.type !== "runner" || event.what !== "lag") continue;
-    const field = (name: string): number | null => {
-      const value = fieldOf(event.detail, name);
-      return typeof value === "number" ? value : null;
-    };
-    worstMs = Math.max(worstMs, field("lag_ms") ?? 0);
-    p99Ms = field("lag_p99_ms") ?? p99Ms;
-    throttledMs = field("throttled_ms") ?? throttledMs;
+    worstMs = Math.max(worstMs, numberIn(event.detail, "lag_ms") ?? 0);
+    p99Ms = numberIn(event.detail, "lag_p99_ms") ?? p99Ms;
+    throttledMs = numberIn(event.detail, "throttled_ms") ?? throttledMs;
   }
   return { worstMs, p99Ms: p99Ms ?? worstMs, throttledMs };
 }

@@ -2,7 +2,7 @@
 import { createRandom } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
 import { judgeOperations } from "../engines/engine.js";
-import { requireLinearization } from "../linearizability/linearizability.js";
+import { linearizationCheck } from "../linearizability/linearizability.js";
 import { kvAppend } from "../models/index.js";
 import { judgeAppendedStrings } from "../engines/no-search/appended-strings.js";
 import { withScratch } from "../common/scratch.js";
@@ -31,7 +31,7 @@ export function compareAppendedStrings(history: TinyHistory): Compared {
   const budget = new Budget({ timeMs: 20_000 }, undefined, () => 0);
   const checkOrder = (positions: Iterable<number>): void => {
     const order = Array.from(positions, (position) => operations[position]?.index ?? -1);
-    requireLinearization({ key: "k", operations }, kvAppend, initial, order);
+    linearizationCheck(kvAppend, initial)({ key: "k", operations }, order);
   };
   // Of long ones, a general search may take too long.
   for (const asked of operations.length <= 8 ? ([null, "wing-gong"] as const) : [null]) {

@@ -4,7 +4,8 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { MalformedHistory, readHistory } from "../../history/index.js";
-import { checkLinearizability, type EngineName } from "../linearizability/linearizability.js";
+import { checkLinearizability } from "../linearizability/linearizability.js";
+import type { EngineName } from "../engines/engine.js";
 
 const folder = join(import.meta.dirname, "../../../shared/histories");
 const linearizable = new Set([2, 5, 7, 18, 25, 31, 38, 45, 48, 49, 51]);

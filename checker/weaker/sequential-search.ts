@@ -15,21 +15,14 @@ export function searchSequential<State>(
   const queues = queuesOf(model, operations);
   const required = operations.filter(({ outcome }) => outcome === "ok").length;
   const seen = new Set<string>();
-  interface Point {
-    readonly heads: readonly number[];
-    readonly state: State;
-    /** How many answered operations were taken. */
-    readonly answered: number;
-    readonly last: { readonly at: number; readonly before: Point } | null;
-  }
-  const stack: Point[] = [{ heads: queues.map(() => 0), state: initial, answered: 0, last: null }];
+  const stack: Point<State>[] = [{ heads: queues.map(() => 0), state: initial, answered: 0, last: null }];
   for (let point = stack.pop(); point !== undefined; point = stack.pop()) {
     budget.spend(1);
     if (point.answered === required) return orderOf(point);
     const key = `${point.heads.join()} ${model.identify(point.state)}`;
     if (seen.has(key)) continue;
     seen.add(key);
-    const choices: { readonly point: Point; readonly call: number }[] = [];
+    const choices: { readonly point: Point<State>; readonly call: number }[] = [];
     for (const [session, queue] of queues.entries()) {
       const at = queue[point.heads[session] ?? 0] ?? -1;
       const operation = operations[at];
@@ -38,7 +31,7 @@ export function searchSequential<State>(
       if (after === "illegal") continue;
       const heads = point.heads.with(session, (point.heads[session] ?? 0) + 1);
       const answered = point.answered + (operation.outcome === "ok" ? 1 : 0);
-      const next: Point = { heads, state: after.state, answered, last: { at, before: point } };
+      const next: Point<State> = { heads, state: after.state, answered, last: { at, before: point } };
       if (model.isRead(operation)) {
         choices.length = 0;
         choices.push({ point: next, call: 0 });
@@ -53,15 +46,17 @@ export function searchSequential<State>(
   return null;
 }
 
-function orderOf(point: {
-  readonly last: { readonly at: number; readonly before: unknown } | null;
-}): readonly number[] {
+interface Point<State> {
+  readonly heads: readonly number[];
+  readonly state: State;
+  /** How many answered operations were taken. */
+  readonly answered: number;
+  readonly last: { readonly at: number; readonly before: Point<State> } | null;
+}
+
+function orderOf(point: Point<unknown>): readonly number[] {
   const order: number[] = [];
-  let at = point.last;
-  while (at !== null) {
-    order.push(at.at);
-    at = (at.before as typeof point).last;
-  }
+  for (let step = point.last; step !== null; step = step.before.last) order.push(step.at);
   return order.reverse();
 }
 

@@ -11,7 +11,7 @@
 // A cas that succeeded is a read and a write, and its write follows its own read. The fewer writes are visible the better, so each
 // guarantee says of some pairs of writes which comes first; some guarantees hold together iff all they say is free of cycles.
 import { cycleIn, tangled, type Edge } from "./graph.js";
-import type { SessionGuarantee, Validity } from "../common/verdict.js";
+import type { GuaranteeFinding, SessionGuarantee } from "../common/verdict.js";
 import { initialWrite, withProofs, type Sessions, type Step } from "./sessions.js";
 
 /** What the writes themselves must keep comes first: what reads must keep is judged by the order of writes that follows. */
@@ -21,15 +21,6 @@ export const sessionGuarantees: readonly SessionGuarantee[] = [
   "monotonic reads",
   "read your writes",
 ];
-
-export interface GuaranteeAnswer {
-  readonly guarantee: SessionGuarantee;
-  /** true: it holds together with all others that hold. false: it cannot hold together with those in `given`. */
-  readonly holds: Validity;
-  readonly given: readonly SessionGuarantee[];
-  /** Positions of operations that show the failure by themselves. */
-  readonly witness: readonly number[];
-}
 
 interface GuaranteeEdge extends Edge {
   /** Operations that show it, beside the two writes. */
@@ -42,14 +33,14 @@ interface GuaranteeEdge extends Edge {
 const maxEdges = 400_000;
 
 /** Each guarantee in turn, taken if it can hold together with those taken before. */
-export function judgeGuarantees(known: Sessions, guess: Sessions | null): readonly GuaranteeAnswer[] {
+export function judgeGuarantees(known: Sessions, guess: Sessions | null): readonly GuaranteeFinding[] {
   const certainly = new Demands(known);
   const possibly = guess === known ? certainly : guess === null ? null : new Demands(guess);
   const nothing = { given: [], witness: [] } as const;
   if (possibly?.contradictionIn(sessionGuarantees) === null)
     return sessionGuarantees.map((guarantee) => ({ guarantee, holds: true, ...nothing }));
   const taken: SessionGuarantee[] = [];
-  return sessionGuarantees.map((guarantee): GuaranteeAnswer => {
+  return sessionGuarantees.map((guarantee): GuaranteeFinding => {
     const wanted = [...taken, guarantee];
     const cycle = certainly.contradictionIn(wanted);
     if (cycle !== null && cycle !== "too many") {

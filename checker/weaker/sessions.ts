@@ -2,7 +2,7 @@
 // says of operations of different sessions is forgotten: the models weaker than linearizability do not know it.
 import type { Operation } from "../../history/index.js";
 import { addTo, grouped } from "../common/values.js";
-import { isWrite, type NormalisedRegister, type RegisterOperation } from "../engines/register/normalise.js";
+import { isWrite, lookedAt, type NormalisedRegister, type RegisterOperation } from "../engines/register/normalise.js";
 
 /** The virtual write of the initial value. */
 export const initialWrite = -1;
@@ -119,10 +119,8 @@ export function withProofs(witness: Iterable<number>, provedBy: Sessions["proved
 }
 
 /** The value that it saw; `something`: it is only known what it was not. */
-function seenBy({ kind, value, expected }: RegisterOperation): number | "something" | null {
-  if (kind === "read") return value;
-  if (kind === "cas") return expected;
-  return kind === "not" ? "something" : null;
+function seenBy(operation: RegisterOperation): number | "something" | null {
+  return operation.kind === "not" ? "something" : lookedAt(operation);
 }
 
 /** The last called of those that were called before the reader's answer, or else any. */

@@ -43,6 +43,7 @@ const stringEscapes: Readonly<Record<string, string>> = {
 const ednBlank = /[\s,]*/y;
 const jsonBlank = /[\s,:]*/y;
 const tokenUnits = /[^\s,()[\]{}";\\]*/y;
+const stringUnits = /[^"\\]*/y;
 
 /** Where a run of such units ends that begins at an offset. */
 function endOf(units: RegExp, text: string, from: number): number {
@@ -287,7 +288,7 @@ class Parser {
   #string(at: number): Edn {
     let value = "";
     for (let offset = at + 1; ;) {
-      const stop = this.#nextOf(offset);
+      const stop = endOf(stringUnits, this.text, offset);
       value += this.text.slice(offset, stop);
       this.offset = stop;
       if (stop >= this.text.length) throw this.torn("a string is never closed");
@@ -309,15 +310,6 @@ class Parser {
       value += plain;
       offset = stop + 2;
     }
-  }
-
-  /** Offset of the next quote or backslash, or the end. */
-  #nextOf(from: number): number {
-    for (let offset = from; offset < this.text.length; offset++) {
-      const unit = this.text.charAt(offset);
-      if (unit === '"' || unit === "\\") return offset;
-    }
-    return this.text.length;
   }
 
   #char(at: number): Edn {

@@ -1,12 +1,13 @@
 // Columns like `0<TAB>:invoke<TAB>:read<TAB>nil` → entries: history.txt, and jepsen.log in all the forms that it has had since 2014.
-//   INFO  jepsen.util - 0 :invoke :read nil                                               set apart by tabs or blanks
+//   INFO  jepsen.util - 0 :invoke :read nil                           with tabs or blanks
 //   INFO [2018-06-07 13:14:12,057] jepsen worker 0 - jepsen.util 0 :invoke :read nil
-//   2024-03-02 10:00:00,101{GMT} INFO [jepsen worker 0] jepsen.util: 0 :invoke :read nil  since 2026 of jepsen.print
-//   … jepsen.util: [ 1345013587 ] 0 :invoke :read nil                                     with the time since the beginning
-//   {"message":"0\t:invoke\t:read\tnil","logger_name":"jepsen.util",…}                    logged as JSON
+//   2024-03-02 10:00:00,101{GMT} INFO [jepsen worker 0] jepsen.util: 0 :invoke :read nil
+//   … jepsen.print: 0 :invoke :read nil                               since 2026
+//   … jepsen.util: [ 1345013587 ] 0 :invoke :read nil                 with the relative time
+//   {"message":"0\t:invoke\t:read\tnil","logger_name":"jepsen.util",…}  logged as JSON
 // A last column holds the error.
 import type { LeftOut, TornLine } from "../document.js";
-import { parseFirst, type Edn } from "../edn/parse.js";
+import { parseFirst } from "../edn/parse.js";
 import { MalformedHistory } from "../malformed.js";
 import { Counted } from "./counted.js";
 import { entryTypes, functionNamed, isEntryType, type Entry } from "./entry.js";
@@ -120,34 +121,31 @@ function entryOf(match: RegExpExecArray, line: string, number: number, isBracket
   const type = typeText.slice(1);
   if (!isEntryType(type)) throw bad(`expected one of :${entryTypes.join(", :")}, found ${typeText}`, typeText);
   const text = isBracketed ? tail.replace(/\]\s*$/, "") : tail;
-  const { value, error } = valueAndError(text, (problem) => bad(problem, tail));
+  const rest = valueAndError(text);
+  if (rest === null) throw bad(`expected a value, found ${JSON.stringify(text.trim().slice(0, 60))}`, tail);
   return {
     type,
     process: who === ":nemesis" ? null : Number(who),
     function: functionNamed(f.slice(1)),
-    value,
+    ...rest,
     key: null,
-    error,
     time: null,
     fields: new Map(),
     place: { line: number, column: 1 },
   };
 }
 
-function valueAndError(
-  text: string,
-  bad: (problem: string) => MalformedHistory,
-): { readonly value: Edn | null; readonly error: string | null } {
+/** Null if the text does not begin with a whole value. */
+function valueAndError(text: string): Pick<Entry, "value" | "error"> | null {
   try {
     const first = parseFirst(text);
     if (first === null) return { value: null, error: null };
     const error = first.rest.trim();
-    // What goes on without a blank is no value but a piece of one.
-    if (error !== "" && !/^\s/.test(first.rest))
-      throw bad(`expected a value, found ${JSON.stringify(text.trim().slice(0, 60))}`);
+    // If no blank follows, the form is only a piece of a value.
+    if (error !== "" && !/^\s/.test(first.rest)) return null;
     return { value: first.form, error: error === "" ? null : error };
   } catch (error) {
-    if (!(error instanceof MalformedHistory)) throw error;
-    throw bad(`expected a value, found ${JSON.stringify(text.trim().slice(0, 60))}`);
+    if (error instanceof MalformedHistory) return null;
+    throw error;
   }
 }

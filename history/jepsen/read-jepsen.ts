@@ -1,12 +1,12 @@
 // Histories as Jepsen writes them, and maps like Jepsen's that others write: history.edn, history.txt, jepsen.log, JSON.
-import type { HistoryDocument, LeftOut, ReadOptions, TextPlace, TornLine } from "../document.js";
+import type { HistoryDocument, ReadOptions, TextPlace } from "../document.js";
 import { readForms } from "../edn/forms.js";
 import { ednToJson } from "../edn/values.js";
 import { MalformedHistory } from "../malformed.js";
 import { pairOperations } from "../operations.js";
 import { callsOf } from "./calls.js";
 import { clockOf } from "./clock.js";
-import { readColumns } from "./columns.js";
+import { readColumns, type Columns } from "./columns.js";
 import type { Entry } from "./entry.js";
 import { eventsOf, type Understanding } from "./events.js";
 import { keysApart } from "./keyed.js";
@@ -14,10 +14,7 @@ import { entryOfMap } from "./maps.js";
 
 export type JepsenFormat = "edn" | "json" | "jepsen-txt" | "jepsen-log";
 
-interface Entries {
-  readonly entries: readonly Entry[];
-  readonly leftOut: readonly LeftOut[];
-  readonly torn: TornLine | null;
+interface Entries extends Columns {
   readonly warnings: readonly string[];
 }
 

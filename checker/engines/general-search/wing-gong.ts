@@ -188,13 +188,11 @@ class Search<State> {
     const isUnknown = rank >= this.#completed;
     if (isUnknown && after.state === this.#state) return false;
     const { model } = this;
-    const before = this.#state;
     this.#take(rank, after.state, false);
     if (!this.#dead.mayHave(this.#first)) return true;
     this.#describe();
     if (!this.#dead.has(this.#first, this.#second, this.#greatest, () => model.identify(after.state))) return true;
     this.#untake();
-    this.#state = before;
     return false;
   }
 

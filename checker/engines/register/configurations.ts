@@ -3,11 +3,13 @@
 // A configuration is a row of integers in one typed array:
 //
 //   0  2 · the register's value, + 1 when the next operation must be a cas from it
-//   1  how many unknown plain writes had been called when the last plain write took effect (the gap's edge, see extension.ts)
+//   1  unknown plain writes called before the last plain write (the gap's edge, see extension.ts)
 //   2  the newest entry of its log of writes
-//   3  after how many returns it stands: only configurations of one moment are compared
-//   T  open writes that are linearized, 32 to a word        F  open plain writes that fit into the gap
-//   D  open reads that are linearized                       R  the other open reads that fit into the gap
+//   3  its level, the number of returns so far; only rows of one level are compared
+//   T  open writes that are linearized, 32 to a word
+//   F  open plain writes that fit into the gap
+//   D  open reads that are linearized
+//   R  the other open reads that fit into the gap
 //   counts: how many operations of unknown outcome of each kind are used up
 //
 // F and R are disjoint from T and D.
