@@ -1,5 +1,4 @@
-// `check` is what a user of the library calls: any form of a history, a model by name or of one's own with its types, budgets, an
-// abort signal and progress.
+// Tests `check`, the library's entry: history forms, typed models, budgets, aborts and progress.
 import { describe, expect, test } from "vitest";
 import { readHistory, type HistoryEvent } from "../history/index.js";
 import { check, type CheckProgress, type RecordedOperation } from "./check.js";
@@ -36,7 +35,7 @@ const balanceOf = (output: number, callNs: number) =>
   ({ process: 2, function: "balance", input: null, output, callNs, returnNs: callNs + 1 }) as const;
 
 describe("check", () => {
-  test("judges operations by a typed model of one's own", async () => {
+  test("judges operations by a user's typed model", async () => {
     const history: readonly RecordedOperation<AccountFunctions>[] = [
       deposit,
       withdrawn,
@@ -58,7 +57,7 @@ describe("check", () => {
   test("refuses a history of another model's functions and types", () => {
     // @ts-expect-error -- no such function
     const wrongFunction: RecordedOperation<AccountFunctions> = { ...deposit, function: "rob" };
-    // @ts-expect-error -- a text is no sum
+    // @ts-expect-error -- a text is not a sum
     const wrongInput: RecordedOperation<AccountFunctions> = { ...deposit, input: "10" };
     expect([wrongFunction, wrongInput]).toHaveLength(2);
   });
@@ -82,7 +81,7 @@ describe("check", () => {
     expect((await check(document.events, "cas-register")).valid).toBe(false);
   });
 
-  test("a history that is none is unknown, naming the operation", async () => {
+  test("a malformed history is unknown, and the reason names the operation", async () => {
     const busy = await check([deposit, { ...deposit, callNs: 0 }], account);
     expect(busy).toMatchObject({
       valid: "unknown",
@@ -95,7 +94,7 @@ describe("check", () => {
     });
   });
 
-  test("tells what is no history in full, and nothing else", async () => {
+  test("reports only the reason for a malformed history", async () => {
     const misspelt = [{ process: 0, function: "deposit", value: 10, output: null, call: 0, returnNs: 1 }];
     expect(await check(misspelt as unknown as readonly RecordedOperation[], "register")).toMatchObject({
       valid: "unknown",
@@ -151,7 +150,7 @@ describe("check", () => {
     await expect(check(mixed, "register")).rejects.toThrow("a history holds events or operations, not both");
   });
 
-  test("what is said to be of unknown outcome never returned, whatever its record says", async () => {
+  test("an info operation never returns, whatever its record says", async () => {
     const returned = { ...deposit, outcome: "info", returnNs: 1 } as const;
     const history = [returned, balanceOf(0, 2)] as readonly object[] as readonly RecordedOperation[];
     expect((await check(history, account)).valid).toBe(true);
@@ -160,7 +159,7 @@ describe("check", () => {
     expect((await check(odd, account)).valid).toBe(true);
   });
 
-  test("tells violations in order of time, and passes on what a model throws", async () => {
+  test("sorts violations by time, and rethrows a model's error", async () => {
     const history = [
       { ...balanceOf(0, 0), key: "late" },
       { ...balanceOf(1, 9), key: "early" },
@@ -195,7 +194,7 @@ describe("check", () => {
     await expect(check([deposit], "acount")).rejects.toThrow(/"acount" is not one of/);
   });
 
-  test("tells progress key by key and keeps the order of first calls", async () => {
+  test("reports progress per key and keeps the order of first calls", async () => {
     const heard: CheckProgress[] = [];
     const history = [
       { ...balanceOf(0, 0), key: "large" },
@@ -253,7 +252,7 @@ describe("check", () => {
   });
 });
 
-describe("a model of one's own", () => {
+describe("a user's model", () => {
   test("may be nondeterministic: any choice that explains all answers will do", async () => {
     type Functions = {
       readonly draw: { readonly input: null; readonly output: null };
@@ -293,7 +292,7 @@ describe("a model of one's own", () => {
     await expect(check([deposit], model)).rejects.toThrow(/say nondeterministic: true/);
   });
 
-  test("may part the history by more, or less, than its keys", async () => {
+  test("may partition the history more or less finely than by key", async () => {
     type Transfer = {
       readonly move: { readonly input: { readonly to: string; readonly sum: number }; readonly output: null };
       readonly total: { readonly input: null; readonly output: number };
@@ -398,7 +397,7 @@ describe("a model of one's own", () => {
     await expect(check([deposit], loose)).rejects.toThrow(/a state holds NaN/);
   });
 
-  test("must have a name and one way to tell states apart", () => {
+  test("needs a name and exactly one way to compare states", () => {
     const base = { name: "fine", initial: () => 0, step: (state: number) => ({ state }) };
     expect(() => defineModel<number>({ ...base, name: "Not Fine" })).toThrow(/kebab-case/);
     expect(() => defineModel<number>({ ...base, hash: String })).toThrow(/give equal too/);

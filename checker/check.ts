@@ -1,4 +1,4 @@
-// The public face: judges a history by a model, with the types of a model of one's own carried through.
+// The public entry: judges a history against a model, and keeps the types of a user's model.
 import {
   MalformedHistory,
   operationsOf,
@@ -18,12 +18,13 @@ import type { AnyModel } from "./common/model.js";
 import { judgeParts } from "./parallel/judge-parts.js";
 
 /**
- * One operation as a test or a tool of yours records it. Times are safe integers of one clock, nanoseconds where sentences are to
- * say seconds. `returnNs` null: it was never answered, and nobody knows whether it happened.
+ * One operation, as your test or tool records it.
+ * Times are safe integers from one clock. Use nanoseconds, so that messages show correct seconds.
+ * `returnNs` is null if the operation got no answer and its outcome is unknown.
  */
 export type RecordedOperation<Functions extends FunctionTable<Functions> = AnyFunctions> = {
   [Name in keyof Functions & string]: {
-    /** The sequential client. After an operation of unknown outcome it must not speak again. */
+    /** The sequential client. It must not call again after an operation of unknown outcome. */
     readonly process: number;
     readonly function: Name;
     /** Default null: one object only. */
@@ -50,36 +51,43 @@ export interface CheckProgress {
 }
 
 export interface CheckOptions {
-  /** Value of every key before the first operation. Default: what the history's header says, or null. */
+  /** The initial value of every key. Default: the value in the history's header, or null. */
   readonly initial?: JsonValue;
-  /** Time and memory for the whole check, configurations for each key. What passes one is unknown. */
+  /**
+   * Limits time and memory for the whole check, and configurations for each key.
+   * A key that exceeds a limit is unknown.
+   */
   readonly budget?: BudgetLimits;
-  /** Default: chosen for each key, and told in its result. */
+  /** Default: chosen for each key, and reported in the key's result. */
   readonly engine?: EngineName;
   /**
-   * Ends the check: the promise is rejected with the signal's reason. At once where hard keys are judged on other threads, else
-   * between two keys.
+   * Aborts the check and rejects the promise with the signal's reason.
+   * Worker threads stop at once. The caller's thread stops between two keys.
    */
   readonly signal?: AbortSignal;
-  /** Told after each key. */
+  /** Called after each key. */
   readonly onProgress?: (progress: CheckProgress) => void;
   /** Time for explaining one key's violation. Default 5,000. */
   readonly explainMs?: number;
   /**
-   * Threads for keys that take longer than a moment. Default: one for each processor. 0: everything in the caller's thread, as it is
-   * for a model of your own without `modelModule`.
+   * The number of worker threads for hard keys. Default: one for each processor.
+   * With 0, or with your own model and no `modelModule`, everything runs in the caller's thread.
    */
   readonly threads?: number;
-  /** The module that exports a model of your own under this name, for other threads to import. */
+  /** The module and export name of your own model, so that worker threads can import it. */
   readonly modelModule?: { readonly url: string; readonly exported: string };
-  /** Go on with hard keys when another has a violation. Default: they are left unknown. */
+  /** Finish hard keys even if another key has a violation. By default they stay unknown. */
   readonly everyKey?: boolean;
 }
 
 /**
- * Is the history linearizable? `valid` with a linearization of each key, false with an explained core, or "unknown" with the reason:
- * a budget ran out, or the history is no history. Rejects only for an unknown model's name, an aborted signal, what a model of
- * yours throws, and an answer that does not stand up to the verifier: then Minos is broken.
+ * Checks whether a history is linearizable. The result's `valid` is:
+ * - true, with a linearization of each key;
+ * - false, with an explained core;
+ * - "unknown", if a budget ran out or the history is malformed.
+ *
+ * Rejects if the model's name is unknown, the signal aborts, or your model throws. It also rejects
+ * if the verifier refutes an engine's answer, which is a bug in Minos.
  */
 export function check<State, Functions extends FunctionTable<Functions>>(
   history: readonly RecordedOperation<Functions>[],
@@ -111,23 +119,23 @@ export async function check(
   }
   const parts = splitByKey(operations, chosen.partition);
   const results = new Map<KeyHistory, LinearizabilityResult>();
-  const told = { operationsJudged: 0, violations: 0, configurations: 0 };
+  const totals = { operationsJudged: 0, violations: 0, configurations: 0 };
   await judgeParts(parts, chosen, {
     ...options,
     initial: options.initial ?? initialOf(history),
     startedMs,
     onVisited: (configurations) => {
-      told.configurations += configurations;
+      totals.configurations += configurations;
     },
     onJudged: (part, result) => {
       results.set(part, result);
-      told.operationsJudged += part.operations.length;
-      if (result.valid === false) told.violations += 1;
+      totals.operationsJudged += part.operations.length;
+      if (result.valid === false) totals.violations += 1;
       options.onProgress?.({
         keys: parts.length,
         keysJudged: results.size,
         operations: operations.length,
-        ...told,
+        ...totals,
       });
     },
   });
@@ -139,21 +147,21 @@ function isMalformed(error: unknown): error is Error {
   return error instanceof Error && error.name === "MalformedHistory";
 }
 
-/** What a history may be given as. Operations as read from a file are recorded operations too. */
+/** The accepted forms of a history. Operations read from a file count as recorded operations. */
 export type GivenHistory = HistoryDocument | readonly HistoryEvent[] | readonly RecordedOperation[];
 
 function isDocument(history: GivenHistory): history is HistoryDocument {
   return !Array.isArray(history);
 }
 
-/** What its header says; null where there is none. */
+/** The initial value in a history's header, or null without a header. */
 export function initialOf(history: GivenHistory): JsonValue {
   if (isDocument(history)) return history.initial;
   const [first] = history;
   return first !== undefined && "type" in first && first.type === "header" ? first.initial : null;
 }
 
-/** Throws MalformedHistory for what is no history. */
+/** The operations of a history in any accepted form. Throws MalformedHistory. */
 export function operationsIn(history: GivenHistory): readonly Operation[] {
   if (isDocument(history)) return history.operations;
   const events: HistoryEvent[] = [];
@@ -170,24 +178,24 @@ const needed = ["process", "function", "callNs", "returnNs"] as const;
 const optional = ["index", "key", "input", "output", "outcome", "error", "node", "callEvent", "returnEvent"];
 const known: ReadonlySet<string> = new Set([...needed, ...optional]);
 
-/** A test in JavaScript learns here what a type would have told it: which field is missing, and which names nobody knows. */
+/** Reports missing and unknown fields, because JavaScript callers have no type check. */
 function checkFields(recorded: RecordedOperation, index: number): void {
   const fields: Readonly<Record<string, unknown>> = recorded;
-  const strange = Object.keys(fields).filter((name) => !known.has(name));
-  // A `get` may do without an input; one by another name must not be lost.
-  const wanted = strange.length > 0 ? [...needed, "input"] : needed;
+  const unexpected = Object.keys(fields).filter((name) => !known.has(name));
+  // A `get` needs no input, but an input under a wrong name must not be ignored.
+  const wanted = unexpected.length > 0 ? [...needed, "input"] : needed;
   const missing = wanted.filter(
     (name) => fields[name] === undefined && !(name === "returnNs" && fields["outcome"] === "info"),
   );
   if (missing.length === 0) return;
   const list = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(", ");
-  const found = strange.length === 0 ? "" : `; found ${list(strange)}`;
+  const found = unexpected.length === 0 ? "" : `; found ${list(unexpected)}`;
   throw new MalformedHistory(
     `operation ${index}: ${list(missing)} ${missing.length === 1 ? "is" : "are"} missing${found}`,
   );
 }
 
-/** Fills in what a history of one's own leaves out. */
+/** Fills in the fields that a user's history may omit. */
 function operationOf(recorded: RecordedOperation, index: number): Operation {
   checkFields(recorded, index);
   const { process, function: name, key = null, callNs, returnNs } = recorded;

@@ -1,4 +1,4 @@
-// The verdict alone is the verdict of the whole check, on tiny random histories under both register engines, and names why it is unknown.
+// `decide` agrees with the full check under both register engines, and says why it is unknown.
 import { expect, test } from "vitest";
 import { createRandom, type Operation } from "../history/index.js";
 import { decide } from "./decide.js";
@@ -42,7 +42,7 @@ test("a malformed history and a budget that runs out are unknown, with the reaso
 
 const on = (key: string, list: readonly Operation[]) => list.map((one) => ({ ...one, key }));
 
-test("the first key found wrong is named, the smallest before larger ones, and by one key alone just so", () => {
+test("the smallest wrong key is named, also if it is the only key", () => {
   const stale = operations(put(1, 0, 1), put(2, 2, 3), get(1, 4, 5));
   expect(decide(stale, "register", { initial: null })).toEqual({
     valid: false,
@@ -80,7 +80,7 @@ test("an engine that does not apply makes it unknown, for one key and for severa
     });
 });
 
-test("what a model throws is thrown on", () => {
+test("a model's error is rethrown", () => {
   const throws = (where: "step" | "refuses") =>
     anyModel<number>({
       name: "throws",
@@ -101,7 +101,7 @@ test("what a model throws is thrown on", () => {
   expect(() => decide(list, throws("refuses"), { initial: null })).toThrow("no shape");
 });
 
-test("a linearization holds indices, be they no positions from the middle on", () => {
+test("a linearization holds indices, even where they differ from positions", () => {
   const operations = [
     operation(0, "put", 1, null, 0, 1),
     operation(1, "get", null, 1, 2, 3),

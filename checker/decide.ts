@@ -1,5 +1,5 @@
-// Only the verdict: for callers that judge many histories and want an explanation of few, and for benchmarks. `check` and
-// `checkLinearizability` come to the same verdicts and say why.
+// Gives a verdict without an explanation, for benchmarks and for callers that judge many histories.
+// `check` and `checkLinearizability` give the same verdicts and explain them.
 import type { JsonValue, Operation } from "../history/index.js";
 import { Budget, BudgetExhausted, type BudgetLimits } from "./common/budget.js";
 import { EngineDoesNotApply, judgeOperations, type EngineName, type Prepared } from "./engines/engine.js";
@@ -32,8 +32,9 @@ export interface Decision {
 }
 
 /**
- * Is the history linearizable? Ends at the first key that is not. Linearizations are re-checked by the verifier. Never throws for what is in the
- * operations; throws CertificateMismatch when an engine's answer does not stand up to the verifier: then Minos is broken.
+ * Decides whether a history is linearizable, and stops at the first key that is not.
+ * Bad input gives "unknown". Throws CertificateMismatch if the verifier rejects a linearization,
+ * which is a bug in Minos.
  */
 export function decide(operations: readonly Operation[], model: string | AnyModel, options: DecideOptions): Decision {
   const chosen = resolveModel(model);
@@ -48,7 +49,7 @@ export function decide(operations: readonly Operation[], model: string | AnyMode
   });
   let reason: string | null = null;
   let verify: ReturnType<typeof linearizationCheck> | null = null;
-  /** False when it has no linearization. */
+  /** Returns false if the key has no linearization. */
   const judge = (key: KeyHistory, prepared: PreparedKey | null): boolean => {
     try {
       const judged = judgeOperations(
@@ -80,7 +81,7 @@ export function decide(operations: readonly Operation[], model: string | AnyMode
   if (quick === "done") return decision(reason === null ? true : "unknown", null, reason);
   const malformed = refusedOperation(operations, chosen);
   if (malformed !== null) return decision("unknown", null, malformed.message);
-  // Small keys first: a hard one cannot take their time away.
+  // Judge small keys first, so that a hard key cannot use up their time.
   const keys = [...splitByKey(operations, chosen.partition)];
   keys.sort((one, other) => one.operations.length - other.operations.length);
   for (const key of keys) if (!judge(key, null)) return decision(false, { key: key.key }, null);

@@ -1,6 +1,6 @@
-// Pure functions from a history to a verdict. Nothing here knows a cluster, a fault's mechanics or a file. `judge` composes
-// every checker; `check` is its heart, for any history and any model (`checkLinearizability` is the same without promises); the
-// verifier re-checks what that claims.
+// Pure functions from a history to a verdict. They know nothing about clusters, files or how faults
+// work. `judge` combines all checkers. `check` judges linearizability for any history and model,
+// and `checkLinearizability` is its synchronous form. The verifier checks their answers.
 export { Budget, BudgetExhausted, type BudgetLimits, type BudgetName, type BudgetWatch } from "./common/budget.js";
 export {
   createIncrementalChecker,

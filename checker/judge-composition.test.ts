@@ -1,5 +1,5 @@
-// How a verdict is put together: which checkers speak for which model and run, what they are handed, in which order violations are
-// told, what is warned of, and what every summary says. Small runs written down by hand.
+// How a verdict is composed: its checkers and their input, the order of violations, warnings and
+// summaries.
 import { describe, expect, test } from "vitest";
 import type { HistoryEvent, JsonValue } from "../history/index.js";
 import { CertificateMismatch } from "./common/certificate.js";
@@ -24,14 +24,14 @@ function judged(events: readonly HistoryEvent[], more: Partial<JudgeInput> = {})
 }
 
 const names = (verdict: Verdict) => verdict.checkers.map(({ checker }) => checker);
-const told = ({ violations }: Verdict) => violations.map((one) => `${one.class} of ${String(one.key)}`);
+const reported = ({ violations }: Verdict) => violations.map((one) => `${one.class} of ${String(one.key)}`);
 const reasons = ({ unknown }: Verdict) => unknown.map(({ code, sentence }) => `${code}: ${sentence}`);
 const end: HistoryEvent = { type: "phase", time: 100 * second, phase: "end" };
 const valid = [put("k", 1, 0), get("k", 1, 2)];
 const simple = smallRun(valid);
 const add = (element: JsonValue, from: number): SmallOperation => ({ ...put("k", element, from), function: "add" });
 
-describe("the checkers that speak", () => {
+describe("the checkers", () => {
   const always = ["crash", "stats", "strength", "vacuity"];
   test.each(["register", "cas-register", "kv"])("of a %s look for failed writes that were seen", (model) => {
     expect(names(judged(simple, { model }))).toEqual(["linearizability", "failed-but-seen", ...always]);
@@ -42,7 +42,7 @@ describe("the checkers that speak", () => {
     expect(names(judged(events, { model, initial: [] }))).toEqual(["linearizability", "queue", ...always]);
   });
 
-  test("of a set and of a counter have one of their own, and one for what goes back in time", () => {
+  test("of a set or a counter include its own checker and monotonic reads", () => {
     const set = smallRun([add("a", 0), get("k", ["a"], 2)]);
     expect(names(judged(set, { model: "set", initial: [] }))).toEqual([
       "linearizability",
@@ -65,7 +65,7 @@ describe("the checkers that speak", () => {
     ]);
   });
 
-  test("of a model's functions are silent where the model refuses an operation, and where the search threw", () => {
+  test("of a model are skipped if it rejects an operation, or the search threw", () => {
     const refused = judged(smallRun([put("k", 1, 0)]), { model: "set", initial: [] });
     expect([names(refused), refused.unknown.map(({ code }) => code)]).toEqual([
       ["linearizability", ...always],
@@ -110,7 +110,7 @@ describe("the checkers that speak", () => {
 });
 
 describe("the search for a linearization", () => {
-  test("is told the engine, the budget and who watches it", () => {
+  test("receives the engine, the budget and the watcher", () => {
     const engineOf = (engine?: JudgeInput["engine"]) =>
       judged(simple, engine === undefined ? {} : { engine }).checkers[0]?.keys?.[0]?.engine;
     expect([engineOf(), engineOf("wing-gong"), engineOf("configuration-sets")]).toEqual([
@@ -132,14 +132,14 @@ describe("the search for a linearization", () => {
     const [first, ...rest] = back;
     if (first === undefined) throw new Error("unreachable");
     const attempts = repeated ? { attempts: 2 } : {};
-    return told(judged(smallRun([{ ...first, ...attempts }, ...rest], others, second)))[0];
+    return reported(judged(smallRun([{ ...first, ...attempts }, ...rest], others, second)))[0];
   };
-  test("is told of repeated attempts, so that a write done twice is told from a lost one", () => {
+  test("receives the attempts, to distinguish a repeated write from a lost one", () => {
     expect(classOf(false)).toBe("lost write of k");
     expect(classOf(true)).toBe("resurrected write of k");
   });
 
-  test("is told when leaders changed, for then writes get lost", () => {
+  test("receives the leader changes, at which writes get lost", () => {
     const node = (what: "leader-change" | "started", time: number) =>
       ({ type: "node", time, node: "n1", what, expected: true, detail: null }) as const;
     expect(classOf(true, [node("leader-change", 5 * second)])).toBe("lost write of k");
@@ -149,10 +149,10 @@ describe("the search for a linearization", () => {
   });
 });
 
-test("what no final read shows is lost if the system had settled by then; else its reads may be old", () => {
+test("a write that no final read shows is lost only if the system had settled", () => {
   const rows = [put("k", 1, 0), put("k", 2, 2), get("k", 1, 4), get("k", 1, 20, { node: "n2" })];
   const phase: HistoryEvent = { type: "phase", time: 10, phase: "final-read" };
-  const classOf = (...others: Parameters<typeof smallRun>[1] & object) => told(judged(smallRun(rows, others)))[0];
+  const classOf = (...others: Parameters<typeof smallRun>[1] & object) => reported(judged(smallRun(rows, others)))[0];
   expect(classOf(phase)).toBe("lost write of k");
   expect(classOf(phase, runnerEvent(9, "not-settled", { nodes: ["n1"], groups: [] }))).toBe("stale read of k");
   expect(classOf()).toBe("stale read of k");
@@ -199,7 +199,7 @@ describe("violations", () => {
     decisions: ["a", "b"].map((hash) => ({ node: hash, group: 0, decisions: [{ index: 1, hash }] })),
   };
 
-  test("come with the worst first; as bad ones by how much they say, whenever they happened", () => {
+  test("are sorted worst first, then by class, whatever their time", () => {
     const run = smallRun(
       [
         ...stale("s", 0),
@@ -212,7 +212,7 @@ describe("violations", () => {
       ],
       [crash],
     );
-    expect(told(judged([...run, end], diverged))).toEqual([
+    expect(reported(judged([...run, end], diverged))).toEqual([
       "replica divergence of null",
       "value from nowhere of n",
       "read of a failed write of x",
@@ -225,7 +225,7 @@ describe("violations", () => {
     ]);
   });
 
-  test("that are as bad come with those first that more keys show, and in order of time among themselves", () => {
+  test("that are equally bad are sorted by number of keys, then by time", () => {
     const run = smallRun([
       ...nowhere("n", 0),
       ...lost("l1", 40),
@@ -234,7 +234,7 @@ describe("violations", () => {
       ...stale("s2", 50),
     ]);
     const verdict = judged(run);
-    expect(told(verdict)).toEqual([
+    expect(reported(verdict)).toEqual([
       "lost write of l2",
       "lost write of l1",
       "value from nowhere of n",
@@ -264,27 +264,27 @@ describe("violations", () => {
     ]);
   });
 
-  test("that a proof is given for are not told again without; what the search did not judge is told by those that need none", () => {
+  test("with a proof are not repeated, and other checkers cover what the search missed", () => {
     const run = smallRun(failed("x", 0));
     const verdict = judged(run);
-    expect(told(verdict)).toEqual(["read of a failed write of x"]);
+    expect(reported(verdict)).toEqual(["read of a failed write of x"]);
     expect(verdict.violations[0]?.checker).toBe("linearizability");
     expect(verdict.checkers.find(({ checker }) => checker === "failed-but-seen")?.valid).toBe(false);
     const unjudged = judged(run, { budget: { configurations: 0 }, engine: "wing-gong" });
-    expect(told(unjudged)).toEqual(["read of a failed write of x"]);
+    expect(reported(unjudged)).toEqual(["read of a failed write of x"]);
     expect([unjudged.valid, unjudged.violations[0]?.checker]).toEqual([false, "failed-but-seen"]);
     // The same class on another key, and another class on the same key, do not stand for it.
     const two = judged(
       smallRun([...failed("x", 0), put("y", 5, 0, { outcome: "fail" }), get("y", 77, 2), get("y", 5, 4)]),
     );
-    expect(told(two)).toContain("value from nowhere of y");
-    expect(told(two).filter((one) => one === "read of a failed write of y")).toHaveLength(1);
+    expect(reported(two)).toContain("value from nowhere of y");
+    expect(reported(two).filter((one) => one === "read of a failed write of y")).toHaveLength(1);
     // Two checkers that find different things on one key are both heard.
     const both = smallRun([{ ...add("a", 0) }, get("k", ["a"], 2), get("k", [], 4)]);
     expect(new Set(judged(both, { model: "set", initial: [] }).violations.map(({ checker }) => checker)).size).toBe(2);
   });
 
-  test("that the nodes' own log tells come before those of any number of keys", () => {
+  test("with evidence from the log come first", () => {
     const log = (node: string): NodeDecisions => ({
       node,
       group: 0,
@@ -306,14 +306,14 @@ describe("violations", () => {
     expect(judged(run, { ...input, decisions: [] }).violations[0]).not.toHaveProperty("evidence");
   });
 
-  test("stand over every doubt", () => {
+  test("outrank every doubt", () => {
     const verdict = judged(smallRun(stale("s", 0), [runnerEvent(50, "interrupted", "SIGINT")]));
     expect([verdict.valid, verdict.unknown.map(({ code }) => code)]).toEqual([false, ["interrupted"]]);
     expect(verdict.summary).toMatch(/^Violation: stale read\. /);
   });
 });
 
-describe("a summary of what is not wrong", () => {
+describe("a summary without a violation", () => {
   test("counts operations, keys and the faults that were confirmed", () => {
     const stage = (fault: number, what: "requested" | "confirmed-on", time: number) =>
       ({ type: "fault", time, fault, stage: what, kind: "kill", spec: null, targets: ["n1"], evidence: null }) as const;
@@ -338,8 +338,8 @@ describe("a summary of what is not wrong", () => {
   });
 });
 
-describe("why a run is no whole one", () => {
-  test("is told by whoever knows, and by the missing end only where nobody does", () => {
+describe("the reason for an incomplete run", () => {
+  test("comes from the caller or the history, and only then from the missing end", () => {
     const cut = runnerEvent(9, "interrupted", { signal: "SIGINT" });
     const died = runnerEvent(9, "proxy-died", { code: 137 });
     const run = (others: Parameters<typeof smallRun>[1], more: Partial<JudgeInput> = {}) =>
@@ -348,7 +348,7 @@ describe("why a run is no whole one", () => {
     expect(run([end])).toEqual([]);
     expect(run([{ type: "phase", time: 50, phase: "quiet" }])).toEqual(["interrupted: the history ends in mid-run"]);
     expect(run([cut])).toEqual(['interrupted: the run was cut short: {"signal":"SIGINT"}']);
-    // Who asks for the verdict knows better than the record.
+    // The caller's reason overrides the recorded one.
     expect(run([cut], { interrupted: "a violation" })).toEqual(["interrupted: the run was cut short: a violation"]);
     expect(run([cut, died, end])).toEqual([
       'interrupted: the run was cut short: {"signal":"SIGINT"}',
@@ -361,7 +361,7 @@ describe("why a run is no whole one", () => {
     ]);
   });
 
-  test("stands for all that it did not get to: no floor and no missing fault is told beside it", () => {
+  test("replaces all missed floors and missing faults", () => {
     const weak = { mode: "run", floors: { completed_operations: 100 }, expectedFaults: 2 } as const;
     const run = [...simple, end];
     expect(reasons(judged(run, { ...weak, interrupted: "Ctrl-C" }))).toEqual([
@@ -411,7 +411,7 @@ describe("warnings and blind spots", () => {
     expect(verdict.warnings).toEqual([]);
   });
 
-  test("what is no history is unknown, with the warnings that were given and nothing else", () => {
+  test("a malformed history is unknown, with only the given warnings", () => {
     const broken = simple.toReversed();
     const verdict = judged(broken, { warnings: ["a torn last line"] });
     expect(verdict).toEqual({
@@ -430,7 +430,7 @@ describe("warnings and blind spots", () => {
   });
 });
 
-describe("damages to the history", () => {
+describe("corruptions of the history", () => {
   test("are as many as are asked for, and none where something is wrong or undecided", () => {
     const figures = (more: Partial<JudgeInput>, events = simple) =>
       judged(events, more)
@@ -473,7 +473,7 @@ test("a checker that throws is named, finds nothing, and leaves the others' find
   expect(verdict.checkers[0]?.valid).toBe(true);
 });
 
-test("a proof that does not stand up is thrown on: no verdict can be relied on then", () => {
+test("a rejected certificate is rethrown, because no verdict is reliable then", () => {
   const broken = anyModel<number>({
     name: "broken",
     initial: () => 0,

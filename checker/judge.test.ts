@@ -85,12 +85,10 @@ describe("a violation", () => {
     expect(codes(verdict)).toContain("interrupted");
   });
 
-  test("an exit that nobody asked for is a crash; one that was asked for is not", () => {
+  test("only an unexpected exit is a crash", () => {
     const verdict = judged({ events: [...run.events, node("exited", false)] });
     expect(verdict.violations.map((violation) => violation.class)).toEqual(["crash"]);
-    expect(verdict.violations[0]?.sentence).toMatch(
-      /^Node n2 exited at .* s with code 1, and nobody had asked it to\.$/,
-    );
+    expect(verdict.violations[0]?.sentence).toMatch(/^Node n2 exited at .* s with code 1, which was not requested\.$/);
     expect(judged({ events: [...run.events, node("exited", true)] }).valid).toBe(true);
   });
 
@@ -189,7 +187,7 @@ describe("a vacuous run", () => {
       },
       /fault 0 \(kill\) was void: "no leader"/,
     ],
-    ["a key that nobody wrote", { keys: ["k0", "k9"] }, /key "k9" has no completed write/],
+    ["a key that was never written", { keys: ["k0", "k9"] }, /key "k9" has no completed write/],
     [
       "final reads that miss a node",
       { events: without((event) => "process" in event && event.process === 1_000_001) },

@@ -40,8 +40,9 @@ import {
 } from "./common/verdict.js";
 
 /**
- * Judges a run or a recorded history. A checker that throws makes the verdict unknown with the reason; only CertificateMismatch is
- * thrown on, for then no verdict can be relied on.
+ * Judges a run or a recorded history.
+ * A checker that throws makes the verdict unknown. Only CertificateMismatch propagates, because
+ * then no verdict is reliable.
  */
 export function judge(given: JudgeInput): Verdict {
   const input = withoutRefused(given);
@@ -55,12 +56,12 @@ export function judge(given: JudgeInput): Verdict {
   const run: JudgedRun = { ...input, operations, faults };
   let strength: readonly Measure[] = [];
   let linearizability: LinearizabilityResult | null = null;
-  // What a run that ended early did not get to is no news: the reason why it ended stands for all of it.
+  // For a run that ended early, report the cause and not each floor that it missed.
   const early = input.endedByViolation === true || troubleOf(input).length > 0;
   const logs = logsOf(input);
   const unsettled = notSettled(input.events);
   const checkers = [
-    carefully(
+    runChecker(
       "linearizability",
       () =>
         (linearizability = checkLinearizability(operations, input.model, {
@@ -77,16 +78,16 @@ export function judge(given: JudgeInput): Verdict {
         })),
     ),
     ...checkersOfModel(run, linearizability),
-    carefully("crash", () => checkCrashes(input.events)),
+    runChecker("crash", () => checkCrashes(input.events)),
     ...(input.mode === "run" ? runCheckers(run, logs) : []),
-    carefully("stats", () => checkStats(operations, input.events)),
-    carefully("strength", () => {
+    runChecker("stats", () => checkStats(operations, input.events)),
+    runChecker("strength", () => {
       strength = [...measureStrength(run), ...corruptionsOf(run, linearizability)];
       return doubtsOnly("strength", early ? [] : weaknesses(strength));
     }),
-    carefully("vacuity", () => doubtsOnly("vacuity", [...doubtsOf(run), ...(unsettled === null ? [] : [unsettled])])),
+    runChecker("vacuity", () => doubtsOnly("vacuity", [...doubtsOf(run), ...(unsettled === null ? [] : [unsettled])])),
   ]
-    .map((checker) => (isStarved(strength) ? withoutHaste(checker) : checker))
+    .map((checker) => (isStarved(strength) ? excuseDelays(checker) : checker))
     .map((checker) => (unsettled === null ? checker : withoutLosses(checker)))
     .map((checker) => byClock(checker, operations, input.clock));
   const valid = composeValidity(checkers.map((checker) => checker.valid));
@@ -114,8 +115,8 @@ const unseenInHistories: readonly string[] = [
 
 const boundByTime: readonly string[] = ["availability", "catch-up"];
 
-/** On a machine that had no time for its own runner, a group that took too long is no bug of the group. */
-function withoutHaste(checker: CheckerResult): CheckerResult {
+/** Turns missed time bounds into unknowns. A slow group on a starved machine is not a bug. */
+function excuseDelays(checker: CheckerResult): CheckerResult {
   if (!boundByTime.includes(checker.checker) || checker.violations.length === 0) return checker;
   const unknown = checker.violations.map(({ sentence }) => ({
     code: "starved" as const,
@@ -124,7 +125,7 @@ function withoutHaste(checker: CheckerResult): CheckerResult {
   return { ...checker, valid: "unknown", violations: [], unknown: [...checker.unknown, ...unknown] };
 }
 
-/** A node that is refused for good, as it must be after damage to its disk, owes nothing: no service, no reads, no log. */
+/** Excludes nodes that correctly refuse to serve. They owe no service, reads or log. */
 function withoutRefused(input: JudgeInput): JudgeInput {
   const refused = new Set(
     input.events.flatMap((event) => (event.type === "node" && event.what === "refused" ? [event.node] : [])),
@@ -149,27 +150,28 @@ function logsOf({ decisions, groups, groupOfKey }: JudgeInput): DecidedLogs | nu
 /** Models whose writes name the value that a read then shows. */
 const showsWritten: readonly string[] = ["register", "cas-register", "kv"];
 
-/** What can be said of a model's histories without a search, however long and hard they are. */
+/** Runs the model's checkers that need no search, and so handle any history. */
 function checkersOfModel(
   { model, initial, operations }: JudgedRun,
   result: LinearizabilityResult | null,
 ): readonly CheckerResult[] {
-  // Operations that the model refuses mean something else than these checkers would read into them.
+  // These checkers would misread operations that the model rejects.
   if (result === null || result.unknown.some(({ code }) => code === "malformed")) return [];
   const name = typeof model === "string" ? model : model.name;
   if (name === "queue" || name === "unordered-queue")
-    return [carefully("queue", () => checkQueue(operations, initial))];
-  if (showsWritten.includes(name)) return [carefully("failed-but-seen", () => checkFailedButSeen(operations, initial))];
+    return [runChecker("queue", () => checkQueue(operations, initial))];
+  if (showsWritten.includes(name))
+    return [runChecker("failed-but-seen", () => checkFailedButSeen(operations, initial))];
   if (name !== "set" && name !== "counter") return [];
   return [
     name === "set"
-      ? carefully("set", () => checkSet(operations, initial))
-      : carefully("counter", () => checkCounter(operations, initial)),
-    carefully("monotonic", () => checkMonotonic(operations)),
+      ? runChecker("set", () => checkSet(operations, initial))
+      : runChecker("counter", () => checkCounter(operations, initial)),
+    runChecker("monotonic", () => checkMonotonic(operations)),
   ];
 }
 
-/** What the linearizability checker says of a key with its proof need not be said again without. */
+/** Drops failed-but-seen violations that the linearizability checker has already proved. */
 function withoutRepeats(violations: readonly Violation[]): readonly Violation[] {
   const said = new Set(
     violations.flatMap(({ checker, class: name, key }) =>
@@ -188,20 +190,20 @@ function runCheckers(run: JudgedRun, logs: DecidedLogs | null): readonly Checker
   const whole = endsProperly(run) && troubleOf(run).length === 0;
   if (groups !== undefined && groupOfKey !== undefined && boundMs !== undefined && whole)
     results.push(
-      carefully("availability", () => checkAvailability({ events, operations, groups, groupOfKey, boundMs, faults })),
+      runChecker("availability", () => checkAvailability({ events, operations, groups, groupOfKey, boundMs, faults })),
     );
   if (groups !== undefined && statuses !== undefined && boundMs !== undefined && whole)
     results.push(
-      carefully("catch-up", () => checkCatchUp({ statuses, groups, quietSinceNs: quietSince(events), boundMs })),
+      runChecker("catch-up", () => checkCatchUp({ statuses, groups, quietSinceNs: quietSince(events), boundMs })),
     );
   if (decisions !== undefined || statuses !== undefined)
-    results.push(carefully("agreement", () => checkAgreement(decisions ?? [], statuses ?? [])));
-  if (statuses !== undefined) results.push(carefully("ballots", () => checkBallots(statuses)));
-  if (logs !== null) results.push(carefully("acknowledged", () => checkAcknowledged(operations, logs)));
+    results.push(runChecker("agreement", () => checkAgreement(decisions ?? [], statuses ?? [])));
+  if (statuses !== undefined) results.push(runChecker("ballots", () => checkBallots(statuses)));
+  if (logs !== null) results.push(runChecker("acknowledged", () => checkAcknowledged(operations, logs)));
   return results;
 }
 
-function carefully(checker: string, check: () => CheckerResult): CheckerResult {
+function runChecker(checker: string, check: () => CheckerResult): CheckerResult {
   try {
     return check();
   } catch (error) {
@@ -215,7 +217,7 @@ function doubtsOnly(checker: string, unknown: readonly UnknownReason[]): Checker
   return { checker, valid: unknown.length === 0 ? true : "unknown", violations: [], unknown };
 }
 
-/** Where something is wrong already, nothing more needs to be shown. */
+/** Measures corruptions only if the history is valid. */
 function corruptionsOf(run: JudgedRun, result: LinearizabilityResult | null): readonly Measure[] {
   if (result?.valid !== true) return [];
   const { operations, model, initial, corruptions = {}, floors = {}, floorsNotAsked, nearFaultNs, faults } = run;
@@ -229,7 +231,7 @@ function corruptionsOf(run: JudgedRun, result: LinearizabilityResult | null): re
     exposingReadShare: floors.exposing_read_share,
     exposingReadsNearFaults: floors.exposing_reads_near_faults,
     floorsNotAsked,
-    // From when a fault was seen to act until so long after it was seen to end; one that never ended, to the end of the run.
+    // From the fault's confirmed start until `nearFaultNs` after its confirmed end, if any.
     nearFaults: faults.flatMap(({ confirmedOn, confirmedOff }) =>
       confirmedOn === null || nearFaultNs === undefined
         ? []
@@ -248,7 +250,7 @@ function doubtsOf(run: JudgedRun): readonly UnknownReason[] {
   return vacuities(run);
 }
 
-/** What kept the run from being a whole one. */
+/** The reasons why a run is incomplete. */
 function troubleOf(input: JudgeInput): readonly UnknownReason[] {
   const reasons: UnknownReason[] = [];
   const { interrupted = null } = input;
@@ -269,7 +271,7 @@ function endsProperly({ events }: JudgeInput): boolean {
   return events.some((event) => event.type === "phase" && event.phase === "end");
 }
 
-/** Reads of all keys through all nodes come when the system has settled; null where it has not, or nobody knows. */
+/** When the final reads began, which wait for the system to settle. Null without them. */
 function settledSince(events: readonly HistoryEvent[]): number | null {
   const reads = events.find((event) => event.type === "phase" && event.phase === "final-read");
   return reads === undefined || reads.type === "header" ? null : reads.time;
@@ -330,7 +332,7 @@ function countsOf(operations: readonly Operation[]): Verdict["counts"] {
   return counts;
 }
 
-/** What is no history cannot be judged. */
+/** The verdict for a malformed history. */
 function unjudgeable(input: JudgeInput, error: unknown): Verdict {
   const sentence = messageOf(error);
   const code = error instanceof MalformedHistory ? "malformed" : "checker-threw";

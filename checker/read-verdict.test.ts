@@ -42,7 +42,7 @@ test("a verdict of version 1 keeps its measures, their subjects and their bounds
   `);
 });
 
-test("what is no measure of version 1 is left out, and a document without any has none", () => {
+test("unknown measures of version 1 are dropped, and a document may have none", () => {
   const throttled = { name: "runner held back for want of processor quota", value: 7 };
   expect(strengthOf({ teeth: [{ name: "constructor", value: 1 }, throttled] })).toMatchObject([
     { id: "runner_throttled_ms", value: 7, bound: null },

@@ -1,5 +1,5 @@
-// Reads a stored verdict, whatever version of Minos wrote it. Version 1 kept each measure as an English name with a value, and called the
-// test strength `teeth`.
+// Reads a stored verdict of any version. Version 1 stored each measure under an English name, and
+// called the test strength `teeth`.
 import { boundOf, measurePart, measureRun, type Measure, type MeasureId } from "./common/measure.js";
 import { verdictVersion, type CheckerResult, type Verdict } from "./common/verdict.js";
 
@@ -59,7 +59,7 @@ function measureOfVersion1({ name, value, floor, ceiling, notAsked }: NamedMeasu
   return [measureRun(id, value, most ?? boundOf("at-least", floor ?? undefined, notAsked))];
 }
 
-/** The test strength in any document about a run: a verdict, what `--json` prints, or a row of a campaign's summary. */
+/** Reads the test strength from a verdict, `--json` output or a row of a campaign's summary. */
 export function strengthOf(document: object): readonly Measure[] {
   if ("strength" in document) return document.strength as readonly Measure[];
   return "teeth" in document ? (document.teeth as readonly NamedMeasure[]).flatMap(measureOfVersion1) : [];

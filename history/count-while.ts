@@ -1,4 +1,4 @@
-/** How many places from 0 on satisfy a condition that, once false, stays false. By halving; `length`: how many there are. */
+/** Binary search: counts the leading indices where `holds` is true. Once false, it stays false. */
 export function countWhile(length: number, holds: (place: number) => boolean): number {
   let low = 0;
   let high = length;

@@ -1,4 +1,4 @@
-// Bytes that are no UTF-8 would be replaced by one and the same sign, and two values become one: they are refused with their place.
+// Invalid UTF-8 is refused with its position, because replacement could make two values equal.
 import { describe, expect, test } from "vitest";
 import { decodeHistory } from "./decode.js";
 import { MalformedHistory } from "./malformed.js";
@@ -23,7 +23,7 @@ describe("decodeHistory", () => {
     expect(placeOf(bytes())).toBe("");
   });
 
-  test("a byte that is none is named with line, column and value", () => {
+  test("an invalid byte is named with line, column and value", () => {
     expect(placeOf(bytes("ab\nżc", 0xff, "d\n"))).toBe("line 2, column 3: expected UTF-8, found byte 0xff");
     expect(placeOf(bytes(0x80))).toBe("line 1, column 1: expected UTF-8, found byte 0x80");
     // A character that is cut off by the end of its line, though not of the file.

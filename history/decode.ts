@@ -1,13 +1,13 @@
-// Bytes of a file → its text. Bytes that are no UTF-8 are an error with their place: replaced by a question mark, two different
-// values could become one.
+// Decodes a file. Invalid UTF-8 is an error with a position, because replacement characters could
+// make two different values equal.
 import { countWhile } from "./count-while.js";
 import { MalformedHistory } from "./malformed.js";
 
 const newline = 0x0a;
 
 /**
- * The text of a history file. A character cut off at the very end, as a crash in mid-write leaves it, becomes U+FFFD: it is part of
- * a last line that is torn. Throws MalformedHistory.
+ * Decodes a history file as UTF-8. Throws MalformedHistory.
+ * A crash may cut the last character. It becomes U+FFFD, as part of a torn last line.
  */
 export function decodeHistory(bytes: Uint8Array): string {
   const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
@@ -47,11 +47,11 @@ function badByte(bytes: Uint8Array): MalformedHistory {
   return new MalformedHistory("expected UTF-8", { line, column: 1 });
 }
 
-/** Length of the longest beginning that decodes; null when all of it does. */
+/** The length of the longest valid prefix. Null if the whole line is valid. */
 function firstBad(line: Uint8Array): number | null {
   const decodes = (length: number): boolean => {
     try {
-      // A character that is only cut off by looking at a part is none that is wrong.
+      // A character that the prefix cuts in two is not an error.
       new TextDecoder("utf-8", { fatal: true }).decode(line.subarray(0, length), { stream: length < line.length });
       return true;
     } catch {

@@ -1,58 +1,68 @@
-// What a reader makes of a recorded history, whatever its format.
+// The result of reading a recorded history in any format.
 import type { HeaderEvent, HistoryEvent } from "./event.js";
 import type { JsonValue, Operation } from "./operation.js";
 
 /**
- * `jsonl` ours; `edn` maps like those of Jepsen's history.edn; `json` the same as JSON, a list or one a line; `jepsen-txt` its
- * history.txt; `jepsen-log` its jepsen.log or console; `porcupine` Porcupine's operations as JSON.
+ * The formats that Minos reads.
+ * - `jsonl`: its own.
+ * - `edn`: maps as in Jepsen's history.edn.
+ * - `json`: the same maps as JSON, in a list or one per line.
+ * - `jepsen-txt`: Jepsen's history.txt.
+ * - `jepsen-log`: jepsen.log or Jepsen's console output.
+ * - `porcupine`: Porcupine's operations as JSON.
  */
 export const historyFormats = ["jsonl", "edn", "json", "jepsen-txt", "jepsen-log", "porcupine"] as const;
 export type HistoryFormat = (typeof historyFormats)[number];
 
 export interface ReadOptions {
-  /** Default `auto`: told from the text. */
+  /** Default `auto`: detected from the text. */
   readonly format?: HistoryFormat | "auto";
-  /** Whether values are `[k v]`. Default: told from all calls, and `unclear` where they fit both. */
+  /** Whether values are `[k v]`. Default: detected from the calls, or `unclear` if both fit. */
   readonly keyed?: boolean;
   /**
-   * What a `:fail` of a cas means that carries no observed value: `mismatch`, its comparison failed, unless another reason is recorded;
-   * `unknown-reason`, only that nothing happened. Default: the former in logs whose other failures have reasons, else the latter.
+   * The meaning of a cas that ends in `:fail` without an observed value.
+   * - `mismatch`: its comparison failed, unless another reason is recorded.
+   * - `unknown-reason`: it just did not happen.
+   *
+   * Default: `mismatch` in logs whose other failures have reasons, otherwise `unknown-reason`.
    */
   readonly failedCas?: "unknown-reason" | "mismatch";
-  /** Replaces the header's or the format's own. */
+  /** Overrides the model from the header or the format's default. */
   readonly model?: string;
   readonly initial?: JsonValue;
 }
 
-/** A last line cut short by a crash: reported, and no part of the history. */
+/** A last line that a crash cut short. It is reported, but is not part of the history. */
 export interface TornLine {
   readonly line: number;
   readonly text: string;
 }
 
-/** From 1, as editors count. */
+/** A line and a column, both counted from 1. */
 export interface TextPlace {
   readonly line: number;
   readonly column: number;
 }
 
-/** Something of a file that is no part of its history. */
+/** Content of a file that is not part of its history. */
 export interface LeftOut {
   /** Lines, or operations: `why` says which. */
   readonly count: number;
-  /** Goes on after the count: `lines of other loggers`. */
+  /** The words after the count, such as `lines of other loggers`. */
   readonly why: string;
-  /** The first of them, from 1; null where it has no line. */
+  /** The line of the first one, from 1, if it has a line. */
   readonly line: number | null;
 }
 
-/** How a file was understood, for whoever says on what a verdict rests. */
+/** How a file was interpreted, so that a verdict can state its assumptions. */
 export interface Reading {
-  /** Whether keys are judged apart. `unclear`: the calls fit both, nothing should be judged before someone says which. */
+  /** Whether keys are judged separately. If `unclear`, the user must decide before judging. */
   readonly keyed: "yes" | "no" | "unclear";
   /**
-   * What the times of events are: `times` nanoseconds of a clock; `lines` the numbers of their lines in the file, from 1; `events` their
-   * positions in the file, from 1, where several stand on one line. Where they are no times, sentences name lines or events.
+   * The unit of event times, which messages use too.
+   * - `times`: nanoseconds.
+   * - `lines`: line numbers, from 1.
+   * - `events`: positions in the file, from 1, if a line has several events.
    */
   readonly clock: "times" | "lines" | "events";
   readonly leftOut: readonly LeftOut[];
@@ -69,7 +79,7 @@ export interface HistoryDocument {
   readonly events: readonly HistoryEvent[];
   readonly operations: readonly Operation[];
   readonly torn: TornLine | null;
-  /** Where in the text an event of `events` stands. */
+  /** Locates an event of `events` in the text. */
   readonly placeOf: (event: number) => TextPlace;
   /** What a reader guessed or left out, for people. */
   readonly warnings: readonly string[];

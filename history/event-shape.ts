@@ -1,5 +1,5 @@
-// Checks that a parsed line has the shape of an event. Extra fields are allowed and kept. docs/schemas/event.schema.json says
-// the same in JSON Schema; a test holds the two together.
+// Checks that a parsed line has the shape of an event. Extra fields are kept. A test keeps this in
+// step with docs/schemas/event.schema.json.
 import type { HeaderEvent, HistoryEvent } from "./event.js";
 import { offsetOfField } from "./json-exact.js";
 import { MalformedHistory } from "./malformed.js";
@@ -10,12 +10,13 @@ type Check = (value: unknown) => string | null;
 
 const isInteger: Check = (value) => (Number.isSafeInteger(value) ? null : "an integer");
 const isTime: Check = (value) => (Number.isSafeInteger(value) ? null : "an integer of nanoseconds");
-const isText: Check = (value) => (typeof value === "string" ? null : "a text");
-const isTextOrNull: Check = (value) => (value === null ? null : typeof value === "string" ? null : "a text or null");
+const isString: Check = (value) => (typeof value === "string" ? null : "a string");
+const isStringOrNull: Check = (value) =>
+  value === null ? null : typeof value === "string" ? null : "a string or null";
 const isBoolean: Check = (value) => (typeof value === "boolean" ? null : "true or false");
 const isPresent: Check = (value) => (value === undefined ? "a value (null where there is none)" : null);
-const isTexts: Check = (value) =>
-  Array.isArray(value) && value.every((item) => typeof item === "string") ? null : "a list of texts";
+const isStrings: Check = (value) =>
+  Array.isArray(value) && value.every((item) => typeof item === "string") ? null : "a list of strings";
 const oneOf =
   (...names: readonly string[]): Check =>
   (value) =>
@@ -29,10 +30,10 @@ const phases = ["load", "heal", "quiet", "final-read"] as const;
 const completion: Readonly<Record<string, Check>> = {
   time: isTime,
   process: isInteger,
-  function: isText,
+  function: isString,
   key: isPresent,
   output: isPresent,
-  error: optional(isText),
+  error: optional(isString),
   attempts: optional(isInteger),
   systemIndex: optional(isInteger),
 };
@@ -41,8 +42,8 @@ const shapes: Readonly<Record<Timed["type"], Readonly<Record<string, Check>>>> =
     time: isTime,
     process: isInteger,
     thread: isInteger,
-    node: isTextOrNull,
-    function: isText,
+    node: isStringOrNull,
+    function: isString,
     key: isPresent,
     input: isPresent,
     intended: optional(isTime),
@@ -56,14 +57,14 @@ const shapes: Readonly<Record<Timed["type"], Readonly<Record<string, Check>>>> =
     time: isTime,
     fault: isInteger,
     stage: oneOf("requested", "confirmed-on", "heal-requested", "confirmed-off", "unconfirmed", "void"),
-    kind: isText,
+    kind: isString,
     spec: isPresent,
-    targets: isTexts,
+    targets: isStrings,
     evidence: isPresent,
   },
   node: {
     time: isTime,
-    node: isText,
+    node: isString,
     what: oneOf("started", "exited", "panic", "leader-change", "refused"),
     expected: isBoolean,
     detail: isPresent,
@@ -75,14 +76,14 @@ const shapes: Readonly<Record<Timed["type"], Readonly<Record<string, Check>>>> =
   },
 };
 const headerShape: Readonly<Record<string, Check>> = {
-  model: isText,
+  model: isString,
   initial: isPresent,
   keyed: isBoolean,
-  plan: isText,
-  run: isText,
-  build: isTextOrNull,
+  plan: isString,
+  run: isString,
+  build: isStringOrNull,
   concurrency: isInteger,
-  startedAt: isText,
+  startedAt: isString,
 };
 
 /** Where a value was read: its line, and that line's text. */

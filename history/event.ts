@@ -1,4 +1,4 @@
-// The events of `history.jsonl`, the one truth of a run. One JSON object a line, in order of time.
+// The events of `history.jsonl`, the record of a run. Each line is one JSON object, in time order.
 import type { JsonValue, Outcome, TimeNs } from "./operation.js";
 
 /** First line of the file. */
@@ -12,7 +12,7 @@ export interface HeaderEvent {
   readonly initial: JsonValue;
   /** Whether operations carry keys that are judged apart. */
   readonly keyed: boolean;
-  /** `line` and `event`: the history comes from a file without times, and its events have their numbers there instead. */
+  /** With `line` or `event`, the source file had no times, and events use positions instead. */
   readonly clock: { readonly unit: "ns" | "line" | "event"; readonly origin: "run-start" };
   readonly plan: string;
   readonly run: string;
@@ -33,7 +33,7 @@ export interface InvokeEvent {
   readonly function: string;
   readonly key: JsonValue;
   readonly input: JsonValue;
-  /** When the schedule meant it to start; latency is measured from here, so that stalls are not hidden. */
+  /** The scheduled start. Latency is measured from here, so that stalls are not hidden. */
   readonly intended?: TimeNs;
   /** `final-read` for the reads of the quiet phase. */
   readonly phase?: Phase;
@@ -50,7 +50,7 @@ export interface CompleteEvent {
   readonly error?: string;
   /** Attempts made, at least 1 unless nothing was sent. */
   readonly attempts?: number;
-  /** What the system itself says of order (its log index): never used to judge, kept for people. */
+  /** The system's own log index. It is only for people, and never affects a verdict. */
   readonly systemIndex?: number;
 }
 
@@ -64,9 +64,11 @@ export interface PhaseEvent {
 }
 
 /**
- * The stages of one fault. `requested` and `heal-requested` are stamped before the cluster is asked,
- * `confirmed-on` and `confirmed-off` after the target was seen in that state. `unconfirmed`: asked for but never seen;
- * `void`: could not be carried out (no leader to kill, target already down).
+ * The stages of one fault.
+ * - `requested`, `heal-requested`: recorded before the cluster is asked.
+ * - `confirmed-on`, `confirmed-off`: recorded after the target was seen in that state.
+ * - `unconfirmed`: requested, but never seen.
+ * - `void`: impossible, for example without a leader or with a target that is already down.
  */
 export type FaultStage = "requested" | "confirmed-on" | "heal-requested" | "confirmed-off" | "unconfirmed" | "void";
 
@@ -86,8 +88,8 @@ export interface FaultEvent {
 }
 
 /**
- * What the cluster saw of a node: process starts, exits (asked for or not), log lines that mean a crash; `refused`: after damage to its
- * disk it serves no more, as it must, whatever is healed.
+ * An observation of a node, such as a start, an exit or a panic in its log.
+ * `refused`: the node found its disk damaged, and correctly refuses to serve from now on.
  */
 export interface NodeEvent {
   readonly type: "node";
@@ -100,8 +102,9 @@ export interface NodeEvent {
 }
 
 /**
- * Trouble of Minos itself that the verdict must know: runner lag, a dead proxy server, a full disk; `not-settled`: when the final reads began,
- * some nodes had answered nothing or some groups had accepted no write since everything was healed.
+ * A problem in Minos itself that affects the verdict, such as runner lag or a dead proxy.
+ * `not-settled`: between the last heal and the final reads, a node gave no answer or a group
+ * accepted no write.
  */
 export interface RunnerEvent {
   readonly type: "runner";

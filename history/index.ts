@@ -1,5 +1,5 @@
-// What clients saw. This room holds the operation model, the events of a run, the recorder that writes them, and readers and
-// writers of every history format. It knows nothing of systems, faults or checkers.
+// What clients saw: operations, the events of a run, the recorder, and all history formats. This
+// folder knows nothing about systems, faults or checkers.
 export { countWhile } from "./count-while.js";
 export { decodeHistory } from "./decode.js";
 export * from "./document.js";

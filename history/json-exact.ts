@@ -1,5 +1,7 @@
-// What JSON.parse takes without a word, and a judge must not: a field given twice (the last one would win), a number that a double
-// cannot hold (two different ones would become equal), nesting that no later recursion could follow.
+// Rejects input that JSON.parse accepts silently:
+// - a duplicate field, where the last one would win;
+// - a number that a double cannot hold, so that two numbers could become equal;
+// - nesting that would overflow the stack later.
 
 /** Deeper values than this are refused. */
 const maxJsonDepth = 200;
@@ -13,8 +15,8 @@ export interface Inexact {
 const token = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*|[[\]{}:,]|true|false|null/g;
 
 /**
- * True when the text of a decimal number has a double of its own: as that double prints itself, or with at most 15 digits, which no
- * two doubles share unless they are too large or too small for any.
+ * Whether a decimal number maps to a double of its own.
+ * It does if the double prints the same, or if it has at most 15 digits and a normal magnitude.
  */
 export function isExactNumber(text: string): boolean {
   const value = Number(text);
@@ -28,9 +30,9 @@ export function isExactNumber(text: string): boolean {
   return digits.replace(/0+$/, "").length <= 15 || Number.isSafeInteger(value);
 }
 
-/** Looks at a text that JSON.parse has taken, and its value. Null: it says what its value says. */
+/** Checks that `value`, the result of JSON.parse, represents the text exactly. Null if it does. */
 export function inexactJson(text: string, value: unknown): Inexact | null {
-  // Compact JSON of our own writer, the usual case: what prints the same was read the same.
+  // A fast path for our own compact JSON: a value that prints the same was read exactly.
   const isFlat = text.length < 2 * maxJsonDepth;
   if (isFlat && JSON.stringify(value) === text) return null;
   const open: (Set<string> | null)[] = [];
@@ -56,7 +58,7 @@ export function inexactJson(text: string, value: unknown): Inexact | null {
   return null;
 }
 
-/** Offset of the value of an object's field, of the object itself where it has no such field. */
+/** The offset of a field's value, or of the object if it lacks the field. */
 export function offsetOfField(text: string, name: string): number {
   let depth = 0;
   let last = "";

@@ -1,4 +1,4 @@
-// Where a text stops being JSON. JSON.parse says so in words that differ between versions; people need a column.
+// Finds the column of a JSON syntax error. The messages of JSON.parse differ between versions.
 
 /* oxlint-disable no-control-regex -- JSON strings hold no control characters */
 const blank = /[ \t\r\n]*/y;
@@ -6,9 +6,9 @@ const scalar =
   /"(?:[^"\\\u0000-\u001f]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*"|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null/y;
 const name = /"(?:[^"\\\u0000-\u001f]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*"/y;
 
-/** Offset of the first token that cannot stand where it stands; the text's length when it ends too early. */
+/** The offset of the first unexpected token, or the text's length if it ends too early. */
 export function jsonErrorOffset(text: string): number {
-  /** What may come next, innermost last: `value`, or `]`/`}` when an array or object may go on or end. */
+  /** The open arrays and objects, innermost last. */
   const stack: ("[" | "{")[] = [];
   let expected: "value" | "value or ]" | "name" | "name or }" | "colon" | "comma" = "value";
   let at = 0;

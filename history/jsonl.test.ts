@@ -65,8 +65,8 @@ describe("history.jsonl", () => {
   });
 
   test.each([
-    ["a line that is no JSON", [header, call, '{"type":"ok",,}'], 3, /expected one JSON object/],
-    ["a line that is no object", [header, "[1]"], 2, /expected a JSON object/],
+    ["a line that is not JSON", [header, call, '{"type":"ok",,}'], 3, /expected one JSON object/],
+    ["a line that is not an object", [header, "[1]"], 2, /expected a JSON object/],
     ["an empty line", [header, "", call], 2, /an empty line/],
     ["no header", [call], 1, /expected a header/],
     ["a second header", [header, header], 2, /a second header/],
@@ -78,7 +78,7 @@ describe("history.jsonl", () => {
       2,
       /needs an integer as "thread", found nothing/,
     ],
-    ["a time that is no integer", [header, call.replace("5", "5.5")], 2, /"time", found 5.5/],
+    ["a time that is not an integer", [header, call.replace("5", "5.5")], 2, /"time", found 5.5/],
     ["a type that only every object has", [header, call.replace('"invoke"', '"constructor"')], 2, /one of invoke/],
     ["a field given twice", [header, call.replace('"process"', '"time"')], 2, /field "time" is given twice/],
     [

@@ -1,5 +1,5 @@
-// Our own format: one JSON object a line, the first of them a header. Unknown fields are kept; a last line that a crash cut
-// short is reported and dropped; everything else that does not fit is an error that names line and column.
+// Our own format: one JSON object per line, starting with a header. Unknown fields are kept. A torn
+// last line is reported and dropped. Any other problem is an error with line and column.
 import type { HistoryDocument, Reading, ReadOptions, TornLine } from "./document.js";
 import type { HeaderEvent, HistoryEvent } from "./event.js";
 import { checkEvent, checkHeader } from "./event-shape.js";
@@ -8,7 +8,7 @@ import { jsonErrorOffset } from "./json-offset.js";
 import { MalformedHistory } from "./malformed.js";
 import { pairOperations } from "./operations.js";
 
-/** One line, newline included. */
+/** Formats an event as one line, with its newline. */
 export function formatEvent(event: HistoryEvent): string {
   return `${JSON.stringify(event)}\n`;
 }
@@ -20,7 +20,7 @@ export interface JsonLines {
   readonly torn: TornLine | null;
 }
 
-/** Throws MalformedHistory. */
+/** Parses and validates the events of a `history.jsonl`. Throws MalformedHistory. */
 export function parseJsonLines(text: string): JsonLines {
   const events: HistoryEvent[] = [];
   let torn: TornLine | null = null;
@@ -34,7 +34,7 @@ export function parseJsonLines(text: string): JsonLines {
     const line = text.slice(start, end);
     start = end + 1;
     if (newline === -1) {
-      // Lines are written whole, newline included: a last line without one was cut, even where it happens to parse.
+      // Every line is written with its newline. A line without one was cut, even if it parses.
       torn = { line: lineNumber, text: line };
       break;
     }

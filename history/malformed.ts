@@ -1,6 +1,4 @@
-// The one error that says a history cannot be read or makes no sense as one. It names the place.
-
-/** Where in the text or in the event list the trouble is; what is not known is null. */
+/** The position of a problem in the text or the event list. Unknown parts are null. */
 export interface HistoryPlace {
   /** From 1. */
   readonly line: number | null;
@@ -11,8 +9,8 @@ export interface HistoryPlace {
 }
 
 /**
- * A history that cannot be judged: a line that does not parse, a return without a call, times that run backwards, …
- * Readers return it, `operationsOf` throws it. The message says what was expected and what was there.
+ * The error for a history that cannot be judged, such as one with a return without a call.
+ * Readers return it, and `operationsOf` throws it. The message says what was expected and found.
  */
 export class MalformedHistory extends Error implements HistoryPlace {
   readonly kind = "malformed";

@@ -10,8 +10,8 @@ export type JsonValue =
   | { readonly [name: string]: JsonValue };
 
 /**
- * What is known of an operation's effect, over all its attempts.
- * `ok` it happened; `fail` it certainly did not; `info` nobody knows.
+ * What is known about an operation's effect, over all its attempts.
+ * `ok`: it happened. `fail`: it certainly did not. `info`: unknown.
  */
 export type Outcome = "ok" | "fail" | "info";
 
@@ -22,7 +22,7 @@ export type TimeNs = number;
 export interface Operation {
   /** Position in the history, in order of call. */
   readonly index: number;
-  /** The sequential client; never speaks again after an `info`. */
+  /** The sequential client. It never calls again after an `info`. */
   readonly process: number;
   /** `get`, `put`, `cas`, …: what the model understands. */
   readonly function: string;
@@ -30,12 +30,15 @@ export interface Operation {
   readonly key: JsonValue;
   /** get: null; put: the value; cas: {expected, new}. */
   readonly input: JsonValue;
-  /** get: the value, null when absent; put: null or {previous}; cas: {status: "ok" | "mismatch" | "not-found", observed?}. */
+  /**
+   * get: the value, or null if absent. put: null or {previous}.
+   * cas: {status: "ok" | "mismatch" | "not-found", observed?}.
+   */
   readonly output: JsonValue;
   readonly outcome: Outcome;
   readonly error: string | null;
   readonly callNs: TimeNs;
-  /** `null` when the operation never returned: it stays open to the end. An `info` has null here, whenever it was given up. */
+  /** Null for every `info`, which stays open until the end of the history. */
   readonly returnNs: TimeNs | null;
   /** The node that the process is pinned to, where that is known. */
   readonly node: string | null;

@@ -58,7 +58,7 @@ describe("operations of events", () => {
     ]);
   });
 
-  test("events that are no operations are passed over", () => {
+  test("events that are not operations are passed over", () => {
     expect(operationsOf([{ type: "phase", time: 0, phase: "load" }, call(0, 1), end("ok", 0, 1)])).toHaveLength(1);
   });
 
@@ -66,9 +66,9 @@ describe("operations of events", () => {
     ["a return without a call", [end("ok", 3, 1)], 0, /process 3 returns from an operation that it never called/],
     ["a second return", [call(0, 1), end("ok", 0, 2), end("ok", 0, 3)], 2, /never called/],
     ["a second call of a busy process", [call(0, 1), call(0, 2)], 1, /its call of event 0 is still open/],
-    ["a call after an info", [call(0, 1), end("info", 0, 2), call(0, 3)], 2, /must never speak again/],
+    ["a call after an info", [call(0, 1), end("info", 0, 2), call(0, 3)], 2, /must never call again/],
     ["times that run backwards", [call(0, 5), call(1, 4)], 1, /time runs backwards, from 5 to 4/],
-    ["a time that is no safe integer", [call(0, 0.5)], 0, /no safe integer/],
+    ["a time that is not a safe integer", [call(0, 0.5)], 0, /not a safe integer/],
     ["another function", [call(0, 1), end("ok", 0, 2, { function: "get" })], 1, /called put .* returns from get/],
     ["another key", [call(0, 1), end("ok", 0, 2, { key: "l" })], 1, /called with key "k"/],
   ] as const)("%s is malformed, naming the event", (_, events, event, message) => {

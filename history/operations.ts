@@ -1,5 +1,4 @@
-// Events → operations: each call is paired with the completion of the same process, and whatever cannot have been recorded of
-// sequential clients is refused by name.
+// Pairs each call with its completion, and rejects what sequential clients cannot have recorded.
 import type { CompleteEvent, HistoryEvent, InvokeEvent } from "./event.js";
 import type { TextPlace } from "./document.js";
 import { MalformedHistory } from "./malformed.js";
@@ -12,10 +11,12 @@ interface OpenCall {
 }
 
 /**
- * The operations of a history, in order of call. An `info`, and a call without a completion, stay open: `returnNs` is null.
- * Throws MalformedHistory naming the event for: a completion without a call, a second call of a busy process, a call of a
- * process after its `info`, a completion of another function or key than was called, times that run backwards or are no safe
- * integers.
+ * The operations of a history, in order of call.
+ * `returnNs` is null for an `info` and for a call without a completion. Throws MalformedHistory
+ * for:
+ * - a completion without a call, or with another function or key;
+ * - a call by a busy process, or after its `info`;
+ * - times that run backwards or are not safe integers.
  */
 export function operationsOf(events: readonly HistoryEvent[]): readonly Operation[] {
   const operations: Operation[] = [];
@@ -25,7 +26,7 @@ export function operationsOf(events: readonly HistoryEvent[]): readonly Operatio
   for (const [position, event] of events.entries()) {
     if (event.type === "header") continue;
     if (!Number.isSafeInteger(event.time))
-      throw at(position, `time ${String(event.time)} is no safe integer of nanoseconds`);
+      throw at(position, `time ${String(event.time)} is not a safe integer of nanoseconds`);
     if (event.time < last) throw at(position, `time runs backwards, from ${last} to ${event.time}`);
     last = event.time;
     if (event.type === "invoke") {
@@ -46,7 +47,7 @@ export function operationsOf(events: readonly HistoryEvent[]): readonly Operatio
   return operations;
 }
 
-/** The same for events that were read from a text: errors name their place in it as well. */
+/** Like `operationsOf`, but errors also name the line and column. */
 export function pairOperations(
   events: readonly HistoryEvent[],
   placeOf: (event: number) => TextPlace,
@@ -65,7 +66,7 @@ function checkCall(
   open: ReadonlyMap<number, OpenCall>,
   ended: ReadonlyMap<number, number>,
 ): void {
-  if (!Number.isSafeInteger(event.process)) throw at(position, `process ${String(event.process)} is no integer`);
+  if (!Number.isSafeInteger(event.process)) throw at(position, `process ${String(event.process)} is not an integer`);
   const busy = open.get(event.process);
   if (busy !== undefined)
     throw at(position, `process ${event.process} calls while its call of event ${busy.position} is still open`);
@@ -73,7 +74,7 @@ function checkCall(
   if (unknown !== undefined)
     throw at(
       position,
-      `process ${event.process} calls after its operation of unknown outcome (event ${unknown}); it must never speak again`,
+      `process ${event.process} calls after its operation of unknown outcome (event ${unknown}); it must never call again`,
     );
 }
 

@@ -7,7 +7,7 @@ const operation = (ClientId: number, Call: number | string, Return: number | str
     .replace('"CALL"', String(Call))
     .replace('"RETURN"', String(Return));
 
-test("keys, texts and numbers for functions, as in its key-value store", () => {
+test("keys, strings and numbers for functions, as in its key-value store", () => {
   const lines = [
     operation(0, 10, 20, { Op: 1, Key: "x", Value: "a" }, { Value: "" }),
     operation(1, 15, 40, { Op: 2, Key: "x", Value: "b" }, { Value: "" }),
@@ -61,7 +61,7 @@ test.each([
   expect(rows(read(operation(0, 1, 2, input, output)))).toEqual([[...expected, "ok", 1, 2]]);
 });
 
-test("an output that says so, and a return at the end of time, mean that nobody knows", () => {
+test("an output marked unknown, or a return at the end of time, gives an unknown outcome", () => {
   const put = { Op: "put", Value: 1 };
   for (const text of [
     operation(0, 1, 2, put, { Unknown: true }),
@@ -81,7 +81,7 @@ test("operations that touch are concurrent, also those of one client", () => {
   ]);
 });
 
-test("nanoseconds since 1970 are told from the first call on", () => {
+test("nanoseconds since 1970 are counted from the first call", () => {
   const text = operation(0, "1761225307057190246", "1761225307057190250", { op: "get" }, 1);
   expect(rows(read(text))[0]?.slice(5)).toEqual([0, 4]);
 });

@@ -1,8 +1,9 @@
-// Porcupine's operations as Go writes them as JSON, a list or one a line:
+// Reads Porcupine's operations as Go writes them in JSON, in a list or one per line:
 //   {"ClientId":0,"Input":{"Op":1,"Key":"x","Value":"a"},"Call":10,"Output":{"Value":""},"Return":20}
-// or as events in their order, of which those with the same Id belong together:
+// It also reads ordered events, which are paired by Id:
 //   {"ClientId":0,"Kind":false,"Value":{"Op":1,"Key":"x","Value":"a"},"Id":0}
-// What inputs and outputs hold is each program's own: the shapes of Porcupine's examples are read, whatever the case of their names.
+// Each program defines its own inputs and outputs. This reader knows the shapes of Porcupine's
+// examples, and ignores the case of names.
 import type { HistoryDocument, ReadOptions, TextPlace } from "./document.js";
 import { readForms } from "./edn/forms.js";
 import type { Edn } from "./edn/parse.js";
@@ -46,13 +47,13 @@ export function readPorcupine(text: string, options: ReadOptions): HistoryDocume
     throw new MalformedHistory("the times lie more than 52 days of nanoseconds apart", operations[0]?.place ?? {});
   const { events, places } = eventsOf(operations, timeOf);
   const placeOf = (event: number): TextPlace => places[event] ?? { line: 1, column: 1 };
-  const isTexts = operations.some(({ function: name }) => name === "append");
+  const hasAppends = operations.some(({ function: name }) => name === "append");
   return {
     kind: "history",
     format: "porcupine",
     header: null,
-    model: options.model ?? (isTexts ? "kv-append" : "cas-register"),
-    initial: options.initial !== undefined ? options.initial : isTexts ? "" : null,
+    model: options.model ?? (hasAppends ? "kv-append" : "cas-register"),
+    initial: options.initial !== undefined ? options.initial : hasAppends ? "" : null,
     reading: {
       keyed: operations.some(({ key }) => key !== null) ? "yes" : "no",
       clock: isEvents ? "events" : "times",
@@ -66,7 +67,7 @@ export function readPorcupine(text: string, options: ReadOptions): HistoryDocume
   };
 }
 
-/** Operations as they would stand in a file of operations; their times are the events' places, from 1. */
+/** Pairs events into operations. Their times are the positions of the events, from 1. */
 function joinedEvents(forms: readonly Edn[]): readonly Edn[] {
   const operations = new Map<string, (readonly [Edn, Edn])[]>();
   for (const [at, form] of forms.entries()) {
@@ -90,7 +91,7 @@ function joinedEvents(forms: readonly Edn[]): readonly Edn[] {
   return [...operations.values()].map((entries) => ({ at: entries[0]?.[0].at ?? 0, kind: "map", entries }));
 }
 
-/** In order of time, at one time all calls before all returns: intervals that touch are concurrent. */
+/** Builds events in time order. Calls come first on ties, so touching intervals are concurrent. */
 function eventsOf(operations: readonly Recorded[], timeOf: (time: bigint) => number) {
   const numbers = new Numbers(operations.map(({ client }) => client));
   const last = new Map<number, number>();
@@ -100,7 +101,7 @@ function eventsOf(operations: readonly Recorded[], timeOf: (time: bigint) => num
     .sort((left, right) => left.from - right.from);
   for (const { client, place, function: name, key, input, output, outcome, returned, from } of inOrder) {
     const to = returned === null ? Infinity : timeOf(returned);
-    // Porcupine does not ask that a client's operations follow each other.
+    // Porcupine allows the operations of one client to overlap.
     const process = from > (last.get(client) ?? -Infinity) ? client : numbers.next(client);
     if (process === client) last.set(client, to);
     const common = { process, function: name, key };
@@ -153,7 +154,7 @@ function operationOf(form: Edn, place: TextPlace): Recorded {
   };
 }
 
-/** By name in small letters without underscores; of nothing else than an object there are none. */
+/** An object's fields by lower-case name without underscores. Other forms have no fields. */
 function fieldsOf(form: Edn | null): Fields {
   if (form?.kind !== "map") return new Map();
   return new Map(
@@ -187,7 +188,7 @@ const functions: ReadonlyMap<string, string> = new Map([
   ["compareandset", "cas"],
 ]);
 
-/** Its name, or the number that Porcupine's own examples give it. */
+/** Finds the function by its name, or by its number in Porcupine's examples. */
 function functionIn(asked: Fields): string | null {
   const op = first(asked, "op", "operation", "type", "kind", "f", "function", "method", "name");
   if (op?.kind === "string") return functions.get(op.value.toLowerCase().replaceAll(/[^a-z]/g, "")) ?? null;
@@ -206,20 +207,20 @@ function inputIn(name: string, asked: Fields): JsonValue {
   return { expected: from === null ? null : ednToJson(from), new: to === null ? null : ednToJson(to) };
 }
 
-/** Null: nobody knows what came of it. */
+/** Reads an answer. Null if the outcome is unknown. */
 function answerIn(name: string, output: Edn | null): { readonly output: JsonValue } | null | "unclear" {
-  const told = fieldsOf(output);
-  const error = first(told, "error", "err");
+  const fields = fieldsOf(output);
+  const error = first(fields, "error", "err");
   const isLost = (form: Edn | null) => form?.kind === "boolean" && form.value;
-  if (isLost(first(told, "unknown", "timeout", "timedout"))) return null;
+  if (isLost(first(fields, "unknown", "timeout", "timedout"))) return null;
   if (error !== null && error.kind !== "nil" && short(error) !== '""') return null;
   if (name === "cas") {
-    const done = output?.kind === "boolean" ? output : first(told, "ok", "success", "swapped", "succeeded");
+    const done = output?.kind === "boolean" ? output : first(fields, "ok", "success", "swapped", "succeeded");
     return done?.kind === "boolean" ? { output: { status: done.value ? "ok" : "mismatch" } } : "unclear";
   }
   if (name !== "get") return { output: null };
   if (output === null || output.kind !== "map") return { output: output === null ? null : ednToJson(output) };
-  const found = first(told, "exists", "found", "ok", "present");
-  const value = found?.kind === "boolean" && !found.value ? null : first(told, "value", "val", "v");
+  const found = first(fields, "exists", "found", "ok", "present");
+  const value = found?.kind === "boolean" && !found.value ? null : first(fields, "value", "val", "v");
   return { output: value === null ? null : ednToJson(value) };
 }

@@ -1,7 +1,7 @@
-// The one source of chance of a run. Every draw of a generator, a schedule or a test comes from a `Random` made of the run's
-// seed, so that the seed alone repeats it.
+// The only source of randomness in a run. Every draw comes from the run's seed, so the seed repeats
+// it.
 
-/** A stream of pseudo-random numbers. Two streams made of the same seed and label give the same numbers for ever. */
+/** A stream of pseudo-random numbers. The same seed and label always give the same stream. */
 export interface Random {
   /** Uniform over the integers 0 … 2^32 - 1. */
   uint32(): number;
@@ -11,15 +11,15 @@ export interface Random {
   integer(low: number, high: number): number;
   /** True with this probability. */
   chance(probability: number): boolean;
-  /** One of the items, each as likely as the next. Throws when there is none. */
+  /** Picks an item uniformly. Throws if there is none. */
   pick<T>(items: readonly T[]): T;
-  /** One of the items, as likely as its weight says. Throws when the weights do not sum to more than 0. */
+  /** Picks an item in proportion to its weight. Throws unless the weights sum to more than 0. */
   pickWeighted<T>(items: readonly (readonly [item: T, weight: number])[]): T;
   /** A copy in random order (Fisher–Yates). */
   shuffle<T>(items: readonly T[]): T[];
   /** Exponentially distributed with this mean: the gap between two arrivals of a Poisson stream. */
   exponential(mean: number): number;
-  /** A stream of its own that depends on this one's seed and the label only, not on what was drawn so far. */
+  /** A new stream that depends only on this stream's seed and the label, not on earlier draws. */
   fork(label: string): Random;
 }
 
@@ -33,7 +33,7 @@ function hashText(text: string, basis: number): number {
   return hash;
 }
 
-/** One step of SplitMix with 32-bit words (Steele, Lea and Flood; the finalizer is MurmurHash3's): spreads a poor seed. */
+/** Spreads a poor seed: 32-bit SplitMix (Steele, Lea and Flood) with MurmurHash3's finalizer. */
 function splitMix(state: number): number {
   let word = state >>> 0;
   word = Math.imul(word ^ (word >>> 16), 0x85ebca6b);
@@ -43,7 +43,7 @@ function splitMix(state: number): number {
 
 const rotateLeft = (word: number, by: number): number => ((word << by) | (word >>> (32 - by))) >>> 0;
 
-/** A generator of 32-bit words: xoshiro128** 1.1 of Blackman and Vigna, period 2^128 - 1. Not for secrets. */
+/** xoshiro128** 1.1 by Blackman and Vigna: 32-bit words, period 2^128 - 1. Not for secrets. */
 function xoshiro128(seed: string): () => number {
   const words = [0, 1, 2, 3].map((lane) => splitMix(hashText(seed, 0x811c9dc5 ^ splitMix(lane + 1))));
   let [a = 1, b = 2, c = 3, d = 4] = words;
@@ -61,9 +61,9 @@ function xoshiro128(seed: string): () => number {
   };
 }
 
-/** A stream of the run's seed; `label` sets streams of one seed apart (`"workload"`, `"nemesis"`). */
+/** Creates a stream from a seed. Each label, such as `"nemesis"`, gives an independent stream. */
 export function createRandom(seed: number | string, label = ""): Random {
-  if (typeof seed === "number" && !Number.isSafeInteger(seed)) throw new Error(`seed ${seed} is no safe integer`);
+  if (typeof seed === "number" && !Number.isSafeInteger(seed)) throw new Error(`seed ${seed} is not a safe integer`);
   const identity = `${seed}/${label}`;
   const word = xoshiro128(identity);
 
@@ -72,7 +72,7 @@ export function createRandom(seed: number | string, label = ""): Random {
     const size = high - low + 1;
     if (!Number.isSafeInteger(low) || !Number.isSafeInteger(high) || size < 1 || size > twoTo32)
       throw new Error(`no integer to draw from ${low} to ${high}`);
-    // Words beyond the last whole multiple of `size` would favour small results: draw again (fewer than 2 draws on average).
+    // Reject words beyond the last multiple of `size`, which would favour small results.
     const limit = twoTo32 - (twoTo32 % size);
     for (;;) {
       const drawn = word();

@@ -1,4 +1,4 @@
-// One door for every recorded history: tells the format, reads it, pairs its operations.
+// The entry for all recorded histories: detects the format, reads it and pairs the operations.
 import { decodeHistory } from "./decode.js";
 import type { HistoryDocument, HistoryFormat, ReadOptions } from "./document.js";
 import { isHistoryText, isJepsenLog } from "./jepsen/columns.js";
@@ -8,8 +8,8 @@ import { MalformedHistory } from "./malformed.js";
 import { isPorcupine, readPorcupine } from "./porcupine.js";
 
 /**
- * Reads a recorded history of any known format, from a file's bytes or their text. Never throws for what is in it: trouble comes
- * back as a value.
+ * Reads a recorded history in any known format, from bytes or text.
+ * Returns MalformedHistory for bad content, and does not throw it.
  */
 export function readHistory(
   source: string | Uint8Array,
@@ -28,7 +28,7 @@ export function readHistory(
   }
 }
 
-/** Told from the first thing in the text. Throws MalformedHistory when it is nothing known. */
+/** Detects the format from the start of the text. Throws MalformedHistory if it is unknown. */
 export function detectFormat(text: string): HistoryFormat {
   if (/^\s*\{\s*"type"\s*:\s*"header"/.test(text)) return "jsonl";
   if (isJepsenLog(text)) return "jepsen-log";

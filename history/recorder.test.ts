@@ -108,11 +108,11 @@ describe("the recorder", () => {
     expect(() => call(0)).toThrow(RecorderMisuse);
   });
 
-  test("a process whose operation ended with info never speaks again", () => {
+  test("a process whose operation ended with info never calls again", () => {
     const { recorder, call } = setUp();
     call(0);
     recorder.complete({ process: 0, type: "info", function: "get", key: "k", output: null, error: "timeout" });
-    expect(() => call(0)).toThrow(/must not speak again/);
+    expect(() => call(0)).toThrow(/must not call again/);
     expect(() => call(4)).not.toThrow();
   });
 

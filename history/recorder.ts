@@ -1,9 +1,9 @@
-// The recorder: the one writer of a run's history. It stamps events from one monotonic clock and appends them synchronously.
+// The only writer of a run's history. It stamps events from one monotonic clock and appends them
+// synchronously.
 //
-// Every event is strictly later than the one before, and intervals only ever widen: a call is written before its request is
-// sent, so its place in the order is no later than the send; a return is written after its reply was received, so its place is
-// no earlier than the receipt. A stalled runner, a coarse clock or a virtual clock that stands still therefore makes
-// operations look longer and more concurrent than they were, never the other way round.
+// Times strictly increase, and recorded intervals are never too narrow. A call is written before
+// its request is sent, and a return after its reply arrives. So a stalled runner or a coarse or
+// frozen clock can only make operations look longer and more concurrent.
 import type {
   CompleteEvent,
   FaultEvent,
@@ -18,11 +18,11 @@ import type { TimeNs } from "./operation.js";
 import { formatEvent } from "./jsonl.js";
 import type { AppendSink } from "./sink.js";
 
-/** Nanoseconds since the run began, from one monotonic clock; may stand still, must never go back. */
+/** Returns nanoseconds since the run began. It may repeat a value, but must never go back. */
 export type MonotonicClock = () => TimeNs;
 
 declare const ticketBrand: unique symbol;
-/** The moment a reply was received; taken with `Recorder.ticket` in the data handler, before parsing. */
+/** The time a reply arrived. Take it with `Recorder.ticket` before parsing the reply. */
 export type Ticket = { readonly timeNs: TimeNs; readonly [ticketBrand]: true };
 
 type Unstamped<T> = T extends { readonly time: TimeNs } ? Omit<T, "time"> : never;
@@ -35,7 +35,7 @@ export type HeaderRecord = Omit<HeaderEvent, "type" | "format" | "version" | "cl
 
 export interface RecorderOptions {
   readonly clock: MonotonicClock;
-  /** Where lines go beside memory; null: nowhere. */
+  /** Where lines are written. With null, events stay only in memory. */
   readonly sink: AppendSink | null;
   readonly header: HeaderRecord;
   /** No more than this many events are taken; the next throws. Default 20 million. */
@@ -48,7 +48,7 @@ export function systemClock(): MonotonicClock {
   return () => Number(process.hrtime.bigint() - origin);
 }
 
-/** Raised when the recorder is used against its rules: a bug of the caller, not of the system under test. */
+/** Thrown when a caller breaks the recorder's rules. This is not a bug in the system under test. */
 export class RecorderMisuse extends Error {
   override readonly name = "RecorderMisuse";
 }
@@ -87,14 +87,15 @@ export class Recorder {
   }
 
   /**
-   * Stamps and writes a call; to be followed at once by the sending. Throws RecorderMisuse when the process is busy or has
-   * ended with an `info`, SinkError when it cannot be written: then nothing may be sent.
+   * Records a call. Send the request directly afterwards, and only if this does not throw.
+   * Throws RecorderMisuse if the process is busy or ended with an `info`, and SinkError if writing
+   * fails.
    */
   call(record: CallRecord): InvokeEvent {
     if (this.#open.has(record.process)) throw new RecorderMisuse(`process ${record.process} is busy`);
     if (this.#silenced.has(record.process))
       throw new RecorderMisuse(
-        `process ${record.process} ended with an operation of unknown outcome and must not speak again`,
+        `process ${record.process} ended with an operation of unknown outcome and must not call again`,
       );
     const clockNs = this.#now();
     const event: InvokeEvent = { type: "invoke", time: this.#stamp(clockNs), ...record };
@@ -109,8 +110,8 @@ export class Recorder {
   }
 
   /**
-   * Writes a completion, at the ticket's time or just after the last event written, whichever is later. Without a ticket
-   * (time-outs, refusals before sending) the present counts.
+   * Records a completion at the ticket's time, or just after the last event if that is later.
+   * Without a ticket (time-outs, refusals before sending) it uses the current time.
    */
   complete(record: CompletionRecord, ticket: Ticket | null = null): CompleteEvent {
     const open = this.#open.get(record.process);
@@ -138,7 +139,7 @@ export class Recorder {
     return event;
   }
 
-  /** Called for each event after it was written, in order, synchronously. Returns how to stop. */
+  /** Calls the listener synchronously after each event. Returns a function that unsubscribes. */
   subscribe(listener: (event: HistoryEvent) => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);

@@ -1,9 +1,9 @@
-// Where the recorder's lines go. A sink appends synchronously: when `append` returns, the operating system has the bytes, so
-// that a killed runner loses nothing that it had sent.
+// Where the recorder's lines go. When `append` returns, the operating system has the bytes. So a
+// killed runner has recorded every request that it sent.
 import { closeSync, constants, openSync, writeSync } from "node:fs";
 import { messageOf } from "./message-of.js";
 
-/** Raised by a sink; the run must end with it, never go on unrecorded. */
+/** Thrown by a sink. The run must end, and never continue unrecorded. */
 export class SinkError extends Error {
   constructor(
     readonly reason: "disk-full" | "limit-reached" | "write-failed" | "closed",
@@ -38,7 +38,7 @@ export class MemorySink implements AppendSink {
 }
 
 export interface FileSinkOptions {
-  /** The file may not grow beyond this; reaching it is an error that ends the run. Default 2 GiB. */
+  /** The size limit of the file. Reaching it ends the run with an error. Default 2 GiB. */
   readonly maxBytes?: number;
   /** How bytes are written; tests put a full disk here. */
   readonly write?: (descriptor: number, bytes: Uint8Array, offset: number) => number;
@@ -68,7 +68,7 @@ export class FileSink implements AppendSink {
   }
 
   append(text: string): void {
-    // After one failure the file ends in a torn line: nothing may follow it, or the tear would look like corruption.
+    // A failure leaves a torn last line. More lines after it would look like corruption.
     if (this.#failed !== null) throw this.#failed;
     if (!this.#open) throw new SinkError("closed", `${this.path} is closed; nothing more can be recorded`);
     const bytes = Buffer.from(text, "utf8");

@@ -28,7 +28,7 @@ test("reasons are counted, the most frequent first; ports, ids and white space m
   ]);
 });
 
-test("a text tells the latest reason, the most frequent ones, and how many others there are", () => {
+test("the summary has the latest reason, the most frequent ones and the number of others", () => {
   const tally = new ReasonTally();
   expect(tally.text()).toBe("");
   for (const reason of ["a", "c", "a", "d", "a", "b", "b"]) tally.add(reason);
@@ -36,7 +36,7 @@ test("a text tells the latest reason, the most frequent ones, and how many other
   expect(tally.text(3)).toBe("b (2 times), a (3 times), c (once) and 1 other reason");
 });
 
-test("who never says the same twice fills no memory, and everything is counted", () => {
+test("many distinct reasons use bounded memory, and all are counted", () => {
   const rows = rowsOf(Array.from({ length: 120 }, (_, at) => "x".repeat(at + 1)));
   expect(rows).toHaveLength(51);
   expect(rows[0]).toEqual({ reason: "other reasons", count: 70 });

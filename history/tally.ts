@@ -1,4 +1,4 @@
-// Reasons of failures, counted: of ten thousand errors a person reads the few that they come down to.
+// Counts failures by reason, so that ten thousand errors become a few lines.
 
 export interface CountedReason {
   /** Numbers and ids in which the reasons differ (ports, times) are replaced by "…". */
@@ -7,7 +7,7 @@ export interface CountedReason {
 }
 
 interface Kind {
-  /** Text and numbers by turns. */
+  /** Alternating text and numbers. */
   readonly pieces: string[];
   count: number;
 }
@@ -23,7 +23,7 @@ export class ReasonTally {
   #others = 0;
   #latest: Kind | null = null;
 
-  /** Reasons that differ in numbers alone are one; kinds beyond the fiftieth are counted together. */
+  /** Counts a reason, ignoring its numbers. All kinds after the fiftieth share one count. */
   add(reason: string): void {
     const text = reason.replaceAll(/\s+/g, " ").trim();
     const pieces = (text.length > longestReason ? `${text.slice(0, longestReason)}…` : text).split(number);
@@ -46,7 +46,7 @@ export class ReasonTally {
     return [...kinds, ...others].toSorted((one, other) => other.count - one.count);
   }
 
-  /** `closed connection (212 times), timed out (once) and 3 other reasons`: the latest one, then the most frequent. */
+  /** Lists the latest reason, then the most frequent: `timed out (once) and 3 other reasons`. */
   text(most = 2): string {
     const latest = this.#latest === null ? [] : [rowOf(this.#latest)];
     const rows = [...latest, ...this.rows.filter(({ reason }) => reason !== latest[0]?.reason)];

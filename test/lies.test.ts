@@ -85,7 +85,7 @@ describe("lies of the recording", () => {
     const call = { process: 0, thread: 0, node: null, function: "get", key: "k", input: null };
     recorder.call(call);
     recorder.complete({ type: "info", process: 0, function: "get", key: "k", output: null });
-    expect(() => recorder.call(call)).toThrow("must not speak again");
+    expect(() => recorder.call(call)).toThrow("must not call again");
     const events = recorder.events;
     const again: HistoryEvent = { type: "invoke", time: 10, ...call };
     expect(verdictOf([...events, again])).toBe("unknown");

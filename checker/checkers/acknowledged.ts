@@ -1,16 +1,17 @@
-// Acknowledged ⇒ decided: a write that a client was told of stands in the log of its group, where the system tells that log.
+// Checks that every acknowledged write is in its group's decided log, if the system exposes that
+// log.
 import type { Operation } from "../../history/index.js";
 import type { DecidedLogs } from "./decided-logs.js";
 import { inWords } from "../explain/in-words.js";
-import { missingWrites, toldUntilNs, type MissingWrites } from "../explain/log-evidence.js";
+import { missingWrites, completeUntilNs, type MissingWrites } from "../explain/log-evidence.js";
 import { splitByKey } from "../common/keys.js";
 import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
 
 const namedAtMost = 20;
 
 /**
- * One violation a key. Keys whose log is not known whole say nothing; `details` counts both. What was acknowledged after all that a
- * key's log is known to hold is not asked for.
+ * Reports at most one violation per key.
+ * Skips keys with an incomplete log, and writes that were acknowledged after the log's known end.
  */
 export function checkAcknowledged(operations: readonly Operation[], logs: DecidedLogs): CheckerResult {
   const violations: Violation[] = [];
@@ -23,9 +24,9 @@ export function checkAcknowledged(operations: readonly Operation[], logs: Decide
       continue;
     }
     compared += 1;
-    // First those that are surely missing: all of their equals are.
+    // List the writes that are certainly missing first: the log has no equal write at all.
     const certain = (one: MissingWrites): number => (one.lacking === one.among.length ? 0 : 1);
-    const missing = missingWrites(log, own, toldUntilNs(log, own)).toSorted(
+    const missing = missingWrites(log, own, completeUntilNs(log, own)).toSorted(
       (one, other) => certain(one) - certain(other),
     );
     if (missing.length === 0) continue;

@@ -1,4 +1,4 @@
-// Agreement: replicas of one group that decided equally much decided the same.
+// Agreement: replicas of a group that decided the same number of entries decided the same entries.
 import { seconds } from "../explain/moments.js";
 import type { NodeDecisions, StatusSample } from "../common/judge-input.js";
 import { resultOf, systemViolation, type CheckerResult } from "../common/verdict.js";
@@ -9,7 +9,7 @@ interface Seen {
   readonly timeNs: number | null;
 }
 
-/** Equal index ⇒ equal hash, over whole logs and over every status sampled in the run. One violation a group. */
+/** Checks that equal indices have equal hashes in logs and statuses. One violation per group. */
 export function checkAgreement(decisions: readonly NodeDecisions[], statuses: readonly StatusSample[]): CheckerResult {
   const groups = new Map<number, Map<number, Seen>>();
   const first = new Map<number, { readonly index: number; readonly one: Seen; readonly other: Seen }>();

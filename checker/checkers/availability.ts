@@ -1,5 +1,5 @@
-// Availability: once every fault is healed, each group answers within the bound. Beside it, as facts: the longest time in which
-// nobody was answered, and how long after the end of each fault somebody was.
+// Availability: after all faults are healed, each group answers within the bound. This checker also
+// measures the longest gap between answers, and the recovery time after each fault.
 import type { HistoryEvent, JsonValue, Operation, TimeNs } from "../../history/index.js";
 import type { FaultSpan } from "../common/faults.js";
 import { secondsOf } from "../explain/moments.js";
@@ -15,7 +15,7 @@ export interface AvailabilityInput {
   readonly faults?: readonly FaultSpan[];
 }
 
-/** When the quiet phase began: everything was healed. Null when the run did not get there. */
+/** When the quiet phase began, with all faults healed. Null if the run did not reach it. */
 export function quietSince(events: readonly HistoryEvent[]): TimeNs | null {
   for (const event of events) if (event.type === "phase" && event.phase === "quiet") return event.time;
   return null;
@@ -32,7 +32,7 @@ export function checkAvailability(input: AvailabilityInput): CheckerResult {
   const served: { group: number; after_ms: number | null }[] = [];
   for (const { group } of groups) {
     const own = operations.filter(({ key, callNs }) => callNs >= since && groupOfKey(key) === group);
-    // Time in which nobody asked says nothing.
+    // Time without requests does not count.
     const asked = own.reduce((least, one) => Math.min(least, askedNs(one, events)), Infinity);
     const deadline = (own.length === 0 ? since : Math.max(since, asked)) + boundMs * 1e6;
     const [first = null] = answersOf(own);
@@ -41,7 +41,7 @@ export function checkAvailability(input: AvailabilityInput): CheckerResult {
     if (first === null && (own.length === 0 || end < deadline)) {
       const sentence =
         own.length === 0
-          ? `nobody asked group ${group} for anything in the quiet phase`
+          ? `group ${group} received no request in the quiet phase`
           : `group ${group} served nothing in the quiet phase, but that ended before the bound of ${boundMs} ms`;
       unknown.push({ code: "vacuous", sentence });
       continue;
@@ -61,13 +61,13 @@ export function checkAvailability(input: AvailabilityInput): CheckerResult {
   return resultOf("availability", violations, { quiet_since_ns: since, served, ...gapsOf(input) }, unknown);
 }
 
-/** When it was meant to begin: a client that finds no connection calls late, or never. */
+/** When an operation was due. A client without a connection calls late, or never. */
 function askedNs({ callNs, callEvent }: Operation, events: readonly HistoryEvent[]): TimeNs {
   const call = events[callEvent];
   return call?.type === "invoke" ? Math.min(callNs, call.intended ?? callNs) : callNs;
 }
 
-/** The longest gap without an answer, of each group and of all, and the way back after each fault. */
+/** The longest gap between answers, per group and overall, and each fault's recovery time. */
 function gapsOf({ operations, groups, groupOfKey, faults = [] }: AvailabilityInput): Record<string, JsonValue> {
   const all = answersOf(operations);
   return {
@@ -93,7 +93,7 @@ function answersOf(operations: readonly Operation[]): readonly TimeNs[] {
   return times.sort((left, right) => left - right);
 }
 
-/** Counted from the first call on, and only up to the last answer: what comes after is a matter of the bound. */
+/** The longest gap between the first call and the last answer. The bound covers the rest. */
 function longestGap(
   operations: readonly Operation[],
   answers: readonly TimeNs[],

@@ -1,6 +1,8 @@
-// Ballots, from the status that nodes give of themselves: under one ballot at most one node of a group leads, and not again after a
-// restart, for it cannot know what it had proposed; and a node's ballot, which is its promise, never falls, restarts included. Where a
-// ballot's text does not begin with a number, a node must at least never come back to one that it has left.
+// Checks ballots, using the status that the nodes report:
+// - At most one node of a group leads under a ballot.
+// - A restarted node does not lead under its old ballot, because it forgot what it proposed.
+// - A node's ballot is its promise. It never decreases, even across restarts.
+// - A node never returns to a ballot that it left. This covers ballots that are not numbers.
 import { seconds, secondsOf } from "../explain/moments.js";
 import type { StatusSample } from "../common/judge-input.js";
 import { resultOf, systemViolation, type CheckerResult, type Violation } from "../common/verdict.js";
@@ -20,7 +22,7 @@ interface Promised {
   readonly left: Set<string>;
 }
 
-/** Samples in order of time. One violation a group of each kind. */
+/** Takes samples in time order. Reports at most one violation of each kind per group. */
 export function checkBallots(statuses: readonly StatusSample[]): CheckerResult {
   const leaders = new Map<string, Reign>();
   const terms = new Map<string, Term>();
@@ -34,7 +36,7 @@ export function checkBallots(statuses: readonly StatusSample[]): CheckerResult {
   };
   for (const { timeNs, node, incarnation, groups } of statuses)
     for (const { group, leader = null, leads, ballot = "" } of groups) {
-      // Who knows of no leader may not have joined its group yet.
+      // A node that knows no leader may not have joined its group yet.
       if (ballot === "" || leader === null) continue;
       samples += 1;
       const back = promise(promises, `${group} ${node}`, ballot);
@@ -46,7 +48,7 @@ export function checkBallots(statuses: readonly StatusSample[]): CheckerResult {
           `In group ${group}, node ${node} went from ballot ${back} to ${ballot} (seen at ${seconds(timeNs)}): it broke its promise.`,
         );
       if (leads === true && incarnation !== undefined) {
-        // The node's own count of its starts says nothing beside what Minos saw of its process.
+        // The node's own start count is not comparable with the process that Minos observed.
         const who = `${group} ${ballot} ${node} ${typeof incarnation}`;
         const term = terms.get(who) ?? { incarnation, timeNs };
         terms.set(who, term);
@@ -60,7 +62,8 @@ export function checkBallots(statuses: readonly StatusSample[]): CheckerResult {
           );
         }
       }
-      // Only a node's word on itself joins a leader and a ballot: what it hears of others comes later than what it promises.
+      // Only a leader's own status links it to a ballot. Other nodes promise a ballot before they
+      // learn its leader.
       if (leader !== node) continue;
       const reign = leaders.get(`${group} ${ballot}`);
       if (reign === undefined) leaders.set(`${group} ${ballot}`, { node, timeNs });
@@ -77,7 +80,7 @@ export function checkBallots(statuses: readonly StatusSample[]): CheckerResult {
   return resultOf("ballots", [...violations.values()], { samples, reigns: leaders.size });
 }
 
-/** Takes in what a node promised; the ballot that it must not have come from, or null. */
+/** Records a node's promise. Returns the previous ballot if the change is illegal, else null. */
 function promise(promises: Map<string, Promised>, who: string, ballot: string): string | null {
   const known = promises.get(who);
   if (known === undefined) {

@@ -1,4 +1,4 @@
-// Shows which replicas are blamed for staying behind: those that had a whole bound of quiet time for what their group had decided.
+// A replica is blamed only if it had a whole bound of quiet time to catch up.
 import { describe, expect, test } from "vitest";
 import type { StatusSample } from "../common/judge-input.js";
 import { checkCatchUp } from "./catch-up.js";
@@ -29,32 +29,32 @@ describe("catch-up", () => {
     ]);
   });
 
-  test("what was decided less than a bound ago is owed by nobody", () => {
+  test("a decision that is younger than the bound is not required", () => {
     expect(judged([sample(11 * second, "n1", 9), sample(12.5 * second, "n2", 5)]).valid).toBe(true);
   });
 
-  test("before a whole bound of quiet, or where quiet never came, nobody is blamed", () => {
+  test("no replica is blamed before a whole bound of quiet time", () => {
     const statuses = [sample(8 * second, "n1", 9), sample(11.9 * second, "n2", 5)];
     expect(judged(statuses).valid).toBe(true);
     expect(judged([...statuses, sample(13 * second, "n2", 5)]).valid).toBe(false);
     expect(judged([...statuses, sample(13 * second, "n2", 5)], null).valid).toBe(true);
   });
 
-  test("who has what the group had when quiet came is counted, also where the run ended before anybody could be late", () => {
+  test("replicas that caught up are counted, even if the run ends before the bound", () => {
     const early = [sample(10 * second, "n1", 7), sample(11 * second, "n1", 9), sample(11 * second, "n2", 7)];
     expect(judged(early).details).toEqual({ replicas: 2, caught_up: 2 });
     expect(judged([...early, sample(11.5 * second, "n2", 6)]).details).toEqual({ replicas: 2, caught_up: 1 });
   });
 
-  test("a replica that tells no number of decisions is not blamed", () => {
-    const untold = { timeNs: 13 * second, node: "n2", groups: [{ group: 0, leader: "n1" }] };
-    expect(judged([sample(10 * second, "n1", 7), sample(13 * second, "n1", 9), untold])).toMatchObject({
+  test("a replica that reports no decided index is not blamed", () => {
+    const unworded = { timeNs: 13 * second, node: "n2", groups: [{ group: 0, leader: "n1" }] };
+    expect(judged([sample(10 * second, "n1", 7), sample(13 * second, "n1", 9), unworded])).toMatchObject({
       valid: true,
       details: { replicas: 1 },
     });
   });
 
-  test("a node that says nothing any more is judged by its last word", () => {
+  test("a silent node is judged by its last status", () => {
     expect(
       judged([sample(9 * second, "n2", 5), sample(10 * second, "n1", 9), sample(20 * second, "n1", 9)]).valid,
     ).toBe(true);

@@ -1,6 +1,6 @@
-// Catching up: once every fault is healed, each replica decides within the bound what its group had decided. One that stays behind answers
-// its clients through the others, so nobody notices; but the group lives with one replica less than it seems to have, and the next crash
-// takes its majority.
+// Catch-up: after all faults are healed, each replica reaches its group's decisions within the
+// bound. Clients do not notice a lagging replica, because it answers through the others. But the
+// group then has one replica less, and the next crash takes its majority.
 import { seconds } from "../explain/moments.js";
 import type { JudgeGroup, StatusSample } from "../common/judge-input.js";
 import { resultOf, systemViolation, type CheckerResult, type Violation } from "../common/verdict.js";
@@ -18,40 +18,42 @@ interface Progress {
   readonly decided: number;
 }
 
-/** A replica is behind when its last word shows less than its group had decided a whole bound earlier, in the quiet phase. */
+/** Finds replicas whose last status lags their group by more than the bound, in the quiet phase. */
 export function checkCatchUp({ statuses, groups, quietSinceNs, boundMs }: CatchUpInput): CheckerResult {
   const violations: Violation[] = [];
   let [replicas, caughtUp] = [0, 0];
   for (const { group, members } of groups) {
-    const told = progressOf(statuses, group, members);
+    const progress = progressOf(statuses, group, members);
     for (const member of members) {
-      const last = told.get(member)?.at(-1);
+      const last = progress.get(member)?.at(-1);
       if (last === undefined || quietSinceNs === null) continue;
       replicas += 1;
-      if (last.timeNs >= quietSinceNs && last.decided >= decidedBy(told, quietSinceNs)) caughtUp += 1;
+      if (last.timeNs >= quietSinceNs && last.decided >= decidedBy(progress, quietSinceNs)) caughtUp += 1;
       const fromNs = last.timeNs - boundMs * 1e6;
       if (fromNs < quietSinceNs) continue;
-      const target = decidedBy(told, fromNs);
+      const target = decidedBy(progress, fromNs);
       if (last.decided < target) violations.push(behind(group, member, last, target, boundMs));
     }
   }
   return resultOf("catch-up", violations, { replicas, caught_up: caughtUp });
 }
 
-/** What the group had decided at that time, by the word of the member that was farthest. */
-const decidedBy = (told: ReadonlyMap<string, readonly Progress[]>, atNs: number): number =>
-  [...told.values()].flat().reduce((most, { timeNs, decided }) => (timeNs <= atNs ? Math.max(most, decided) : most), 0);
+/** The highest decided index that any member had reported by a given time. */
+const decidedBy = (progress: ReadonlyMap<string, readonly Progress[]>, atNs: number): number =>
+  [...progress.values()]
+    .flat()
+    .reduce((most, { timeNs, decided }) => (timeNs <= atNs ? Math.max(most, decided) : most), 0);
 
 function progressOf(
   statuses: readonly StatusSample[],
   group: number,
   members: readonly string[],
 ): ReadonlyMap<string, readonly Progress[]> {
-  const told = new Map<string, Progress[]>(members.map((member) => [member, []]));
+  const progress = new Map<string, Progress[]>(members.map((member) => [member, []]));
   for (const { timeNs, node, groups } of statuses)
     for (const { group: of, decidedIndex: decided } of groups)
-      if (of === group && decided !== undefined) told.get(node)?.push({ timeNs, decided });
-  return told;
+      if (of === group && decided !== undefined) progress.get(node)?.push({ timeNs, decided });
+  return progress;
 }
 
 function behind(group: number, node: string, last: Progress, target: number, boundMs: number): Violation {

@@ -1,6 +1,5 @@
-// A checker that needs no search says false only where the history has no linearization, and one that judges its model in full misses
-// little: on random small histories of sets, counters, registers and queues, right and wrong, its false is never the linearizability
-// checker's true.
+// Compares the checkers that need no search with the linearizability checker, on small random
+// histories. They never reject a linearizable history, and they find most wrong ones.
 import { describe, expect, test } from "vitest";
 import { createRandom, type JsonValue, type Operation, type Random } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
@@ -82,7 +81,7 @@ const checkers: readonly (readonly [string, string, (operations: readonly Operat
 const count = cases(3_000);
 
 describe.each(checkers)("%s on histories of the model %s", (name, modelName, check, leastShare) => {
-  test("never says false of a history that has a linearization, and finds its share of the others", () => {
+  test("never rejects a linearizable history, and finds its share of the others", () => {
     const model = modelNamed(modelName);
     const draw = draws[modelName];
     if (model === null || draw === undefined) throw new Error(`no model ${modelName}`);

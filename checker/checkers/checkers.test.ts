@@ -1,5 +1,5 @@
-// The checkers beside linearizability: each fault that one is for is found and told in its own words, and what only looks like it is
-// not. checkers.property.test.ts holds them against the linearizability checker.
+// Each checker besides linearizability finds its anomalies, and ignores harmless lookalikes.
+// checkers.property.test.ts compares them with the linearizability checker.
 import { describe, expect, test } from "vitest";
 import type { JsonValue, Operation } from "../../history/index.js";
 import type { FaultSpan } from "../common/faults.js";
@@ -30,7 +30,7 @@ const by =
   (index) => ({ ...maker(index), process });
 
 /** `class/shape` of each violation, and the operations. */
-function told({ violations }: CheckerResult): readonly string[] {
+function reported({ violations }: CheckerResult): readonly string[] {
   return violations.map(
     ({ fingerprint, checker, operations: core }) => `${fingerprint.replace(`/${checker}/`, ": ")} ${core.join("+")}`,
   );
@@ -41,22 +41,24 @@ describe("set", () => {
 
   test("an acknowledged element that no later read shows is lost", () => {
     const result = judge(add(1, 0, 1), get([1], 2, 3), get([], 4, 5), get([], 6, 7));
-    expect(told(result)).toEqual(["lost write: lost 0+2"]);
+    expect(reported(result)).toEqual(["lost write: lost 0+2"]);
     expect(result.violations[0]?.sentence).toMatch(
-      /^get by process \d+ returned \[\] at .* s, which lacks 1, but add 1 by process \d+ was answered at .* s, before the get began at .* s; no later operation was shown it\.$/,
+      /^get by process \d+ returned \[\] at .* s, which lacks 1, but add 1 by process \d+ was answered at .* s, before the get began at .* s; no later operation shows it\.$/,
     );
     expect(result.details).toMatchObject({ elements: 1, lost: 1, stale: 0 });
   });
 
-  test("one that a later read shows again was missing from a stale read; one missing at the end as well is lost", () => {
-    expect(told(judge(add(1, 0, 1), get([], 2, 3), get([1], 4, 5)))).toEqual(["stale read: stale 0+1"]);
-    expect(told(judge(add(1, 0, 1), get([], 2, 3), get([1], 4, 5), get([], 6, 7)))).toEqual(["lost write: lost 0+3"]);
+  test("an element that reappears shows a stale read, unless it is missing again at the end", () => {
+    expect(reported(judge(add(1, 0, 1), get([], 2, 3), get([1], 4, 5)))).toEqual(["stale read: stale 0+1"]);
+    expect(reported(judge(add(1, 0, 1), get([], 2, 3), get([1], 4, 5), get([], 6, 7)))).toEqual([
+      "lost write: lost 0+3",
+    ]);
   });
 
   test("an element of unknown outcome may be missing until a read has shown it, and is then recovered", () => {
     const fine = judge(add(1, 0, null), get([], 2, 3), get([1], 4, 5));
     expect([fine.valid, fine.details]).toMatchObject([true, { recovered: 1 }]);
-    expect(told(judge(add(1, 0, null), get([1], 2, 3), get([], 4, 5)))).toEqual(["dirty read: lost 1+2"]);
+    expect(reported(judge(add(1, 0, null), get([1], 2, 3), get([], 4, 5)))).toEqual(["dirty read: lost 1+2"]);
   });
 
   test("reads that overlap the add, or touch its end, prove nothing", () => {
@@ -64,18 +66,18 @@ describe("set", () => {
     expect(judge(add(1, 0, 3), get([], 3, 5)).valid).toBe(true);
   });
 
-  test("what nobody added, or only a failed add, or a later add, is a phantom", () => {
-    expect(told(judge(get([9], 0, 1)))).toEqual(["value from nowhere: phantom 0"]);
-    expect(told(judge(failed(add(9, 0, 1)), get([9], 2, 3)))).toEqual(["read of a failed write: phantom 0+1"]);
-    expect(told(judge(get([9], 0, 1), add(9, 2, 3)))).toEqual(["value from nowhere: phantom 1+0"]);
+  test("an element with no add, a failed add or only a later add is a phantom", () => {
+    expect(reported(judge(get([9], 0, 1)))).toEqual(["value from nowhere: phantom 0"]);
+    expect(reported(judge(failed(add(9, 0, 1)), get([9], 2, 3)))).toEqual(["read of a failed write: phantom 0+1"]);
+    expect(reported(judge(get([9], 0, 1), add(9, 2, 3)))).toEqual(["value from nowhere: phantom 1+0"]);
     expect(checkSet(operations(get([9], 0, 1)), [9]).valid).toBe(true);
   });
 
   test("an element shown twice by one read is duplicated", () => {
-    expect(told(judge(add("$&", 0, 1), get(["$&", "$&"], 2, 3)))).toEqual(["resurrected write: duplicated 1"]);
+    expect(reported(judge(add("$&", 0, 1), get(["$&", "$&"], 2, 3)))).toEqual(["resurrected write: duplicated 1"]);
   });
 
-  test("elements that somebody may have removed are left out", () => {
+  test("elements that may have been removed are skipped", () => {
     expect(judge(add(1, 0, 1), remove(1, 2, null), get([], 3, 4), get([1], 5, 6)).valid).toBe(true);
     expect(judge(add(1, 0, 1), failed(remove(1, 2, 3)), get([], 4, 5)).valid).toBe(false);
   });
@@ -91,8 +93,8 @@ describe("counter", () => {
   const judge = (...makers: readonly Maker[]) => checkCounter(operations(...makers), null);
 
   test("an answer below what was acknowledged, or above what was asked for, is wrong", () => {
-    expect(told(judge(add(2, 0, 1), add(3, 0, 1), get(4, 2, 3)))).toEqual(["lost write: below 2"]);
-    expect(told(judge(add(2, 0, 1), add(3, 0, null), get(6, 2, 3)))).toEqual(["resurrected write: above 2"]);
+    expect(reported(judge(add(2, 0, 1), add(3, 0, 1), get(4, 2, 3)))).toEqual(["lost write: below 2"]);
+    expect(reported(judge(add(2, 0, 1), add(3, 0, null), get(6, 2, 3)))).toEqual(["resurrected write: above 2"]);
     expect(judge(add(2, 0, 1), get(9, 2, 3)).violations[0]?.sentence).toMatch(
       /^get by process \d+ returned 9 at 0\.000 s, but at most 2 can have been there: every addition that may have happened/,
     );
@@ -112,11 +114,11 @@ describe("counter", () => {
 
   test("an add that answers the new value is held to it, its own amount included", () => {
     expect(judge(add(5, 0, 1, 5), add(-2, 2, 3, 3), add(1, 4, 5, 4)).valid).toBe(true);
-    expect(told(judge(add(5, 0, 1), add(1, 2, 3, 1)))).toEqual(["lost write: below 1"]);
-    expect(told(judge(add(5, 0, 1), add(-1, 2, 3, 5)))).toEqual(["resurrected write: above 1"]);
+    expect(reported(judge(add(5, 0, 1), add(1, 2, 3, 1)))).toEqual(["lost write: below 1"]);
+    expect(reported(judge(add(5, 0, 1), add(-1, 2, 3, 5)))).toEqual(["resurrected write: above 1"]);
   });
 
-  test("it begins where it is said to begin", () => {
+  test("it starts at the initial value", () => {
     expect(checkCounter(operations(get(7, 0, 1)), 7).valid).toBe(true);
     expect(checkCounter(operations(get(7, 0, 1)), null).valid).toBe(false);
   });
@@ -125,9 +127,9 @@ describe("counter", () => {
 describe("monotonic", () => {
   const judge = (...makers: readonly Maker[]) => checkMonotonic(operations(...makers));
 
-  test("a process that sees less than it has seen is told of", () => {
-    expect(told(judge(add(1, 0, 1), by(7, get(1, 2, 3)), by(7, get(0, 4, 5))))).toEqual(["stale read: less 1+2"]);
-    expect(told(judge(add(1, 0, 1), by(7, get([1, 2], 2, 3)), by(7, get([2, 3], 4, 5))))).toEqual([
+  test("a process that sees less than before is reported", () => {
+    expect(reported(judge(add(1, 0, 1), by(7, get(1, 2, 3)), by(7, get(0, 4, 5))))).toEqual(["stale read: less 1+2"]);
+    expect(reported(judge(add(1, 0, 1), by(7, get([1, 2], 2, 3)), by(7, get([2, 3], 4, 5))))).toEqual([
       "stale read: less 1+2",
     ]);
   });
@@ -137,7 +139,7 @@ describe("monotonic", () => {
     expect(judge(add(1, 0, 1), by(7, get(1, 2, 3)), by(7, get(0, 3, 5))).valid).toBe(true);
   });
 
-  test("where something may have been taken away, or nothing only grows, it says nothing", () => {
+  test("it skips values that may shrink", () => {
     const reads = [by(7, get(1, 2, 3)), by(7, get(0, 4, 5))];
     expect(judge(add(1, 0, 1), add(-1, 0, null), ...reads).valid).toBe(true);
     expect(judge(add(1, 0, 1), remove(1, 0, null), ...reads).valid).toBe(true);
@@ -148,9 +150,9 @@ describe("monotonic", () => {
 describe("failed-but-seen", () => {
   const judge = (...makers: readonly Maker[]) => checkFailedButSeen(operations(...makers), 0);
 
-  test("a value that only a failed operation would have written, and somebody saw, is named with both", () => {
+  test("a read of a failed write is reported with both operations", () => {
     const result = judge(failed(put(5, 0, 1)), get(5, 2, 3));
-    expect(told(result)).toEqual(["read of a failed write: put 0+1"]);
+    expect(reported(result)).toEqual(["read of a failed write: put 0+1"]);
     expect(result.violations[0]?.sentence).toMatch(
       /returned 5 at .* s, but put 5 by process \d+ failed at .* s, and no other operation that could have left 5 there had begun by then\.$/,
     );
@@ -159,11 +161,11 @@ describe("failed-but-seen", () => {
     expect(judge(compared, get(5, 2, 3)).violations[0]?.sentence).toMatch(
       /, but cas 1→5 by process \d+ answered "mismatch", having seen 2 at .* s, and no other operation that could have left 5 there had begun by then\.$/,
     );
-    const told5 = (index: number) => operation(index, "put", 6, { previous: 5 }, 2, 3);
-    expect(told(judge(failed(cas(1, 5, 0, 1)), told5))).toEqual(["read of a failed write: cas 0+1"]);
+    const reported5 = (index: number) => operation(index, "put", 6, { previous: 5 }, 2, 3);
+    expect(reported(judge(failed(cas(1, 5, 0, 1)), reported5))).toEqual(["read of a failed write: cas 0+1"]);
   });
 
-  test("a value that anything else may have written, or that was there at first, is no proof", () => {
+  test("a value with another possible writer, or the initial value, proves nothing", () => {
     expect(judge(failed(put(5, 0, 1)), put(5, 0, null), get(5, 2, 3)).valid).toBe(true);
     expect(judge(failed(put(0, 0, 1)), get(0, 2, 3)).valid).toBe(true);
     expect(judge(failed(put(null, 0, 1)), get(null, 2, 3)).valid).toBe(true);
@@ -221,14 +223,14 @@ describe("ballots", () => {
     expect(checkBallots([first, leading(2e9, 2, "4.n1")]).valid).toBe(true);
   });
 
-  test("of ballots without numbers, one that was left must not come back", () => {
+  test("a node must not return to a non-numeric ballot that it left", () => {
     const seen = (...ballots: readonly string[]) =>
       checkBallots(ballots.map((ballot, at) => sample(at, "n1", "n2", ballot))).valid;
     expect(seen("b", "b", "a", "c")).toBe(true);
     expect(seen("b", "a", "b")).toBe(false);
   });
 
-  test("samples without a leader or a ballot say nothing, and are counted out", () => {
+  test("samples without a leader or a ballot are ignored", () => {
     const bare = { timeNs: 3, node: "n1", groups: [{ group: 0, leader: "n1", decidedIndex: 0, logHash: "" }] };
     const result = checkBallots([sample(1, "n1", "n2", "5"), sample(2, "n1", null, "0"), bare]);
     expect([result.valid, result.details]).toEqual([true, { samples: 1, reigns: 0 }]);
@@ -236,7 +238,7 @@ describe("ballots", () => {
 });
 
 describe("availability", () => {
-  test("says the longest gap, of all and of each group, and how long the way back took after each fault", () => {
+  test("reports the longest gaps and the recovery time after each fault", () => {
     const ms = (time: number) => time * 1e6;
     const history = operations(
       put(1, ms(0), ms(10)),

@@ -1,5 +1,4 @@
-// Whole answers of the checkers that look at what clients were told, word for word: class, sentence, operations, time, fingerprint and
-// figures of each kind of fault, and where naming them ends.
+// The exact results of the checkers that judge the clients' answers, including their limits.
 import { expect, test } from "vitest";
 import type { HistoryEvent, Operation } from "../../history/index.js";
 import { failed, timedHistory as history, type Row } from "../testing/timed-history.js";
@@ -9,7 +8,7 @@ import { checkFailedButSeen } from "./failed-but-seen.js";
 import { checkMonotonic } from "./monotonic.js";
 import { checkStats } from "./stats.js";
 
-test("monotonic: five of a key are told", () => {
+test("monotonic: at most five violations per key", () => {
   const result = checkMonotonic(
     history(
       [1, "add", 1, null, 0, 1],
@@ -82,7 +81,7 @@ test("monotonic: five of a key are told", () => {
   });
 });
 
-test("monotonic: out of order, beside what failed, says nothing or cannot be compared", () => {
+test("monotonic: unsorted, failed, empty and incomparable answers", () => {
   const result = checkMonotonic(
     history(
       [2, "get", null, 5, 6, 7],
@@ -106,7 +105,7 @@ test("monotonic: out of order, beside what failed, says nothing or cannot be com
   });
 });
 
-test("failed-but-seen: the first failed writer and the first who saw the value", () => {
+test("failed-but-seen: the first failed writer and the first reader", () => {
   const result = checkFailedButSeen(
     history(
       [1, "put", 5, null, 0, 1, failed],
@@ -213,7 +212,7 @@ test("stats: where the history says when operations were due, latencies count fr
   expect(details).toEqual({ get: { ok: 2, fail: 0, info: 0, ...called, ...waited } });
 });
 
-/** A get that was asked for after all else: what was answered before it has to stand in the log. */
+/** A final get. Every write that was answered before it must be in the log. */
 const later = { id: "later", function: "get", key: "k", input: null };
 
 test("acknowledged: writes that are surely missing come first", () => {

@@ -1,5 +1,4 @@
-// Whole answers of the checkers of sets and counters, word for word: class, sentence, operations, time, fingerprint and figures of each kind
-// of fault, and where naming them ends.
+// The exact results of the set and counter checkers, including their limits.
 import { expect, test } from "vitest";
 import { failed, timedHistory as history } from "../testing/timed-history.js";
 import { withoutClaims } from "../testing/without-claims.js";
@@ -38,7 +37,7 @@ test("set: all that can become of an element", () => {
         class: "lost write",
         checker: "set",
         sentence:
-          'get by process 5 returned ["perhaps","failed","twice","twice","late","initial"] at 3.000 s, which lacks "lost", but add "lost" by process 1 was answered at 1.000 s, before the get began at 2.500 s; no later operation was shown it.',
+          'get by process 5 returned ["perhaps","failed","twice","twice","late","initial"] at 3.000 s, which lacks "lost", but add "lost" by process 1 was answered at 1.000 s, before the get began at 2.500 s; no later operation shows it.',
         key: "k",
         operations: [1, 7],
         timeNs: 3000000000,
@@ -69,7 +68,7 @@ test("set: all that can become of an element", () => {
         class: "dirty read",
         checker: "set",
         sentence:
-          'get by process 5 returned ["stale","late"] at 7.000 s, which lacks "perhaps", but get by process 5 returned ["perhaps","failed","twice","twice","late","initial"] at 3.000 s, before the get began at 6.000 s; no later operation was shown it.',
+          'get by process 5 returned ["stale","late"] at 7.000 s, which lacks "perhaps", but get by process 5 returned ["perhaps","failed","twice","twice","late","initial"] at 3.000 s, before the get began at 6.000 s; no later operation shows it.',
         key: "k",
         operations: [7, 0],
         timeNs: 7000000000,
@@ -99,7 +98,7 @@ test("set: all that can become of an element", () => {
         class: "lost write",
         checker: "set",
         sentence:
-          'get by process 5 returned ["stale","late"] at 7.000 s, which lacks "initial", but get by process 5 returned ["perhaps","failed","twice","twice","late","initial"] at 3.000 s, before the get began at 6.000 s; no later operation was shown it.',
+          'get by process 5 returned ["stale","late"] at 7.000 s, which lacks "initial", but get by process 5 returned ["perhaps","failed","twice","twice","late","initial"] at 3.000 s, before the get began at 6.000 s; no later operation shows it.',
         key: "k",
         operations: [7, 0],
         timeNs: 7000000000,
@@ -111,7 +110,7 @@ test("set: all that can become of an element", () => {
   });
 });
 
-test("set: what was there at first, was added twice, or was shown before the add had returned is no fault", () => {
+test("set: initial, twice added and concurrently shown elements are legal", () => {
   const result = checkSet(
     history(
       [1, "add", "a", null, 2, 9],
@@ -168,7 +167,7 @@ test("set: what a failed add and an unknown one left", () => {
   });
 });
 
-test("counter: five violations of a key are told, and the sum of them", () => {
+test("counter: five violations per key are listed, and all are counted", () => {
   const result = checkCounter(
     history(
       [1, "add", 5, 5, 0, 1],

@@ -1,13 +1,14 @@
-// Counters: every answer lies between what was surely added by then and what may have been. After Jepsen's counter checker, for
-// additions of either sign; an add that answers the new value is looked at as well. No search: it speaks of any length of history.
+// Counters: every answer lies between the certain sum and the possible sum of additions. This
+// follows Jepsen's counter checker, and also handles negative additions and adds that return the
+// new value. It needs no search, so it works for histories of any length.
 import { countWhile, type JsonValue, type Operation } from "../../history/index.js";
-import { inWords, type UntoldViolation } from "../explain/in-words.js";
+import { inWords, type UnwordedViolation } from "../explain/in-words.js";
 import { splitByKey } from "../common/keys.js";
 import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
 
 const shownAtMost = 5;
 
-/** `initial`: what the counter begins with; 0 where that is no number. At most five violations a key. */
+/** Reports at most five violations per key. The counter starts at `initial`, or at 0. */
 export function checkCounter(operations: readonly Operation[], initial: JsonValue): CheckerResult {
   const start = typeof initial === "number" ? initial : 0;
   const violations: Violation[] = [];
@@ -33,7 +34,7 @@ function outOf(key: JsonValue, operation: Operation, output: number, least: numb
   const low = output < least;
   const { index } = operation;
   const name = low ? "lost write" : "resurrected write";
-  const violation: UntoldViolation = {
+  const violation: UnwordedViolation = {
     class: name,
     checker: "counter",
     claims: [
@@ -72,10 +73,10 @@ class Bounds {
     this.#sureLosses = new Sums(losses.filter(isDone).map(({ amount, returnNs }) => [returnNs, amount]));
   }
 
-  /** What an answer may be. Intervals are closed: what touches may stand before or after. */
+  /** The range of legal answers. Intervals are closed, so touching operations are concurrent. */
   around({ function: name, input, callNs, returnNs }: Operation): { readonly least: number; readonly most: number } {
     const end = returnNs ?? Infinity;
-    // An add's own amount is surely in its answer; among what may be in, it is counted already, among what surely is, it is not.
+    // An add's answer includes its own amount. The possible sums count it; the certain sums do not.
     const own = name === "add" && typeof input === "number" ? input : 0;
     const least = this.start + this.#sureGains.before(callNs) + this.#losses.upTo(end);
     const most = this.start + this.#gains.upTo(end) + this.#sureLosses.before(callNs);

@@ -11,7 +11,7 @@ export function checkCrashes(events: readonly HistoryEvent[]): CheckerResult {
     if (event.what !== "exited" && event.what !== "panic") continue;
     const sentence =
       event.what === "exited"
-        ? `Node ${event.node} exited at ${seconds(event.time)}${howOf(event.detail)}, and nobody had asked it to.`
+        ? `Node ${event.node} exited at ${seconds(event.time)}${howOf(event.detail)}, which was not requested.`
         : `Node ${event.node} panicked at ${seconds(event.time)}${lineOf(event.detail)}.`;
     violations.push(systemViolation("crash", "crash", event.what, event.time, sentence));
   }

@@ -1,5 +1,4 @@
-// Shows when the logs that a group's nodes tell serve as evidence, and what they say of a key: small logs written down by hand,
-// each beside the answers that clients had.
+// When decided logs count as evidence, and what they show about a key.
 import { describe, expect, test } from "vitest";
 import type { JsonValue, Operation } from "../../history/index.js";
 import { checkAcknowledged } from "./acknowledged.js";
@@ -34,7 +33,7 @@ const one = command("1/1", "put", 1);
 const two = command("1/2", "put", 2);
 const swap = command("2/1", "cas", { expected: 1, new: 2 });
 
-/** A put that tells what it replaced. */
+/** A put that reports what it replaced. */
 const replacing =
   (value: JsonValue, previous: JsonValue, from: number, to: number) =>
   (index: number): Operation => ({
@@ -43,8 +42,8 @@ const replacing =
     output: { previous },
   });
 
-describe("which log serves", () => {
-  test("the longest that the members agree on, without what is no client's operation or another key's", () => {
+describe("the log used as evidence", () => {
+  test("is the longest agreed log, with only the clients' operations on the key", () => {
     const other = command("9/9", "put", 5, "other");
     expect(onKey(log("n1", [null, one]), log("n2", [null, one, other, two]), log("n3", []))).toEqual([one, two]);
   });
@@ -53,7 +52,7 @@ describe("which log serves", () => {
     expect(onKey(log("n1", [two, two, two]), log("n2", [one]), log("n3", [one, two]))).toEqual([one, two]);
   });
 
-  test("none, when a member is missing, when nobody has a majority, or when commands are not told", () => {
+  test("is missing without all members, a majority or commands", () => {
     expect(onKey(log("n1", [one]), log("n2", [one]))).toBeNull();
     expect(onKey(log("n1", [one]), log("n2", [two]), log("n3", [swap]))).toBeNull();
     const mute = members.map((node) => ({ node, group: 0, decisions: [{ index: 1, hash: "a" }] }));
@@ -76,28 +75,28 @@ describe("what it says", () => {
     expect(logEvidenceOf([one], history, null)).toEqual({ kind: "lost", operation: history[1] });
   });
 
-  test("of two equal puts, one that it lacks was lost, nobody knows which", () => {
+  test("if it lacks one of two equal puts, the lost one is not named", () => {
     const history = operations(put(1, 0, 10), put(1, 20, 30));
     expect(logEvidenceOf([one, one], history, null)).toEqual({ kind: "lost", operation: null });
     expect(logEvidenceOf([one, { ...one, id: "1/7" }], history, null).kind).toBe("obeyed");
   });
 
-  test("a cas that it lacks was lost only if it was told that it succeeded", () => {
-    const told = (status: string) =>
+  test("a missing cas was lost only if it answered ok", () => {
+    const reported = (status: string) =>
       operations(put(1, 0, 10), cas(1, 2, 20, 30)).map((operation) =>
         operation.function === "cas" ? { ...operation, output: { status } } : operation,
       );
-    expect(logEvidenceOf([one], told("ok"), null).kind).toBe("lost");
-    expect(logEvidenceOf([one], told("mismatch"), null).kind).toBe("obeyed");
+    expect(logEvidenceOf([one], reported("ok"), null).kind).toBe("lost");
+    expect(logEvidenceOf([one], reported("mismatch"), null).kind).toBe("obeyed");
   });
 
-  test("an unanswered write may stand in it or not", () => {
+  test("an unanswered write may be in it or not", () => {
     const history = operations(put(1, 0, 10), put(2, 20, null));
     expect(logEvidenceOf([one], history, null).kind).toBe("obeyed");
     expect(logEvidenceOf([one, two], history, null).kind).toBe("obeyed");
   });
 
-  test("a request that stands in it twice and was answered once is nothing special", () => {
+  test("a request that is logged twice and answered once is legal", () => {
     const history = operations(replacing(1, null, 0, 10), replacing(2, 1, 20, 30), replacing(3, 2, 60, 70));
     const again = [one, two, one, command("1/3", "put", 3)];
     expect(logEvidenceOf(again, history, null)).toEqual({ kind: "obeyed", reads: true });
@@ -113,7 +112,7 @@ describe("what it says", () => {
     expect(logEvidenceOf([one, two, one, command("3/1", "get", null)], history, null)).toEqual({ kind: "repeated" });
   });
 
-  test("reads that it does not hold are no part of what it explains", () => {
+  test("it need not explain reads that it does not contain", () => {
     const history = operations(put(1, 0, 10), put(2, 20, 30), get(1, 60, 70));
     expect(logEvidenceOf([one, two, one], history, null)).toEqual({ kind: "obeyed", reads: false });
   });
@@ -133,7 +132,7 @@ describe("what comes of it", () => {
     expect(judged([one, two, one, ...reads])).toEqual([["resurrected write", "decided-log"]]);
   });
 
-  test("an acknowledged write that no log holds is a violation by itself, and the log of a whole history none", () => {
+  test("an acknowledged write in no log is a violation, and a complete log is valid", () => {
     const acknowledged = (commands: readonly LoggedCommand[]) =>
       checkAcknowledged(
         history,
@@ -152,7 +151,7 @@ describe("what comes of it", () => {
     );
   });
 
-  test("of equal writes all that may be meant are named", () => {
+  test("all candidates among equal writes are named", () => {
     const logs = decidedLogs(
       members.map((node) => log(node, [one, two])),
       groups,
@@ -163,8 +162,8 @@ describe("what comes of it", () => {
     expect(violation?.sentence).toMatch(/lacks an acknowledged write of key "k"; among 2, the first of which: put 1/);
   });
 
-  test("what was acknowledged after all that the log is known to hold may have been decided by one who told nobody", () => {
-    const told = (...commands: readonly LoggedCommand[]) => {
+  test("a write that was acknowledged after the known end of the log may be missing", () => {
+    const reported = (...commands: readonly LoggedCommand[]) => {
       const logs = decidedLogs(
         members.map((node) => log(node, commands)),
         groups,
@@ -173,8 +172,8 @@ describe("what comes of it", () => {
       return checkAcknowledged(history, logs).valid;
     };
     // A get that may be the first one, which was asked for at 40, after put 2 was answered; the put of 1 was before.
-    expect(told(one)).toBe(true);
-    expect(told(one, command("4/1", "get", null))).toBe(false);
+    expect(reported(one)).toBe(true);
+    expect(reported(one, command("4/1", "get", null))).toBe(false);
     // Repetitions of one request are one request.
     const early = operations(get(null, 0, 5), put(2, 20, 30), get(null, 40, 50));
     const gets = (...ids: readonly string[]) =>
@@ -194,7 +193,7 @@ describe("what comes of it", () => {
     expect([gets("4/1"), gets("4/1", "4/1"), gets("4/1", "4/2")]).toEqual([true, true, false]);
   });
 
-  test("a log that is not known whole convicts nobody", () => {
+  test("an incomplete log proves no violation", () => {
     const partial = decidedLogs([log("n1", [one])], groups, () => 0);
     expect(checkAcknowledged(history, partial)).toMatchObject({ valid: true, details: { compared: 0, unknown: 1 } });
   });

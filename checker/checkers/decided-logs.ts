@@ -1,16 +1,17 @@
-// The log on which a group agreed, made from what its nodes say, and the part of it that concerns one key.
+// Derives a group's agreed log from the logs of its nodes, and splits it by key.
 import type { JsonValue } from "../../history/index.js";
 import type { JudgeGroup, LoggedCommand, NodeDecisions } from "../common/judge-input.js";
 import { canonical, grouped } from "../common/values.js";
 
 export interface DecidedLogs {
-  /** The commands on a key in the order of its group's log; null when that log is not known whole. */
+  /** The commands on a key in log order. Null if the log is not completely known. */
   onKey(key: JsonValue): readonly LoggedCommand[] | null;
 }
 
 /**
- * The logs that can serve as evidence: those of groups of which every member gave its log, with commands, and a majority agrees.
- * Then whatever any member has answered from its log is in it, or the members contradict one another.
+ * Collects the logs that can serve as evidence.
+ * Every member of the group must report its log with commands, and a majority must agree. The log
+ * then contains everything that a member answered from it, unless members contradict each other.
  */
 export function decidedLogs(
   decisions: readonly NodeDecisions[],
@@ -35,7 +36,7 @@ export function decidedLogs(
   };
 }
 
-/** The log that agrees with the most members; the longest of those. Null without a majority, or where commands are not told. */
+/** The longest log that most members agree with. Null without a majority or without commands. */
 function agreedLog(members: readonly NodeDecisions[]): readonly LoggedCommand[] | null {
   const ranked = members
     .map((one) => ({ one, friends: members.filter((other) => agree(one, other)).length }))
@@ -50,13 +51,13 @@ function agreedLog(members: readonly NodeDecisions[]): readonly LoggedCommand[] 
   return commands;
 }
 
-/** Equal hashes at the last index that both have: the hash is over everything before it. */
+/** Compares two logs at their last common index. The hash covers all earlier entries. */
 function agree({ decisions: one }: NodeDecisions, { decisions: other }: NodeDecisions): boolean {
   const at = Math.min(one.length, other.length) - 1;
   return at < 0 || one[at]?.hash === other[at]?.hash;
 }
 
-/** A system may keep keys as texts: 5 and "5" are one key to it. */
+/** A system may store keys as strings, so 5 and "5" are the same key. */
 function keyText(key: JsonValue): string {
   return typeof key === "string" ? key : canonical(key);
 }

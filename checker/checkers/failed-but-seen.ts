@@ -1,16 +1,16 @@
-// Failed but seen: a value that only operations which certainly did not happen would have written, and that somebody saw. A system
-// that reports a failure and keeps the write anyway breaks every client that then tries again.
+// Failed but seen: a client saw a value that only failed operations would have written. A system
+// that reports a failure but keeps the write breaks every client that retries.
 //
-// The linearizability checker finds the same in other words; this one needs no search, so that it speaks also where that ran out of
-// its budget, and it says plainly what is wrong.
+// The linearizability checker finds this too. This checker needs no search, so it also works when
+// the budget runs out, and it names the problem directly.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { denial, type Claim } from "../explain/claims.js";
-import { inWords, type UntoldViolation } from "../explain/in-words.js";
+import { inWords, type UnwordedViolation } from "../explain/in-words.js";
 import { splitByKey } from "../common/keys.js";
 import { canonical, fieldOf, listOf } from "../common/values.js";
 import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
 
-/** For registers, key-value stores and queues. `initial`: the value of every key at first. One violation a key. */
+/** Checks registers, key-value stores and queues. Reports at most one violation per key. */
 export function checkFailedButSeen(operations: readonly Operation[], initial: JsonValue): CheckerResult {
   const violations: Violation[] = [];
   let failedValues = 0;
@@ -34,7 +34,7 @@ export function checkFailedButSeen(operations: readonly Operation[], initial: Js
   return resultOf("failed-but-seen", violations, { failed_values: failedValues });
 }
 
-/** A write that began after the read had ended has nothing to do with it. */
+/** Finds the first read of a failed write. Ignores writes that began after the read ended. */
 function firstSeen(
   key: JsonValue,
   operations: readonly Operation[],
@@ -49,7 +49,7 @@ function firstSeen(
       const name = writer === operation ? "resurrected write" : "read of a failed write";
       const why: readonly Claim[] =
         writer === operation ? [{ says: "saw itself", value, operation: index }] : denial(value, index, writer);
-      const violation: UntoldViolation = {
+      const violation: UnwordedViolation = {
         class: name,
         checker: "failed-but-seen",
         claims: [{ says: "answer", operation: index }, ...why],
@@ -63,7 +63,7 @@ function firstSeen(
   return null;
 }
 
-/** It did not happen: it failed, or its comparison did. */
+/** Whether the operation failed, or its comparison did. */
 function certainlyNot({ function: name, outcome, output }: Operation): boolean {
   return outcome === "fail" || (name === "cas" && outcome === "ok" && fieldOf(output, "status") !== "ok");
 }

@@ -1,6 +1,6 @@
-// Monotonic reads, for what only grows: a process never sees less than it has seen. Counters that nobody subtracts from, and sets
-// that nobody removes from; of registers the session guarantees speak. It needs no search, and no clock either: only the order in
-// which each process did things.
+// Monotonic reads for grow-only counters and sets: a process never sees less than it saw before.
+// This needs no search and no clock, only the order within each process. For registers, see the
+// session guarantees.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { inWords } from "../explain/in-words.js";
 import { splitByKey } from "../common/keys.js";
@@ -9,7 +9,7 @@ import { resultOf, type CheckerResult, type Violation } from "../common/verdict.
 
 const shownAtMost = 5;
 
-/** Keys whose values may shrink say nothing. At most five violations a key. */
+/** Skips keys whose values may shrink. Reports at most five violations per key. */
 export function checkMonotonic(operations: readonly Operation[]): CheckerResult {
   const violations: Violation[] = [];
   let compared = 0;
@@ -21,7 +21,7 @@ export function checkMonotonic(operations: readonly Operation[]): CheckerResult 
       if (operation.outcome !== "ok" || sizeOf(operation.output) === null) continue;
       const before = last.get(operation.process);
       last.set(operation.process, operation);
-      // Of two that touch, either may stand first.
+      // Two operations that touch may take effect in either order.
       if (before === undefined || (before.returnNs ?? Infinity) >= operation.callNs) continue;
       compared += 1;
       if (!isLess(operation.output, before.output) || shown++ >= shownAtMost) continue;
@@ -48,7 +48,7 @@ function shrinks({ function: name, input, outcome }: Operation): boolean {
   return name === "remove" || (name === "add" && typeof input === "number" && input < 0);
 }
 
-/** Null: an answer that says nothing of how much there is. */
+/** The count or length in an answer, or null if it has none. */
 function sizeOf(output: JsonValue): number | null {
   if (typeof output === "number") return output;
   return Array.isArray(output) ? output.length : null;
@@ -58,6 +58,6 @@ function sizeOf(output: JsonValue): number | null {
 function isLess(now: JsonValue, before: JsonValue): boolean {
   if (typeof now === "number" && typeof before === "number") return now < before;
   if (!Array.isArray(now) || !Array.isArray(before)) return false;
-  const texts = new Set((now as readonly JsonValue[]).map((value) => canonical(value)));
-  return (before as readonly JsonValue[]).some((value) => !texts.has(canonical(value)));
+  const strings = new Set((now as readonly JsonValue[]).map((value) => canonical(value)));
+  return (before as readonly JsonValue[]).some((value) => !strings.has(canonical(value)));
 }

@@ -1,5 +1,4 @@
-// Whole answers of the checkers that look at what nodes did and said, word for word: class, sentence, operations, time, fingerprint and
-// figures of each kind of fault.
+// The exact results of the checkers that judge the nodes' behaviour and status.
 import { expect, test } from "vitest";
 import { operationsOf, type HistoryEvent, type JsonValue } from "../../history/index.js";
 import type { FaultSpan } from "../common/faults.js";
@@ -132,7 +131,7 @@ test("agreement: the first decisions that differ, in each group", () => {
   });
 });
 
-test("nothing is concluded from a ballot or a hash that is missing or empty, nor from a process that nobody saw", () => {
+test("missing or empty ballots and hashes, and unobserved processes, prove nothing", () => {
   const silent = [undefined, ""].flatMap((nothing) => [
     status(1, "n1", 0, { leader: "n1", leads: true, ballot: nothing, decidedIndex: 5, logHash: "a" }),
     status(2, "n2", 0, { leader: "n2", leads: true, ballot: nothing, decidedIndex: 5, logHash: nothing }),
@@ -204,7 +203,7 @@ test("crash: how it ended, or what it said", () => {
       {
         class: "crash",
         checker: "crash",
-        sentence: "Node n1 exited at 1.500 s by SIGSEGV, and nobody had asked it to.",
+        sentence: "Node n1 exited at 1.500 s by SIGSEGV, which was not requested.",
         key: null,
         operations: [],
         timeNs: 1500000000,
@@ -213,7 +212,7 @@ test("crash: how it ended, or what it said", () => {
       {
         class: "crash",
         checker: "crash",
-        sentence: "Node n1 exited at 1.500 s with code 3, and nobody had asked it to.",
+        sentence: "Node n1 exited at 1.500 s with code 3, which was not requested.",
         key: null,
         operations: [],
         timeNs: 1500000000,
@@ -222,7 +221,7 @@ test("crash: how it ended, or what it said", () => {
       {
         class: "crash",
         checker: "crash",
-        sentence: "Node n1 exited at 1.500 s, and nobody had asked it to.",
+        sentence: "Node n1 exited at 1.500 s, which was not requested.",
         key: null,
         operations: [],
         timeNs: 1500000000,
@@ -322,7 +321,7 @@ test("availability: groups that answer in time, late, never, too soon to tell, a
         fingerprint: "unavailable/availability/group",
       },
     ],
-    unknown: [{ code: "vacuous", sentence: "nobody asked group 3 for anything in the quiet phase" }],
+    unknown: [{ code: "vacuous", sentence: "group 3 received no request in the quiet phase" }],
     details: {
       quiet_since_ns: 10000000000,
       served: [
@@ -374,7 +373,7 @@ test("availability: the end came before the bound", () => {
   });
 });
 
-test("availability: the way back after each fault, and the longest gap", () => {
+test("availability: the recovery after each fault, and the longest gap", () => {
   const result = checkAvailability({
     events: [{ type: "phase", time: 10 * second, phase: "quiet" }],
     operations: history(
@@ -408,7 +407,7 @@ test("availability: the way back after each fault, and the longest gap", () => {
   });
 });
 
-test("availability: a group has its time from when it was first asked on, also where the client called only in the end", () => {
+test("availability: the bound starts when the first request was due, even if the client called late", () => {
   const since = {
     events: [{ type: "phase", time: 10 * second, phase: "quiet" }] as HistoryEvent[],
     groups: [{ group: 0, members: ["n1"] }],

@@ -1,5 +1,5 @@
-// Shows that nothing is called lost while a system has not settled: what is missing from its answers is stale, what is missing from its logs is
-// unknown, and a run that is otherwise valid is not called so.
+// No write counts as lost until the system has settled. Missing answers are stale, missing log
+// entries are unknown, and the run is not valid.
 import { expect, test } from "vitest";
 import { judge } from "../judge.js";
 import type { JudgeInput } from "../common/judge-input.js";
@@ -27,7 +27,7 @@ test("a value that came back is a lost write, but a stale read while the system 
 /** The log goes on after the write, and does not hold it. */
 const read = { id: "1", function: "get", key: "k", input: null };
 
-test("a write that no log holds is no violation while the system has not settled", () => {
+test("a write that no log holds is not a violation while the system has not settled", () => {
   const judged = (events: JudgeInput["events"]) =>
     judge({
       ...common,

@@ -1,10 +1,10 @@
-// A run whose system had not settled when its final reads began. What is missing then was not seen again, and may be there all the same: on a disk
-// whose node is not back, or in a log that nobody has confirmed yet.
+// Handles a run whose system had not settled when the final reads began. A missing write may then
+// still exist: on the disk of a node that is down, or in an unconfirmed log.
 import type { HistoryEvent } from "../../history/index.js";
 import { fieldOf, listOf } from "../common/values.js";
 import { resultOf, type CheckerResult, type UnknownReason } from "../common/verdict.js";
 
-/** Null: it had settled, as far as the run looked. */
+/** Why the system had not settled, or null if the run saw no such problem. */
 export function notSettled(events: readonly HistoryEvent[]): UnknownReason | null {
   const event = events.find((one) => one.type === "runner" && one.what === "not-settled");
   if (event?.type !== "runner") return null;
@@ -20,7 +20,7 @@ export function notSettled(events: readonly HistoryEvent[]): UnknownReason | nul
   };
 }
 
-/** That something is missing from what a system tells accuses it only once it has settled. */
+/** Turns writes missing from the log into unknowns, for a system that has not settled. */
 export function withoutLosses(checker: CheckerResult): CheckerResult {
   const lost = checker.violations.filter((violation) => violation.class === "lost write");
   if (checker.checker !== "acknowledged" || lost.length === 0) return checker;

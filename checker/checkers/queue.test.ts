@@ -1,11 +1,11 @@
-// What becomes of a queue's elements, word for word; the property tests hold the checker against the models.
+// The exact results of the queue checker. The property tests compare it with the models.
 import { expect, test } from "vitest";
 import { readHistory, type Operation } from "../../history/index.js";
 import { judge } from "../judge.js";
 import { failed, timedHistory as history } from "../testing/timed-history.js";
 import { checkQueue } from "./queue.js";
 
-const told = (operations: readonly Operation[]) =>
+const reported = (operations: readonly Operation[]) =>
   checkQueue(operations, null).violations.map((violation) => [violation.class, violation.sentence]);
 
 test("an element that was there when a dequeue found nothing is lost, or came out late", () => {
@@ -15,12 +15,12 @@ test("an element that was there when a dequeue found nothing is lost, or came ou
   ] as const;
   const begins =
     'dequeue by process 2 returned null at 3.000 s, but enqueue "a" by process 1 was answered at 1.000 s, before the dequeue began at 2.000 s, and no dequeue that may have taken "a" had begun by then';
-  expect(told(history(...lost))).toEqual([["lost write", `${begins}; no later operation was shown it.`]]);
-  expect(told(history(...lost, [3, "dequeue", null, "a", 4, 5]))).toEqual([
+  expect(reported(history(...lost))).toEqual([["lost write", `${begins}; no later operation shows it.`]]);
+  expect(reported(history(...lost, [3, "dequeue", null, "a", 4, 5]))).toEqual([
     ["stale read", `${begins}; dequeue by process 3 at 5.000 s shows it again.`],
   ]);
-  expect(told(history(...lost, [3, "dequeue", null, null, 2.5, null]))).toEqual([]);
-  expect(told(history(...lost, [3, "dequeue", null, "a", 2.5, 5]))).toEqual([]);
+  expect(reported(history(...lost, [3, "dequeue", null, null, 2.5, null]))).toEqual([]);
+  expect(reported(history(...lost, [3, "dequeue", null, "a", 2.5, 5]))).toEqual([]);
 });
 
 test("an element comes out no more often than it was put in, and not before", () => {
@@ -29,20 +29,20 @@ test("an element comes out no more often than it was put in, and not before", ()
     [2, "dequeue", null, "a", 2, 3],
     [3, "dequeue", null, "a", 4, 5],
   ] as const;
-  expect(told(history(...rows))).toEqual([
+  expect(reported(history(...rows))).toEqual([
     [
       "resurrected write",
       'dequeue by process 3 returned "a" at 5.000 s, as dequeue by process 2 did at 3.000 s, though it was put in once at most.',
     ],
   ]);
-  expect(told(history(...rows, [4, "enqueue", "a", null, 0, null]))).toEqual([]);
-  expect(told(history([2, "dequeue", null, "b", 2, 3]))[0]?.[0]).toBe("value from nowhere");
-  expect(told(history([1, "enqueue", "b", null, 0, 1, failed], [2, "dequeue", null, "b", 2, 3]))[0]?.[0]).toBe(
+  expect(reported(history(...rows, [4, "enqueue", "a", null, 0, null]))).toEqual([]);
+  expect(reported(history([2, "dequeue", null, "b", 2, 3]))[0]?.[0]).toBe("value from nowhere");
+  expect(reported(history([1, "enqueue", "b", null, 0, 1, failed], [2, "dequeue", null, "b", 2, 3]))[0]?.[0]).toBe(
     "read of a failed write",
   );
 });
 
-test("one element of fifty that two drains did not bring is a violation, where a search would not end", () => {
+test("one lost element among fifty is found, although a search would not end", () => {
   const event = (type: string, process: number, f: string, value: string): string =>
     `{:type ${type}, :process ${process}, :f ${f}, :value ${value}}`;
   const elements = Array.from({ length: 50 }, (_, at) => at);

@@ -1,22 +1,24 @@
-// Queues, in whatever order their elements come out: what became of every element. No search, so that it also speaks of histories that are
-// too hard for one, such as a drain by many clients.
-//   lost        put in before a dequeue began that found nothing, and taken out by nobody
-//   stale       the same, and taken out by somebody who began later
-//   duplicated  taken out more often than it was put in
-//   phantom     taken out though nobody had begun to put it in
-// A dequeue of unknown outcome may have taken any element: those that found nothing after it had begun say nothing.
+// Tracks every element of a queue, in any dequeue order. This needs no search, so it also handles
+// hard histories, such as a drain by many clients.
+// - lost: enqueued before a dequeue began that found nothing, and never dequeued.
+// - stale: the same, but a later dequeue returned it.
+// - duplicated: dequeued more often than enqueued.
+// - phantom: dequeued before any enqueue of it began.
+//
+// A dequeue of unknown outcome may have taken any element. After it begins, an empty dequeue proves
+// nothing.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { denial, type Claim } from "../explain/claims.js";
-import { inWords, type UntoldViolation } from "../explain/in-words.js";
+import { inWords, type UnwordedViolation } from "../explain/in-words.js";
 import { splitByKey } from "../common/keys.js";
 import { canonical, getOrCreate, listOf } from "../common/values.js";
 import { resultOf, type CheckerResult, type Violation, type ViolationClass } from "../common/verdict.js";
 
 interface Element {
   readonly value: JsonValue;
-  /** The first that was answered, which puts it there for sure. */
+  /** The first acknowledged enqueue. */
   acknowledged: Operation | null;
-  /** When the first began that may have happened. */
+  /** The call time of the first enqueue that may have happened. */
   begunNs: number;
   denied: Operation | null;
   /** How often it may have been put in. */
@@ -35,7 +37,7 @@ export function checkQueue(operations: readonly Operation[], initial: JsonValue)
       counts[kind] += 1;
       const last = core.at(-1);
       if (last === undefined) continue;
-      const violation: UntoldViolation = {
+      const violation: UnwordedViolation = {
         class: name,
         checker: "queue",
         claims: [{ says: "answer", operation: last.index }, ...claims],
@@ -135,7 +137,7 @@ function leftIn(elements: readonly Element[], operations: readonly Operation[]):
     })
     .toSorted((left, right) => (left.acknowledged.returnNs ?? 0) - (right.acknowledged.returnNs ?? 0));
   let next = 0;
-  /** Of the elements that are there, the one that is taken last. */
+  /** The element in the queue that is dequeued last. */
   let latest = known[0];
   for (const dequeue of empty) {
     for (; (known[next]?.acknowledged.returnNs ?? Infinity) < dequeue.callNs; next++)

@@ -1,25 +1,27 @@
-// Sets that only grow: what became of every element. After Jepsen's set-full checker: an element is known once its add was
-// acknowledged or a read has shown it; from then on every read that begins must show it.
-//   lost        known, missing from a read that began later, and from every read that began after that one
-//   stale       known, missing from a read that began later, and shown again by a later one
-//   phantom     shown by a read though nobody had begun to add it
-//   duplicated  shown twice by one read
-//   recovered   its add was of unknown outcome, and a read showed it: a fact, no fault
-// No search, so that it also speaks of histories that are too hard for one. Elements that anybody tried to remove are left out.
+// Tracks every element of a grow-only set, like Jepsen's set-full checker. An element is known once
+// its add is acknowledged or a read shows it. Every read that begins later must show it.
+// - lost: known, but missing from a later read and from all reads after that one.
+// - stale: known, missing from a later read, and then shown again.
+// - phantom: shown before any add of it began.
+// - duplicated: shown twice by one read.
+// - recovered: shown after an add of unknown outcome. This is not a violation.
+//
+// This needs no search, so it also handles hard histories. It skips elements that a client tried to
+// remove.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { denial, type Claim } from "../explain/claims.js";
-import { inWords, type UntoldViolation } from "../explain/in-words.js";
+import { inWords, type UnwordedViolation } from "../explain/in-words.js";
 import { splitByKey } from "../common/keys.js";
 import { canonical, getOrCreate, listOf } from "../common/values.js";
 import { resultOf, type CheckerResult, type Violation, type ViolationClass } from "../common/verdict.js";
 
 interface Element {
   readonly value: JsonValue;
-  /** The first add begun that may have happened; null: there was none. */
+  /** The first add that may have happened. */
   begun: Operation | null;
-  /** The first that was answered that it did not happen. */
+  /** The first add that failed. */
   denied: Operation | null;
-  /** There were such adds, and none was acknowledged. */
+  /** Some add may have happened, but none was acknowledged. */
   unknownOnly: boolean;
   /** When it was surely in the set, and by which operation. */
   known: { readonly timeNs: number; readonly by: Operation } | null;
@@ -53,7 +55,7 @@ function judgeOne(
     by: Operation | null,
     ...why: readonly Claim[]
   ) => {
-    const violation: UntoldViolation = {
+    const violation: UnwordedViolation = {
       class: name,
       checker: "set",
       claims: [{ says: "answer", operation: read.index }, ...why],
@@ -65,9 +67,9 @@ function judgeOne(
     violations.push(inWords(violation, operations));
   };
   for (const read of reads) {
-    const texts = listOf(read.output).map((value) => canonical(value));
+    const strings = listOf(read.output).map((value) => canonical(value));
     const seen = new Set<string>();
-    const twice = texts.find((text) => seen.size === seen.add(text).size);
+    const twice = strings.find((text) => seen.size === seen.add(text).size);
     if (twice === undefined) continue;
     counts.duplicated += 1;
     const value = JSON.parse(twice) as JsonValue;
@@ -104,7 +106,7 @@ function judgeOne(
       continue;
     }
     counts.lost += 1;
-    // What nobody acknowledged was seen and undone.
+    // An unacknowledged add that was seen and then undone is a dirty read.
     const isAcknowledged = begun === null || !unknownOnly;
     const notAgain: Claim = { says: "not shown again", after: first.index, value };
     found(isAcknowledged ? "lost write" : "dirty read", "lost", first, known.by, lacks, notAgain);

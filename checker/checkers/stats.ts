@@ -1,5 +1,6 @@
-// Counts and latencies by function: never a reason to fail, always worth a look. Latencies count twice: from the call, and, where the history
-// says when the operation was due (open loop), from then. Only the second shows what a stall cost those who had to wait for a client.
+// Counts and latencies by function. These never fail a run. Latency is measured from the call and,
+// in an open loop, also from the time the operation was due. Only the second measure includes the
+// wait for a free client during a stall.
 import type { HistoryEvent, JsonValue, Operation } from "../../history/index.js";
 import type { CheckerResult } from "../common/verdict.js";
 

@@ -1,5 +1,5 @@
-// A search that would take more memory than its process has ends as unknown; the process does not die of it. Each engine in a process
-// of its own with a small heap, given a history that is exponential for any search.
+// A search that needs too much memory ends as unknown and does not kill its process. Each engine
+// gets an exponential history in a process with a small heap.
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
@@ -15,15 +15,15 @@ const engines = [
   { engine: "wing-gong", timeMs: 60_000, reason: /more than 100000 MiB, or nearly all that the process may have/ },
 ];
 
-describe("in a process with a heap of 64 MB, told that it may take 100 GB,", () => {
+describe("with a heap of 64 MB and a budget of 100 GB,", () => {
   test.each(isNightly ? engines : engines.slice(-1))("$engine says unknown before the heap is full", async ({ engine, timeMs, reason }) => {
     const { stdout } = await promisify(execFile)(
       process.execPath,
       ["--max-old-space-size=64", "--import", "tsx", script, "14", engine, String(timeMs)],
       { timeout: 110_000 },
     );
-    const told = JSON.parse(stdout) as { readonly valid: unknown; readonly reason: string };
-    expect(told.valid).toBe("unknown");
-    expect(told.reason).toMatch(reason);
+    const reported = JSON.parse(stdout) as { readonly valid: unknown; readonly reason: string };
+    expect(reported.valid).toBe("unknown");
+    expect(reported.reason).toMatch(reason);
   });
 });

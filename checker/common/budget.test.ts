@@ -1,4 +1,4 @@
-// Budgets: each of the three runs out by its name, inside the engines' loops, and the answer is unknown, never true or false.
+// Each of the three budgets stops the engines' loops, and gives unknown with its name.
 import { getHeapStatistics } from "node:v8";
 import { describe, expect, test } from "vitest";
 import { createRandom, type Operation } from "../../history/index.js";
@@ -6,7 +6,7 @@ import { Budget, BudgetExhausted, heapInUse, heapLimitFor } from "./budget.js";
 import { checkLinearizability } from "../linearizability/linearizability.js";
 import { get, operations, put } from "../testing/builders.js";
 
-/** Everything concurrent, every value different, and a read that nobody can explain only at the very end. */
+/** Concurrent writes of distinct values, and an impossible read at the very end. */
 function hard(count: number): Operation[] {
   const random = createRandom(7);
   const makers = Array.from({ length: count }, (_, at) => put(at % 7, at, 10_000 + random.integer(0, 100)));
@@ -91,7 +91,7 @@ describe("an exhausted budget", () => {
   });
 
   test.each(["configuration-sets", "wing-gong"] as const)("%s stops soon after its time", (engine) => {
-    // Of the processor, for the machine may be busy with something else.
+    // Use processor time, because the machine may be busy.
     const before = process.cpuUsage();
     const result = checkLinearizability(hard(40), "cas-register", {
       initial: null,
@@ -206,7 +206,7 @@ describe("what a budget looks at", () => {
     expect(late.state.heapAsked).toBeGreaterThan(0);
   });
 
-  test("the limits are the last that are allowed", () => {
+  test("the limits are inclusive", () => {
     const count = watched({ configurations: 7 });
     expect(failure(() => count.budget.spend(7))).toBe("none");
     expect(failure(() => count.budget.spend(1))).toBe("BudgetExhausted of configurations: more than 7 configurations");
@@ -248,7 +248,7 @@ describe("what a budget looks at", () => {
     expect(failure(() => tight.look())).toMatch(/more than 1 MiB/);
   });
 
-  test("who watches hears of every configuration once, the last ones before it ends", () => {
+  test("a watcher gets every configuration once, before the search ends", () => {
     const heard: number[] = [];
     const { budget } = watched({ configurations: 3_000 }, { onVisited: (count) => heard.push(count) });
     for (let turn = 0; turn < 3_000; turn++) budget.spend(1);
@@ -269,7 +269,7 @@ describe("what a budget looks at", () => {
     expect(failure(() => budget.look())).toBe("BudgetExhausted of signal: it was asked to stop");
   });
 
-  test("how far it got is what the engine says, and nothing before one does", () => {
+  test("progress comes from the engine, and is null until then", () => {
     const { budget } = watched({});
     expect(budget.reached).toBeNull();
     budget.measuredBy(() => 0.25);

@@ -1,4 +1,4 @@
-// Every search is bounded. A budget is asked inside every loop; when it is used up the search stops with an honest "unknown".
+// Limits every search. Each loop checks its budget, and stops with "unknown" when it runs out.
 import { getHeapStatistics } from "node:v8";
 
 export interface BudgetLimits {
@@ -12,14 +12,14 @@ export interface BudgetLimits {
 
 export type BudgetName = "time" | "memory" | "configurations" | "signal";
 
-/** What a budget listens to and reports while a search goes on. */
+/** Lets a caller abort a search and follow its progress. */
 export interface BudgetWatch {
   /**
-   * Ends the search as if its budget had run out. A search never lets the event loop run: only `onVisited`, or what the user's model
-   * does, can abort it meanwhile.
+   * Ends the search as if its budget had run out.
+   * A search blocks the event loop, so only `onVisited` or the user's model can abort it meanwhile.
    */
   readonly signal?: AbortSignal | undefined;
-  /** Told now and then of configurations visited since it was told last. */
+  /** Called periodically with the number of configurations visited since the last call. */
   readonly onVisited?: (configurations: number) => void;
 }
 
@@ -45,30 +45,27 @@ export function withinBudget<Result>(search: () => Result): Result | null {
 }
 
 /**
- * Bytes in use by this thread's JavaScript: its heap with what is garbage in it, and what lies outside it, such as typed arrays.
- * Cheap enough to be asked inside a loop, now and then.
+ * The bytes that this thread uses, including garbage and external memory such as typed arrays.
+ * It is cheap enough for occasional calls inside a loop.
  */
 export function heapInUse(): number {
   const { used_heap_size, external_memory } = getHeapStatistics();
   return used_heap_size + external_memory;
 }
 
-/**
- * The bytes in use at which a search must stop: so many more than now, and in any case before the heap is so full that the process
- * would die of it.
- */
+/** The memory use at which a search must stop: `memoryMb` more than now, or a nearly full heap. */
 export function heapLimitFor(memoryMb: number, inUse: number = heapInUse()): number {
   const { heap_size_limit, external_memory } = getHeapStatistics();
   return Math.min(inUse + memoryMb * 1024 * 1024, 0.8 * heap_size_limit + external_memory);
 }
 
 /**
- * The clock and the heap are looked at after so many configurations at most: sooner where models are slow, so that no more than about
- * `lookWithinMs` passes between two looks.
+ * The most configurations between two checks of the clock and the heap.
+ * With a slow model the checks come sooner, about every `lookWithinMs`.
  */
 const lookEvery = 1024;
 const lookWithinMs = 5;
-/** The heap is first looked at after so many configurations or so much time, whichever comes first. */
+/** The first check of the heap comes after this many configurations or milliseconds. */
 const heapAfter = 512;
 const heapAfterMs = 1;
 
@@ -79,7 +76,7 @@ export class Budget {
   #heapLimit: number | null = null;
   readonly #limits: Required<BudgetLimits>;
   #spent = 0;
-  #told = 0;
+  #reported = 0;
   #lookAfter = 1;
   #nextLook = 1;
   #lookedMs: number;
@@ -102,7 +99,7 @@ export class Budget {
     this.#deadlineMs = this.#startedMs + this.#limits.timeMs;
   }
 
-  /** A part of this budget: never beyond its time and memory, with a configuration count of its own. */
+  /** Creates a budget within this one's time and memory, with its own count of configurations. */
   part(limits: BudgetLimits): Budget {
     const left = Math.max(0, this.#deadlineMs - this.nowMs());
     return new Budget(
@@ -131,12 +128,12 @@ export class Budget {
     return this.nowMs() - this.#startedMs;
   }
 
-  /** An engine says how to learn which share of the events it has swept, from 0 to 1. */
+  /** Registers a function that returns the engine's progress through the events, from 0 to 1. */
   measuredBy(reached: () => number): void {
     this.#reached = reached;
   }
 
-  /** The share of the events swept up to now, where the engine can tell. */
+  /** The share of events processed so far, if the engine reports it. */
   get reached(): number | null {
     return this.#reached === null ? null : this.#reached();
   }
@@ -145,22 +142,22 @@ export class Budget {
   spend(configurations: number): void {
     this.#spent += configurations;
     if (this.#spent > this.#limits.configurations) {
-      this.#tell();
+      this.#report();
       throw new BudgetExhausted("configurations", `more than ${this.#limits.configurations} configurations`);
     }
     if (this.#spent >= this.#nextLook) this.look();
   }
 
-  /** Looks at the clock, the heap and whoever may stop it, at once. */
+  /** Checks the signal, the clock and the heap now. */
   look(): void {
     const now = this.nowMs();
     this.#lookAfter = now - this.#lookedMs > lookWithinMs ? 1 : Math.min(lookEvery, 2 * this.#lookAfter);
     this.#lookedMs = now;
     this.#nextLook = this.#spent + this.#lookAfter;
-    this.#tell();
+    this.#report();
     if (this.watch.signal?.aborted === true) throw new BudgetExhausted("signal", "it was asked to stop");
     if (now > this.#deadlineMs) throw new BudgetExhausted("time", `more than ${Math.round(this.#limits.timeMs)} ms`);
-    // Asking costs as much as judging a small history, which has no time to fill the heap.
+    // Measuring the heap costs as much as judging a small history, which cannot fill the heap.
     if (this.#spent < heapAfter && now - this.#startedMs < heapAfterMs) return;
     if (this.heapBytes() > this.#limit())
       throw new BudgetExhausted(
@@ -169,8 +166,8 @@ export class Budget {
       );
   }
 
-  #tell(): void {
-    if (this.#spent > this.#told) this.watch.onVisited?.(this.#spent - this.#told);
-    this.#told = this.#spent;
+  #report(): void {
+    if (this.#spent > this.#reported) this.watch.onVisited?.(this.#spent - this.#reported);
+    this.#reported = this.#spent;
   }
 }

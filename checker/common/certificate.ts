@@ -1,11 +1,11 @@
-// What happens when the verifier contradicts an engine: no verdict can stand on either, so nothing is caught on the way up. Whoever
-// judged names the history that is kept, and the command ends with the exit code of a crash.
+// If the verifier contradicts an engine, neither can be trusted, so no checker catches this error.
+// The caller names the saved history, and the command exits as a crash.
 
-/** The certificate of a verdict does not stand up to the verifier: Minos is broken. */
+/** The verifier rejected the certificate of a verdict. This is a bug in Minos. */
 export class CertificateMismatch extends Error {
   override readonly name = "CertificateMismatch";
 
-  /** The same, saying where the history is kept. */
+  /** Copies the error and adds the path of the saved history. */
   keptAt(path: string): CertificateMismatch {
     return new CertificateMismatch(`${this.message}; the history is kept in ${path}`, { cause: this });
   }

@@ -1,11 +1,11 @@
-// Why operations failed or are of unknown outcome, counted by reason: the first thing to look at when a run shows too little.
+// Counts failed and unknown operations by reason. This often explains why a run shows too little.
 import { ReasonTally, type CountedReason, type Operation } from "../../history/index.js";
 
 export interface ErrorCount extends CountedReason {
   readonly outcome: "fail" | "info";
 }
 
-/** By outcome, the most frequent first. */
+/** Counts the reasons for each outcome, most frequent first. */
 export function countErrors(operations: readonly Operation[]): readonly ErrorCount[] {
   return (["fail", "info"] as const).flatMap((outcome) => {
     const tally = new ReasonTally();
@@ -19,7 +19,7 @@ function reasonOf({ error, returnEvent }: Operation): string {
   return returnEvent === null ? "no answer when the history ended" : "no reason was recorded";
 }
 
-/** A line for each outcome: `unknown outcome: closed connection × 2300, timed out × 12 and 3 other reasons`. */
+/** Formats one line per outcome: `unknown outcome: timed out × 12 and 3 other reasons`. */
 export function formatErrors(errors: readonly ErrorCount[], most = 3): readonly string[] {
   return (["fail", "info"] as const).flatMap((outcome) => {
     const own = errors.filter((one) => one.outcome === outcome);

@@ -1,5 +1,5 @@
-// The faults of a run as intervals. The widest interval of a fault excuses (from request to confirmed healed); the narrowest is
-// evidence (from confirmed on to the request to heal).
+// The faults of a run as intervals. The widest interval, from the request to the confirmed heal,
+// excuses the system. The narrowest, from the confirmation to the heal request, counts as evidence.
 import type { FaultEvent, HistoryEvent, JsonValue, TimeNs } from "../../history/index.js";
 import { fieldOf, grouped, listOf, numberIn } from "./values.js";
 
@@ -15,18 +15,18 @@ export interface FaultSpan {
   readonly confirmedOff: TimeNs | null;
   /** The stage `void` or `unconfirmed` was recorded, and why. */
   readonly trouble: { readonly stage: "void" | "unconfirmed"; readonly why: string } | null;
-  /** Of links that were cut, summed over the evidence; null where there is none. */
+  /** Summed over all cut links. Null if the evidence has no byte counts. */
   readonly offeredBytes: number | null;
   readonly deliveredBytes: number | null;
-  /** Directions of links on which nothing was offered, so that nothing of the fault could be seen there. Absent: none. */
+  /** Link directions without traffic, where the fault could not show. */
   readonly unusedLinks?: readonly string[];
-  /** Of each direction of a link that was cut and used: what showed it. None for other faults. */
+  /** The evidence for each link direction that was cut and used. Empty for other faults. */
   readonly cuts: readonly Cut[];
 }
 
 export interface Cut {
   readonly link: string;
-  /** Null where attempts were looked at and not bytes. */
+  /** Null if the evidence is a connection attempt instead of bytes. */
   readonly offeredBytes: number | null;
   readonly deliveredBytes: number | null;
   readonly isRefused: boolean;
@@ -70,7 +70,7 @@ function spanOf(fault: number, stages: readonly FaultEvent[]): FaultSpan {
   };
 }
 
-/** A node that did not get ready is told in words; of all else the evidence is shown as it stands. */
+/** Describes nodes that did not get ready. Shows any other evidence as JSON. */
 function whyOf(evidence: JsonValue): string {
   const late = fieldOf(evidence, "not_ready") ?? fieldOf(fieldOf(evidence, "seen") ?? null, "not_ready") ?? null;
   if (typeof late !== "object" || late === null || Array.isArray(late)) return JSON.stringify(evidence).slice(0, 200);
@@ -79,7 +79,7 @@ function whyOf(evidence: JsonValue): string {
     .join("; ");
 }
 
-/** It was aimed at links that nobody used, and at no others: it counts as no fault. */
+/** Whether a fault hit only unused links. Such a fault does not count. */
 export function struckNothing({ confirmedOn, targets, unusedLinks = [] }: FaultSpan): boolean {
   return confirmedOn === null && unusedLinks.length > 0 && targets.every((link) => unusedLinks.includes(link));
 }
@@ -90,8 +90,8 @@ function seriesOf(stage: FaultEvent | undefined): string | null {
 }
 
 /**
- * Faults that belong together: of one series, or at the same nodes while another is on. What happens to a group in a moment or two
- * of it cannot be asked of each by itself.
+ * Groups faults that are in one series, or that overlap on the same nodes.
+ * Floors apply to the whole group, because its single faults may be very short.
  */
 export function disturbances(faults: readonly FaultSpan[]): readonly (readonly FaultSpan[])[] {
   let groups: (readonly FaultSpan[])[] = [];
@@ -124,7 +124,7 @@ function cutOf(link: string, evidence: JsonValue): Cut {
   };
 }
 
-/** A cut shows by bytes that went in and did not come out, or by an attempt to connect that was refused. */
+/** Whether a cut was observed: no offered byte arrived, or a connection was refused. */
 export function isProved({ offeredBytes, deliveredBytes, isRefused }: Cut): boolean {
   return isRefused || (offeredBytes !== null && offeredBytes > 0 && deliveredBytes === 0);
 }

@@ -6,20 +6,20 @@ import type { FurtherFloors } from "../strength/floors.js";
 import type { FaultSpan } from "./faults.js";
 import type { AnyModel } from "./model.js";
 
-/** Below one of these a run is `unknown: weak`. The same fields as the plan's floors. */
+/** The floors of a plan. A run below one of them is `unknown: weak`. */
 export interface JudgeFloors extends FurtherFloors {
   readonly completed_operations?: number;
   readonly confirmed_faults?: number;
   readonly operations_per_node?: number;
-  /** Of the reads that were damaged and judged again. */
+  /** The share of reads that would have exposed an older value. */
   readonly exposing_read_share?: number;
-  /** Of these, how many near faults. */
+  /** The number of such reads near faults. */
   readonly exposing_reads_near_faults?: number;
   readonly max_info_share?: number;
   readonly max_runner_lag_ms?: number;
 }
 
-/** One replication group: its members, and the keys it serves where the system routes them. */
+/** A replication group. */
 export interface JudgeGroup {
   readonly group: number;
   readonly members: readonly string[];
@@ -29,11 +29,11 @@ export interface JudgeGroup {
 export interface StatusSample {
   readonly timeNs: TimeNs;
   readonly node: string;
-  /** Which start of the node answered; absent where nobody can tell. */
+  /** Identifies the start of the node that answered. Absent if unknown. */
   readonly incarnation?: number | string | undefined;
   readonly groups: readonly {
     readonly group: number;
-    // What each means stands in cluster/system.ts. Nothing is concluded from one that is missing, or from an empty text.
+    // cluster/system.ts defines these fields. Checkers ignore missing fields and empty strings.
     readonly leader?: string | null | undefined;
     readonly leads?: boolean | undefined;
     readonly ballot?: string | undefined;
@@ -52,11 +52,11 @@ export interface NodeDecisions {
 export interface Decided {
   readonly index: number;
   readonly hash: string;
-  /** Where the system tells: what was decided; null for what is no client's operation. */
+  /** The decided command, if the system reports it. Null if it is not a client's operation. */
   readonly command?: LoggedCommand | null;
 }
 
-/** A client's operation as it stands in a decided log. */
+/** A client's operation in a decided log. */
 export interface LoggedCommand {
   /** Equal for repetitions of one request, different for different requests. */
   readonly id: string;
@@ -66,31 +66,31 @@ export interface LoggedCommand {
 }
 
 export interface JudgeInput {
-  /** `run`: a campaign's own run, judged for faults, vacuity and availability too. `history`: somebody's recorded history. */
+  /** `run` also judges faults, vacuity and availability. `history` is for recorded histories. */
   readonly mode: "run" | "history";
   readonly events: readonly HistoryEvent[];
   /** A built-in's name, or your own model. */
   readonly model: string | AnyModel;
   readonly initial: JsonValue;
-  /** What the events' times are: a clock's nanoseconds (the default), or places in a file that has no times: sentences name those. */
+  /** Whether event times are nanoseconds (the default) or positions in a file without times. */
   readonly clock?: Reading["clock"];
   readonly budget?: BudgetLimits;
   /** Default: chosen for each key. */
   readonly engine?: EngineName;
-  /** Who may end the search for a linearization, and hears of its configurations. */
+  /** Aborts the search for a linearization, or follows its progress. */
   readonly watch?: BudgetWatch;
   readonly floors?: JudgeFloors;
-  /** Further floors that cannot be asked for, with the reason: the figure is told with it. */
+  /** The reason for each floor that does not apply to this run. It is shown with the measure. */
   readonly floorsNotAsked?: { readonly [floor: string]: string };
-  /** How often the history is damaged and judged again, to see what would have shown (default 1,000 times; 0: never), and the seed. */
+  /** How many damaged copies of the history are judged (default 1,000), and their seed. */
   readonly corruptions?: { readonly count?: number; readonly seed?: number };
-  /** mode run: a fault is near for so long after its end; reads that would show something are counted there by themselves. */
+  /** mode run: a read counts as near a fault until this long after the fault ends. */
   readonly nearFaultNs?: number;
   /** mode run: how many faults the schedule holds; each must be confirmed. */
   readonly expectedFaults?: number;
   /** mode run: all nodes; each must be read through at the end. */
   readonly nodes?: readonly string[];
-  /** mode run: all keys of the workload; each needs a completed write and read, and its final reads. */
+  /** mode run: all keys. Each needs a completed write, a completed read and its final reads. */
   readonly keys?: readonly JsonValue[];
   readonly groups?: readonly JudgeGroup[];
   /** Which group serves a key; needed for the availability check per group. */
@@ -103,15 +103,15 @@ export interface JudgeInput {
   readonly decisions?: readonly NodeDecisions[];
   /** Why the run was cut short; then it is unknown at best. */
   readonly interrupted?: string | null;
-  /** mode run: the load was ended because a violation was seen live: what it did not get to is no doubt of its own. */
+  /** mode run: the load stopped at a live violation, so skipped work is not reported. */
   readonly endedByViolation?: boolean;
-  /** Trouble of reading (a torn last line) or of the infrastructure, as sentences: shown as warnings. */
+  /** Warnings about the file (a torn last line) or the infrastructure. */
   readonly warnings?: readonly string[];
-  /** What the run cannot have seen, a sentence each. Default: what no recorded history shows. */
+  /** What the run cannot have seen, one sentence each. Default: the limits of any history. */
   readonly cannotSee?: readonly string[];
 }
 
-/** The same, with what its events say. */
+/** The input of `judge`, with the operations and faults from its events. */
 export interface JudgedRun extends JudgeInput {
   readonly operations: readonly Operation[];
   readonly faults: readonly FaultSpan[];

@@ -1,4 +1,4 @@
-// Histories split by key and checked to be something that sequential clients can have done, long ones and oddly numbered ones too.
+// Splitting by key and validation, including long and oddly numbered histories.
 import { describe, expect, test } from "vitest";
 import { createRandom, type JsonValue, type Operation } from "../../history/index.js";
 import { refusedOperation, splitByKey, validateOperations } from "./keys.js";
@@ -66,7 +66,7 @@ describe("operations are refused", () => {
 
   test.each([0, 3, 1500, 1e9, -1, 2 ** 40, 0.5])("when process %d is still busy or silent", (process) => {
     expect(refused(by(process, put(1, 0, 5)), by(process, get(1, 4, 6)))).toMatch(/busy with operation 0/);
-    expect(refused(by(process, put(1, 0, null)), by(process, get(1, 4, 6)))).toMatch(/speaks again after operation 0/);
+    expect(refused(by(process, put(1, 0, null)), by(process, get(1, 4, 6)))).toMatch(/calls again after operation 0/);
     expect(refused(by(process, put(1, 0, 5)), by(process, get(1, 5, 6)), by(7, put(2, 0, 9)))).toBeUndefined();
   });
 
@@ -99,7 +99,7 @@ describe("operations are refused", () => {
       const bad = good.map((one) => (one === victim ? { ...one, returnNs: one.callNs - 1 } : one));
       expect(() => validateOperations(random.shuffle(bad), casRegister)).toThrow(/returns before it is called/);
       const twice = good.map((one) => ({ ...one, process: 1 }));
-      expect(() => validateOperations(random.shuffle(twice), casRegister)).toThrow(/process 1 (is busy|speaks again)/);
+      expect(() => validateOperations(random.shuffle(twice), casRegister)).toThrow(/process 1 (is busy|calls again)/);
     }
   });
 });
@@ -110,7 +110,7 @@ describe("what is refused, in full", () => {
     (make: Maker, change: Partial<Operation>): Maker =>
     (index) => ({ ...make(index), ...change });
 
-  test("outcomes and returns that contradict each other, and times that are no integers, at either end", () => {
+  test("outcomes and returns that contradict each other, and times that are not integers, at either end", () => {
     expect(message(as(put(1, 0, 1), { outcome: "info" }))).toMatch(
       /^operation 0 \(put, event 0\): outcome info and return 1 contradict each other$/,
     );
@@ -129,7 +129,7 @@ describe("what is refused, in full", () => {
     expect(error?.event).toBe(2);
   });
 
-  test("what failed may be of a shape that the model does not know; what a model throws is thrown on", () => {
+  test("a failed operation may have any shape, and a model's error is rethrown", () => {
     const odd: Maker = (index) => operation(index, "increment", 1, null, 0, 1, { outcome: "fail" });
     expect(message(odd)).toBeUndefined();
     expect(message((index) => ({ ...odd(index), outcome: "ok" }))).toMatch(/"increment" is not one of/);
@@ -146,7 +146,7 @@ describe("what is refused, in full", () => {
     expect(() => refusedOperation(operations(put(1, 0, 1)), throws)).toThrow("no");
   });
 
-  test("calls at one moment count in order of index: who returned at once was first", () => {
+  test("simultaneous calls are ordered by index", () => {
     const [first, second] = operations(by(1, put(1, 5, 5)), by(1, put(2, 5, 9)));
     if (first === undefined || second === undefined) throw new Error("two");
     expect(refusedOperation([first, second], casRegister)).toBeNull();
@@ -160,7 +160,7 @@ describe("what is refused, in full", () => {
       expect(refusedOperation(list, casRegister)?.message).toMatch(/^operation 1 .* busy with operation 0$/);
   });
 
-  test("indices that repeat an earlier one are found whatever their sign, and none is taken that was not given", () => {
+  test("duplicate indices of either sign are found, without false alarms", () => {
     const list = operations(put(1, 0, 1), put(2, 2, 3), put(3, 4, 5));
     const taken = (...indices: readonly number[]) =>
       refusedOperation(

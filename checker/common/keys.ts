@@ -1,4 +1,4 @@
-// One history, many objects: linearizability is local, so each key is judged by itself (Herlihy and Wing, 1990).
+// Linearizability is local, so each key is judged separately (Herlihy and Wing, 1990).
 import { MalformedHistory, type JsonValue, type Operation } from "../../history/index.js";
 import type { AnyModel } from "./model.js";
 import { canonical } from "./values.js";
@@ -9,7 +9,7 @@ export interface KeyHistory {
   readonly operations: readonly Operation[];
 }
 
-/** By key, or by what a model's own partition says an operation touches. In order of first call. */
+/** Splits operations by key, or by a model's partition. The parts are in order of first call. */
 export function splitByKey(
   operations: readonly Operation[],
   partition: (operation: Operation) => JsonValue = ({ key }) => key,
@@ -17,32 +17,32 @@ export function splitByKey(
   const [first] = operations;
   if (first === undefined) return [];
   const only = partition(first);
-  // Most histories that are long are of one key: they are not copied.
+  // Most long histories have one key. Avoid copying them.
   if (operations.every((operation) => partition(operation) === only)) return [{ key: only, operations }];
   const parts: { readonly key: JsonValue; readonly operations: Operation[] }[] = [];
-  const ofTexts = new Map<string, Operation[]>();
-  /** Lists and objects by canonical text: no key that is a text stands here. */
-  const ofOthers = new Map<JsonValue, Operation[]>();
+  const byString = new Map<string, Operation[]>();
+  /** All keys except strings. Lists and objects use their canonical JSON. */
+  const byOtherKey = new Map<JsonValue, Operation[]>();
   for (const operation of operations) {
     const key = partition(operation);
     const isText = typeof key === "string";
     const name = key !== null && typeof key === "object" ? canonical(key) : key;
-    const known = isText ? ofTexts.get(key) : ofOthers.get(name);
+    const known = isText ? byString.get(key) : byOtherKey.get(name);
     if (known !== undefined) {
       known.push(operation);
       continue;
     }
     const own = [operation];
     parts.push({ key, operations: own });
-    if (isText) ofTexts.set(key, own);
-    else ofOthers.set(name, own);
+    if (isText) byString.set(key, own);
+    else byOtherKey.set(name, own);
   }
   return parts;
 }
 
 /**
- * Refuses what sequential clients cannot have done, whoever made the operations. Throws MalformedHistory naming the operation's
- * call event.
+ * Rejects operations that sequential clients cannot have produced.
+ * Throws MalformedHistory, which names the operation's call event.
  */
 export function validateOperations(operations: readonly Operation[], model: AnyModel): void {
   const inOrder = inOrderOfCall(operations);
@@ -59,7 +59,7 @@ export function validateOperations(operations: readonly Operation[], model: AnyM
   });
 }
 
-/** The list itself where it is in order of call, and of index where calls coincide, as recorded histories are. */
+/** Sorts by call, then by index. Does not copy a sorted list, such as a recorded history. */
 function inOrderOfCall(operations: readonly Operation[]): readonly Operation[] {
   let previous: Operation | null = null;
   for (const operation of operations) {
@@ -75,10 +75,10 @@ function sorted(operations: readonly Operation[]): readonly Operation[] {
   return [...operations].sort((left, right) => left.callNs - right.callNs || left.index - right.index);
 }
 
-/** Are they all different? While they only grow there is nothing to remember. */
+/** Detects duplicate indices. It needs no set while they increase. */
 class Indices {
   #greatest = -Infinity;
-  /** All so far, once one was not greater than all before it. */
+  /** Created at the first index that does not increase. */
   #seen: Set<number> | null = null;
   readonly #growing: number[] = [];
   take(index: number): boolean {
@@ -96,13 +96,13 @@ class Indices {
   }
 }
 
-/** What each process did last: it is sequential, and silent after an operation of unknown outcome. */
+/** Checks that each process is sequential and stops after an operation of unknown outcome. */
 export class Clients {
   readonly #last = new Map<number, Operation>();
-  /** The same for processes 0, 1, 2, …, which is what most have for names. */
+  /** A faster `#last` for the usual process numbers 0, 1, 2, … */
   readonly #lastOfSmall: (Operation | undefined)[] = [];
 
-  /** Operations in order of call. What is wrong, or null. */
+  /** Takes operations in order of call. Returns the problem, or null. */
   take(operation: Operation): string | null {
     const { callNs, returnNs, outcome, process } = operation;
     if (!Number.isSafeInteger(callNs) || (returnNs !== null && !Number.isSafeInteger(returnNs)))
@@ -113,7 +113,7 @@ export class Clients {
     const earlier = this.#replaceLast(process, operation);
     if (earlier === undefined) return null;
     if (earlier.returnNs === null)
-      return `process ${process} speaks again after operation ${earlier.index} of unknown outcome`;
+      return `process ${process} calls again after operation ${earlier.index} of unknown outcome`;
     return earlier.returnNs > callNs ? `process ${process} is busy with operation ${earlier.index}` : null;
   }
 
@@ -131,7 +131,7 @@ export class Clients {
   }
 }
 
-/** What `validateOperations` refuses, as a value. */
+/** Like `validateOperations`, but returns the error instead of throwing it. */
 export function refusedOperation(operations: readonly Operation[], model: AnyModel): MalformedHistory | null {
   try {
     validateOperations(operations, model);

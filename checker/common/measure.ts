@@ -1,8 +1,9 @@
-// The measures of a run's test strength: how much the run could have shown. Nothing reads their words back.
+// The measures of a run's test strength: how much the run could have shown. Code uses their ids and
+// never parses their words.
 
 /**
- * Each measure's unit, its name, and what its value means. A measure that has a floor in plans has the floor's name as its id, without
- * `max_`.
+ * The unit, name and meaning of each measure.
+ * If plans have a floor for a measure, its id is the floor's name without `max_`.
  */
 const measures = {
   completed_operations: ["operations", "completed operations", "answers that could be judged"],
@@ -76,7 +77,7 @@ const measures = {
   ],
   corruptions_caught_share: ["share", "share of corruptions caught", "damaged in one place and judged again"],
   corruptions_judged: ["corruptions", "corruptions judged", "copies of the history, each damaged in one place"],
-  // Of one fault:
+  // Per fault:
   unused_links: ["links", "unused links", "the fault had no effect there: not confirmed, and not counted"],
   in_flight: ["operations", "operations in flight when it began", "what it could interrupt"],
   overlapping: ["operations", "operations overlapping it", "what it could disturb"],
@@ -100,7 +101,7 @@ export type MeasureBound =
 export const corruptionKinds = ["stale", "dropped", "swapped"] as const;
 export type CorruptionKind = (typeof corruptionKinds)[number];
 
-/** A figure that was found by judging damaged copies of the history: how many of the possible ones, drawn with a seed. */
+/** Describes a seeded sample of damaged copies of the history. */
 export interface Sample {
   readonly judged: number;
   readonly of: number;
@@ -118,7 +119,7 @@ interface Figure {
 /** A measure of the whole run. */
 export interface RunMeasure extends Figure {
   readonly subject: null;
-  /** Null: the run is not held to any. */
+  /** Null if no bound applies to the run. */
   readonly bound: MeasureBound | null;
   readonly sample?: Sample;
 }
@@ -160,7 +161,7 @@ export function keepsBound({ value, bound }: Measure): boolean {
   return bound?.kind !== "at-most" || value <= bound.value;
 }
 
-/** Rounded to four digits after the point. 0 of nothing. */
+/** A ratio, rounded to four decimal places. 0 if `whole` is 0. */
 export function share(part: number, whole: number): number {
   return whole === 0 ? 0 : Math.round((part / whole) * 10_000) / 10_000;
 }

@@ -23,7 +23,7 @@ test("a second judgement gets the memory of the first, a judgement within a judg
   });
 });
 
-test("memory lent to what throws is lent again", () => {
+test("memory is reused after an error", () => {
   const buffer = withScratch(1000, (scratch) => scratch.uint8(10).buffer);
   expect(() =>
     withScratch(1000, () => {

@@ -1,7 +1,6 @@
-// Memory for columns of numbers, lent to one judgement at a time and used again by the next. Fresh arrays for every key would make
-// the collector walk the whole history again and again: their size counts as pressure on it.
+// Reusable memory for columns of numbers, lent to one check at a time. New arrays for every key
+// would add memory pressure, and the garbage collector would walk the whole history repeatedly.
 
-/** Room for this many bytes at least. */
 const leastBytes = 2 ** 16;
 
 export class Scratch {
@@ -10,7 +9,7 @@ export class Scratch {
   /** Bytes lent since the last `clear`, in all chunks. */
   #lent = 0;
 
-  /** Its contents are left over from earlier use, as are those of the others. */
+  /** Like all arrays from this class, the result is not zeroed. */
   int32(length: number): Int32Array {
     const at = this.#take(4 * length);
     return new Int32Array(this.#chunk, at, length);
@@ -30,20 +29,20 @@ export class Scratch {
     return this.#chunk.byteLength;
   }
 
-  /** All arrays lent so far are void. */
+  /** Invalidates all arrays lent so far. */
   clear(): void {
     this.#used = 0;
     this.#lent = 0;
   }
 
-  /** Makes room for what is about to be asked for, so that it comes from one chunk. */
+  /** Reserves bytes, so that the next arrays come from one chunk. */
   reserve(bytes: number): void {
     if (this.#used + bytes <= this.#chunk.byteLength) return;
     this.#chunk = new ArrayBuffer(Math.max(leastBytes, this.#lent + bytes));
     this.#used = 0;
   }
 
-  /** Where the bytes begin; the next begin at a multiple of eight. */
+  /** Allocates bytes and returns their offset, which is a multiple of eight. */
   #take(bytes: number): number {
     if (this.#used + bytes > this.#chunk.byteLength) this.reserve(bytes);
     const at = this.#used;
@@ -54,10 +53,10 @@ export class Scratch {
   }
 }
 
-/** The one that nobody uses now, unless the collector has taken it. */
+/** The unused scratch memory, unless it was garbage collected. */
 let spare: WeakRef<Scratch> | null = null;
 
-/** Lends scratch memory, about so much of it, for the time of the call; nothing of it may be kept. */
+/** Lends about `bytes` of scratch memory during a call. The caller must not keep any of it. */
 export function withScratch<Result>(bytes: number, use: (scratch: Scratch) => Result): Result {
   const scratch = spare?.deref() ?? new Scratch();
   spare = null;

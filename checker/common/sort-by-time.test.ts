@@ -1,11 +1,11 @@
-// Sorted by time whatever the disorder, within the range that was asked for only, and stable where the order was.
+// The sort handles any disorder, stays within its range and is stable.
 import { describe, expect, test } from "vitest";
 import { createRandom } from "../../history/index.js";
 import { sortByTime } from "./sort-by-time.js";
 
 const ascending = (count: number) => Int32Array.from({ length: count }, (_, at) => at);
 
-/** What it must come to, by the library's own sort, which is stable. */
+/** The expected result, from the standard library's stable sort. */
 function expected(indices: Int32Array, times: Float64Array, from: number, to: number): number[] {
   const list = Array.from(indices);
   const part = list.slice(from, to).sort((left, right) => (times[left] ?? 0) - (times[right] ?? 0));
@@ -19,7 +19,7 @@ describe("indices", () => {
     ["backwards", 1_000, (at: number) => -at],
     ["all at one time", 200, () => 5],
     ["backwards with ties", 1_000, (at: number) => -Math.floor(at / 7)],
-    // So much disorder that shifting is given up; the last ones never come under the shifting hand.
+    // Enough disorder that the insertion sort gives up before the last items.
     ["in order but for a last half that belongs first", 2_000, (at: number) => (at < 1_000 ? at : at - 5_000)],
     ["of one", 1, () => 1],
     ["of none", 0, () => 1],

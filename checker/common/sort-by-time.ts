@@ -1,9 +1,9 @@
-// Sorting events that are nearly in order already, as those of a history are.
+// Sorts events that are nearly in order, like those of a history.
 
-/** Returns are nearly in order of call; a sort that only shifts is fastest then. More shifts than this for each one: it is not. */
+/** Insertion sort is fastest for nearly sorted input. It gives up at this many shifts per item. */
 const shiftsEach = 64;
 
-/** Sorts the indices from one place to before another by their times; stable where they ascend. */
+/** Sorts `indices[from..to)` by time. The sort is stable if the indices ascend. */
 export function sortByTime(indices: Int32Array, times: Float64Array, from = 0, to = indices.length): void {
   let shifts = shiftsEach * (to - from);
   for (let at = from + 1; at < to; at++) {

@@ -1,4 +1,4 @@
-// JSON values by content: equal texts exactly for equal values, fields looked up, long values cut short, items put together.
+// Canonical JSON, field access, short forms and grouping.
 import { describe, expect, test } from "vitest";
 import type { JsonValue } from "../../history/index.js";
 import { canonical, fieldOf, grouped, show } from "./values.js";
@@ -53,7 +53,7 @@ test("a value is shown whole up to 60 characters, and else its first 57 with an 
   expect(show({ b: 1, a: 2 })).toBe('{"a":2,"b":1}');
 });
 
-test("items with equal texts stand together in their order", () => {
+test("items with equal names are grouped in their order", () => {
   const groups = grouped(["apple", "bee", "ant", "bear", "cat"], (word) => word.slice(0, 1));
   expect([...groups]).toEqual([
     ["a", ["apple", "ant"]],

@@ -9,7 +9,7 @@ export function numberIn(object: JsonValue, name: string): number | null {
   return typeof value === "number" ? value : null;
 }
 
-/** Equal texts for equal values. */
+/** JSON with sorted fields, so that equal values give equal strings. */
 export function canonical(value: JsonValue): string {
   if (value === null || typeof value !== "object") return JSON.stringify(value);
   if (Array.isArray(value)) return `[${value.map((item: JsonValue) => canonical(item)).join(",")}]`;
@@ -18,13 +18,13 @@ export function canonical(value: JsonValue): string {
   return `{${fields.map(([name, item]) => `${JSON.stringify(name)}:${canonical(item)}`).join(",")}}`;
 }
 
-/** For sentences: short, so that a huge value does not drown them. */
+/** Formats a value for a message, in at most 60 characters. */
 export function show(value: JsonValue): string {
   const text = canonical(value);
   return text.length <= 60 ? text : `${text.slice(0, 57)}…`;
 }
 
-/** Items with equal names together, in their order. */
+/** Groups items by name and keeps their order. */
 export function grouped<Item, Name>(
   items: Iterable<Item>,
   nameOf: (item: Item) => Name,
@@ -47,7 +47,7 @@ export function getOrCreate<Name, Item>(items: Map<Name, Item>, name: Name, crea
   return item;
 }
 
-/** The items of a list; none of anything else. */
+/** The items of a list. Any other value has none. */
 export function listOf(value: JsonValue | undefined): readonly JsonValue[] {
   return Array.isArray(value) ? (value as readonly JsonValue[]) : [];
 }

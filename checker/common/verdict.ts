@@ -1,4 +1,4 @@
-// The one verdict type: what every checker returns and what a run ends with. Composed by false > unknown > true.
+// The results of checkers and the verdict of a run. They combine as false > unknown > true.
 import type { JsonValue } from "../../history/index.js";
 import type { ErrorCount } from "./errors.js";
 import type { Claim } from "../explain/claims.js";
@@ -21,11 +21,15 @@ export type ViolationClass =
   | "unavailable";
 
 /**
- * How the core of a linearizability violation was proved. The answers of operations outside the core are forgotten; each may have
- * happened any number of times or never, inside its own interval (`own-window`) or at any moment at all (`any-time`); or, for models
- * that are no registers, once at most, at any moment from its call on (`open-ended`). Even so the core has no linearization.
- * `minimal`: with any one operation put outside, the rest is consistent. `verified`: the separate verifier found the core
- * inconsistent too.
+ * How the core of a linearizability violation was proved.
+ * The core has no linearization even if the answers of all other operations are ignored. `context`
+ * says when each of those may have taken effect:
+ * - `own-window`: any number of times within its own interval;
+ * - `any-time`: any number of times at any moment;
+ * - `open-ended`: at most once, after its call. This is for models other than registers.
+ *
+ * `minimal`: removing any one operation makes the core consistent.
+ * `verified`: the independent verifier also found the core inconsistent.
  */
 export interface ViolationCertificate {
   readonly kind: "core";
@@ -39,17 +43,17 @@ export type SessionGuarantee = "monotonic writes" | "writes follow reads" | "mon
 export interface SequentialFinding {
   /** `unknown`: the budget for explaining ended first. */
   readonly holds: Validity;
-  /** Operation.index of operations that have no such order by themselves; empty where none so small is known. */
+  /** Operation.index of a small set with no sequential order. Empty if none is known. */
   readonly witness: readonly number[];
 }
 
 export interface GuaranteeFinding {
   readonly guarantee: SessionGuarantee;
-  /** true: it holds, together with all others that hold. false: it cannot hold together with those in `given`. */
+  /** True if it holds with all others that hold. False if it conflicts with those in `given`. */
   readonly holds: Validity;
-  /** Guarantees that hold and together with which this one fails. Empty: it fails by itself. */
+  /** The guarantees that hold and that conflict with this one. Empty if it fails alone. */
   readonly given: readonly SessionGuarantee[];
-  /** Operation.index of operations that show the failure by themselves; empty where it holds or they are too many to list. */
+  /** Operation.index of operations that prove the failure. Empty if there are none or too many. */
   readonly witness: readonly number[];
 }
 
@@ -73,13 +77,13 @@ export interface PartialLinearization {
   readonly notPlaced: readonly { readonly operation: number; readonly reason: string }[];
 }
 
-/** More for a person who asks why. */
+/** The details of a violation. */
 export interface Explanation {
-  /** What the operations that are named here did, in words. */
+  /** A description of each operation that the explanation names. */
   readonly legend: readonly { readonly operation: number; readonly text: string }[];
-  /** stale read: for how long, at the least, the value read had been replaced when the read began. Null where that is not certain. */
+  /** For a stale read: how long, at least, its value had been gone at its call. Null if unsure. */
   readonly stalenessMs: number | null;
-  /** What was known when the violation became certain, each time in order but for one operation of the core; the longest first. */
+  /** Orders of the history up to the violation, longest first. Each omits one core operation. */
   readonly partials: readonly PartialLinearization[];
   readonly weaker: WeakerModels;
 }
@@ -91,12 +95,12 @@ export interface Violation {
   readonly checker: string;
   /** One or two sentences for a person, times in seconds since the run began. */
   readonly sentence: string;
-  /** What the sentence says of operations, fact by fact; a sentence about them says nothing else. */
+  /** The facts that the sentence states. A sentence about operations states nothing else. */
   readonly claims?: readonly Claim[];
   readonly key: JsonValue;
-  /** Indices (Operation.index) of a core of operations that is already inconsistent; empty where none applies. */
+  /** Operation.index of an inconsistent core of operations. Empty if no core applies. */
   readonly operations: readonly number[];
-  /** Operations outside the core that the sentence names: the write whose value came back, the failed cas, … */
+  /** Operations that the sentence names but that are outside the core. */
   readonly related?: readonly number[];
   /** linearizability only: Operation.index of the one whose answer is wrong. */
   readonly culprit?: number;
@@ -104,7 +108,7 @@ export interface Violation {
   readonly certificate?: ViolationCertificate;
   /** linearizability only, for the first violations, as far as the budget for explaining went. */
   readonly explanation?: Explanation;
-  /** What told the class beside the clients' answers. */
+  /** Evidence for the class, in addition to the clients' answers. */
   readonly evidence?: "decided-log";
   /** When it became certain, for the report to jump to. */
   readonly timeNs: number | null;
@@ -143,7 +147,7 @@ export interface UnknownReason {
   readonly brief?: string;
 }
 
-/** A reason with what was recorded about it: words, or measurements as JSON. */
+/** Builds a reason that ends with recorded evidence, which is text or JSON. */
 export function reasonWith(code: UnknownReason["code"], sentence: string, recorded: string): UnknownReason {
   const whole = { code, sentence: `${sentence}: ${recorded}` };
   return recorded.startsWith("{") ? { ...whole, brief: sentence } : whole;
@@ -156,7 +160,7 @@ export interface KeyResult {
   /** Which engine judged it and what it cost. */
   readonly engine: string;
   readonly durationMs: number;
-  /** `valid: true`: Operation.index in an order that explains every answer (unknown operations only where used). */
+  /** If valid: Operation.index in an order that explains every answer. Omits unused unknowns. */
   readonly linearization: readonly number[] | null;
   readonly reason: string | null;
 }
@@ -171,7 +175,7 @@ export interface CheckerResult {
   readonly details?: JsonValue;
 }
 
-/** Valid unless it found a violation. `details`: figures for people. */
+/** Builds a checker's result and derives its validity. `details` holds figures for people. */
 export function resultOf(
   checker: string,
   violations: readonly Violation[],
@@ -182,7 +186,7 @@ export function resultOf(
   return { checker, valid, violations, unknown, ...(details === undefined ? {} : { details }) };
 }
 
-/** Of `verdict.json`; `read-verdict.ts` reads earlier versions. */
+/** The format version of `verdict.json`. `read-verdict.ts` reads earlier versions. */
 export const verdictVersion = 2;
 
 export interface Verdict {
@@ -203,7 +207,7 @@ export interface Verdict {
   readonly errors?: readonly ErrorCount[];
 }
 
-/** false > unknown > true. */
+/** Combines validities: false > unknown > true. */
 export function composeValidity(parts: readonly Validity[]): Validity {
   if (parts.includes(false)) return false;
   return parts.includes("unknown") ? "unknown" : true;

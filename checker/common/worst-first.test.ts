@@ -1,4 +1,5 @@
-// The worst finding is the headline, whoever found it. checker/judge-composition.test.ts shows the order within one judgement.
+// The worst finding of any checker is the headline. checker/judge-composition.test.ts tests the
+// order within one verdict.
 import { expect, test } from "vitest";
 import { judge } from "../judge.js";
 import { smallGet, smallPut, smallRun } from "../testing/small-run.js";
@@ -38,7 +39,7 @@ test("another checker's finding becomes the headline if it is worse, and not if 
   );
 });
 
-test("a checker that finds nothing changes nothing else, and its doubt is the summary where all was valid", () => {
+test("a checker without findings changes nothing, but its doubt replaces a valid summary", () => {
   expect(withChecker(stale, found())).toEqual({ ...stale, checkers: [...stale.checkers, found()] });
   const valid = judge({ mode: "history", events: smallRun([smallPut("k", 1, 0)]), model: "register", initial: null });
   const doubt = { code: "not-applicable", sentence: "It cannot tell." } as const;
@@ -46,7 +47,7 @@ test("a checker that finds nothing changes nothing else, and its doubt is the su
   expect([doubted.valid, doubted.summary, doubted.unknown.at(-1)]).toEqual(["unknown", doubt.sentence, doubt]);
 });
 
-test("what became of data is as bad as anything, a group that does not serve as nothing else", () => {
+test("damaged data ranks worst, and unavailability least bad", () => {
   expect(isAsBad("lost write", "replica divergence")).toBe(true);
   expect(isAsBad("stale read", "lost write")).toBe(false);
   expect(isAsBad("unavailable", "crash")).toBe(false);

@@ -1,7 +1,7 @@
-// Which of several violations is the worst, and the verdict's words for them: the worst finding is the headline, whoever found it.
+// Ranks violations. The worst one from any checker becomes the verdict's headline.
 import { composeValidity, type CheckerResult, type Verdict, type Violation, type ViolationClass } from "./verdict.js";
 
-/** What became of data is worse than answers that were only old, these than a node that crashed, and that than one that did not serve. */
+/** Damaged data is worst, then stale answers, crashes and unavailability. */
 const badness: Readonly<Record<ViolationClass, number>> = {
   "replica divergence": 4,
   "value from nowhere": 4,
@@ -17,7 +17,7 @@ const badness: Readonly<Record<ViolationClass, number>> = {
   unavailable: 0,
 };
 
-/** Of equally bad classes that equally many keys show, the one that says most of the system's state comes first. */
+/** Breaks ties: the class that says most about the system's state comes first. */
 const inOrder = Object.keys(badness);
 
 export function isAsBad(one: ViolationClass, than: ViolationClass): boolean {
@@ -25,15 +25,18 @@ export function isAsBad(one: ViolationClass, than: ViolationClass): boolean {
 }
 
 /**
- * What the system's own log tells comes first, a loss before a repetition before a stale read, for what was lost or repeated makes reads look
- * stale too; then replicas that differ.
+ * Ranks a violation by the evidence from the system's own logs.
+ * Lost and repeated writes rank above stale reads, because they make reads look stale too.
  */
 function proofOf({ class: name, evidence }: Violation): number {
   if (evidence === "decided-log") return name === "lost write" ? 4 : name === "resurrected write" ? 3 : 1;
   return name === "replica divergence" ? 2 : 0;
 }
 
-/** One bug shows on many keys, and on one of them chance may make it look like another as bad: the class that most keys agree on comes first. */
+/**
+ * Sorts violations, worst first.
+ * One bug may look like another on a few keys, so the most common of equally bad classes wins.
+ */
 export function worstFirst(violations: readonly Violation[]): readonly Violation[] {
   const counts = new Map<string, number>();
   for (const { class: name } of violations) counts.set(name, (counts.get(name) ?? 0) + 1);
@@ -47,7 +50,7 @@ export function worstFirst(violations: readonly Violation[]): readonly Violation
   );
 }
 
-/** `Violation (and 2 more): lost write. put 3 …`; of violations with the worst first. */
+/** Formats sorted violations as `Violation (and 2 more): lost write. put 3 …`. */
 export function headlineOf(violations: readonly Violation[]): string {
   const [worst] = violations;
   if (worst === undefined) throw new Error("invariant: there is a violation");
@@ -55,7 +58,7 @@ export function headlineOf(violations: readonly Violation[]): string {
   return `Violation${more}: ${worst.class}. ${worst.sentence}`;
 }
 
-/** A verdict that another checker has its say in. */
+/** Adds another checker's result to a verdict. */
 export function withChecker(verdict: Verdict, result: CheckerResult): Verdict {
   const valid = composeValidity([verdict.valid, result.valid]);
   const violations = worstFirst([...verdict.violations, ...result.violations]);

@@ -9,7 +9,7 @@ import { cas, failedCas, get, mismatch, operation, operations, put } from "../te
 
 type Maker = (index: number) => Operation;
 
-/** Cases in which a value that somebody looks at is written twice, or an F needs another order than the first one found. */
+/** Cases where an observed value is written twice, or an F needs another order than the first. */
 const needSearch = new Set([
   "PUT back to the initial value",
   "CAS back to the initial value",
@@ -94,7 +94,7 @@ const legal: readonly (readonly [string, JsonValue, readonly Maker[]])[] = [
     [notFound(1, 0, 1), get(null, 0, 2), put(1, 3, 4), get(1, 5, 6)],
   ],
   ["a value deleted by putting null", null, [put(1, 0, 1), put(null, 2, 3), get(null, 4, 5), notFound(1, 4, 5)]],
-  ["a put that tells what it replaced", null, [swap(1, null, 0, 1), swap(2, 1, 2, 3), get(2, 4, 5)]],
+  ["a put that reports what it replaced", null, [swap(1, null, 0, 1), swap(2, 1, 2, 3), get(2, 4, 5)]],
   ["a put that replaced its own value", null, [put(1, 0, 1), swap(1, 1, 2, 3)]],
   ["values equal but for the order of their fields", null, [put({ a: 1, b: 2 }, 0, 1), get({ b: 2, a: 1 }, 2, 3)]],
   ["a write that certainly failed and was never seen", 0, [failedPut(1, 0, 1), get(0, 2, 3)]],
@@ -137,7 +137,7 @@ describe("input that no clients can have made", () => {
 
   test.each([
     ["a busy process that calls again", [same(put(1, 0, 5)), same(get(1, 3, 6))], /process 1 is busy/],
-    ["a process that speaks after an info", [same(put(1, 0, null)), same(get(1, 3, 6))], /speaks again/],
+    ["a process that speaks after an info", [same(put(1, 0, null)), same(get(1, 3, 6))], /calls again/],
     ["a return before the call", [get(1, 5, 3)], /returns before it is called/],
     [
       "a cas without its input",
@@ -154,7 +154,7 @@ describe("input that no clients can have made", () => {
       [(index: number) => operation(index, "append", 3, null, 0, 1)],
       /"append" is not one of/,
     ],
-    ["a time that is no integer", [get(0, 0.5, 1)], /safe integers/],
+    ["a time that is not an integer", [get(0, 0.5, 1)], /safe integers/],
   ] as const)("%s is malformed and unknown", (_, makers, message) => {
     const result = check(...makers);
     expect(result.valid).toBe("unknown");

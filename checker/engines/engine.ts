@@ -1,4 +1,4 @@
-// What every engine answers for one key, and which engine is asked.
+// Chooses the engine for a key, and defines the answer of all engines.
 import type { JsonValue, Operation } from "../../history/index.js";
 import type { Budget } from "../common/budget.js";
 import type { AnyModel } from "../common/model.js";
@@ -14,19 +14,23 @@ import { withScratch, type Scratch } from "../common/scratch.js";
 import { searchWingGong } from "./general-search/wing-gong.js";
 
 /**
- * `no-search` judges registers whose written values are distinct, and texts that can be taken apart; `configuration-sets` every
- * register, `wing-gong` any model. Where none is asked for, `no-search` also says of other registers that they are inconsistent, when a value was seen that was certainly gone;
- * and `configuration-sets` first tries a greedy pass, which keeps one configuration only.
+ * The engines that judge a key:
+ * - `no-search`: registers with distinct written values, and strings that split uniquely;
+ * - `configuration-sets`: every register;
+ * - `wing-gong`: every model.
+ *
+ * If no engine is requested, `no-search` also refutes any register that shows an overwritten value,
+ * and `configuration-sets` tries a greedy pass first.
  */
 export const engineNames = ["no-search", "configuration-sets", "wing-gong"] as const;
 export type EngineName = (typeof engineNames)[number];
 
 export type EngineAnswer =
-  /** `order`: positions in the list of operations given, a linearization. It may lie in the scratch memory of what was prepared. */
+  /** `order` is a linearization, as positions in the input. It may be in scratch memory. */
   | { readonly valid: true; readonly order: readonly number[] | Int32Array }
   /**
-   * `stuck`: position of the operation whose return no configuration survives, where the engine knows it. `conflict`: the
-   * operations that contradict each other, where the engine knows them.
+   * `stuck` is the position of the operation whose return no configuration survives.
+   * `conflict` lists operations that contradict each other. An engine may know neither.
    */
   | { readonly valid: false; readonly stuck: number | null; readonly conflict?: Conflict };
 
@@ -41,20 +45,20 @@ export interface Judgement {
   readonly answer: EngineAnswer;
 }
 
-/** The operations' columns, where they were made before, and the scratch memory that they lie in. */
+/** Columns that were built in advance, and their scratch memory. */
 export interface Prepared {
   readonly columns: RegisterColumns | Contradiction;
   readonly scratch: Scratch;
 }
 
-/** The engine that is tried first where none is asked for. */
+/** The engine to try first if none is requested. */
 export function firstEngine({ register, appends }: AnyModel): EngineName {
   return register || appends === true ? "no-search" : "wing-gong";
 }
 
 /**
- * One key's operations, validated, judged by the engine asked for or else by the first that applies. Throws BudgetExhausted and
- * EngineDoesNotApply; `onEngine` hears which engine is at work before it begins.
+ * Judges one key's validated operations with the requested engine, or the first that applies.
+ * Calls `onEngine` before each engine starts. Throws BudgetExhausted and EngineDoesNotApply.
  */
 export function judgeOperations(
   operations: readonly Operation[],
@@ -69,7 +73,7 @@ export function judgeOperations(
   onEngine(engine);
   budget.look();
   if (engine === "no-search" && model.appends === true) {
-    const answer = answerForTexts(operations, initial, budget, asked);
+    const answer = answerForStrings(operations, initial, budget, asked);
     if (answer !== null) return { engine, answer };
     onEngine("wing-gong");
     return { engine: "wing-gong", answer: judgeGenerally(operations, model, initial, budget) };
@@ -109,8 +113,8 @@ function judgeColumns(
   return { engine: "configuration-sets", answer: judgeBySets(columns, budget) };
 }
 
-/** Null: it takes a search. */
-function answerForTexts(
+/** Returns null if the key needs a search. */
+function answerForStrings(
   operations: readonly Operation[],
   initial: JsonValue,
   budget: Budget,
@@ -137,7 +141,7 @@ function judgeGenerally(
   budget: Budget,
 ): EngineAnswer {
   return model.open((opened) => {
-    // What certainly did not happen and reads that were never answered say nothing.
+    // Failed operations and unanswered reads add no constraint.
     const positions: number[] = [];
     const kept: Operation[] = [];
     for (let position = 0; position < operations.length; position++) {

@@ -1,6 +1,5 @@
-// Rules that only make the engines faster change no verdict, so that brute force cannot miss them. Their work is counted instead: the
-// configurations that each engine visits on fixed histories. More than here means that a rule was lost; where an engine got better,
-// lower the figure.
+// Optimisations change no verdict, so these tests count the configurations that each engine visits.
+// A higher count means that a rule was lost. If an engine improves, lower the figure.
 import { expect, test } from "vitest";
 import { createRandom, type JsonValue, type Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
@@ -96,9 +95,9 @@ test.each<readonly [string, EngineName | null, readonly Judged[], string, number
 });
 
 /** What a general search asks of its model, which is all that a user's model costs. */
-function asked(histories: readonly Judged[]): readonly [steps: number, texts: number, reads: number] {
+function asked(histories: readonly Judged[]): readonly [steps: number, strings: number, reads: number] {
   let steps = 0;
-  let texts = 0;
+  let strings = 0;
   let reads = 0;
   const counting = casRegister.open((model) =>
     anyModel({
@@ -108,7 +107,7 @@ function asked(histories: readonly Judged[]): readonly [steps: number, texts: nu
         return model.step(state, operation);
       },
       identify: (state) => {
-        texts += 1;
+        strings += 1;
         return model.identify(state);
       },
       isRead: (operation) => {
@@ -128,7 +127,7 @@ function asked(histories: readonly Judged[]): readonly [steps: number, texts: nu
         () => 0,
       ),
     );
-  return [steps, texts, reads];
+  return [steps, strings, reads];
 }
 
 test.each<readonly [string, readonly Judged[], number, number, number]>([
@@ -136,9 +135,9 @@ test.each<readonly [string, readonly Judged[], number, number, number]>([
   ["larger histories", larger, 2921, 1008, 954],
   ["unknown writes", unknown(8, 3), 121, 43, 16],
   ["a crowd that cannot be", crowd(4, 0), 613, 263, 13],
-])("the general search asks a model no more about %s than it did", (_, histories, steps, texts, reads) => {
-  const [stepsNow, textsNow, readsNow] = asked(histories);
+])("the general search asks a model no more about %s than it did", (_, histories, steps, strings, reads) => {
+  const [stepsNow, stringsNow, readsNow] = asked(histories);
   expect(stepsNow, "steps").toBeLessThanOrEqual(steps);
-  expect(textsNow, "texts of states").toBeLessThanOrEqual(texts);
+  expect(stringsNow, "strings of states").toBeLessThanOrEqual(strings);
   expect(readsNow, "is it a read").toBeLessThanOrEqual(reads);
 });

@@ -35,8 +35,8 @@ describe("a correct register", () => {
       { clients: 10, keys: 20, operations: 6_000, unknownShare: 0.01 },
     ],
     [
-      "answers that tell only success, values A→B→C→A",
-      { clients: 16, keys: 8, operations: 8_000, unknownShare: 0.05, tells: false, domain: 3 },
+      "answers that report only success, values A→B→C→A",
+      { clients: 16, keys: 8, operations: 8_000, unknownShare: 0.05, reportsValues: false, domain: 3 },
     ],
     ["every client on one key", { clients: 12, keys: 1, operations: 1_000, unknownShare: 0.03 }],
     ["one operation in five stalls", { clients: 16, keys: 8, operations: 6_000, unknownShare: 0.03, stallShare: 0.2 }],
@@ -61,7 +61,7 @@ describe("a correct register", () => {
         keys: 3,
         operations: 300,
         unknownShare: 0.02,
-        tells: seed % 2 === 0,
+        reportsValues: seed % 2 === 0,
       });
       const options = { initial: null, engine: "wing-gong", budget: { timeMs: 10_000 } } as const;
       expect(checkLinearizability(operationsOf(events), "cas-register", options).valid).toBe(true);

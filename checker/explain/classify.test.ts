@@ -1,5 +1,6 @@
-// What class a wrong answer is of, and by which claims, to the nanosecond: around changes of leader, after repeated requests, and by what
-// others saw later. checker/explain/violations.test.ts has an example of each class from end to end, truth.property.test.ts holds them all true.
+// The exact boundaries between classes: near leader changes, after retries, and by later reads.
+// violations.test.ts has an end-to-end example of each class, and truth.property.test.ts checks the
+// claims.
 import { describe, expect, test } from "vitest";
 import type { JsonValue, Operation } from "../../history/index.js";
 import { normaliseRegister } from "../engines/register/normalise.js";
@@ -84,7 +85,7 @@ describe("a value that came back although it had been replaced", () => {
     `may have come again ${by} 1${attempts === null ? "" : ` attempts ${attempts}`} since 1`,
   ];
 
-  test("may have been written again if its request was sent more than once, or nobody knows what became of it; else its successor is gone", () => {
+  test("is a repetition if its write was resent or unknown, and otherwise a loss", () => {
     const rows = cameBack(2 * second);
     expect(judged(2, rows)).toEqual(lost);
     expect(judged(2, rows, { attempts: { 0: 1 } })).toEqual(lost);
@@ -115,7 +116,7 @@ describe("a value that came back although it had been replaced", () => {
     expect(judged(2, rows(4.2 * second - 1), near)).toEqual(lost);
   });
 
-  test("comes of a repeated request that was answered within the second before, else of the latest writer", () => {
+  test("comes from a retry that was answered within the last second, or else from the latest writer", () => {
     const rows = (answered: number, more: Maker) => [
       put(1, 2 * second, answered),
       swap(1, 2, 4.5 * second, 4.5 * second + 1),
@@ -128,20 +129,20 @@ describe("a value that came back although it had been replaced", () => {
     expect(judged(2, rows(4 * second - 1, other), twice)).toEqual(lost);
   });
 
-  test("comes of nobody who failed, or began after it was seen", () => {
+  test("never comes from a write that failed or began later", () => {
     const rows = (more: Maker) => [...cameBack(2 * second), more];
     const twice = { attempts: { 3: 2 } };
     expect(judged(2, rows(failing(put(1, 4 * second, 5 * second))), twice)).toEqual(lost);
     expect(judged(2, rows(put(1, 6 * second + 1, 7 * second)), twice)).toEqual(lost);
   });
 
-  test("proves nothing where somebody may have written it since", () => {
+  test("proves nothing if it may have been written again since", () => {
     const rows = [...cameBack(2 * second), put(1, 4 * second, null)];
     expect(judged(2, rows)).toEqual(["wrong answer", "answer 2", "no order"]);
   });
 });
 
-describe("what was seen and undone although nobody had acknowledged it", () => {
+describe("an unacknowledged write that was seen and undone", () => {
   const seen = [put(1, 0, 1), put(2, 2, null), get(2, 3, 4)];
   const undone = (witness: number, ...more: readonly string[]) => [
     "dirty read",
@@ -151,25 +152,25 @@ describe("what was seen and undone although nobody had acknowledged it", () => {
     "never acknowledged 1 2",
   ];
 
-  test("was a dirty read, be it a read or a comparison that shows it", () => {
+  test("is a dirty read, whether a read or a comparison shows it", () => {
     expect(judged(3, [...seen, get(1, 5, 6)])).toEqual(undone(3));
     expect(judged(3, [...seen, cas(1, 7, 5, 6)])).toEqual(undone(3));
     expect(judged(3, [...seen, mismatch(9, 1, 5, 6), swap(1, 4, 7, 8)])).toEqual(undone(3, "not seen again 2 after 3"));
   });
 
-  test("was none if it is seen again: then the read in between was stale", () => {
+  test("shows a stale read instead if it is seen again", () => {
     expect(judged(3, [...seen, get(1, 5, 6), get(2, 7, 8)])[0]).toBe("stale read");
   });
 
-  test("was none if it may have taken effect before what was read, or the writer was answered", () => {
+  test("is not a dirty read if it may precede the value read, or was answered", () => {
     expect(judged(2, [put(1, 0, null), put(2, 2, null), get(1, 5, 6)])).toEqual(["stale read", "answer 2", "no order"]);
     const acknowledged = [put(1, 0, 1), put(2, 2, 9), get(2, 3, 4), get(1, 5, 6)];
     expect(judged(3, acknowledged)).toEqual(["stale read", "answer 3", "left behind 1 by 2 before 3"]);
   });
 });
 
-describe("a value that nobody else can have left there", () => {
-  test("is the culprit's own, if it would have written it, or what was made of it", () => {
+describe("a value that no other operation can have left", () => {
+  test("comes from the culprit, if its own write leads to it", () => {
     const own = (value: string) => ["resurrected write", "answer 0", `saw itself ${value} 0`];
     expect(judged(0, [mismatch(7, "never", 0, 1)], { initial: 7 })).toEqual(own("never"));
     // It found nothing to replace, ever.
@@ -183,7 +184,7 @@ describe("a value that nobody else can have left there", () => {
     expect(judged(2, rows)).toEqual(["resurrected write", "answer 2", "saw itself 5 2 since 1"]);
   });
 
-  test("is that of an operation that failed, or that was sent more than once and told at last that it had done nothing", () => {
+  test("comes from a failed operation, or from a retry that finally reported no effect", () => {
     const denied = ["answer 1", "denied never seenBy 1 0"];
     const failed = ["read of a failed write", ...denied];
     const rows = [failedCas(7, 0, 1), get("never", 2, 3)];
@@ -206,7 +207,7 @@ describe("a value that nobody else can have left there", () => {
     },
   );
 
-  test("is from nowhere, also if somebody fails to write it after it was read", () => {
+  test("is from nowhere, even if a later write of it fails", () => {
     const nowhere = (value: number, witness: number) => [
       "value from nowhere",
       `answer ${witness}`,
@@ -225,7 +226,7 @@ describe("two that replaced one value", () => {
     `same replaced 0 one ${one} other ${other}${shownBy === null ? "" : ` shownBy ${shownBy}`}`,
   ];
 
-  test("are a fork if they overlap, be it in a moment, and both were cas", () => {
+  test("are a fork if both are cas and they overlap or touch", () => {
     expect(judged(1, [cas(0, 1, 2, 5), cas(0, 2, 3, 6)])).toEqual(fork(1, 0));
     expect(judged(1, [cas(0, 1, 2, 5), cas(0, 2, 5, 6)])).toEqual(fork(1, 0));
     expect(judged(1, [cas(0, 1, 6, 7), cas(0, 2, 5, 6)])).toEqual(fork(1, 0));
@@ -233,7 +234,7 @@ describe("two that replaced one value", () => {
     expect(judged(1, [cas(0, 1, 2, 5), cas(0, 2, 3, 6)], { core: [1] })).toEqual(fork(1, 0));
   });
 
-  test("are one also if one was never answered, and its effect was seen", () => {
+  test("are a fork even if one is unanswered, if its effect was seen", () => {
     expect(judged(2, [cas(0, 1, 2, null), get(1, 3, 4), cas(0, 2, 5, 6)])).toEqual(fork(2, 0, 1));
     expect(judged(2, [cas(0, 1, 2, null), cas(0, 2, 5, 6), get(1, 7, 8)])).toEqual(fork(1, 0, 2));
     expect(judged(1, [cas(0, 1, 2, null), cas(0, 2, 5, 6)])[0]).toBe("wrong answer");
@@ -244,13 +245,13 @@ describe("two that replaced one value", () => {
     expect(judged(1, [cas(0, 1, 2, 5), swap(0, 2, 3, 6)])).toEqual(["lost write", ...fork(1, 0).slice(1)]);
   });
 
-  test("are none if they only looked, or the value was written twice", () => {
+  test("are not a fork if they only read, or the value was written twice", () => {
     expect(judged(2, [put(1, 0, 1), mismatch(7, 0, 2, 5), mismatch(8, 0, 3, 6)])[0]).toBe("stale read");
     expect(judged(1, [cas(0, 1, 2, 5), cas(0, 2, 3, 6), put(0, 1, 2)])[0]).toBe("wrong answer");
   });
 });
 
-describe("what an answer is told to contradict", () => {
+describe("the operation that an answer contradicts", () => {
   const against = (core: readonly number[], ...makers: readonly Maker[]) => judged(0, makers, { core })[2];
 
   test("is the acknowledged write of another value in the core that ended last before it began", () => {
@@ -265,7 +266,7 @@ describe("what an answer is told to contradict", () => {
     expect(against([0, 1], get(0, 10, 12), put(2, 0, 1), put(0, 1, null))).toBe("no order");
   });
 
-  test("of a cas that says only what was not there is what had left it there", () => {
+  test("is the write of the expected value, for a cas without an observed value", () => {
     expect(judged(0, [failedCas(1, 10, 12), put(1, 0, 1)])).toEqual([
       "stale read",
       "answer 0",
@@ -285,7 +286,7 @@ test("an answer that would not have been right earlier either is a wrong answer"
   expect(judged(1, rows, { earlier: false })).toEqual(["wrong answer", "answer 1", "no order"]);
 });
 
-test("an operation that nobody answered is told of by whoever saw its effect", () => {
+test("an unanswered operation is reported through the one that saw its effect", () => {
   const rows = [put(1, 0, 1), put(2, 2, 3), cas(1, 7, 4, null), get(7, 5, 6)];
   expect(judged(3, rows)).toEqual([
     "lost write",
@@ -301,7 +302,7 @@ describe("a read of an old value", () => {
   const read = (...later: readonly Maker[]) =>
     judged(2, [put(1, 0, 1), put(2, 2, 3), at("n1", get(1, 10, 12)), ...later], { settledNs: 20 })[0];
 
-  test("is stale if nobody looked again, or only through the same node", () => {
+  test("is stale without a later read through another node", () => {
     expect(read()).toBe("stale read");
     expect(read(at("n1", get(1, 20, 21)))).toBe("stale read");
     expect(read(at("n2", get(1, 8, 9)))).toBe("stale read");
@@ -313,11 +314,11 @@ describe("a read of an old value", () => {
     expect(read(at("n2", get(1, 20, 21)), at("n3", get(2, 22, 23)))).toBe("stale read");
     expect(read(at("n2", put(7, 15, null)), at("n2", get(1, 20, 21)))).toBe("lost write");
     const rows = [put(1, 0, 1), put(2, 2, 3), at("n1", get(1, 10, 12)), at("n2", get(1, 20, 21))];
-    // Nobody knows whether it had.
+    // It is unknown whether the system had settled.
     expect(judged(2, rows)).toEqual(["stale read", "answer 2", "replaced 1 by 1 before 2", "not seen again 2 after 2"]);
   });
 
-  test("is judged by the first write or comparison that tells what it saw", () => {
+  test("is judged by the first write or comparison that reports what it saw", () => {
     expect(read(swap(1, 5, 20, 21))).toBe("lost write");
     expect(read(at("n1", swap(1, 5, 13, 14)))).toBe("lost write");
     expect(read(swap(2, 5, 20, 21))).toBe("stale read");

@@ -1,8 +1,9 @@
-// What kind of wrong is it, and which facts show it? docs/violations.md defines the classes; this is the same in code.
+// Classifies a violation and finds the facts that show it. docs/violations.md defines the classes.
 //
-// The classes are about what the system did, while a history shows only answers, so some cases could be two things. A class is told only
-// with claims that hold of the history whatever the system did; where none can be shown, it is a wrong answer and no more. What the
-// operations that the system itself puts in order say (writes and comparisons) weighs more than what reads say.
+// Classes describe what the system did, but a history shows only answers, so some cases are
+// ambiguous. A class needs claims that are true of the history in any case. Without them, the class
+// is "wrong answer". Writes and comparisons weigh more than reads, because the system itself orders
+// them.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { isWrite, lookedAt, type RegisterOperation } from "../engines/register/normalise.js";
 import { canonical, fieldOf } from "../common/values.js";
@@ -14,17 +15,17 @@ import type { RegisterFacts } from "./register-facts.js";
 
 export interface Evidence extends Pick<ExplainInput, "operations" | "attemptsOf" | "leaderChangesNs" | "settledNs"> {
   readonly facts: RegisterFacts;
-  /** Of all operations of the key, where `facts` are of those only that the system itself puts in order; for what was seen later. */
+  /** Facts about all operations on the key. `facts` may omit the reads. */
   readonly allFacts: RegisterFacts;
   /** The answered operation whose return made the history inconsistent. */
   readonly witness: RegisterOperation;
   /** Positions in `operations`. */
   readonly core: readonly number[];
-  /** Texts of values by number. */
+  /** The canonical JSON of each value, by number. */
   readonly values: readonly string[];
   /** Text of the value that an operation writes or would have written, or null. */
   readonly wouldWrite: (operation: Operation) => string | null;
-  /** Whether the witness, had it begun earlier, would have been right. */
+  /** Whether the witness would have been right if it had begun earlier. */
   readonly wasRightEarlier: () => boolean;
 }
 
@@ -33,7 +34,7 @@ export interface Classified {
   readonly claims: readonly Claim[];
   /** Whose answer is wrong: the witness, or the operation whose effect it saw. */
   readonly culprit: RegisterOperation;
-  /** The operation of which it was said that it did not happen, and whose value was seen. */
+  /** The failed operation whose value was seen. */
   readonly denied?: Operation;
 }
 
@@ -53,9 +54,9 @@ export function classify(evidence: Evidence): Classified {
   };
 }
 
-/** So many comparisons, each of the value that the next one wrote, are followed back. */
+/** The longest chain of comparisons that is followed backwards. */
 const chainLength = 64;
-/** So many of the latest operations outside the core are tried as what replaced a value. */
+/** How many recent operations outside the core are tried as the one that replaced a value. */
 const triedOutside = 30;
 
 class Finder {
@@ -63,8 +64,9 @@ class Finder {
   readonly #facts: RegisterFacts;
   readonly #core: ReadonlySet<number>;
   /**
-   * Who may be to blame: the witness, then whoever wrote what it saw and was not known to have done so before, and so on; then the others of
-   * the core that were answered.
+   * The operations that may be to blame, in order.
+   * First comes the witness, then the chain of concurrent cas that wrote what it saw, then the
+   * other answered operations of the core.
    */
   readonly #suspects: readonly RegisterOperation[];
 
@@ -107,7 +109,7 @@ class Finder {
     return null;
   }
 
-  /** By when it had looked. */
+  /** The latest time at which the operation can have read the value. */
   #until(one: RegisterOperation): number {
     return Math.min(one.return, this.#facts.doneBy(one));
   }
@@ -136,7 +138,7 @@ class Finder {
     return { class: name, culprit: witness, claims: [{ says: "answer", operation: seenBy }, cameOf, ...more] };
   }
 
-  /** Nobody else who may have written the value had begun to. */
+  /** Finds a value that was seen before any other possible writer began. */
   #unexplained(one: RegisterOperation): Classified | null {
     const seen = lookedAt(one);
     if (seen === null || !one.required || this.#facts.canBeLeft(seen, one.return, one)) return null;
@@ -153,7 +155,7 @@ class Finder {
     if (denied === undefined)
       return this.#found("value from nowhere", one, [{ says: "from nowhere", value, seenBy: operation }]);
     const but = denial(value, operation, denied);
-    // It was sent more than once: the answer was that of a later attempt, the effect that of an earlier one.
+    // With retries, an earlier attempt had the effect and a later attempt gave the answer.
     const attempts = attemptsOf(denied) ?? 1;
     const isRepeated = denied.outcome === "ok" && attempts > 1;
     const claims: readonly Claim[] = isRepeated
@@ -170,7 +172,7 @@ class Finder {
     return expected !== -1 && this.#facts.canBeLeft(expected, one.return, one);
   }
 
-  /** It saw what came of its own effect: it took effect before and after. */
+  /** Finds an operation that saw its own effect, and so took effect twice. */
   #ownEffect(one: RegisterOperation): Classified | null {
     const seen = lookedAt(one);
     if (seen === null || !one.required || !this.#facts.comesOfItself(one, seen, one.return)) return null;
@@ -178,7 +180,7 @@ class Finder {
     return this.#found("resurrected write", one, [claim]);
   }
 
-  /** A put that says that it replaced its own value, which had been replaced. */
+  /** Finds a put that reports its own value as previous, after that value was replaced. */
   #again(one: RegisterOperation): Classified | null {
     const seen = lookedAt(one);
     if (seen === null || isWrite(one) || this.#at(one).function !== "put") return null;
@@ -193,7 +195,7 @@ class Finder {
     return this.#found("resurrected write", one, [claim]);
   }
 
-  /** Two that replaced what was written once, neither of them answered before the other began. */
+  /** Finds two concurrent operations that both replaced a value that was written once. */
   #fork(one: RegisterOperation): Classified | null {
     const seen = lookedAt(one);
     if (seen === null || !isWrite(one)) return null;
@@ -207,20 +209,20 @@ class Finder {
     });
     const rival = rivals.find(({ position }) => this.#core.has(position)) ?? rivals[0];
     if (rival === undefined) return null;
-    const [told, other] = one.required || !rival.required ? [one, rival] : [rival, one];
+    const [culprit, other] = one.required || !rival.required ? [one, rival] : [rival, one];
     const shownBy = this.#facts.effectOf(other)?.shownBy ?? other;
     const claim: Claim = {
       says: "same replaced",
       value: this.#value(seen),
-      one: this.#index(told),
+      one: this.#index(culprit),
       other: this.#index(other),
       shownBy: other.required ? null : this.#index(shownBy),
     };
     const isCas = this.#facts.isConditional(one) && this.#facts.isConditional(rival);
-    return this.#found(isCas ? "forked CAS" : "lost write", told, [claim]);
+    return this.#found(isCas ? "forked CAS" : "lost write", culprit, [claim]);
   }
 
-  /** Something else was there before it began, and nothing since then can have led back. `strictly`: the value itself was written over. */
+  /** Finds a value that was gone before the call. `strictly`: a write replaced that very value. */
   #replaced(one: RegisterOperation, strictly: boolean): Classified | null {
     const seen = lookedAt(one);
     if (seen === null) return null;
@@ -238,7 +240,7 @@ class Finder {
     return null;
   }
 
-  /** Answered operations that left or saw another value and were over before it began: those of the core first, and the latest. */
+  /** Finished operations that wrote or saw another value. Core members and recent ones first. */
   #before(one: RegisterOperation, seen: number, writesOnly: boolean): readonly RegisterOperation[] {
     const others = this.#facts.normal.filter((other) => {
       if (!other.required || other.return >= one.call) return false;
@@ -249,7 +251,7 @@ class Finder {
     return [...inCore, ...others.filter(({ position }) => !this.#core.has(position)).slice(0, triedOutside)];
   }
 
-  /** The value was seen although it had been replaced: was the read old, what had replaced it lost or undone, or the value written again? */
+  /** Decides why a replaced value was seen: a stale or dirty read, or a lost or repeated write. */
   #blame(one: RegisterOperation, seen: number, by: RegisterOperation, replaced: Claim): Classified {
     const newer = isWrite(by) ? by.value : (lookedAt(by) ?? 0);
     const missing = isWrite(by) ? by : this.#facts.onlyWriterOf(newer, by.return);
@@ -301,7 +303,7 @@ class Finder {
     return again ? [] : [{ says: "not seen again", value: this.#value(value), after: this.#index(after) }];
   }
 
-  /** It says only that a value was not there, which was there all the while. */
+  /** Finds a cas that failed although its expected value was current throughout. */
   #stillThere(one: RegisterOperation): Classified | null {
     if (one.kind !== "not") return null;
     const { value } = one;

@@ -1,18 +1,19 @@
-// Is a small set of operations of one register inconsistent by itself, whatever all the others did?
+// Decides whether a small set of register operations is inconsistent, whatever the others did.
 //
-// The operations outside the core may have happened any number of times or never: inside their own intervals, or at any moment at
-// all. That only weakens what the history says, so a core that is inconsistent even so proves the whole history inconsistent. At
-// any moment at all is the weakest: such a core tells its own story, the writes of the values that it looks at are in it.
+// Operations outside the core may happen any number of times, either within their intervals or at
+// any time. This only weakens the history, so an inconsistent core proves the history inconsistent.
+// "Any time" is weakest. Such a core is self-contained, because it includes the writes of the
+// values that it reads.
 //
-// A sequence of intervals can be put into order of time iff none ends before the latest call so far. So a partial order of
-// placement needs to remember, besides what is placed and the value, only that latest call; the smaller the better. What may happen
-// any number of times matters only by the moments at which some operation of its kind may, which are a few disjoint intervals.
+// A sequence of intervals respects real time iff none ends before the latest call so far. So a
+// partial order needs only the placed operations, the value and that call, where earlier is better.
+// A repeatable write matters only through the few disjoint intervals in which its kind may happen.
 import { countWhile } from "../../history/index.js";
 import { Budget, withinBudget } from "../common/budget.js";
 import { addTo } from "../common/values.js";
 import { isWrite, lookedAt, type RegisterOperation } from "../engines/register/normalise.js";
 
-/** A write with its moments: ends of disjoint closed intervals in order, first and last by turns. */
+/** A write outside the core. `moments` alternates the starts and ends of its closed intervals. */
 interface ContextMove {
   readonly isCas: boolean;
   readonly expected: number;
@@ -24,7 +25,7 @@ export type CoreContext = "own-window" | "any-time";
 
 /** The writes of a key, found by the value that they write. */
 export class Surroundings {
-  /** By value: the place of its first write, or -1; by place: that of the next write of the same value. */
+  /** A linked list of the writes of each value. -1 ends a list. */
   readonly #first: Int32Array;
   readonly #next: Int32Array;
 
@@ -50,13 +51,13 @@ export class Surroundings {
     return writers;
   }
 
-  /** What the writes outside the core may do; only those of values from which something in the core can be reached. */
+  /** The writes outside the core that can lead to a value that the core needs. */
   movesAround(core: readonly RegisterOperation[], context: CoreContext): readonly ContextMove[] {
     const inside = new Set(core);
     const everything = core.some(({ kind }) => kind === "not");
     const needed = new Set(everything ? this.#first.keys() : core.flatMap((one) => lookedAt(one) ?? []));
     const kinds = new Map<string, RegisterOperation[]>();
-    // A set grows while it is walked: values that comparisons expect are walked too.
+    // The set grows during the loop, so the expected values of comparisons are visited too.
     for (const value of needed) {
       for (const one of this.writersOf(value)) {
         if (inside.has(one)) continue;
@@ -92,7 +93,7 @@ function firstMoment(moments: readonly number[], time: number): number {
   return start === undefined ? Infinity : Math.max(start, time);
 }
 
-/** False when it is consistent, or the budget ran out first. */
+/** Whether a core is inconsistent. Also false if the budget runs out. */
 export function isInconsistentCore(
   core: readonly RegisterOperation[],
   surroundings: Surroundings,
@@ -103,7 +104,7 @@ export function isInconsistentCore(
   return withinBudget(() => new Placement(core, surroundings.movesAround(core, context), budget).explains()) === false;
 }
 
-/** What has been placed: all answered operations before `from`, in order of call, and those in `ahead`; and `used` of the unknown. */
+/** The placed operations: answered ones before `from` or in `ahead`, and unknown ones in `used`. */
 interface Label {
   readonly from: number;
   readonly ahead: readonly number[];
@@ -164,7 +165,7 @@ class Placement {
       const after = operation === undefined || operation.call > deadline ? null : valueAfter(value, operation);
       return operation === undefined || after === null ? [] : [{ at, operation, after }];
     });
-    // Costs nothing and takes nothing away: no alternative needs to be tried.
+    // Placing such a read is always safe, so no alternative is needed.
     const free = candidates.find(
       ({ operation }) => (operation.kind === "read" || operation.kind === "not") && operation.call <= latestCall,
     );

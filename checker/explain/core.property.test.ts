@@ -1,5 +1,5 @@
-// What an explanation is built of, on small random histories: a core is judged as the verifier judges it, the first contradiction is
-// where brute force finds it, and cores are as small as can be. The seed of a failure is in its message.
+// On small random histories, cores agree with the verifier and are minimal, and the first
+// contradiction agrees with brute force. A failure prints its seed.
 import { describe, expect, test } from "vitest";
 import { createRandom, type JsonValue, type Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
@@ -33,7 +33,7 @@ function drawn(seed: number) {
 
 const budget = () => new Budget({ timeMs: 20_000 }, undefined, () => 0);
 
-describe("a core drawn by lot", () => {
+describe("a random core", () => {
   test.each(["own-window", "any-time"] as const)("is judged in context %s as the verifier judges it", (context) => {
     const seen = { consistent: 0, inconsistent: 0 };
     for (let seed = 0; seed < histories; seed++) {
@@ -51,7 +51,7 @@ describe("a core drawn by lot", () => {
     expect(Math.min(seen.consistent, seen.inconsistent)).toBeGreaterThan(histories / 10);
   });
 
-  test("is not said to be inconsistent when there was no room to look", () => {
+  test("is not called inconsistent if the budget runs out", () => {
     const { normal } = drawn(2);
     if (normal === null) throw new Error("invariant: no operation contradicts itself");
     for (const core of normal.operations.map((one) => [one]))
@@ -112,7 +112,7 @@ describe("looking for the first contradiction among 600 operations", () => {
     return looks;
   };
 
-  test("takes one look where a conflict is known, two where the place is", () => {
+  test("takes one check with a known conflict, and two with a known place", () => {
     expect(looksFrom({ stuck: stale, conflict: [stale - 1, stale, stale - 3] })).toBe(1);
     expect(looksFrom({ stuck: stale, conflict: [] })).toBe(2);
   });
@@ -120,7 +120,8 @@ describe("looking for the first contradiction among 600 operations", () => {
   test.each([1, 3, 10, 30, 100, 298])(
     "takes at most eight and two more for each doubling of the distance, at %d",
     (far) => {
-      // Steps outwards and steps back grow fourfold, halving goes on from there; each may reach three times as far as it need.
+      // Steps grow fourfold in both directions before the binary search. Each may overshoot
+      // threefold.
       const most = 8 + 2 * Math.log2(far);
       expect(looksFrom({ stuck: stale - far, conflict: [] })).toBeLessThanOrEqual(most);
       expect(looksFrom({ stuck: stale + far, conflict: [] })).toBeLessThanOrEqual(most);

@@ -42,13 +42,13 @@ test("details are added where a second is left and the culprit and the moment ar
   expect(withDetails(unknown, input)).toEqual(unknown);
 });
 
-test("staleness is told in milliseconds, of stale reads of registers only", () => {
+test("staleness is in milliseconds, and only for stale reads of registers", () => {
   expect(detailed().explanation?.stalenessMs).toBe(2);
   expect(detailed({ class: "lost write" }).explanation?.stalenessMs).toBeNull();
   expect(detailed({}, 60_000, false).explanation?.stalenessMs).toBeNull();
 });
 
-test("the legend names who is named anywhere, two hundred at most", () => {
+test("the legend lists every named operation, up to 200", () => {
   const named = (more: Partial<Violation>) => detailed(more).explanation?.legend.map(({ operation }) => operation);
   expect(named({})).toEqual([0, 1, 2]);
   expect(named({ operations: [2], related: [1, 9] })).toEqual([0, 1, 2, 9]);

@@ -7,12 +7,12 @@ import { legendOf } from "./in-words.js";
 import { partialLinearizations, type ViolatedKey } from "./partials.js";
 import { stalenessOf } from "./staleness.js";
 
-/** Below so much time for explaining there is none for details. */
+/** With less time for explaining, the details are skipped. */
 const leastTimeMs = 1_000;
 const maxLegend = 200;
 
 export interface DetailsInput extends ViolatedKey {
-  /** The operations of a register; null: it is another model. */
+  /** The normalised operations of a register. Null for other models. */
   readonly normal: NormalisedRegister | Contradiction | null;
 }
 

@@ -1,23 +1,23 @@
-// Elements that came out of a queue or a set and that nothing had put there.
+// Finds elements that a queue or a set returned but that were never added.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { canonical, listOf } from "../common/values.js";
 
-/** What puts an element there, by model. */
+/** The function that adds an element, by model. */
 const putting: Readonly<Record<string, string>> = { queue: "enqueue", "unordered-queue": "enqueue", set: "add" };
 
-export interface StrangeElement {
+export interface PhantomElement {
   readonly value: JsonValue;
-  /** An operation that would have put it there and was answered that it did not happen. */
+  /** A failed operation that would have added the element. */
   readonly denied: Operation | null;
 }
 
 /** An element that an answer shows though nothing begun by then can have put it there. */
-export function strangeElement(
+export function phantomElement(
   model: string,
   { function: name, input, output, returnNs }: Operation,
   operations: readonly Operation[],
   initial: JsonValue,
-): StrangeElement | null {
+): PhantomElement | null {
   const put = putting[model];
   if (put === undefined) return null;
   const shown =

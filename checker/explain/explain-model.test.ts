@@ -1,5 +1,4 @@
-// Violations of models that are no registers, whole: the core, who is to blame, what kind of wrong it is, and what is said when no core was
-// found.
+// The core, culprit and class for models other than registers, and the fallback without a core.
 import { describe, expect, test } from "vitest";
 import type { Operation } from "../../history/index.js";
 import { modelNamed } from "../models/index.js";
@@ -12,8 +11,8 @@ function explained(name: string, operations: readonly Operation[], timeMs = 10_0
   const model = modelNamed(name);
   if (model === null) throw new Error(`invariant: no model ${name}`);
   const input = { key: "k", initial: null, attemptsOf: () => null, leaderChangesNs: [], settledNs: null, log: null };
-  const untold = model.open((opened) => explainModel(opened, { ...input, operations, timeMs }));
-  return inWords(untold, operations);
+  const unworded = model.open((opened) => explainModel(opened, { ...input, operations, timeMs }));
+  return inWords(unworded, operations);
 }
 
 test("a read out of line is a stale read, and it is to blame", () => {
@@ -43,7 +42,7 @@ test("a read out of line is a stale read, and it is to blame", () => {
   });
 });
 
-test("of the core whoever returned last is to blame, the first of those who did together", () => {
+test("the culprit is the core's last operation to return, or the first of a tie", () => {
   const operations = timedHistory(
     [0, "enqueue", 1, null, 1, 2],
     [1, "dequeue", null, 1, 3, 9],
@@ -62,53 +61,53 @@ test("of the core whoever returned last is to blame, the first of those who did 
 });
 
 describe("an answer that no order explains", () => {
-  const told = (model: string, ...rows: readonly Row[]): readonly string[] => {
+  const reported = (model: string, ...rows: readonly Row[]): readonly string[] => {
     const { class: name, sentence } = explained(model, timedHistory(...rows));
     return [name, sentence.replace(/^.*? at \d+\.\d+ s/, "…")];
   };
 
-  test("is of a lock that two hold at once, or nobody", () => {
-    expect(told("mutex", [1, "acquire", null, null, 1, 2], [2, "acquire", null, null, 3, 4])).toEqual([
+  test("can show a lock with two holders, or the release of a free lock", () => {
+    expect(reported("mutex", [1, "acquire", null, null, 1, 2], [2, "acquire", null, null, 3, 4])).toEqual([
       "lock held twice",
       "…, though acquire by process 1 was answered at 2.000 s and no release had begun by then: the lock was held twice.",
     ]);
-    expect(told("mutex", [1, "release", null, null, 1, 2], [2, "acquire", null, null, 3, 4])).toEqual([
+    expect(reported("mutex", [1, "release", null, null, 1, 2], [2, "acquire", null, null, 3, 4])).toEqual([
       "wrong answer",
       "…, though no process can have held the lock: 1 release had been answered by then, and no acquire begun.",
     ]);
   });
 
-  test("is of an element that nobody put there, or who failed to", () => {
+  test("can show an element that was never added, or whose add failed", () => {
     const nowhere = "…, but no operation that could have left 5 there had begun by then.";
-    expect(told("queue", [1, "dequeue", null, 5, 1, 2], [2, "enqueue", 5, null, 3, 4])).toEqual([
+    expect(reported("queue", [1, "dequeue", null, 5, 1, 2], [2, "enqueue", 5, null, 3, 4])).toEqual([
       "value from nowhere",
       nowhere,
     ]);
-    expect(told("set", [1, "contains", 5, true, 1, 2])).toEqual(["value from nowhere", nowhere]);
-    expect(told("set", [1, "add", 5, null, 0, 1, failed], [2, "get", null, [5], 2, 3])[0]).toBe(
+    expect(reported("set", [1, "contains", 5, true, 1, 2])).toEqual(["value from nowhere", nowhere]);
+    expect(reported("set", [1, "add", 5, null, 0, 1, failed], [2, "get", null, [5], 2, 3])[0]).toBe(
       "read of a failed write",
     );
   });
 
-  test("would go together with others if one had taken effect that failed, or one had taken effect twice", () => {
+  test("can show a failed operation that took effect, or one that took effect twice", () => {
     const late = { ...failed, error: "timeout" };
-    expect(told("counter", [1, "add", 3, null, 0, 1, late], [2, "get", null, 3, 2, 3])).toEqual([
+    expect(reported("counter", [1, "add", 3, null, 0, 1, late], [2, "get", null, 3, 2, 3])).toEqual([
       "read of a failed write",
       "…, which no order of the operations explains, unless add 3 by process 1 took effect, which failed at 1.000 s (timeout). A time-out does not tell whether an operation happened: record it as info, not as fail.",
     ]);
-    expect(told("counter", [1, "add", 3, null, 0, 1], [2, "get", null, 6, 2, 3])).toEqual([
+    expect(reported("counter", [1, "add", 3, null, 0, 1], [2, "get", null, 6, 2, 3])).toEqual([
       "resurrected write",
       "…, which no order of the operations explains, unless one of them took effect more than once.",
     ]);
   });
 
-  test("is a wrong answer and no more where others did not see that", () => {
+  test("is only a wrong answer if other operations refute that", () => {
     const rows: readonly Row[] = [
       [1, "add", 3, null, 0, 1],
       [2, "add", 3, 9, 2, 3],
     ];
-    expect(told("counter", ...rows)[0]).toBe("resurrected write");
-    expect(told("counter", ...rows, [3, "get", null, 6, 4, 5])[0]).toBe("wrong answer");
+    expect(reported("counter", ...rows)[0]).toBe("resurrected write");
+    expect(reported("counter", ...rows, [3, "get", null, 6, 4, 5])[0]).toBe("wrong answer");
   });
 });
 

@@ -1,16 +1,16 @@
-// A violation of a model that is no register: the core, and what kind of wrong it is. A class is told only where the operations would go
-// together if that had happened.
+// Finds the core and the class of a violation for models other than registers. It reports a class
+// only if that anomaly would make the operations consistent.
 import type { Operation } from "../../history/index.js";
 import type { Model } from "../common/model.js";
 import type { ViolationClass } from "../common/verdict.js";
 import { denial, type Claim } from "./claims.js";
-import { strangeElement } from "./elements.js";
+import { phantomElement } from "./elements.js";
 import type { ExplainInput } from "./explain-register.js";
-import type { UntoldViolation } from "./in-words.js";
-import { heldTwice, nobodyHeld } from "./locks.js";
+import type { UnwordedViolation } from "./in-words.js";
+import { heldTwice, releasedWhileFree } from "./locks.js";
 import { blindOf, coreOfModel, judgeCore } from "./model-core.js";
 
-export function explainModel<State>(model: Model<State>, input: ExplainInput): UntoldViolation {
+export function explainModel<State>(model: Model<State>, input: ExplainInput): UnwordedViolation {
   const kept = input.operations.filter(
     (operation) => operation.outcome === "ok" || (operation.outcome === "info" && !model.isRead(operation)),
   );
@@ -18,14 +18,15 @@ export function explainModel<State>(model: Model<State>, input: ExplainInput): U
   const core = coreOfModel(model, initial, kept, input.timeMs);
   const members = core === null ? kept : core.positions.flatMap((position) => kept[position] ?? []);
   const operations = members.map(({ index }) => index);
-  // What contradicts itself was answered, some of it at least.
+  // An inconsistent core has at least one answered operation.
   const last = members.reduce((latest, one) =>
     (one.returnNs ?? -Infinity) > (latest.returnNs ?? -Infinity) ? one : latest,
   );
   const { name, claims }: Kind =
     core === null
       ? { name: "wrong answer", claims: [{ says: "no linearization", operations }] }
-      : (plainly(model.name, last, input) ?? supposing(new Trial(model, initial, kept, members), last, input));
+      : (classifyByCounting(model.name, last, input) ??
+        classifyByTrial(new Trial(model, initial, kept, members), last, input));
   return {
     class: name,
     checker: "linearizability",
@@ -44,25 +45,25 @@ interface Kind {
   readonly claims: readonly Claim[];
 }
 
-/** What counting shows. */
-function plainly(model: string, last: Operation, { operations, initial }: ExplainInput): Kind | null {
+/** Classifies a violation by counting, if possible. */
+function classifyByCounting(model: string, last: Operation, { operations, initial }: ExplainInput): Kind | null {
   const answer: Claim = { says: "answer", operation: last.index };
   if (model === "mutex") {
     const held = heldTwice(last, operations, initial);
     if (held !== null) return { name: "lock held twice", claims: [answer, held] };
-    const free = nobodyHeld(last, operations, initial);
+    const free = releasedWhileFree(last, operations, initial);
     return free === null ? null : { name: "wrong answer", claims: [answer, free] };
   }
-  const strange = strangeElement(model, last, operations, initial);
-  if (strange === null) return null;
-  const { value, denied } = strange;
+  const phantom = phantomElement(model, last, operations, initial);
+  if (phantom === null) return null;
+  const { value, denied } = phantom;
   if (denied !== null)
     return { name: "read of a failed write", claims: [answer, ...denial(value, last.index, denied)] };
   return { name: "value from nowhere", claims: [answer, { says: "from nowhere", value, seenBy: last.index }] };
 }
 
-/** What would make the operations of the core go together. */
-function supposing<State>(trial: Trial<State>, last: Operation, { operations }: ExplainInput): Kind {
+/** Classifies a violation by the assumption that would make its core consistent. */
+function classifyByTrial<State>(trial: Trial<State>, last: Operation, { operations }: ExplainInput): Kind {
   const { model, members } = trial;
   const claims: readonly Claim[] = [
     { says: "answer", operation: last.index },
@@ -81,7 +82,7 @@ function supposing<State>(trial: Trial<State>, last: Operation, { operations }: 
     };
   }
   const again = [...trial.operations, ...trial.operations.flatMap((one) => blindOf(model, one))];
-  // An answer that is wrong by itself can look like that too; then what others saw does not go together with it.
+  // A plainly wrong answer can look like a repetition, but then the other answers refute it.
   if (trial.explains(again) && !trial.refutes(again))
     return { name: "resurrected write", claims: [...claims, { says: "unless again" }] };
   return { name: "wrong answer", claims };
@@ -97,19 +98,19 @@ class Trial<State> {
     readonly members: readonly Operation[],
   ) {}
 
-  /** The same history, had an operation begun before all others. */
+  /** The history with one operation called before all others. */
   earlier(operation: Operation): readonly Operation[] {
     return this.operations.map((one) => (one === operation ? { ...one, callNs: Number.MIN_SAFE_INTEGER } : one));
   }
 
-  /** Whether the answers of the core go together in this history. */
+  /** Whether the core's answers are consistent in this history. */
   explains(operations: readonly Operation[]): boolean {
     const indices = new Set(this.members.map(({ index }) => index));
     const isInside = ({ index, outcome }: Operation): boolean => outcome === "ok" && indices.has(index);
     return judgeCore(this.model, this.initial, operations, isInside) === "consistent";
   }
 
-  /** Whether all answers together do not. */
+  /** Whether all answers together are inconsistent. */
   refutes(operations: readonly Operation[]): boolean {
     return judgeCore(this.model, this.initial, operations, ({ outcome }) => outcome === "ok") === "inconsistent";
   }

@@ -1,5 +1,5 @@
-// Violations of registers, whole, by example: who is to blame where several returned at once or saw what was still being written, what
-// the decided log adds, and what is said when the time for explaining runs out.
+// Examples of register violations: the culprit among concurrent operations, the log's evidence, and
+// the fallback when time runs out.
 import { describe, expect, test } from "vitest";
 import type { JsonValue, Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
@@ -37,7 +37,7 @@ const swap = (previous: JsonValue, value: JsonValue, from: number, to: number) =
   output: { previous },
 });
 
-describe("to blame", () => {
+describe("the culprit", () => {
   const blamed = (initial: JsonValue, ...makers: readonly ((index: number) => Operation)[]) => {
     const { culprit, class: name, timeNs, operations: core } = explained(initial, operations(...makers));
     return [culprit, name, core, timeNs];
@@ -56,7 +56,7 @@ describe("to blame", () => {
     expect(blamed(1, once, back, cas(2, 3, 3, 6))).toEqual([2, "lost write", [0, 1, 2], 6]);
   });
 
-  test("is whoever looked at the value rather than a put that returned at the same time", () => {
+  test("is the reader rather than a put that returned at the same time", () => {
     expect(blamed(0, put(2, 0, 6), cas(2, 1, 1, 2), cas(2, 3, 3, 6))).toEqual([2, "lost write", [0, 1, 2], 6]);
     expect(blamed(0, put(2, 0, 6), cas(2, 1, 1, 2), get(2, 3, 6))).toEqual([2, "stale read", [0, 1, 2], 6]);
   });
@@ -72,7 +72,7 @@ describe("to blame", () => {
     expect(blamed(0, ...start, put(3, 5, 9), swap(1, 4, 6, 7))).toEqual([3, "lost write", [1, 3], 7]);
   });
 
-  test("is that one also where it is not in the core, if nobody else there saw its value", () => {
+  test("is that operation even outside the core, if no other member saw its value", () => {
     const rewritten = Array.from({ length: 5 }, (_, at) => put(at % 2 === 0 ? 1 : 2, 2 * at, 2 * at + 1));
     const given = [...rewritten, put(2, 20, 21), swap(1, 3, 50, 90), swap(3, 4, 60, 70)];
     expect(blamed(0, ...given)).toEqual([6, "lost write", [5, 7], 90]);
@@ -101,7 +101,7 @@ describe("the decided log", () => {
     [2, "put", 3, { previous: 1 }, 5, 6],
   );
 
-  test("tells what was lost, and the sentence says so", () => {
+  test("shows what was lost, and the sentence says so", () => {
     const log = [command("a", "put", 1), command("c", "put", 3)];
     expect(explained(null, rows, { log })).toEqual({
       class: "lost write",
@@ -135,7 +135,7 @@ describe("the decided log", () => {
   });
 });
 
-test("an answer that contradicts itself is told as that, and needs no other", () => {
+test("an answer that contradicts itself is a core by itself", () => {
   const rows = timedHistory(
     [0, "put", 1, null, 1, 2],
     [1, "cas", { expected: 1, new: 2 }, { status: "mismatch", observed: 1 }, 3, 4],
@@ -184,7 +184,7 @@ describe("when the time runs out", () => {
     [5, "get", null, 3, 11, 12],
   );
 
-  /** Time stands still for so many looks at the clock, then a day goes by from each to the next. */
+  /** Freezes the clock for some readings. After that, a day passes between readings. */
   function explainedWithin(looks: number): Violation {
     const now = performance.now.bind(performance);
     const { answer } = judgeOperations(rows, casRegister, null, new Budget());
@@ -208,7 +208,7 @@ describe("when the time runs out", () => {
     }
   }
 
-  test("what is said is true all the same, whenever that is", () => {
+  test("the explanation is still true", () => {
     const seen = { nothing: 0, all: 0, some: 0, minimal: 0 };
     for (let looks = 0; looks < 60; looks++) {
       const { certificate, operations, culprit, timeNs, class: name, ...rest } = explainedWithin(looks);
@@ -234,7 +234,7 @@ describe("when the time runs out", () => {
         });
         continue;
       }
-      // Not that nothing was wrong before: there may have been no time to see it.
+      // There may be an earlier violation that it had no time to find.
       const blamed = culprit === 5 ? { culprit: 5, at: 10 * second } : { culprit: 6, at: 12 * second };
       expect([looks, name, { culprit, at: timeNs }]).toEqual([looks, "stale read", blamed]);
       if (certificate?.minimal === true) seen.minimal += 1;

@@ -1,4 +1,4 @@
-// From an inconsistent key to a violation: core, class and sentence.
+// Finds the core, the class and the claims of a register's violation.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
 import type { EngineAnswer } from "../engines/engine.js";
@@ -10,7 +10,7 @@ import type { ViolationClass } from "../common/verdict.js";
 import type { Claim } from "./claims.js";
 import { classify, type Evidence } from "./classify.js";
 import { isInconsistentCore, Surroundings } from "./core-search.js";
-import type { UntoldViolation } from "./in-words.js";
+import type { UnwordedViolation } from "./in-words.js";
 import { coreOfRegister, type Core } from "./minimise.js";
 import { firstContradiction, troubleFound, troubleWith, type Trouble } from "./prefix.js";
 import { RegisterFacts } from "./register-facts.js";
@@ -24,21 +24,21 @@ export interface ExplainInput {
   readonly attemptsOf: (operation: Operation) => number | null;
   /** When leaders changed, as far as that is known; only for the class. */
   readonly leaderChangesNs: readonly number[];
-  /** From when on reads show the state, for the system had settled; null: it is not known to have. Only for the class. */
+  /** When the system had settled, so that reads show its state. Null if unknown. */
   readonly settledNs: number | null;
-  /** What its group's decided log holds for this key, null where that is not known; only for the class. */
+  /** The key's commands in the decided log. Null if unknown. Used only for the class. */
   readonly log: readonly LoggedCommand[] | null;
   readonly timeMs: number;
 }
 
 const configurationsPerSearch = 300_000;
 
-/** `found`: what the engine that judged the key said. */
+/** Explains a register's violation. `found` is the engine's answer. */
 export function explainRegister(
   input: ExplainInput,
   normal: NormalisedRegister | Contradiction,
   found: EngineAnswer & { readonly valid: false },
-): UntoldViolation {
+): UnwordedViolation {
   if (!("values" in normal)) return selfContradiction(input, normal.operations);
   const time = new ExplainingTime(input.timeMs);
   const facts = new RegisterFacts(normal.operations, input.operations);
@@ -66,7 +66,7 @@ class ExplainingTime {
   }
 }
 
-/** Some of the operations that are inconsistent by themselves, and what is known to be wrong. */
+/** An inconsistent subset of the operations, and what is known about the conflict. */
 interface Part {
   readonly focus: NormalisedRegister;
   readonly known: Trouble;
@@ -78,7 +78,7 @@ function explainPart(
   allFacts: RegisterFacts,
   { focus, known }: Part,
   time: ExplainingTime,
-): UntoldViolation | null {
+): UnwordedViolation | null {
   const { operations, log } = input;
   const first = firstContradiction(focus, known, () => time.oneSearch());
   if (first === null) return null;
@@ -97,21 +97,21 @@ function explainPart(
     wasRightEarlier: () => few !== null && wasRightEarlier(witness, few, focus.operations),
   };
   const logEvidence: LogEvidence = log === null ? { kind: "silent" } : logEvidenceOf(log, operations, input.initial);
-  const { classified, told } = classifyWithLog(
+  const { classified, logClaims } = classifyWithLog(
     classify(evidence),
     logEvidence,
     operationAt(operations, witness.position),
   );
   const { class: name, culprit, claims } = classified;
   return {
-    ...violationOf(input, name, operationAt(operations, culprit.position), [...claims, ...told], core),
-    ...(told.length === 0 ? {} : { evidence: "decided-log" as const }),
-    // Whoever is to blame may have returned before anything was wrong with that.
+    ...violationOf(input, name, operationAt(operations, culprit.position), [...claims, ...logClaims], core),
+    ...(logClaims.length === 0 ? {} : { evidence: "decided-log" as const }),
+    // The culprit may have returned before the violation became certain.
     timeNs: Math.max(last.return, culprit.return),
   };
 }
 
-/** A read that began before everything else, and so may have seen whatever was there by then, can be explained. */
+/** Whether the core is consistent if the witness is called before everything else. */
 function wasRightEarlier(
   witness: RegisterOperation,
   { positions, context }: Core,
@@ -123,25 +123,25 @@ function wasRightEarlier(
   return !isInconsistentCore(members, new Surroundings(earlier), around, configurationsPerSearch);
 }
 
-/** What is left to say where the time was too short for less. */
+/** The fallback core, if there is no time to find a smaller one. */
 function allOf(operations: readonly Operation[]): Core {
   return { positions: happened(operations), context: "own-window", minimal: false };
 }
 
 /**
- * Reads that go round the log are out of line with it; what the log itself got wrong shows without them, and better. Null where writes and
- * comparisons go together.
+ * Looks for a violation among writes and comparisons only. Null if there is none.
+ * Reads may bypass the log, so errors in the log itself are clearer without them.
  */
 function withoutReads(normal: NormalisedRegister, given: readonly Operation[], budget: Budget): Part | null {
   const operations = normal.operations.filter(({ position }) => given[position]?.function !== "get");
-  // Writes that look at nothing can be put in any order.
+  // Blind writes are consistent in any order.
   if (operations.every(({ kind }) => kind === "write")) return null;
   const focus = { ...normal, operations };
   const known = troubleWith(focus, budget);
   return known === null ? null : { focus, known };
 }
 
-/** Of operations that returned at the same moment, the one of the core that looked at the value. */
+/** Breaks a tie between equal returns in favour of a core operation that read the value. */
 function witnessOf(first: RegisterOperation, core: Core, operations: readonly RegisterOperation[]): RegisterOperation {
   const together = operations.filter(
     (one) => one.return === first.return && core.positions.includes(one.position) && lookedAt(one) !== null,
@@ -160,7 +160,7 @@ function violationOf(
   culprit: Operation,
   claims: readonly Claim[],
   core: Core,
-): UntoldViolation {
+): UnwordedViolation {
   return {
     class: name,
     checker: "linearizability",
@@ -175,8 +175,9 @@ function violationOf(
 }
 
 /**
- * class, checker, shape. What chance decides is left out of the shape, so that repeats of one bug agree: who noticed first that a write
- * was lost, or by how many operations it shows. Which operations are served stale, on the other hand, tells bugs apart.
+ * Builds the fingerprint `class/checker/shape`, which is equal for repeats of one bug.
+ * The shape omits accidents, such as which operation first noticed a lost write. It includes the
+ * function of a stale read, because that distinguishes bugs.
  */
 function fingerprintOf(name: ViolationClass, culprit: string): string {
   const shape = name === "stale read" ? culprit : mentions.has(name) ? "value" : "write";
@@ -192,13 +193,13 @@ function operationAt(operations: readonly Operation[], position: number): Operat
   return operation;
 }
 
-/** Positions of what did not certainly fail to happen. */
+/** The positions of all operations that did not fail. */
 function happened(operations: readonly Operation[]): readonly number[] {
   return operations.flatMap(({ outcome }, position) => (outcome === "fail" ? [] : [position]));
 }
 
 /** One answer that no state at all can give: a mismatch that saw what it expected. */
-function selfContradiction(input: ExplainInput, positions: readonly number[]): UntoldViolation {
+function selfContradiction(input: ExplainInput, positions: readonly number[]): UnwordedViolation {
   const culprit = operationAt(input.operations, positions[0] ?? -1);
   const claims: readonly Claim[] = [
     { says: "answer", operation: culprit.index },
@@ -207,8 +208,8 @@ function selfContradiction(input: ExplainInput, positions: readonly number[]): U
   return violationOf(input, "wrong answer", culprit, claims, { positions, context: "own-window", minimal: true });
 }
 
-/** Inconsistent, but the budget for explaining ran out before the first contradiction was found again. */
-function unexplained({ key, operations }: ExplainInput): UntoldViolation {
+/** The violation to report if the budget for explaining ran out. */
+function unexplained({ key, operations }: ExplainInput): UnwordedViolation {
   const kept = happened(operations).map((position) => operationAt(operations, position).index);
   return {
     class: "wrong answer",

@@ -1,4 +1,4 @@
-// From an inconsistent key to everything that is said about it.
+// Builds the full explanation of an inconsistent key.
 import type { Operation } from "../../history/index.js";
 import type { EngineAnswer } from "../engines/engine.js";
 import type { AnyModel } from "../common/model.js";
@@ -10,8 +10,8 @@ import { explainRegister, type ExplainInput } from "./explain-register.js";
 import { inWords } from "./in-words.js";
 
 /**
- * `found`: what the engine that judged the key said. `asked`: the operations as clients asked them, where those judged were told in a
- * register's words.
+ * Explains a violation. `found` is the engine's answer.
+ * `asked` holds the original operations, if they were translated into register operations.
  */
 export function explainViolation(
   model: AnyModel,
@@ -21,7 +21,7 @@ export function explainViolation(
 ): Violation {
   const { initial, operations, timeMs } = input;
   const normal = model.register ? normaliseRegister(operations, initial) : null;
-  const untold =
+  const unworded =
     normal === null ? model.open((opened) => explainModel(opened, input)) : explainRegister(input, normal, found);
-  return withDetails(inWords(untold, asked), { model, initial, operations, asked, timeMs, normal });
+  return withDetails(inWords(unworded, asked), { model, initial, operations, asked, timeMs, normal });
 }

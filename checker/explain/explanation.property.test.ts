@@ -64,7 +64,7 @@ describe("fingerprints", () => {
       const { violations } = checkLinearizability(operations, "cas-register", { initial: null });
       for (const { fingerprint } of violations) found.set(fingerprint, (found.get(fingerprint) ?? 0) + 1);
     }
-    // By chance one bug may look like another on a key; of one class there is one fingerprint.
+    // One bug may look like another on some key. Each class has one fingerprint.
     const classes = new Set([...found.keys()].map((fingerprint) => fingerprint.split("/")[0]));
     expect([...found]).toHaveLength(classes.size);
     expect(Math.max(...found.values())).toBeGreaterThan(0.85 * seeds);

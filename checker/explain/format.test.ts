@@ -1,4 +1,4 @@
-// The text of an explanation, whole: for a stale read that breaks session guarantees, for a model that is no register, and for a
+// The text of an explanation, whole: for a stale read that breaks session guarantees, for a model that is not a register, and for a
 // violation that was not explained in full.
 import { expect, test } from "vitest";
 import type { JsonValue, Operation } from "../../history/index.js";
@@ -62,7 +62,7 @@ The others:
   );
 });
 
-test("a model that is no register: the orders without each of them", () => {
+test("a model that is not a register: the orders without each of them", () => {
   const rows: readonly Row[] = [
     [0, "put", "a", null, 1, 2],
     [1, "append", "b", null, 3, 4],
@@ -100,7 +100,7 @@ function large(count: number, more: Partial<Violation> = {}): Violation {
   return { ...violation, sentence: "It is wrong.", operations, related: [], ...more };
 }
 
-test("of a large core twenty are listed, or fifty where it is explained, and the others are counted", () => {
+test("a large core lists 20 operations, or 50 if explained, and counts the rest", () => {
   const listed = (count: number) => formatExplanation(large(count)).split("each other: ")[1];
   const twenty = Array.from({ length: 20 }, (_, at) => at).join(", ");
   expect(listed(20)).toBe(twenty);

@@ -1,7 +1,6 @@
-// An explanation as a person reads it, in plain text.
 import type { GuaranteeFinding, Violation, WeakerModels } from "../common/verdict.js";
 
-/** Several lines, without a newline at the end. */
+/** Formats a violation and its explanation as lines of plain text, without a final newline. */
 export function formatExplanation(violation: Violation): string {
   const { explanation, certificate, operations, related = [] } = violation;
   const lines = [`${violation.class}: ${violation.sentence}`];
@@ -10,29 +9,29 @@ export function formatExplanation(violation: Violation): string {
     lines.push(`operations that contradict each other: ${operations.slice(0, 20).join(", ")}${more}`);
     return lines.join("\n");
   }
-  const texts = new Map(explanation.legend.map(({ operation, text }) => [operation, text]));
-  const told = new Set<number>();
-  const tell = (index: number): string => {
-    told.add(index);
-    return `  [${index}] ${texts.get(index) ?? "an operation"}`;
+  const legend = new Map(explanation.legend.map(({ operation, text }) => [operation, text]));
+  const listed = new Set<number>();
+  const list = (index: number): string => {
+    listed.add(index);
+    return `  [${index}] ${legend.get(index) ?? "an operation"}`;
   };
   const ms = Number((explanation.stalenessMs ?? 0).toFixed(3));
-  // Where times are but the order of lines there is nothing to tell.
+  // If times are only line numbers, the staleness rounds to 0.
   if (ms > 0) {
     lines.push(`The value had been gone for at least ${ms} ms when the read began.`);
   }
   const least = certificate?.minimal === true ? "; without any one of them the rest is consistent" : "";
-  lines.push("", `These contradict each other${least}:`, ...operations.slice(0, 50).map(tell));
+  lines.push("", `These contradict each other${least}:`, ...operations.slice(0, 50).map(list));
   if (operations.length > 50) lines.push(`  and ${operations.length - 50} more`);
-  if (related.length > 0) lines.push("Also named above:", ...related.map(tell));
+  if (related.length > 0) lines.push("Also named above:", ...related.map(list));
   for (const { order, before, state, notPlaced } of explanation.partials) {
     const earlier = before === 0 ? "" : `${before} earlier, `;
     lines.push("", `In order, leaving ${state}: ${earlier}${marks(order)}`);
     for (const { operation, reason } of notPlaced) lines.push(`  no place for [${operation}]: ${reason}`);
   }
   lines.push("", ...formatWeaker(explanation.weaker));
-  const others = explanation.legend.filter(({ operation }) => !told.has(operation));
-  if (others.length > 0) lines.push("", "The others:", ...others.map(({ operation }) => tell(operation)));
+  const others = explanation.legend.filter(({ operation }) => !listed.has(operation));
+  if (others.length > 0) lines.push("", "The others:", ...others.map(({ operation }) => list(operation)));
   return lines.join("\n");
 }
 

@@ -1,6 +1,6 @@
-// Explanations of small random histories, whole, against the texts that are kept in golden.txt: whoever changes a rule or a word sees
-// what becomes of it. `GOLDEN=write npx vitest run checker/explain/golden` writes the file anew; read what changed before it is kept.
-// That each of them is right is shown elsewhere: explanation.property.test.ts, and the verifier on every core.
+// Compares explanations of small random histories with golden.txt, to show the effect of any
+// change. `GOLDEN=write npx vitest run checker/explain/golden` rewrites the file; review its diff.
+// explanation.property.test.ts and the verifier check that the explanations are right.
 import { readFileSync, writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { createRandom, type JsonValue, type Operation, type Random } from "../../history/index.js";
@@ -61,7 +61,7 @@ const kinds: readonly (readonly [name: string, model: string, draw: (random: Ran
   ["set", "set", (random) => objectHistory(random, "set")],
 ];
 
-function told(name: string, model: string, seed: number, { operations, initial }: TinyHistory): readonly string[] {
+function reported(name: string, model: string, seed: number, { operations, initial }: TinyHistory): readonly string[] {
   const attemptsOf = ({ index }: Operation): number => (index % 3 === seed % 3 ? 2 : 1);
   const leaderChangesNs = seed % 4 === 0 ? [4e8] : [];
   const options = { initial, attemptsOf, leaderChangesNs };
@@ -73,7 +73,9 @@ function told(name: string, model: string, seed: number, { operations, initial }
   });
 }
 
-/** Of each kind the first ones of which no earlier one is like: the same class, core, models and number of partial orders. */
+/**
+ * The first examples of each kind that differ in class, core, models or number of partial orders.
+ */
 function explanations(): string {
   return kinds
     .flatMap(([name, model, draw]) => {
@@ -81,7 +83,7 @@ function explanations(): string {
       const kept: string[] = [];
       for (let seed = 0; kept.length < perKind && seed < 600; seed++) {
         const history = placed(draw(createRandom(seed)));
-        for (const text of told(name, model, seed, history)) {
+        for (const text of reported(name, model, seed, history)) {
           const likeness = text.replaceAll(/==.*|culprit":\d+|timeNs":\d+|\d+\.\d+ s|\b\d+\b|n\d\b/g, "");
           if (!seen.has(likeness)) kept.push(text);
           seen.add(likeness);
@@ -92,10 +94,10 @@ function explanations(): string {
     .join("\n");
 }
 
-test("explanations read as they are kept", () => {
-  const texts = explanations();
-  if (process.env["GOLDEN"] === "write") writeFileSync(file, texts);
+test("explanations match golden.txt", () => {
+  const strings = explanations();
+  if (process.env["GOLDEN"] === "write") writeFileSync(file, strings);
   const kept = readFileSync(file, "utf8");
-  expect(texts.split("\n\n==").length).toBeGreaterThan(60);
-  expect(texts).toBe(kept);
+  expect(strings.split("\n\n==").length).toBeGreaterThan(60);
+  expect(strings).toBe(kept);
 });

@@ -1,32 +1,32 @@
-// Puts what was found into words: a violation's claims, and the operations that its explanation names.
+// Puts a violation's claims and operations into words.
 import type { Operation } from "../../history/index.js";
 import type { CheckerResult, Violation } from "../common/verdict.js";
 import type { Claim } from "./claims.js";
 import { withMoments, type Clock } from "./moments.js";
-import { line, tell } from "./sentence.js";
+import { line, describeClaims } from "./sentence.js";
 
 /** A violation before its claims are put into words. */
-export type UntoldViolation = Omit<Violation, "sentence"> & { readonly claims: readonly Claim[] };
+export type UnwordedViolation = Omit<Violation, "sentence"> & { readonly claims: readonly Claim[] };
 
 /**
- * `operations`: at least those that it names, as clients asked and were answered. `clock`: what the history's times are. Operations that
- * the sentence names and that are not in the core are `related`.
+ * Adds the sentence to a violation, and lists named operations outside the core as `related`.
+ * `operations` must include all that the claims name, in their original form.
  */
 export function inWords(
-  violation: UntoldViolation,
+  violation: UnwordedViolation,
   operations: readonly Operation[],
   clock: Clock = "times",
 ): Violation {
-  const { sentence, named } = tell(violation.claims, operations, clock);
+  const { sentence, named } = describeClaims(violation.claims, operations, clock);
   const core = new Set(violation.operations);
   const { explanation } = violation;
-  const told = { ...violation, sentence, related: named.filter((index) => !core.has(index)) };
-  if (explanation === undefined) return told;
+  const worded = { ...violation, sentence, related: named.filter((index) => !core.has(index)) };
+  if (explanation === undefined) return worded;
   const legend = legendOf(new Set(explanation.legend.map(({ operation }) => operation)), operations, clock);
-  return { ...told, explanation: { ...explanation, legend } };
+  return { ...worded, explanation: { ...explanation, legend } };
 }
 
-/** What these operations did, each in a line. */
+/** Describes each of these operations in one line. */
 export function legendOf(
   indices: ReadonlySet<number>,
   operations: readonly Operation[],
@@ -36,7 +36,7 @@ export function legendOf(
   return withMoments((moments) => named.map((one) => ({ operation: one.index, text: line(one, moments) })), clock);
 }
 
-/** The same result with its moments told as those of the history's clock. */
+/** Rewrites a result's sentences with lines or events, if the history has no times. */
 export function byClock<Result extends CheckerResult>(
   result: Result,
   operations: readonly Operation[],
@@ -47,9 +47,9 @@ export function byClock<Result extends CheckerResult>(
   const violations = result.violations.map((violation) => {
     const { claims } = violation;
     if (claims === undefined) return violation;
-    const told = inWords({ ...violation, claims }, operations, clock);
-    words.set(violation.sentence, told.sentence);
-    return told;
+    const worded = inWords({ ...violation, claims }, operations, clock);
+    words.set(violation.sentence, worded.sentence);
+    return worded;
   });
   const { keys } = result;
   if (keys === undefined) return { ...result, violations };

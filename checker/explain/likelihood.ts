@@ -1,18 +1,20 @@
-// What a history does not prove and makes likely: whether an old value that was seen is the state again, and whether it was written again
-// or what had replaced it was lost. This tells classes apart; sentences say no more than what was seen.
+// Heuristics that choose between classes when the history proves neither. They decide whether an
+// old value is the state again, and whether a write was repeated or lost. Sentences still state
+// only what was seen.
 import type { Operation } from "../../history/index.js";
 import { isWrite, lookedAt, type RegisterOperation } from "../engines/register/normalise.js";
 import type { Evidence } from "./classify.js";
 
 export interface SeenLater {
   readonly shows: "nothing" | "another value" | "the state" | "reads";
-  /** An operation that saw the old value too: one that took effect on it (`the state`), or one that only looked, through another node. */
+  /** Another operation that saw the old value: a write (`the state`) or a read on another node. */
   readonly by: RegisterOperation | null;
 }
 
 /**
- * After a read of an old value, is that what the others see too? Whoever took effect on what it saw decides; else all who looked through other
- * nodes must agree. What comes after a newer write of the value seen says nothing.
+ * Checks whether later operations also see the old value that a read returned.
+ * A write that observed the value decides. Otherwise all reads through other nodes must agree.
+ * Operations after a newer write of the seen value do not count.
  */
 export function seenLater(
   read: RegisterOperation,
@@ -39,17 +41,17 @@ export function seenLater(
 
 const anotherValue: SeenLater = { shows: "another value", by: null };
 
-/** An attempt that comes late comes soon after its operation's end, or not at all. */
+/** A delayed attempt arrives within this time after its operation ends, or never. */
 const lateAttemptNs = 1_000_000_000;
-/** Around a change of leader a write must have begun this shortly before, for its repetition to be the likelier story. */
+/** Near a leader change, only a write that began this recently is likely to be a repetition. */
 const shortlyBeforeNs = 800_000_000;
-/** A change of leader explains what was lost from so long before a wrong answer to so long after it. */
+/** A leader change within this window around a wrong answer explains a loss. */
 const changeBeforeNs = 1_500_000_000;
 const changeAfterNs = 500_000_000;
 
 /**
- * The operation whose repetition brought a value back, or null where it is likelier that what had replaced it was lost. Writes get lost
- * when a leader changes, and are repeated at any time; so near a change only a write that had just begun is suspected.
+ * Finds the write whose repetition restored a value. Null if a lost write is more likely.
+ * Writes get lost at leader changes, but can repeat at any time.
  */
 export function repeatedWrite(seenBy: RegisterOperation, value: number, evidence: Evidence): Operation | null {
   const { facts, operations, leaderChangesNs, attemptsOf } = evidence;
@@ -63,8 +65,9 @@ export function repeatedWrite(seenBy: RegisterOperation, value: number, evidence
 }
 
 /**
- * Whoever sent a write of the value more than once and had not long been answered when the value was seen again: where values are
- * written often, it need not be the latest writer. A cas that at last was told "mismatch" may have taken effect by an earlier attempt.
+ * Finds a retried write of the value that was answered shortly before the value reappeared.
+ * It need not be the latest writer. A cas that finally answered "mismatch" may have succeeded in an
+ * earlier attempt.
  */
 function sentAgain(
   callNs: number,

@@ -1,8 +1,8 @@
-// Locks, by counting: one that two hold at once, and one that is let go of though nobody holds it.
+// Finds lock violations by counting: two holders at once, or a release of a free lock.
 import type { JsonValue, Operation } from "../../history/index.js";
 import type { Claim } from "./claims.js";
 
-/** `last`: an answered operation. Null where counting does not show it. `initial`: as the mutex model takes it. */
+/** Claims that the answered acquire `last` made two holders. Null if counting cannot show it. */
 export function heldTwice(last: Operation, operations: readonly Operation[], initial: JsonValue): Claim | null {
   if (last.function !== "acquire" || last.returnNs === null) return null;
   const acquires = answeredBy(last.returnNs, "acquire", operations);
@@ -14,8 +14,8 @@ export function heldTwice(last: Operation, operations: readonly Operation[], ini
   return { says: "held twice", operation: last.index, other, acquired, released, heldAtFirst };
 }
 
-/** The same for a release. */
-export function nobodyHeld(last: Operation, operations: readonly Operation[], initial: JsonValue): Claim | null {
+/** Claims that the answered release `last` found the lock free. Null if counting cannot show it. */
+export function releasedWhileFree(last: Operation, operations: readonly Operation[], initial: JsonValue): Claim | null {
   if (last.function !== "release" || last.returnNs === null) return null;
   const released = answeredBy(last.returnNs, "release", operations).length;
   const acquired = begunBy(last.returnNs, "acquire", operations);

@@ -1,5 +1,5 @@
-// What a decided log says of the answers of one key, and what becomes of a class that it speaks about. checker/checkers/decided-logs.test.ts shows
-// which log serves as evidence.
+// What a decided log shows about one key, and how it changes a class.
+// checker/checkers/decided-logs.test.ts tests which log is used.
 import { describe, expect, test } from "vitest";
 import type { JsonValue, Operation } from "../../history/index.js";
 import type { LoggedCommand } from "../common/judge-input.js";
@@ -29,7 +29,7 @@ describe("a log", () => {
   const obeyed = { kind: "obeyed", reads: true };
   const silent = { kind: "silent" };
 
-  test("accounts for what every operation said that it met, command by command", () => {
+  test("explains the state that each operation reported", () => {
     const log = [command("a", "put", 1), swapped("b", 1, 2), swapped("c", 1, 3), command("d", "put", 4)];
     const first = [swap(0, 1, 0, 1), cas(1, 2, 2, 3)];
     expect(says(log, ...first, swap(2, 4, 4, 5))).toEqual(obeyed);
@@ -38,7 +38,7 @@ describe("a log", () => {
     expect(says(log, swap(2, 1, 0, 1), cas(1, 2, 2, 3))).toEqual(silent);
   });
 
-  test("accounts for a failed cas by what it says that it saw, and for one that says nothing anyhow", () => {
+  test("explains a failed cas by its observed value, and always if it has none", () => {
     const log = [command("a", "put", 1), swapped("b", 7, "never"), command("d", "put", 4)];
     expect(says(log, put(1, 0, 1), mismatch(7, 1, 2, 3), put(4, 4, 5))).toEqual(obeyed);
     expect(says(log, put(1, 0, 1), mismatch(7, 4, 2, 3), put(4, 4, 5))).toEqual(silent);
@@ -47,7 +47,7 @@ describe("a log", () => {
     expect(says([swapped("a", 0, 6)], cas(0, 6, 0, 1))).toEqual(obeyed);
   });
 
-  test("accounts for one answer with each command, and for as many with as many", () => {
+  test("explains one answer per command", () => {
     const log = [command("a", "get", null), command("b", "get", null), command("c", "put", 1)];
     expect(says(log, get(0, 0, 1), get(0, 0, 1), put(1, 2, 3))).toEqual(obeyed);
     expect(says(log, get(0, 0, 1), get(1, 4, 5), put(1, 2, 3))).toEqual(silent);
@@ -71,7 +71,7 @@ describe("a log", () => {
   });
 });
 
-describe("the class, once the log is heard,", () => {
+describe("the class, given the log,", () => {
   const [read, write, failed] = operations(get(1, 8, 9), swap(1, 2, 8, 9), (index) => ({
     ...put(7, 0, 1)(index),
     outcome: "fail",
@@ -83,33 +83,36 @@ describe("the class, once the log is heard,", () => {
   if (any === undefined) throw new Error("invariant: one was normalised");
   const culprit = any;
 
-  function told(name: ViolationClass, logEvidence: LogEvidence, witness: Operation, denied?: Operation) {
+  function logClaims(name: ViolationClass, logEvidence: LogEvidence, witness: Operation, denied?: Operation) {
     const before: Classified = { class: name, claims: [], culprit, ...(denied === undefined ? {} : { denied }) };
-    const { classified, told } = classifyWithLog(before, logEvidence, witness);
-    return [classified.class, ...told];
+    const { classified, logClaims } = classifyWithLog(before, logEvidence, witness);
+    return [classified.class, ...logClaims];
   }
 
   const lost: LogEvidence = { kind: "lost", operation: null };
 
-  test("is what the log tells, and a claim says so", () => {
-    expect(told("stale read", lost, read)).toEqual(["lost write", { says: "log lacks", operation: null }]);
-    expect(told("stale read", { kind: "lost", operation: write }, read)).toEqual([
+  test("follows the log, and a claim says so", () => {
+    expect(logClaims("stale read", lost, read)).toEqual(["lost write", { says: "log lacks", operation: null }]);
+    expect(logClaims("stale read", { kind: "lost", operation: write }, read)).toEqual([
       "lost write",
       { says: "log lacks", operation: 1 },
     ]);
-    expect(told("stale read", { kind: "repeated" }, read)).toEqual(["resurrected write", { says: "log repeats" }]);
-    expect(told("lost write", { kind: "obeyed", reads: false }, read)).toEqual(["stale read", { says: "log agrees" }]);
+    expect(logClaims("stale read", { kind: "repeated" }, read)).toEqual(["resurrected write", { says: "log repeats" }]);
+    expect(logClaims("lost write", { kind: "obeyed", reads: false }, read)).toEqual([
+      "stale read",
+      { says: "log agrees" },
+    ]);
   });
 
   test("stays where the log says nothing, or has the reads in it, or no read is to blame", () => {
-    expect(told("lost write", { kind: "silent" }, read)).toEqual(["lost write"]);
-    expect(told("lost write", { kind: "obeyed", reads: true }, read)).toEqual(["lost write"]);
-    expect(told("lost write", { kind: "obeyed", reads: false }, write)).toEqual(["lost write"]);
+    expect(logClaims("lost write", { kind: "silent" }, read)).toEqual(["lost write"]);
+    expect(logClaims("lost write", { kind: "obeyed", reads: true }, read)).toEqual(["lost write"]);
+    expect(logClaims("lost write", { kind: "obeyed", reads: false }, write)).toEqual(["lost write"]);
   });
 
   test("stays where no loss and no repetition could have given that answer", () => {
-    expect(told("value from nowhere", lost, read)).toEqual(["value from nowhere"]);
-    expect(told("read of a failed write", lost, read, failed)).toEqual(["read of a failed write"]);
-    expect(told("read of a failed write", lost, read, write)[0]).toBe("lost write");
+    expect(logClaims("value from nowhere", lost, read)).toEqual(["value from nowhere"]);
+    expect(logClaims("read of a failed write", lost, read, failed)).toEqual(["read of a failed write"]);
+    expect(logClaims("read of a failed write", lost, read, write)[0]).toBe("lost write");
   });
 });

@@ -1,8 +1,10 @@
-// What the system's own log says of one key. A history shows answers and not causes; where a system tells its decided log, the
-// log tells most causes apart: a write that was acknowledged and is nowhere in it was lost; answers that only make sense if a
-// repeated request was applied again mean that it was; and if the log explains every write and comparison, then reads are at fault.
+// Uses the system's decided log to find the cause of a violation on one key:
+// - An acknowledged write that is missing from the log was lost.
+// - If the answers fit only when a repeated request applies again, then it did.
+// - If the log explains every write and comparison, the reads are at fault.
 //
-// This only names a violation that the answers alone have shown, or, for acknowledged writes that are missing, shows one by itself.
+// A missing write is a violation by itself. Otherwise the log only classifies a violation that the
+// answers prove.
 import type { JsonValue, Operation } from "../../history/index.js";
 import type { LoggedCommand } from "../common/judge-input.js";
 import { canonical, fieldOf, grouped } from "../common/values.js";
@@ -10,43 +12,43 @@ import type { Claim } from "./claims.js";
 import type { Classified } from "./classify.js";
 
 export type LogEvidence =
-  /** An acknowledged write stands nowhere in the log; `operation` where it is clear which. */
+  /** An acknowledged write is missing from the log. `operation` names it, if it is known. */
   | { readonly kind: "lost"; readonly operation: Operation | null }
-  /** The answers fit a log whose repetitions are applied again, and do not fit one where they are not. */
+  /** The answers fit the log better if repeated requests apply again. */
   | { readonly kind: "repeated" }
-  /** The log explains what all writes and comparisons were answered; `reads`: whether reads went through it too. */
+  /** The log explains all writes and comparisons. `reads`: whether it contains the reads too. */
   | { readonly kind: "obeyed"; readonly reads: boolean }
   /** None of these. */
   | { readonly kind: "silent" };
 
 /**
- * The class once the log has been heard, with what it said; nothing where that does not decide. Answers that nobody can have given by any
- * repetition or loss keep their class.
+ * Refines a class with the log's evidence, and returns the additional claims.
+ * An answer that no repetition or loss can explain keeps its class.
  */
 export function classifyWithLog(
   classified: Classified,
   logEvidence: LogEvidence,
   culprit: Operation,
-): { readonly classified: Classified; readonly told: readonly Claim[] } {
-  const silent = { classified, told: [] };
+): { readonly classified: Classified; readonly logClaims: readonly Claim[] } {
+  const silent = { classified, logClaims: [] };
   if (classified.class === "value from nowhere" || classified.denied?.outcome === "fail") return silent;
   switch (logEvidence.kind) {
     case "lost":
       return {
         classified: { ...classified, class: "lost write" },
-        told: [{ says: "log lacks", operation: logEvidence.operation?.index ?? null }],
+        logClaims: [{ says: "log lacks", operation: logEvidence.operation?.index ?? null }],
       };
     case "repeated":
-      return { classified: { ...classified, class: "resurrected write" }, told: [{ says: "log repeats" }] };
+      return { classified: { ...classified, class: "resurrected write" }, logClaims: [{ says: "log repeats" }] };
     case "obeyed":
       if (culprit.function !== "get" || logEvidence.reads) return silent;
-      return { classified: { ...classified, class: "stale read" }, told: [{ says: "log agrees" }] };
+      return { classified: { ...classified, class: "stale read" }, logClaims: [{ says: "log agrees" }] };
     case "silent":
       return silent;
   }
 }
 
-/** `log`: the commands on this key in the order of the log; `operations`: those on this key. Registers only. */
+/** Compares a register's operations with its commands in the log. */
 export function logEvidenceOf(
   log: readonly LoggedCommand[],
   operations: readonly Operation[],
@@ -65,15 +67,15 @@ export function logEvidenceOf(
   return once === 0 ? { kind: "obeyed", reads } : { kind: "silent" };
 }
 
-/** Acknowledged writes with equal arguments, of which the log holds fewer than there are. */
+/** Acknowledged writes with equal arguments, some of them missing from the log. */
 export interface MissingWrites {
   /** How many of them are missing at least. */
   readonly lacking: number;
-  /** Those that may be meant. */
+  /** The candidates. */
   readonly among: readonly Operation[];
 }
 
-/** Of the writes that were acknowledged before `beforeNs`, those that the log lacks. */
+/** Finds the writes that were acknowledged before `beforeNs` and are missing from the log. */
 export function missingWrites(
   log: readonly LoggedCommand[],
   operations: readonly Operation[],
@@ -89,11 +91,12 @@ export function missingWrites(
 }
 
 /**
- * What was acknowledged before this time stands in the log or is lost, for the log holds something that was asked for later. After it
- * nobody knows: a leader that decided, answered and died may have taken the knowledge with it, and where nobody leads after it the
- * log that is told ends before. Of n requests that read alike in the log, one was asked for no earlier than the n-th in the history.
+ * The time up to which the log must contain every acknowledged write.
+ * It is the latest call that the log certainly contains. Later writes may be known only to a leader
+ * that answered and died without a successor. If the log has n equal requests, one of them was
+ * called no earlier than the n-th in the history.
  */
-export function toldUntilNs(log: readonly LoggedCommand[], operations: readonly Operation[]): number {
+export function completeUntilNs(log: readonly LoggedCommand[], operations: readonly Operation[]): number {
   const alike = grouped(operations, requestOf);
   const logged = grouped(log, requestOf);
   let untilNs = Number.NEGATIVE_INFINITY;
@@ -124,7 +127,7 @@ function requestOf({ function: name, input }: Pick<Operation, "function" | "inpu
 /** The answers that a log gives: by arguments, how often each state was met. */
 type Answers = ReadonlyMap<string, ReadonlyMap<string, number>>;
 
-/** `again`: whether a request that stands in the log twice takes effect twice. */
+/** Replays a log. With `again`, a request that is logged twice takes effect twice. */
 function replay(log: readonly LoggedCommand[], initial: JsonValue, again: boolean): Answers {
   const answers = new Map<string, Map<string, number>>();
   const seen = new Set<string>();
@@ -144,7 +147,7 @@ function replay(log: readonly LoggedCommand[], initial: JsonValue, again: boolea
   return answers;
 }
 
-/** How many answers the log does not account for, each state met answering one operation at most. */
+/** Counts the answers that the log does not explain. Each logged command explains at most one. */
 function unexplained(operations: readonly Operation[], answers: Answers): number {
   let count = 0;
   for (const [text, group] of grouped(operations, requestOf)) {
@@ -160,7 +163,7 @@ function unexplained(operations: readonly Operation[], answers: Answers): number
   return count;
 }
 
-/** The state that an answer says it met; null when it does not say. */
+/** The state that an answer reports, or null. */
 function stateSaid({ function: name, input, output }: Operation): string | null {
   if (name === "get") return canonical(output);
   if (name === "put") {

@@ -1,5 +1,5 @@
-// Which core is found, by example: the exact operations, in what context, and what becomes of it where there is none or no time. That
-// every core is inconsistent and none of its operations can be spared is shown in core.property.test.ts.
+// Examples of cores and their contexts. core.property.test.ts shows that all cores are inconsistent
+// and minimal.
 import { describe, expect, test } from "vitest";
 import type { JsonValue, Operation } from "../../history/index.js";
 import { anyModel } from "../common/model.js";
@@ -32,7 +32,7 @@ test("greedy removal tries halves, then halves of these, then one by one until n
 });
 
 describe("the core of a register", () => {
-  test("tells the whole story where that takes two operations more at most", () => {
+  test("is self-contained if that takes at most two more operations", () => {
     const rewritten = (times: number) =>
       Array.from({ length: times }, (_, at) => [
         put("A", 10 * at, 10 * at + 1),
@@ -53,7 +53,7 @@ describe("the core of a register", () => {
     });
   });
 
-  test("tells it with eight operations at most", () => {
+  test("is self-contained only up to eight operations", () => {
     // Down once more than up.
     const steps = (up: number) => [
       ...Array.from({ length: up }, () => cas(0, 1, 0, 9)),
@@ -69,7 +69,7 @@ describe("the core of a register", () => {
     expect(core(null, given)).toEqual({ positions: [0, 1], context: "any-time", minimal: true });
   });
 
-  test("holds a write of unknown outcome to happening once", () => {
+  test("limits an unknown write to one effect", () => {
     const given = [put(5, 0, null), get(5, 1, 2), put(6, 3, 4), get(5, 5, 6)];
     expect(core(null, given)).toEqual({ positions: [0, 1, 2, 3], context: "any-time", minimal: true });
   });
@@ -118,7 +118,7 @@ describe("the core of any model", () => {
   const coreOf = (some: readonly Operation[], timeMs = 10_000) =>
     counter.open((model) => coreOfModel(model, model.initial(0), some, timeMs));
 
-  test("are the answers that cannot go together, whatever the others were", () => {
+  test("holds the answers that conflict, whatever the others were", () => {
     const possible = given.filter(({ output }) => output !== 9);
     expect(coreOf(possible)).toEqual({ positions: [2, 3], context: "open-ended", minimal: true });
     expect(coreOf(given.slice(0, 4))).toEqual({ positions: [3], context: "open-ended", minimal: true });
@@ -129,7 +129,7 @@ describe("the core of any model", () => {
     expect(coreOf(given, -1)).toEqual({ positions: [0, 2, 3, 4], context: "open-ended", minimal: false });
   });
 
-  test("what a model throws is not kept quiet", () => {
+  test("a model's error is rethrown", () => {
     const broken = anyModel<number>({
       name: "broken",
       initial: () => 0,
@@ -144,7 +144,7 @@ describe("the core of any model", () => {
   });
 });
 
-test("outside a core a read is gone, and so is every answer, even one that said that nothing was changed", () => {
+test("outside a core, reads and all answers are dropped", () => {
   const [read, write] = operations(get("a", 0, 1), put("a", 2, 3));
   const notFound = operation(2, "delete", null, { status: "not-found" }, 4, 5);
   if (read === undefined || write === undefined) throw new Error("invariant: two were made");

@@ -1,4 +1,4 @@
-// From an inconsistent key to the few operations that show it.
+// Reduces an inconsistent key to the few operations that show the violation.
 import { lookedAt, type RegisterOperation, type NormalisedRegister } from "../engines/register/normalise.js";
 import type { ViolationCertificate } from "../common/verdict.js";
 import { isInconsistentCore, Surroundings } from "./core-search.js";
@@ -7,17 +7,17 @@ export interface Core {
   /** Positions in the list of operations given, ascending. */
   readonly positions: readonly number[];
   readonly context: ViolationCertificate["context"];
-  /** Without any one of them the rest is consistent. False only when the budget ran out on the way. */
+  /** Removing any one operation makes the rest consistent. False if the budget ran out. */
   readonly minimal: boolean;
 }
 
-/** A core this small, and little larger than the smallest, tells its own story, earlier writes included: it is preferred. */
+/** A self-contained core up to this size is preferred, if it is nearly as small as the smallest. */
 const readableSize = 8;
 const configurationsPerTest = 60_000;
 
 /**
- * Greedy removal, in halves first: what can leave while the rest stays inconsistent, leaves. `isCore` must be monotone.
- * Ends with a turn over single items in which none could leave, or when the time is up.
+ * Removes items greedily, in halves first, while the rest is still a core.
+ * Stops when no single item can go, or at the deadline. `isCore` must be monotone.
  */
 export function minimise<Item>(
   items: readonly Item[],
@@ -41,8 +41,8 @@ export function minimise<Item>(
 }
 
 /**
- * The core of an inconsistent register history, whose inconsistency shows when the operation returning at `before` does. `hint`:
- * positions of operations that are known to be in conflict. Null when the budget was too small to find any.
+ * Finds the core of a register history that becomes inconsistent at time `before`.
+ * `hint` holds positions of operations known to conflict. Returns null if the budget runs out.
  */
 export function coreOfRegister(
   { operations }: NormalisedRegister,
@@ -72,7 +72,7 @@ export function coreOfRegister(
 /** How far back a chain of comparisons is followed from an operation of a conflict. */
 const chainLength = 64;
 
-/** Operations in conflict, with the writes and comparisons that tie them together as far as that is needed; or null. */
+/** Grows a conflict by the writes and comparisons that link it, until it is a core. Or null. */
 function conflictOf(
   hint: readonly number[],
   known: Surroundings,
@@ -99,7 +99,7 @@ function lastFew(
   const operations = given.filter(({ call }) => call <= before);
   const answered = operations.filter((operation) => operation.required && operation.return <= before);
   answered.sort((left, right) => right.return - left.return || right.call - left.call);
-  // What had not returned by then may still have to be held to happening once only.
+  // The core may need unreturned operations too, to limit them to one effect.
   const unknown = operations.filter((operation) => !operation.required || operation.return > before);
   unknown.sort((left, right) => right.call - left.call);
   for (let size = 4; performance.now() < deadlineMs; size *= 2) {

@@ -1,11 +1,11 @@
-// The core of an inconsistent history of any model: few operations that contradict each other, whatever the others did.
+// Finds a core for any model: a few operations that conflict, whatever the others did.
 import type { Operation } from "../../history/index.js";
 import { Budget, withinBudget } from "../common/budget.js";
 import { searchWingGong } from "../engines/general-search/wing-gong.js";
 import type { Model } from "../common/model.js";
 import { minimise, type Core } from "./minimise.js";
 
-/** Null where the budget is too small to find one. Operations of outcome `fail` must have been dropped. */
+/** Finds a core, or null if the budget runs out. The caller must drop failed operations. */
 export function coreOfModel<State>(
   model: Model<State>,
   initial: State,
@@ -23,7 +23,7 @@ export function coreOfModel<State>(
   return { positions: items, context: "open-ended", minimal };
 }
 
-/** Do these operations go together, if the others may have happened or not, at any time from their calls on? `unknown`: too much to look. */
+/** Judges a core, treating all other operations as unknown. Gives `unknown` beyond its budget. */
 export function judgeCore<State>(
   model: Model<State>,
   initial: State,
@@ -37,9 +37,9 @@ export function judgeCore<State>(
   return answer.valid ? "consistent" : "inconsistent";
 }
 
-/** An operation whose answer is forgotten; none where it can only have looked. */
+/** The operation without its answer, or nothing if it is a read. */
 export function blindOf<State>(model: Model<State>, operation: Operation): readonly Operation[] {
-  // Its answer forgotten, even one that changed nothing may have been one that did.
+  // Without its answer, even an operation that changed nothing may have been a write.
   const blind: Operation = { ...operation, outcome: "info", output: null, returnNs: null };
   return model.isRead(blind) ? [] : [blind];
 }

@@ -1,5 +1,5 @@
-// How moments are told: in seconds since the run began, with as many digits as it takes to tell them apart; or, where a file has no times,
-// by its lines.
+// Formats moments as seconds since the start of the run, with enough digits to distinguish them. A
+// file without times uses line numbers.
 import type { Operation, Reading } from "../../history/index.js";
 
 /** What the times of a history are. */
@@ -17,17 +17,17 @@ export interface Moments {
   span(operation: Operation): string;
 }
 
-/** Writes a text that tells of moments. It is written twice: the first time shows which moments it tells of. */
+/** Builds text that names moments. Calls `write` twice: the first call collects the moments. */
 export function withMoments<Text>(write: (moments: Moments) => Text, clock: Clock = "times"): Text {
   if (clock === "lines") return write(momentsOf("on", (line) => `line ${line}`));
   if (clock === "events") return write(momentsOf("at", (event) => `event ${event}`));
-  const told = new Set<number>();
-  write(momentsOf("at", (timeNs) => (told.add(timeNs), "")));
-  const digits = digitsFor([...told]);
+  const times = new Set<number>();
+  write(momentsOf("at", (timeNs) => (times.add(timeNs), "")));
+  const digits = digitsFor([...times]);
   return write(momentsOf("at", (timeNs) => seconds(timeNs, digits)));
 }
 
-/** Times of one sentence, each written as seconds, with enough digits to tell them apart. */
+/** Formats the times of one sentence as seconds, with enough digits to distinguish them. */
 export function secondsOf(...timesNs: readonly number[]): readonly string[] {
   const digits = digitsFor(timesNs);
   return timesNs.map((timeNs) => seconds(timeNs, digits));
@@ -47,9 +47,9 @@ function digitsFor(timesNs: readonly number[]): number {
   return mostDigits;
 }
 
-function momentsOf(preposition: string, tell: (time: number) => string): Moments {
+function momentsOf(preposition: string, format: (time: number) => string): Moments {
   const timeOf = ({ callNs, returnNs }: Operation, end: End): string =>
-    tell(end === "call" ? callNs : (returnNs ?? callNs));
+    format(end === "call" ? callNs : (returnNs ?? callNs));
   return {
     at: (operation, end) => `${preposition} ${timeOf(operation, end)}`,
     by: (operation, end) => `by ${timeOf(operation, end)}`,

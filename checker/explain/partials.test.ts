@@ -1,5 +1,4 @@
-// Orders of all but one operation, by example: which orders are given and in what order, what is said of the one that has no place,
-// and how much is done where there are thousands of operations.
+// Examples of partial linearizations: their order, their reasons, and their cost in long histories.
 import { describe, expect, test } from "vitest";
 import type { JsonValue, Operation } from "../../history/index.js";
 import { CertificateMismatch } from "../common/certificate.js";
@@ -56,7 +55,7 @@ describe("why an operation has no place", () => {
     );
   });
 
-  test("four values are named, more are others", () => {
+  test("at most four values are named", () => {
     const three = [put(1, 1, 2), put(2, 3, 4), put(3, 5, 6)];
     expect(reason(0, operations(get(9, 0, 20), ...three), 0)).toBe(
       "while it was under way there was only 0 or 1 or 2 or 3",
@@ -66,7 +65,7 @@ describe("why an operation has no place", () => {
     );
   });
 
-  test("where it fits, whoever could not have been answered after it is named", () => {
+  test("if it fits, the later operation that becomes illegal is named", () => {
     const given = operations(put(1, 1, 2), put(2, 3, 4), failedCas(7, 4, 5), get(1, 5, 6), get(1, 7, 8)).map((one) => ({
       ...one,
       process: one.index,
@@ -74,7 +73,7 @@ describe("why an operation has no place", () => {
     expect(reason(0, given, 1)).toBe("where it fits, get by process 3 could not have been answered so afterwards");
   });
 
-  test("a state is told in eighty characters at most, in the model's own words", () => {
+  test("a state uses the model's description, in at most 80 characters", () => {
     const given = operations(put("x".repeat(100), 1, 2), get("y", 3, 4));
     const [partial] = partialsOf(kvAppend, "", given, [1]);
     expect(partial?.state).toBe("x".repeat(80));
@@ -84,7 +83,7 @@ describe("why an operation has no place", () => {
 });
 
 describe("orders", () => {
-  test("are of what was known: what was called later is not there, what returned later may have happened", () => {
+  test("omit later calls, and treat later returns as unknown", () => {
     const given = operations(put(1, 0, 1), put(2, 2, 9), get(2, 3, 4), get(1, 5, 6), put(3, 7, 8));
     const orders = partialsOf(casRegister, 0, given, [3, 4], { timeNs: 6 }).map(({ order }) => order);
     expect(orders).toEqual([[0, 1, 2]]);
@@ -93,7 +92,7 @@ describe("orders", () => {
     ]);
   });
 
-  test("are four at most, that without the culprit first", () => {
+  test("are at most four, starting with the one without the culprit", () => {
     const five = Array.from({ length: 5 }, (_, at) => add(1, null, 2 * at, 2 * at + 1));
     const given = operations(...five, get(4, 10, 11));
     const partials = partialsOf(counter, 0, given, [5, 99, 0, 1, 2, 3, 4]);
@@ -114,7 +113,7 @@ describe("orders", () => {
     ]);
   });
 
-  test("are none where there is no time", () => {
+  test("are skipped without time", () => {
     expect(partialsOf(casRegister, 0, operations(get(9, 4, 5)), [0], { timeMs: -1 })).toEqual([]);
   });
 });
@@ -151,7 +150,7 @@ describe("among thousands of operations", () => {
     ];
   }
 
-  test("only the end is put in order anew for the others, whatever had come before", () => {
+  test("only the tail is reordered for the other operations", () => {
     const length = 15_500;
     let steps = 0;
     const counted: AnyModel = anyModel(
@@ -173,7 +172,7 @@ describe("among thousands of operations", () => {
     expect(steps).toBeLessThan(2 * length + 100);
   });
 
-  test("a model that is no register is judged as a whole, as often as fifteen thousand operations allow", () => {
+  test("a model that is not a register is judged as a whole, as often as fifteen thousand operations allow", () => {
     const orders = (length: number) => {
       const adds = Array.from({ length }, (_, at) => add(1, at + 1, 2 * at, 2 * at + 1));
       const wrong = [add(1, null, 2 * length, 2 * length + 1), add(1, null, 2 * length, 2 * length + 1)];
@@ -201,7 +200,7 @@ describe("an order is not given", () => {
     );
   });
 
-  test("where the model fails, and that is not kept quiet", () => {
+  test("if the model throws, and the error is rethrown", () => {
     const broken = anyModel({
       ...registerModel("cas-register", true),
       step: () => {

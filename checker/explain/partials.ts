@@ -1,5 +1,5 @@
-// What was known when a violation became certain can be put in order but for one operation of the core: which orders are these, and
-// why does the one have no place in them?
+// Builds partial linearizations. Each orders the history up to the violation without one operation
+// of the core, and says why that operation does not fit.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { Budget, withinBudget } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
@@ -29,21 +29,21 @@ export interface PartialsInput extends ViolatedKey {
 
 const maxPartials = 4;
 const maxStateText = 80;
-/** So many operations of an order are listed. */
+/** The most operations listed for one order. */
 const maxListed = 16;
-/** So many operations are judged in all, the first order apart. */
+/** The most operations judged in total. The first order is always judged. */
 const maxJudged = 15_000;
-/** So many operations that came before the core may stand in another order. */
+/** How many operations before the core may be reordered. */
 const margin = 64;
 
-/** Operations in order, from a state on that so many others led to. */
+/** An order that starts in state `begin`, after `before` other operations. */
 interface Order<State> {
   readonly begin: State;
   readonly before: number;
   readonly order: readonly Operation[];
 }
 
-/** The end of an order of all but the culprit. */
+/** The tail of the order that omits the culprit. */
 interface Rest<State> {
   readonly begin: State;
   readonly before: number;
@@ -51,7 +51,7 @@ interface Rest<State> {
   readonly spare: ReadonlySet<Operation>;
 }
 
-/** The longest first. */
+/** Returns the partial linearizations, longest first. */
 export function partialLinearizations(input: PartialsInput): readonly PartialLinearization[] {
   return input.model.open((model) => new Partials(model, input).all());
 }
@@ -79,7 +79,7 @@ class Partials<State> {
       if (left === undefined) continue;
       const order: Order<State> | null = (rest === null ? null : this.#near(rest, left)) ?? this.#whole(left);
       if (order === null) continue;
-      found.push(tell(this.model, order, left, this.input.asked));
+      found.push(describeOrder(this.model, order, left, this.input.asked));
       if (suspect === culprit) rest = this.#fromCoreOn(order.order);
     }
     const length = ({ before, order }: PartialLinearization): number => before + order.length;
@@ -93,7 +93,7 @@ class Partials<State> {
     return order === null ? null : { begin: this.model.initial(this.input.initial), before: 0, order };
   }
 
-  /** Of an order of all but the culprit the end, so that nothing before it overlaps an operation of the core. */
+  /** Takes the tail of an order, so that nothing before it overlaps the core. */
   #fromCoreOn(order: readonly Operation[]): Rest<State> | null {
     const { model, input } = this;
     if (!input.model.register) return null;
@@ -108,7 +108,7 @@ class Partials<State> {
     return { begin, before, spare: new Set(this.#known.filter((one) => !used.has(one))) };
   }
 
-  /** Without `left` and with the culprit; the beginning stays as it was. */
+  /** Reorders only the tail, with the culprit and without `left`. */
   #near({ begin, before, spare }: Rest<State>, left: Operation): Order<State> | null {
     const operations = this.#known.filter((one) => one !== left && spare.has(one));
     const found = this.#orderOf(operations, JSON.parse(this.model.identify(begin)) as JsonValue);
@@ -123,7 +123,7 @@ class Partials<State> {
   }
 }
 
-/** What had been called by a time; what had not returned by then may or may not have happened. */
+/** The operations called by a given time. Those still open then become unknown. */
 function knownAt(operations: readonly Operation[], timeNs: number): readonly Operation[] {
   const known: Operation[] = [];
   for (const one of operations) {
@@ -134,7 +134,7 @@ function knownAt(operations: readonly Operation[], timeNs: number): readonly Ope
   return known;
 }
 
-function tell<State>(
+function describeOrder<State>(
   model: Model<State>,
   { begin, before, order }: Order<State>,
   left: Operation,
@@ -159,7 +159,7 @@ function after<State>(model: Model<State>, state: State, operation: Operation): 
   return next.state;
 }
 
-/** Goes through the places that its interval leaves to an operation. That there are some follows from the order of time. */
+/** Explains why an operation fits no place in its interval. At least one place always exists. */
 function reasonAgainst<State>(
   model: Model<State>,
   states: readonly State[],
@@ -182,24 +182,24 @@ function reasonAgainst<State>(
   return `while it was under way there was only ${oneOf(there)}`;
 }
 
-/** The first few, and that there are more. */
-function oneOf(texts: ReadonlySet<string>): string {
-  const few = [...texts].slice(0, 4).join(" or ");
-  return texts.size > 4 ? `${few} or others` : few;
+/** Lists the first few alternatives. */
+function oneOf(strings: ReadonlySet<string>): string {
+  const few = [...strings].slice(0, 4).join(" or ");
+  return strings.size > 4 ? `${few} or others` : few;
 }
 
-/** How many operations must come before this one: the last that had returned before it was called, and all before that. */
+/** The earliest place for an operation: after the last one that returned before its call. */
 function firstPlace(order: readonly Operation[], { callNs }: Operation): number {
   return order.findLastIndex((one) => (one.returnNs ?? Infinity) < callNs) + 1;
 }
 
-/** How many may: all before the first that was called after it had returned. */
+/** The latest place for an operation: before the first one called after its return. */
 function lastPlace(order: readonly Operation[], { returnNs }: Operation): number {
   const behind = order.findIndex((one) => one.callNs > (returnNs ?? Infinity));
   return behind === -1 ? order.length : behind;
 }
 
-/** The first operation that could no longer answer as it did. What nobody answered may not have happened. */
+/** Finds the first answered operation that becomes illegal. Unknown operations are optional. */
 function stops<State>(model: Model<State>, begin: State, order: readonly Operation[]): Operation | null {
   let state = begin;
   for (const operation of order) {

@@ -17,7 +17,7 @@ const none = () => new Budget({ configurations: 0, timeMs: -1 });
 const stale = normal(put(1, 0, 1), put(2, 2, 3), get(1, 4, 5));
 
 describe("the trouble with a history", () => {
-  test("of distinct values is a conflict, stuck at the one of it that returned last", () => {
+  test("with distinct values is a conflict, stuck at its last return", () => {
     const trouble = troubleWith(stale, ample());
     expect(trouble?.stuck).toBe(2);
     expect(new Set(trouble?.conflict)).toEqual(new Set([0, 1, 2]));
@@ -28,20 +28,20 @@ describe("the trouble with a history", () => {
     expect(troubleWith(again, ample())).toEqual({ stuck: 4, conflict: [] });
   });
 
-  test("where a value was written again that another contradicts at sight is at the last of the two", () => {
+  test("with a repeated value and an obvious contradiction is at the later operation", () => {
     const early = normal(get(7, 0, 1), put(7, 2, 3), put(1, 4, 5), put(1, 6, 7), cas(1, 2, 8, 9));
     expect(troubleWith(early, ample())).toEqual({ stuck: 0, conflict: [] });
     const unwritten = normal(put(1, 4, 5), put(1, 6, 7), cas(1, 2, 8, 9), get(7, 10, 11));
     expect(troubleWith(unwritten, ample())).toEqual({ stuck: 3, conflict: [] });
   });
 
-  test("is none where there is none, and where there was no room to look", () => {
+  test("is null for a valid history, or if the budget runs out", () => {
     expect(troubleWith(normal(put(1, 0, 1), get(1, 2, 3)), ample())).toBeNull();
     expect(troubleWith(normal(put(1, 0, 1), put(1, 2, 3), get(1, 4, 5)), ample())).toBeNull();
     expect(troubleWith(normal(put(1, 0, 1), put(1, 2, 3), put(2, 4, 5), get(1, 6, 7)), none())).toBeNull();
   });
 
-  test("is not kept quiet where it is another", () => {
+  test("does not hide other errors", () => {
     let looks = 0;
     const broken = new Budget({}, () => {
       if (looks++ > 0) throw new Error("no clock");
@@ -51,7 +51,7 @@ describe("the trouble with a history", () => {
     expect(() => troubleWith(again, broken)).toThrow("no clock");
   });
 
-  test("is what the engine said, where it said it", () => {
+  test("comes from the engine's answer, if that has it", () => {
     expect(troubleFound(stale, { valid: false, stuck: null })).toEqual({ stuck: -1, conflict: [] });
     expect(troubleFound(stale, { valid: false, stuck: 3 })).toEqual({ stuck: 3, conflict: [] });
     const pending = normal(put(1, 0, null), put(2, 2, 3), get(1, 4, 9), get(1, 5, 7));
@@ -78,7 +78,7 @@ describe("the first contradiction", () => {
     expect(new Set(first?.trouble.conflict)).toEqual(new Set([0, 1, 2]));
   });
 
-  test("is found from anywhere or nowhere", () => {
+  test("is found from any starting point, or without one", () => {
     for (const stuck of [-1, 0, 1, 2, 3, 4, 5, 99]) {
       expect(firstContradiction(twice, { stuck, conflict: [] }, ample)?.operation.position).toBe(2);
       if (stuck < 2) continue;
@@ -86,13 +86,13 @@ describe("the first contradiction", () => {
     }
   });
 
-  test("is not found among operations of which none was answered, or without room to look", () => {
+  test("is not found without answered operations, or without a budget", () => {
     expect(firstContradiction(normal(put(1, 0, null)), { stuck: -1, conflict: [] }, ample)).toBeNull();
     const again = normal(put(1, 0, 1), put(1, 2, 3), put(2, 4, 5), get(1, 6, 7));
     expect(firstContradiction(again, { stuck: -1, conflict: [] }, none)).toBeNull();
   });
 
-  test("counts what was still under way, and comparisons that failed only later as what they turned out to be", () => {
+  test("includes open operations, and ignores comparisons that failed later", () => {
     // The read of 1 returned before the put did: it may have seen it.
     expect(
       firstContradiction(normal(put(1, 0, 9), get(1, 2, 3), get(0, 4, 5)), { stuck: -1, conflict: [] }, ample)

@@ -1,4 +1,4 @@
-// When did it become certain? The earliest return after which what was seen so far has no linearization.
+// Finds the earliest return after which the history so far has no linearization.
 import { countWhile } from "../../history/index.js";
 import { withinBudget, type Budget } from "../common/budget.js";
 import type { EngineAnswer } from "../engines/engine.js";
@@ -8,7 +8,7 @@ import { tighten, type NormalisedRegister, type RegisterOperation } from "../eng
 import { searchRegister } from "../engines/register/sweep.js";
 import { withScratch } from "../common/scratch.js";
 
-/** What is known to be wrong with a history: where a search got stuck, and operations in conflict where they are known. */
+/** Where a search got stuck, and the conflicting operations if they are known. */
 export interface Trouble {
   /** Position; -1: none in particular. */
   readonly stuck: number;
@@ -17,8 +17,8 @@ export interface Trouble {
 }
 
 /**
- * What was known at a time: operations called by then; those not returned by then may or may not have happened. What they turned out
- * to be counts all the same: a comparison that failed later on cannot have written.
+ * The operations called by a given time. Those still open then become optional.
+ * Their final result still counts: a comparison that failed later cannot have written.
  */
 function knownAt(operations: readonly RegisterOperation[], time: number): RegisterOperation[] {
   const known: RegisterOperation[] = [];
@@ -31,7 +31,7 @@ function knownAt(operations: readonly RegisterOperation[], time: number): Regist
   return known;
 }
 
-/** Null when it was not found inconsistent; a budget that runs out counts as that. */
+/** Finds what makes a history inconsistent. Null if it is consistent or the budget runs out. */
 export function troubleWith(normal: NormalisedRegister, budget: Budget): Trouble | null {
   return withinBudget(() => {
     const quick = withoutSearch(normal, budget);
@@ -45,7 +45,7 @@ export function troubleWith(normal: NormalisedRegister, budget: Budget): Trouble
 
 function withoutSearch({ operations, values }: NormalisedRegister, budget: Budget): Trouble | null | "search" {
   return withScratch(bytesPerOperation * operations.length, (scratch) => {
-    const columns = emptyColumns(operations.length, { size: values.length, texts: () => [...values] }, scratch);
+    const columns = emptyColumns(operations.length, { size: values.length, strings: () => [...values] }, scratch);
     for (const [row, operation] of operations.entries()) {
       columns.position[row] = row;
       columns.kind[row] = kindNames.indexOf(operation.kind);
@@ -68,7 +68,7 @@ function troubleAmong(members: readonly RegisterOperation[]): Trouble {
   return { stuck: last?.position ?? -1, conflict: members.map(({ position }) => position) };
 }
 
-/** What the engine that judged the history said is wrong with it. */
+/** Converts an engine's answer. */
 export function troubleFound(
   { operations }: NormalisedRegister,
   { stuck, conflict }: EngineAnswer & { readonly valid: false },
@@ -83,16 +83,13 @@ export interface FirstContradiction {
   readonly trouble: Trouble;
 }
 
-/**
- * The operation whose return made an inconsistent history so, with what is known to be wrong by then; null when the budget is too
- * small to tell.
- */
+/** Finds the operation whose return made the history inconsistent. Null if the budget runs out. */
 export function firstContradiction(
   normal: NormalisedRegister,
   known: Trouble,
   budgetForOne: () => Budget,
 ): FirstContradiction | null {
-  // Operations in conflict are so from the moment on at which the last of them returns: mostly nothing was wrong before.
+  // A conflict is certain when its last operation returns. Usually nothing was wrong before.
   let trouble = known;
   while (trouble.conflict.length > 0) {
     const stuck = normal.operations.find(({ position }) => position === trouble.stuck);
@@ -105,14 +102,14 @@ export function firstContradiction(
   return firstByGalloping(normal, trouble.stuck, budgetForOne);
 }
 
-/** What was known just before a time: when the last operation had returned that did so earlier. */
+/** The history as it was known at the last return before a given time. */
 function knownBefore(normal: NormalisedRegister, time: number): NormalisedRegister {
   let latest = -Infinity;
   for (const one of normal.operations) if (one.required && one.return < time) latest = Math.max(latest, one.return);
   return { ...normal, operations: knownAt(normal.operations, latest) };
 }
 
-/** `near`: an operation that is usually the one, so the search gallops outwards from there. */
+/** A galloping search that starts at `near`, which is usually the answer. */
 function firstByGalloping(
   normal: NormalisedRegister,
   near: number,

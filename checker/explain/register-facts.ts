@@ -1,11 +1,12 @@
-// What can be shown of one register's history without a search: by when an operation surely took effect, and which values can have been
-// there. Answers are believed; what nobody answered may have happened at any time from its call on, once.
+// Facts about a register's history that need no search: when an operation certainly took effect,
+// and which values were possible. Answers are trusted. An unknown operation may happen once, at any
+// time after its call.
 import type { Operation } from "../../history/index.js";
 import { getOrCreate } from "../common/values.js";
 import { isWrite, lookedAt, type RegisterOperation } from "../engines/register/normalise.js";
 import { statusIn } from "../engines/register/fields.js";
 
-/** Who wrote a value, in order of call, and who saw it, in order of return. */
+/** A value's writers in order of call, and its observers in order of return. */
 interface Sightings {
   readonly writers: RegisterOperation[];
   readonly observers: RegisterOperation[];
@@ -14,11 +15,11 @@ interface Sightings {
 /** Proof that an operation took effect. */
 export interface Effect {
   readonly byNs: number;
-  /** An answered operation: itself, or one that saw what came of it. */
+  /** The answered operation itself, or an answered one that saw its effect. */
   readonly shownBy: RegisterOperation;
 }
 
-/** So many operations of unknown outcome, each of which saw the effect of the one before, are followed. */
+/** The longest chain of unknown operations that is followed. */
 const deepest = 500;
 
 export class RegisterFacts {
@@ -41,7 +42,7 @@ export class RegisterFacts {
     }
   }
 
-  /** A put that says that it replaced its own value counts as a read of it. */
+  /** A put that reports its own value as previous is normalised to a read, but still writes. */
   #writesAgain({ kind, position }: RegisterOperation): boolean {
     return kind === "read" && this.given[position]?.function === "put";
   }
@@ -57,19 +58,19 @@ export class RegisterFacts {
     return getOrCreate(this.#sightings, value, () => ({ writers: [], observers: [] }));
   }
 
-  /** Those that had begun by a time, in order of call. */
+  /** The value's writers that had begun by a given time, in order of call. */
   writersOf(value: number, until = Infinity): readonly RegisterOperation[] {
     const { writers } = this.#of(value);
     const later = writers.findIndex(({ call }) => call > until);
     return later === -1 ? writers : writers.slice(0, later);
   }
 
-  /** Those that say that the value was there, or only act where it is; in order of return. */
+  /** The operations that read or expect the value, in order of return. */
   observersOf(value: number): readonly RegisterOperation[] {
     return this.#of(value).observers;
   }
 
-  /** The one that can have written a value seen by then; null where there are several, or the value was there at first. */
+  /** The value's only possible writer by then. Null for several writers or the initial value. */
   onlyWriterOf(value: number, until: number): RegisterOperation | null {
     const [first, second] = this.#of(value).writers;
     if (value === 0 || first === undefined || first.call > until) return null;
@@ -77,15 +78,15 @@ export class RegisterFacts {
   }
 
   /**
-   * By when it surely took effect, and who shows it: it had returned, or somebody had seen what only it can have led to. Null: nobody
-   * knows that it did.
+   * Proves by when an operation took effect, or returns null.
+   * The proof is its return, or a read of a value that only it can have caused.
    */
   effectOf(operation: RegisterOperation, depth = 0): Effect | null {
     const known = this.#effects.get(operation);
     if (known !== undefined) return known;
     let effect: Effect | null = operation.required ? { byNs: operation.return, shownBy: operation } : null;
     if (depth > deepest) return effect;
-    // Whoever asks on the way round a circle is told this.
+    // This provisional result ends the recursion in a cycle.
     this.#effects.set(operation, effect);
     const { writers, observers } = this.#of(operation.value);
     if (!isWrite(operation) || operation.value === 0 || writers[0] !== operation) return effect;
@@ -103,20 +104,20 @@ export class RegisterFacts {
     return this.effectOf(operation)?.byNs ?? Infinity;
   }
 
-  /** Whether it writes only where it finds what it expects. A put that tells what it replaced writes in any case. */
+  /** Whether it is a real cas. A put that reports the previous value always writes. */
   isConditional({ kind, position }: RegisterOperation): boolean {
     return kind === "cas" && this.given[position]?.function === "cas";
   }
 
-  /** Can operations begun by then, but for this one, have left the value there, in whatever order? */
+  /** Whether any order of the operations begun by then, except `without`, can leave the value. */
   canBeLeft(value: number, until: number, without: RegisterOperation | null = null): boolean {
     const mayHappen = (one: RegisterOperation): boolean => one !== without && one.call <= until;
     return this.#leads(0, value, mayHappen, (one) => this.isConditional(one));
   }
 
   /**
-   * Can the value have come of this operation's own only? Puts that told what they replaced are believed here. False also where neither
-   * it nor anything else leads there.
+   * Whether this operation, and nothing else, can have led to the value.
+   * Here a put that reports the previous value counts as a cas.
    */
   comesOfItself(operation: RegisterOperation, value: number, until: number): boolean {
     if (!isWrite(operation) || this.isConditional(operation)) return false;
@@ -125,7 +126,7 @@ export class RegisterFacts {
     return !this.#leads(0, value, others, isConditional) && this.#leads(operation.value, value, others, isConditional);
   }
 
-  /** Can the value have been there again after `after` took effect, by anything begun by then but for this one? */
+  /** Whether operations begun by then, except `without`, can restore the value after `after`. */
   canFollow(value: number, after: RegisterOperation, until: number, without: RegisterOperation | null = null): boolean {
     const state = isWrite(after) ? after.value : lookedAt(after);
     if (state === null) return true;
@@ -134,7 +135,7 @@ export class RegisterFacts {
     return this.#leads(state, value, mayCome, (one) => this.isConditional(one));
   }
 
-  /** Can anything begun by then have taken the value away after `since`, which left or saw it, took effect; null: since the beginning? */
+  /** Whether an operation begun by then can replace the value after `since` (null: the start). */
   canLeave(value: number, since: RegisterOperation | null, until: number): boolean {
     return this.normal.some(
       (one) =>
@@ -154,7 +155,7 @@ export class RegisterFacts {
     return this.doneBy(one) < other.call;
   }
 
-  /** From the value asked about back to the state at first. */
+  /** Whether writes lead from `state` to `value`. Searches backwards. */
   #leads(
     state: number,
     value: number,

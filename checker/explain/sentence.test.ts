@@ -1,11 +1,11 @@
-// Every sentence, whole: what an operation did and was told, how each claim is told of it, and how moments are.
+// The exact wording of answers, claims and moments.
 import { describe, expect, test } from "vitest";
 import type { Operation } from "../../history/index.js";
 import { operation } from "../testing/builders.js";
 import { failed, timedHistory, type Row } from "../testing/timed-history.js";
 import type { Claim } from "./claims.js";
 import { secondsOf, withMoments, type Clock } from "./moments.js";
-import { answers, line, subject, tell } from "./sentence.js";
+import { answers, line, subject, describeClaims } from "./sentence.js";
 
 function one(...row: Row): Operation {
   const [operation] = timedHistory(row);
@@ -44,7 +44,7 @@ test("long values are cut short", () => {
 });
 
 describe("a line", () => {
-  const told = (clock: Clock, ...row: Row): string => withMoments((moments) => line(one(...row), moments), clock);
+  const reported = (clock: Clock, ...row: Row): string => withMoments((moments) => line(one(...row), moments), clock);
 
   test.each<[string, Row]>([
     ["get by process 3 returned 7, 10.000 s to 12.250 s", [3, "get", null, 7, 10, 12.25]],
@@ -55,12 +55,12 @@ describe("a line", () => {
       [3, "put", 9, null, 1, 2, { ...failed, error: "no\nleader" }],
     ],
   ])("%s", (expected, row) => {
-    expect(told("times", ...row)).toBe(expected);
+    expect(reported("times", ...row)).toBe(expected);
   });
 
   test("names the lines or the events of a file without times", () => {
-    expect(told("lines", 3, "get", null, 7, 4e-9, 6e-9)).toBe("get by process 3 returned 7, line 4 to line 6");
-    expect(told("events", 3, "put", 7, null, 4e-9, null)).toBe(
+    expect(reported("lines", 3, "get", null, 7, 4e-9, 6e-9)).toBe("get by process 3 returned 7, line 4 to line 6");
+    expect(reported("events", 3, "put", 7, null, 4e-9, null)).toBe(
       "put 7 by process 3, its outcome unknown, event 4 to the end",
     );
   });
@@ -212,7 +212,7 @@ describe("a claim", () => {
       { says: "lacks", operation: 9, value: 9, since: 1 },
     ],
     ["; get by process 10 at 9.000 s shows it again", { says: "shown again", operation: 9, value: 7 }],
-    ["; no later operation was shown it", { says: "not shown again", after: 9, value: 9 }],
+    ["; no later operation shows it", { says: "not shown again", after: 9, value: 9 }],
     [
       ", though get by process 7 returned 9 at 4.500 s: the same process had seen more",
       { says: "less than before", operation: 0, before: 6 },
@@ -223,11 +223,11 @@ describe("a claim", () => {
     ],
     [". The log that the group decided lacks an acknowledged write", { says: "log lacks", operation: null }],
   ])("says: %s", (expected, claim) => {
-    expect(tell([claim], history).sentence).toBe(`${expected}.`);
+    expect(describeClaims([claim], history).sentence).toBe(`${expected}.`);
   });
 
   test("follows the one before, and names no operation again in full", () => {
-    const told = tell(
+    const reported = describeClaims(
       [
         { says: "answer", operation: 0 },
         { says: "replaced", value: 7, by: 1, before: 0 },
@@ -235,10 +235,10 @@ describe("a claim", () => {
       ],
       history,
     );
-    expect(told.sentence).toBe(
+    expect(reported.sentence).toBe(
       "get by process 3 returned 7 at 6.000 s, but put 9 by process 1 (n2) had replaced 7 by 4.000 s, before the get began at 5.000 s: the acknowledged write is gone.",
     );
-    expect(told.named).toEqual([0, 1]);
+    expect(reported.named).toEqual([0, 1]);
   });
 
   test("names lines where there are no times", () => {
@@ -247,9 +247,11 @@ describe("a claim", () => {
       { says: "answer", operation: 1 },
       { says: "replaced", value: 7, by: 0, before: 1 },
     ];
-    expect(tell(claims, lines, "lines").sentence).toBe(
+    expect(describeClaims(claims, lines, "lines").sentence).toBe(
       "get by process 3 returned 7 on line 6, but put 9 by process 1 had replaced 7 by line 4, before the get began on line 5.",
     );
-    expect(tell(claims, lines, "events").sentence).toMatch(/returned 7 at event 6, .* by event 4, .* began at event 5/);
+    expect(describeClaims(claims, lines, "events").sentence).toMatch(
+      /returned 7 at event 6, .* by event 4, .* began at event 5/,
+    );
   });
 });

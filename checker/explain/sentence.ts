@@ -4,7 +4,7 @@ import { fieldOf, show } from "../common/values.js";
 import type { Claim } from "./claims.js";
 import { withMoments, type Clock, type Moments } from "./moments.js";
 
-/** Functions that are asked without an input. */
+/** Functions that take no input. */
 const bare: readonly string[] = ["get", "dequeue", "delete", "acquire", "release"];
 
 /** `put 9`, `cas 1→2`, `get`. */
@@ -20,7 +20,7 @@ export function subject(operation: Operation): string {
 }
 
 /** What an answer said: `returned 7`, `answered "mismatch", having seen 5`, `was answered`. */
-function told({ function: name, output }: Operation, at: string): string {
+function describeAnswer({ function: name, output }: Operation, at: string): string {
   const previous = fieldOf(output, "previous");
   if (previous !== undefined) return `said${at} that it replaced ${show(previous)}`;
   const status = fieldOf(output, "status");
@@ -42,10 +42,10 @@ function reason(error: string | null): string {
 
 /** `get by process 3 returned 7 at 1.203 s`. Only of operations that were answered. */
 function answered(operation: Operation, moments: Moments): string {
-  return `${subject(operation)} ${told(operation, ` ${moments.at(operation, "return")}`)}`;
+  return `${subject(operation)} ${describeAnswer(operation, ` ${moments.at(operation, "return")}`)}`;
 }
 
-/** The same, of operations that one sentence names: with enough digits to tell their times apart. */
+/** Describes answered operations for one sentence, with enough digits to distinguish times. */
 export function answers(...operations: readonly Operation[]): readonly string[] {
   return withMoments((moments) => operations.map((operation) => answered(operation, moments)));
 }
@@ -56,26 +56,30 @@ export function line(operation: Operation, moments: Moments): string {
   const { outcome, error } = operation;
   if (outcome === "fail") return `${subject(operation)} failed${reason(error)}, ${span}`;
   if (outcome === "info") return `${subject(operation)}, its outcome unknown, ${span}`;
-  return `${subject(operation)} ${told(operation, "")}, ${span}`;
+  return `${subject(operation)} ${describeAnswer(operation, "")}, ${span}`;
 }
 
-export interface Told {
+export interface Sentence {
   readonly sentence: string;
-  /** Operation.index of those that the sentence names, in its order. */
+  /** Operation.index of the named operations, in order of appearance. */
   readonly named: readonly number[];
 }
 
-/** A sentence made of these claims. `operations`: at least those that they name; `clock`: what the history's times are. */
-export function tell(claims: readonly Claim[], operations: readonly Operation[], clock: Clock = "times"): Told {
+/** Builds a sentence from claims. `operations` must include all that the claims name. */
+export function describeClaims(
+  claims: readonly Claim[],
+  operations: readonly Operation[],
+  clock: Clock = "times",
+): Sentence {
   const byIndex = new Map(operations.map((operation) => [operation.index, operation]));
   return withMoments((moments) => {
-    const speaker = new Speaker(byIndex, moments);
-    const sentence = `${claims.map((claim) => speaker.say(claim)).join("")}.`;
-    return { sentence, named: [...speaker.named] };
+    const writer = new SentenceWriter(byIndex, moments);
+    const sentence = `${claims.map((claim) => writer.say(claim)).join("")}.`;
+    return { sentence, named: [...writer.named] };
   }, clock);
 }
 
-class Speaker {
+class SentenceWriter {
   readonly named = new Set<number>();
 
   constructor(
@@ -164,7 +168,7 @@ class Speaker {
       case "shown again":
         return `; ${this.#subject(claim.operation)} ${this.moments.at(this.at(claim.operation), "return")} shows it again`;
       case "not shown again":
-        return "; no later operation was shown it";
+        return "; no later operation shows it";
       case "too little":
         return `, but at least ${claim.least} was there: every acknowledged addition counted, and every subtraction that may have happened`;
       case "too much":

@@ -1,4 +1,4 @@
-// For how long a value had been gone: by example, each with the operation that would be taken for proof and is none.
+// Examples of staleness, each with an operation that only looks like a proof.
 import { expect, test } from "vitest";
 import type { JsonValue, Operation } from "../../history/index.js";
 import { normaliseRegister } from "../engines/register/normalise.js";
@@ -25,16 +25,16 @@ test("or saw another one", () => {
   expect(staleness(0, put(1, 0, 1), mismatch(7, 2, 3, 4), get(1, 9, 10))).toBe(5);
 });
 
-test("who saw the value shows that its one write had happened by then", () => {
+test("a read of the value proves that its only write had happened", () => {
   expect(staleness(0, put(1, 0, 8), get(1, 1, 2), put(2, 3, 4), get(1, 9, 10))).toBe(5);
   expect(staleness(0, put(1, 0, null), get(1, 1, 2), put(2, 3, 4), get(1, 9, 10))).toBe(5);
-  // Of two writes nobody knows which it saw.
+  // With two writes, it is unknown which one it saw.
   expect(staleness(0, put(1, 0, 8), put(1, 0, 1), get(1, 1, 2), put(2, 3, 4), get(1, 9, 10))).toBeNull();
-  // Nor of the initial value, when it is written again.
+  // The same holds if the initial value is written again.
   expect(staleness(1, put(1, 0, 8), get(1, 1, 2), put(2, 3, 4), get(1, 9, 10))).toBeNull();
 });
 
-test("nothing certain is said of a write that may still be under way, or of what had not returned before the read began", () => {
+test("open writes, and operations that overlap the read, prove nothing", () => {
   expect(staleness(0, put(1, 0, null), put(2, 3, 4), get(1, 9, 10))).toBeNull();
   expect(staleness(0, put(1, 0, 2), put(2, 2, 4), get(1, 9, 10))).toBeNull();
   expect(staleness(0, put(1, 0, 1), put(2, 2, 9), get(1, 9, 10))).toBeNull();

@@ -1,9 +1,10 @@
-// For how long had the value that a stale read returned been gone when the read began?
+// Measures how long the value of a stale read had been gone when the read began.
 import { isWrite, lookedAt, type RegisterOperation } from "../engines/register/normalise.js";
 
 /**
- * In the unit of the times given; null where nothing certain can be said. At the least: the value was gone when the first operation
- * returned that wrote or saw another one and was called after every write of the value was over.
+ * A lower bound of the staleness, in the history's unit of time. Null if none is certain.
+ * Take the operations that wrote or saw another value, and were called after all writes of this
+ * value ended. The value was gone when the first of them returned.
  */
 export function stalenessOf(culprit: RegisterOperation, operations: readonly RegisterOperation[]): number | null {
   if (culprit.kind !== "read") return null;
@@ -12,7 +13,7 @@ export function stalenessOf(culprit: RegisterOperation, operations: readonly Reg
   if (writers.length === 0 && value !== 0) return null;
   let over = writers.reduce((latest, one) => Math.max(latest, one.return), -Infinity);
   if (writers.length === 1 && value !== 0)
-    // Who saw the value saw its one write, which had happened by then.
+    // The only write of the value happened before any of its readers returned.
     for (const one of operations) if (lookedAt(one) === value) over = Math.min(over, one.return);
   let gone = Infinity;
   for (const one of operations) {

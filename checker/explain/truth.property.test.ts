@@ -1,5 +1,5 @@
-// Every sentence is true: histories of faulty systems, with many operations of unknown outcome, are judged, and each claim of each sentence is
-// held against its history by code of its own (`checker/testing/true-claims.ts`). A failure names its seed.
+// Every sentence is true. `checker/testing/true-claims.ts` checks each claim independently, on
+// histories of faulty systems with many unknown operations. A failure prints its seed.
 //   MINOS_HISTORIES=10000 npx vitest run --project property checker/explain/truth    more of them
 import { expect, test } from "vitest";
 import { createRandom, operationsOf } from "../../history/index.js";

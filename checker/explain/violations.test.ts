@@ -61,7 +61,7 @@ describe("stale read", () => {
     expect(violation.fingerprint).toBe("stale read/linearizability/get");
   });
 
-  test("puts that do not tell what they replaced: the earlier write is in the core", () => {
+  test("puts that do not report what they replaced: the earlier write is in the core", () => {
     const violation = violationOf([
       [0, null, "put", 7, null, 1, 1.05],
       [1, null, "put", 9, null, 1.1, 1.151],
@@ -269,7 +269,7 @@ describe("read of a failed write", () => {
 });
 
 describe("value from nowhere", () => {
-  test("a value that nobody wrote", () => {
+  test("a value that was never written", () => {
     const violation = violationOf([[1, null, "get", null, 42, 3, 4]]);
     expect(violation.class).toBe("value from nowhere");
     expect(violation.sentence).toBe(
@@ -277,7 +277,7 @@ describe("value from nowhere", () => {
     );
   });
 
-  test("a value read before anybody had begun to write it", () => {
+  test("a value read before its write began", () => {
     const violation = violationOf([
       [1, null, "get", null, 42, 3, 4],
       [0, null, "put", 42, null, 5, 6],
@@ -311,7 +311,7 @@ describe("wrong answer", () => {
     expect(violation.sentence).toMatch(/contradicts itself/);
   });
 
-  test("a mismatch with a value that nobody can have taken away", () => {
+  test("a mismatch with a value that nothing can have replaced", () => {
     const violation = violationOf([[1, null, "cas", { expected: 1, new: 2 }, { status: "mismatch" }, 3, 4]], {
       initial: 1,
     });
@@ -320,7 +320,7 @@ describe("wrong answer", () => {
   });
 });
 
-test("lock held twice: an acquire is answered while somebody else holds the lock", () => {
+test("lock held twice: an acquire succeeds while another process holds the lock", () => {
   const history = [1, 2].map((process, index) =>
     operation(index, "acquire", null, null, (2 * index + 1) * s, (2 * index + 2) * s, { process }),
   );

@@ -1,5 +1,4 @@
-// The way of one check through its stages: what a result holds, in which order keys are judged and told, which engine is named where
-// one gave up, and that answers which do not stand up are never passed on.
+// The stages of a check: its result, the order of keys, the engine named, and rejected answers.
 import { describe, expect, test } from "vitest";
 import type { JsonValue, Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
@@ -36,7 +35,7 @@ describe("a result", () => {
     expect(result.keys[0]?.durationMs).toBeGreaterThanOrEqual(0);
   });
 
-  test("of nothing is valid, and of what is no history unknown", () => {
+  test("is valid for an empty history, and unknown for a malformed one", () => {
     expect(checkLinearizability([], "cas-register", register)).toEqual({
       checker: "linearizability",
       valid: true,
@@ -102,7 +101,7 @@ describe("a result", () => {
     ]);
   });
 
-  test("that was stopped is interrupted, and no budget", () => {
+  test("of an aborted check says interrupted, not budget", () => {
     const result = checkLinearizability(operations(...twice), "cas-register", {
       ...register,
       watch: { signal: AbortSignal.abort() },
@@ -140,7 +139,7 @@ describe("explanations", () => {
   });
 });
 
-describe("an answer that does not stand up", () => {
+describe("an answer that the verifier rejects", () => {
   const history = operations(put(1, 0, 1), get(1, 2, 3));
   const key = { key: "k", operations: history };
   const counter = operations((index) => operation(index, "add", 2, null, 0, 1), get(2, 2, 3));
@@ -183,7 +182,7 @@ describe("an answer that does not stand up", () => {
     expect(thrown.join("\n")).toMatch(message);
   });
 
-  test("is not made of what a model throws, which is thrown on", () => {
+  test("does not replace a model's own error", () => {
     const throws = (where: "step" | "refuses") =>
       anyModel<number>({
         name: "throws",
@@ -219,7 +218,7 @@ describe("an engine's answer", () => {
     return { answer, used, heard };
   };
 
-  test("comes from the first that applies; each is heard of before it begins", () => {
+  test("comes from the first engine that applies, and each is announced before it starts", () => {
     expect(judged([put(1, 0, 1)])).toMatchObject({ used: "no-search", heard: ["no-search"], answer: { valid: true } });
     expect(judged(twice)).toMatchObject({ used: "configuration-sets", heard: ["no-search", "configuration-sets"] });
     expect(judged(twice, "configuration-sets")).toMatchObject({
@@ -267,7 +266,7 @@ describe("an engine's answer", () => {
     );
   });
 
-  test("of the general search is told in positions of the list given, whatever was left out", () => {
+  test("of the general search uses input positions, even if operations were dropped", () => {
     const failed = (index: number) => operation(index, "put", 9, null, 0, 1, { outcome: "fail" });
     const unanswered = get(null, 0, null);
     expect(judged([failed, put(1, 0, 1), unanswered, get(1, 2, 3)], "wing-gong").answer).toEqual({
@@ -278,7 +277,7 @@ describe("an engine's answer", () => {
       valid: false,
       stuck: 3,
     });
-    // Nothing left out: told as it is.
+    // Nothing was dropped, so the positions are unchanged.
     expect(judged([put(1, 0, 1), get(7, 2, 3)], "wing-gong").answer).toEqual({ valid: false, stuck: 1 });
     expect(judged([put(1, 0, 1), cas(1, 2, 2, 3), get(2, 4, 5)], "wing-gong").answer).toEqual({
       valid: true,

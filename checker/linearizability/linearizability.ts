@@ -1,4 +1,4 @@
-// Linearizability, key by key: validate, drop what says nothing, search, explain, and have the answer re-checked by the verifier.
+// Checks linearizability key by key: validates, searches, explains and verifies.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { Budget, BudgetExhausted, withinBudget, type BudgetLimits, type BudgetWatch } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
@@ -33,20 +33,20 @@ import { show } from "../common/values.js";
 export interface LinearizabilityOptions {
   readonly initial: JsonValue;
   readonly budget?: BudgetLimits | undefined;
-  /** Who may end the search, and hears of its configurations. */
+  /** Aborts the search, or follows its progress. */
   readonly watch?: BudgetWatch | undefined;
   /**
-   * Default, key by key: no search for registers whose written values are distinct and for texts that can be taken apart,
-   * configuration sets for other registers, Wing and Gong's search for everything else. One that cannot judge a key leaves it unknown.
+   * Default: the first of `engineNames` that applies to each key.
+   * A requested engine that cannot judge a key leaves it unknown.
    */
   readonly engine?: EngineName | undefined;
-  /** Attempts that the client made for an operation, where known; only for the class of a violation. */
+  /** How many attempts the client made for an operation. Used only to classify a violation. */
   readonly attemptsOf?: (operation: Operation) => number | null;
   /** When leaders changed, where that is known; only for the class of a violation. */
   readonly leaderChangesNs?: readonly number[];
-  /** From when on reads show the state, for the system had settled, where that is known; only for the class of a violation. */
+  /** When the system had settled. Used only to classify a violation. */
   readonly settledNs?: number | null;
-  /** The commands on a key that its group's log holds, in its order, where known; only for the class of a violation. */
+  /** A key's commands in the decided log, in order. Used only to classify a violation. */
   readonly logOnKey?: ((key: JsonValue) => readonly LoggedCommand[] | null) | undefined;
   /** Time for explaining one key's violation. Default 5,000. */
   readonly explainMs?: number | undefined;
@@ -60,8 +60,9 @@ export interface LinearizabilityResult extends CheckerResult {
 }
 
 /**
- * Judges operations of any number of keys. Never throws for what is in them: malformed input and exhausted budgets are unknown
- * with the reason. Throws CertificateMismatch when an engine's answer does not stand up to the verifier: then Minos is broken.
+ * Judges operations on any number of keys, synchronously.
+ * Malformed input and exhausted budgets give "unknown". Throws CertificateMismatch if the verifier
+ * rejects an engine's answer, which is a bug in Minos.
  */
 export function checkLinearizability(
   operations: readonly Operation[],
@@ -82,7 +83,7 @@ export function checkLinearizability(
   const budget = new Budget(options.budget, undefined, undefined, options.watch);
   const judged = new Map<KeyHistory, LinearizabilityResult>();
   const split = splitByKey(operations, chosen.partition);
-  // Small keys first: a hard one cannot take their time away.
+  // Judge small keys first, so that a hard key cannot use up their time.
   const bySize = [...split].sort((left, right) => left.operations.length - right.operations.length);
   let explained = 0;
   for (const key of bySize) {
@@ -94,7 +95,7 @@ export function checkLinearizability(
   return joinKeys(split.flatMap((key) => judged.get(key) ?? []));
 }
 
-/** What was found out about several keys. */
+/** Combines the results of several keys. */
 export function joinKeys(results: readonly LinearizabilityResult[]): LinearizabilityResult {
   return {
     checker: "linearizability",
@@ -136,7 +137,7 @@ function judgeKey(
   explain: boolean,
   prepared: (Prepared & Pick<OneKey, "indices">) | null = null,
 ): LinearizabilityResult {
-  const { history, model } = inRegisterWords(given, givenModel);
+  const { history, model } = asRegister(given, givenModel);
   let engine: EngineName = options.engine ?? firstEngine(model);
   const startedMs = performance.now();
   const spent = budget.part({});
@@ -180,23 +181,22 @@ export function indicesOf(
   return indices;
 }
 
-/** A key that can be told as a register's is judged as one. */
-function inRegisterWords(
-  history: KeyHistory,
-  model: AnyModel,
-): { readonly history: KeyHistory; readonly model: AnyModel } {
-  const told = model.inRegisterWords?.(history.operations) ?? null;
-  return told === null ? { history, model } : { history: { key: history.key, operations: told }, model: casRegister };
+/** Translates a key into register operations, if possible. */
+function asRegister(history: KeyHistory, model: AnyModel): { readonly history: KeyHistory; readonly model: AnyModel } {
+  const translated = model.asRegister?.(history.operations) ?? null;
+  return translated === null
+    ? { history, model }
+    : { history: { key: history.key, operations: translated }, model: casRegister };
 }
 
-/** A register's words say more of what is wrong, as long as enough is wrong without what they leave unsaid. */
+/** Explains a key as a register, which is more precise, if a lossy translation still fails. */
 function explainLoosely(
   { key, operations: asked }: KeyHistory,
   model: AnyModel,
   options: LinearizabilityOptions,
   timeMs: number,
 ): Violation | null {
-  const operations = model.inRegisterWords?.(asked, true) ?? null;
+  const operations = model.asRegister?.(asked, true) ?? null;
   if (operations === null) return null;
   return withinBudget(() => {
     const { answer } = judgeOperations(operations, casRegister, options.initial, new Budget({ timeMs }));
@@ -204,7 +204,7 @@ function explainLoosely(
   });
 }
 
-/** Why a key could not be judged. Throws what says that the checker is broken. */
+/** Why a key could not be judged. Rethrows unexpected errors. */
 function whyUnknown(error: unknown, { key, operations }: KeyHistory, budget: Budget): UnknownReason {
   if (error instanceof EngineDoesNotApply)
     return { code: "not-applicable", sentence: `key ${show(key)}: ${error.message}` };
@@ -218,7 +218,7 @@ function whyUnknown(error: unknown, { key, operations }: KeyHistory, budget: Bud
   return { code: "budget", sentence };
 }
 
-/** The verifier made ready for any number of keys. Throws CertificateMismatch. */
+/** Prepares the verifier for any number of keys. The result throws CertificateMismatch. */
 export function linearizationCheck(
   model: AnyModel,
   initial: JsonValue,
@@ -248,7 +248,7 @@ function specificationOf<State>(model: Model<State>, initial: JsonValue) {
   };
 }
 
-/** `asked`: the operations as clients asked them. */
+/** Explains a violation and verifies its core. `asked` holds the original operations. */
 function explainKey(
   { key, operations }: KeyHistory,
   asked: readonly Operation[],

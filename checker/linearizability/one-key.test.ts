@@ -1,4 +1,4 @@
-// What is read in a single pass, and what is left to the long way: everything that is not one key of a register in order.
+// The fast path takes one sorted key of a register, and leaves everything else to the general path.
 import { describe, expect, test } from "vitest";
 import type { Operation } from "../../history/index.js";
 import { anyModel } from "../common/model.js";
@@ -9,7 +9,7 @@ import { get, operation, operations, put } from "../testing/builders.js";
 
 const register = resolveModel("cas-register");
 
-/** Rows of the columns by position and the indices, copied; null where it is not to be had so. */
+/** Copies the columns' positions and the indices. Null if the fast path does not apply. */
 function read(history: readonly Operation[], model = register) {
   return withScratch(0, (scratch) => {
     const one = readOneKey(history, model, null, scratch);
@@ -50,12 +50,12 @@ describe("one key in order", () => {
   });
 });
 
-describe("left to the long way are", () => {
+describe("the general path takes", () => {
   const good = operations(put(1, 0, 1), get(1, 2, 3), get(1, 4, 5));
   const changed = (at: number, change: Partial<Operation>) =>
     good.map((one, place) => (place === at ? { ...one, ...change } : one));
 
-  test("no operations, models that are no registers, and parts other than keys", () => {
+  test("no operations, models that are not registers, and parts other than keys", () => {
     expect(read(good)).not.toBeNull();
     expect(read([])).toBeNull();
     expect(read(good, resolveModel("counter"))).toBeNull();
@@ -80,7 +80,7 @@ describe("left to the long way are", () => {
     ["a call before the one before", changed(1, { callNs: -1 })],
     ["an index twice", changed(1, { index: 0 })],
     ["an index that falls", changed(2, { index: 0 })],
-    ["a time that is no number", changed(1, { callNs: Number.NaN })],
+    ["a time that is not a number", changed(1, { callNs: Number.NaN })],
     ["a return before the call", changed(1, { returnNs: 1 })],
     ["a busy process", good.map((one) => ({ ...one, process: 1, returnNs: (one.returnNs ?? 0) + 2 }))],
     ["a shape that the model refuses", changed(1, { function: "increment" })],

@@ -1,5 +1,6 @@
-// A register's history that is long is nearly always of one key and in order already. Such a one is validated and brought to
-// columns in a single pass: reading every operation from memory once more takes longer than anything that is done with it.
+// A fast path for long register histories, which nearly always have one key and are sorted. It
+// validates them and builds columns in one pass, because reading an operation from memory costs
+// more than processing it.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { Clients } from "../common/keys.js";
 import type { AnyModel, Model } from "../common/model.js";
@@ -14,8 +15,8 @@ export interface OneKey {
 }
 
 /**
- * Null for whatever is not to be had so, malformed histories included: then `validateOperations` has the last word. The columns and
- * indices lie in the scratch memory.
+ * Builds the columns and indices of a one-key history in scratch memory.
+ * Returns null for any other or malformed history, which `validateOperations` then checks.
  */
 export function readOneKey(
   operations: readonly Operation[],

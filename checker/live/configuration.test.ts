@@ -1,4 +1,4 @@
-// Which configuration of the live sweep makes which superfluous: one case for each thing that may differ between two.
+// Dominance between configurations of the live sweep, with one case for each field.
 import { describe, expect, test } from "vitest";
 import { addUsed, countUsed, Frontier, type Configuration } from "./configuration.js";
 
@@ -10,7 +10,7 @@ function configuration(changes: Partial<Configuration<string>> = {}): Configurat
 const reads = [1, 1];
 const standIns = new Map([[3, 1]]);
 
-/** Members left of the two, told one after the other: "first", "both" or "second". */
+/** Which of two configurations remain after adding both: "first", "both" or "second". */
 function left(first: Partial<Configuration<string>>, second: Partial<Configuration<string>>): string {
   const frontier = new Frontier<string>(reads, standIns);
   const [one, other] = [configuration(first), configuration(second)];
@@ -24,7 +24,7 @@ function left(first: Partial<Configuration<string>>, second: Partial<Configurati
   return isAdded ? "second" : "first";
 }
 
-describe("of two configurations there remain", () => {
+describe("the frontier keeps", () => {
   test.each<readonly [string, Partial<Configuration<string>>, Partial<Configuration<string>>, string, string]>([
     ["equal ones", {}, {}, "first", "first"],
     ["one with a read taken", { done: [1] }, {}, "first", "second"],
@@ -68,7 +68,7 @@ describe("of two configurations there remain", () => {
     expect(left(other, one)).toBe(back);
   });
 
-  test("of several worse ones none", () => {
+  test("none of several dominated configurations", () => {
     const frontier = new Frontier<string>(reads, standIns);
     const worse = [4, 5, 6].map((kind) => configuration({ used: [kind, 1] }));
     for (const one of worse) frontier.add(one);

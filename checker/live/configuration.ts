@@ -1,7 +1,8 @@
-// Configurations of the live sweep, and sets of them in which no member is made superfluous by another.
+// Configurations of the live sweep, and sets of them in which no member dominates another.
 //
-// A configuration stands for many: an open blind write that was called before some other blind write took effect may have been
-// hidden just before that one, or may still be to come. Nobody has to decide which until it is looked at: it is `free`.
+// One configuration represents many. An open blind write may be hidden just before another blind
+// write that took effect after its call, or it may still come. It stays `free` until an operation
+// observes it.
 import type { ValueKey } from "./operation.js";
 
 export const bitsPerWord = 32;
@@ -10,12 +11,12 @@ export interface Configuration<State> {
   readonly state: State;
   /** Equal for equal states. */
   readonly identity: ValueKey;
-  /** Bit sets over the slots of open operations: linearized; and hidden or still to come, as is needed. */
+  /** Bit sets over the slots of open operations: linearized, and hidden or still to come. */
   readonly done: number[];
   readonly free: number[];
   /** Operations of unknown outcome used up: kind, count, kind, count, …, kinds ascending. */
   used: readonly number[];
-  /** The last step was of unknown outcome and nobody has looked at what it left: the next one must. */
+  /** The last step was an unknown operation, so the next step must observe its value. */
   readonly owing: boolean;
   superseded: boolean;
 }
@@ -34,7 +35,7 @@ export class Frontier<State> {
     return this.#size;
   }
 
-  /** False when a member is at least as good. Members that the newcomer makes superfluous leave. */
+  /** Adds a configuration and removes those it dominates. False if a member dominates it. */
   add(newcomer: Configuration<State>): boolean {
     const bucket = this.#buckets.get(newcomer.identity);
     if (bucket === undefined) {
@@ -70,7 +71,7 @@ export class Frontier<State> {
       const worseDone = worse.done[word] ?? 0;
       if ((worseDone & ~betterDone & reads) !== 0) return false;
       if ((betterDone & ~worseDone & ~reads) !== 0) return false;
-      // What is certainly still to come in the better one must be so in the other.
+      // A write that is certainly pending in `better` must be pending in `worse` too.
       const pendingBetter = ~(betterDone | (free[word] ?? 0));
       if ((pendingBetter & (worseDone | (worse.free[word] ?? 0)) & ~reads) !== 0) return false;
     }
@@ -78,12 +79,13 @@ export class Frontier<State> {
   }
 }
 
-/** The plain write of unknown outcome that can stand for a cas of unknown outcome: both leave the same value. By their kinds. */
+/** Maps a kind of unknown cas to the kind of unknown plain write that leaves the same value. */
 export type StandIns = ReadonlyMap<number, number>;
 
 /**
- * Is as much left to `less` as to `more`? It may have used up more cas where it has used up fewer plain writes of the same value:
- * wherever the cas that it lacks could take effect, such a write can.
+ * Whether `less` has as many unknown operations left as `more`.
+ * A saved plain write makes up for a spent cas to the same value, because it works wherever the cas
+ * does.
  */
 function usesNoMore(less: readonly number[], more: readonly number[], standIns: StandIns): boolean {
   let spare: Map<number, number> | null = null;
@@ -108,7 +110,7 @@ export function countUsed(used: readonly number[], kind: number): number {
   return 0;
 }
 
-/** With some more, or fewer, of a kind used up. */
+/** Copies `used` and changes the count of one kind. */
 export function addUsed(used: readonly number[], kind: number, change: number): readonly number[] {
   const sum: number[] = [];
   let entered = false;

@@ -1,6 +1,5 @@
-// What the live checker says at the end of random histories, correct and spoiled, told in any order that clients allow: held against
-// brute force where they are small and against the batch check where they are not. One look each, so there can be many. The seed of
-// a failure is in its message.
+// Checks the final live verdict of many random histories, fed in any legal order. Small ones are
+// compared with brute force, larger ones with the batch check. A failure prints its seed.
 import { describe, expect, test } from "vitest";
 import { createRandom, type JsonValue, type Operation, type Random } from "../../history/index.js";
 import { decide } from "../decide.js";

@@ -1,4 +1,4 @@
-// What judges one key while its events come in.
+// The interface of engines that judge one key while its events arrive.
 import type { LiveOperation } from "./operation.js";
 
 /** Why an engine gave up a key. */
@@ -8,8 +8,9 @@ export interface GivenUp {
 }
 
 /**
- * Told of calls and returns in order of time, at equal times all calls first, each call only once the operation's outcome is
- * known. Operations that certainly did not happen are left out; one of unknown outcome is called and never returns.
+ * Receives calls and returns in time order, with calls first on ties.
+ * A call arrives only when its outcome is known. Failed operations are omitted, and unknown
+ * operations never return.
  */
 export interface LiveEngine {
   call(operation: LiveOperation): void;

@@ -1,6 +1,6 @@
-// The live verdict against brute force and against the batch check, on every prefix of random histories, correct and spoiled: told
-// that nothing more comes, it says the same; and while it is told, it never says false where they say true. A failure's message has
-// the seed: the history is made again with createRandom(seed).
+// Compares the live verdict with brute force and the batch check on every prefix of random
+// histories. They agree at the end, and the live checker raises no false alarm before. A failure
+// prints its seed for createRandom.
 import { describe, expect, test } from "vitest";
 import { createRandom, operationsOf, type HistoryEvent, type JsonValue } from "../../history/index.js";
 import { decide } from "../decide.js";

@@ -1,12 +1,13 @@
-// The live verdict: told of events one at a time while a run goes, it says at any moment whether what was told so far can still be
-// explained. It is sure: a violation here is one for the batch check of the same events too, and the other way round, once the
-// outcomes it has to wait for are known (see CHECKER.md's section on the live form).
+// The live checker takes one event at a time, and reports whether the history so far is
+// linearizable. Once the pending outcomes are known, it agrees with the batch checker.
 //
-// What it judges is always a prefix of the history, in which operations without an answer yet may or may not have happened. A
-// prefix without a linearization cannot be completed to a history with one.
+// It judges a prefix of the history, in which unanswered operations may or may not have happened.
+// If a prefix has no linearization, no longer history has one.
 //
-// Memory: events that wait for the oldest operation of their key whose outcome is not known; operations under way; values that can
-// still be read; and operations of unknown outcome, which may take effect at any later time and are never forgotten.
+// It keeps these in memory:
+// - events that wait for the oldest open operation on their key;
+// - open operations, and values that can still be read;
+// - unknown operations, which may take effect at any later time.
 import type { CompleteEvent, HistoryEvent, InvokeEvent, JsonValue, Operation } from "../../history/index.js";
 import { heapInUse, heapLimitFor } from "../common/budget.js";
 import { secondsOf } from "../explain/moments.js";
@@ -35,16 +36,16 @@ export interface IncrementalOptions {
   readonly budget?: IncrementalBudget | undefined;
 }
 
-/** What the events told so far prove. */
+/** A violation that the events so far prove. */
 export interface LiveViolation {
   readonly key: JsonValue;
-  /** When this one returned, no order of the operations could explain all answers any more. */
+  /** The operation whose return left no possible order. */
   readonly operation: Operation;
   readonly sentence: string;
 }
 
 export type LiveVerdict =
-  /** Everything told so far can be explained, as far as outcomes are known. */
+  /** All events so far are consistent, as far as their outcomes are known. */
   | { readonly valid: true }
   | { readonly valid: false; readonly violation: LiveViolation }
   | { readonly valid: "unknown"; readonly unknown: readonly UnknownReason[] };
@@ -52,7 +53,7 @@ export type LiveVerdict =
 export interface LiveProgress {
   readonly events: number;
   readonly keys: number;
-  /** Calls and returns that were acted on, and those that wait for an outcome. */
+  /** The calls and returns that were processed, and those that wait for an outcome. */
   readonly swept: number;
   readonly waiting: number;
 }
@@ -62,11 +63,11 @@ export interface IncrementalChecker {
   feed(event: HistoryEvent): void;
   readonly verdict: LiveVerdict;
   readonly progress: LiveProgress;
-  /** No more events come: operations without an answer have an unknown outcome. The last verdict. */
+  /** Ends the history and returns the final verdict. Unanswered operations become unknown. */
   end(): LiveVerdict;
 }
 
-/** A live checker of a built-in model by name, or of your own. Throws for an unknown name. */
+/** Creates a live checker for a built-in model or your own. Throws for an unknown name. */
 export function createIncrementalChecker(model: string | AnyModel, options: IncrementalOptions): IncrementalChecker {
   return new Incremental(resolveModel(model), options);
 }
@@ -86,7 +87,7 @@ class Incremental implements IncrementalChecker {
   readonly #open = new Map<number, { readonly operation: LiveOperation; readonly key: LiveKey }>();
   /** Processes that ended with an unknown outcome. */
   readonly #silenced = new Set<number>();
-  /** Operations that returned at the time of the last event: acted on once a later one was told. */
+  /** Operations that returned at the current time. They are processed when time advances. */
   #returned: { readonly operation: LiveOperation; readonly key: LiveKey }[] = [];
   #lastNs = Number.MIN_SAFE_INTEGER;
   #position = 0;
@@ -109,11 +110,11 @@ class Incremental implements IncrementalChecker {
   }
 
   feed(event: HistoryEvent): void {
-    if (this.#ended) throw new Error("the live checker was told that no more events come");
+    if (this.#ended) throw new Error("the live checker has already ended");
     const position = this.#position++;
     if (event.type === "header" || this.#isFinal) return;
     if (!Number.isSafeInteger(event.time) || event.time < this.#lastNs) {
-      this.#refuse(position, `time ${String(event.time)} runs backwards or is no safe integer of nanoseconds`);
+      this.#refuse(position, `time ${String(event.time)} runs backwards or is not a safe integer of nanoseconds`);
       return;
     }
     if (event.time > this.#lastNs) {
@@ -158,7 +159,7 @@ class Incremental implements IncrementalChecker {
 
   #call(event: InvokeEvent, position: number): void {
     const { process } = event;
-    if (!Number.isSafeInteger(process)) return this.#refuse(position, `process ${String(process)} is no integer`);
+    if (!Number.isSafeInteger(process)) return this.#refuse(position, `process ${String(process)} is not an integer`);
     if (this.#open.has(process)) return this.#refuse(position, `process ${process} calls while it is busy`);
     if (this.#silenced.has(process))
       return this.#refuse(position, `process ${process} calls after its operation of unknown outcome`);
@@ -198,8 +199,8 @@ class Incremental implements IncrementalChecker {
 
   #newKey(part: JsonValue): LiveKey {
     const { register, name } = this.#model;
-    // The store with delete is a register too: see `tellRegister`.
-    if (register || (name === "kv" && this.#model.inRegisterWords !== undefined))
+    // The store with delete is a register too: see `translateToRegister`.
+    if (register || (name === "kv" && this.#model.asRegister !== undefined))
       return new RegisterKey(part, this.#initial, this.#limits);
     return this.#model.open((opened) => {
       const sweep = new Sweep(modelRules(opened), opened.initial(this.#initial), this.#limits);
@@ -217,7 +218,7 @@ class Incremental implements IncrementalChecker {
     for (const { key } of returned) this.#advance(key);
   }
 
-  /** Its outcome is known. False when its shape is wrong. */
+  /** Marks an operation's outcome as known. Returns false if its shape is wrong. */
   #settle(operation: LiveOperation): boolean {
     operation.settled = true;
     const problem = operation.outcome === "fail" ? null : this.#refuses(operation);
@@ -242,7 +243,7 @@ class Incremental implements IncrementalChecker {
 
   #reasonOf(key: LiveKey, budget: string, sentence: string): UnknownReason {
     const share = Math.floor((100 * key.swept) / Math.max(1, key.swept + key.waiting));
-    const reached = `after ${key.swept} events, ${share} % of those told`;
+    const reached = `after ${key.swept} events, ${share} % of those received`;
     return { code: "budget", sentence: `key ${show(key.key)}: the ${budget} budget ran out (${sentence}) ${reached}` };
   }
 
@@ -257,7 +258,7 @@ class Incremental implements IncrementalChecker {
       throw new EngineGaveUp({ budget: "memory", sentence: `more than ${this.#memoryMb} MiB` });
   }
 
-  /** The events that wait and the unknown operations of all keys together may be too much: then the one that holds most goes. */
+  /** Gives up the largest key if all keys together use too much memory. */
   #lookAtMemory(): void {
     if (heapInUse() <= this.#heapLimit) return;
     let largest: LiveKey | null = null;

@@ -1,7 +1,7 @@
-// One key of a live history: its events wait in order until the outcome of the operation at the head is known, and go to the engine.
+// One key of a live history. Its events wait in a queue until the first one's outcome is known.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { EngineGaveUp, type GivenUp, type LiveEngine } from "./engine.js";
-import { tellRegister, valueKey, writtenBy, type LiveOperation, type ValueKey } from "./operation.js";
+import { translateToRegister, valueKey, writtenBy, type LiveOperation, type ValueKey } from "./operation.js";
 import { registerRules } from "./rules.js";
 import { seedsOf } from "./seeds.js";
 import { Sweep, type SweepLimits } from "./sweep.js";
@@ -19,11 +19,11 @@ const valid: KeyStatus = { kind: "valid" };
 
 export abstract class LiveKey {
   #status: KeyStatus = valid;
-  /** Each operation stands here twice, for its call and for its return. */
+  /** Holds each operation twice, for its call and for its return. */
   #queue: LiveOperation[] = [];
   #head = 0;
   #swept = 0;
-  /** Those that waited when it was given up. */
+  /** The events that were waiting when the key was given up. */
   #leftWaiting = 0;
 
   constructor(readonly key: JsonValue) {}
@@ -32,7 +32,7 @@ export abstract class LiveKey {
     return this.#status;
   }
 
-  /** Events told of, and those that wait for the outcome of the oldest operation. */
+  /** The number of events that wait for the outcome of the oldest operation. */
   get waiting(): number {
     return this.#leftWaiting + this.#queue.length - this.#head;
   }
@@ -41,24 +41,23 @@ export abstract class LiveKey {
     return this.#swept;
   }
 
-  /** How much memory it takes, about: events that wait and operations that are never forgotten. */
+  /** Estimates memory use as waiting events plus retained operations. */
   get held(): number {
-    return this.waiting + this.unforgotten;
+    return this.waiting + this.retained;
   }
 
-  /** An operation was called. */
   called(operation: LiveOperation): void {
     if (this.#status !== valid) return;
     this.announce(operation);
     this.#queue.push(operation);
   }
 
-  /** It returned, and everything up to then was told. To be followed by `advance`. */
+  /** Queues a return, once all events up to its time have arrived. Call `advance` next. */
   returned(operation: LiveOperation): void {
     if (this.#status === valid) this.#queue.push(operation);
   }
 
-  /** Acts on everything that need not wait. */
+  /** Processes all events that need not wait. */
   advance(): void {
     while (this.#status === valid && this.#head < this.#queue.length) {
       const operation = this.#queue[this.#head];
@@ -82,7 +81,7 @@ export abstract class LiveKey {
   #act(operation: LiveOperation): void {
     if (!operation.swept) {
       operation.swept = true;
-      if (operation.outcome === "fail") this.denounce(operation);
+      if (operation.outcome === "fail") this.retract(operation);
       else this.sweepCall(operation);
     } else if (!this.sweepReturn(operation)) this.#end({ kind: "violation", operation });
   }
@@ -105,37 +104,37 @@ export abstract class LiveKey {
     }
   }
 
-  protected abstract get unforgotten(): number;
+  protected abstract get retained(): number;
   protected abstract announce(operation: LiveOperation): void;
-  /** It certainly did not happen. */
-  protected abstract denounce(operation: LiveOperation): void;
+  /** Undoes `announce`. */
+  protected abstract retract(operation: LiveOperation): void;
   protected abstract sweepCall(operation: LiveOperation): void;
   protected abstract sweepReturn(operation: LiveOperation): boolean;
-  /** Nothing more will be asked. */
+  /** Frees the engine's memory. */
   protected abstract forget(): void;
 }
 
 /** A key of any model. */
 export class ModelKey extends LiveKey {
   #engine: LiveEngine | null;
-  readonly #says: (operation: Operation) => boolean;
+  readonly #mayWrite: (operation: Operation) => boolean;
 
-  /** `says`: whether an operation of unknown outcome can have changed anything. */
-  constructor(key: JsonValue, engine: LiveEngine, says: (operation: Operation) => boolean) {
+  /** `mayWrite`: whether an operation of unknown outcome can have changed anything. */
+  constructor(key: JsonValue, engine: LiveEngine, mayWrite: (operation: Operation) => boolean) {
     super(key);
     this.#engine = engine;
-    this.#says = says;
+    this.#mayWrite = mayWrite;
   }
 
-  protected get unforgotten(): number {
+  protected get retained(): number {
     return this.#engine?.held ?? 0;
   }
 
   protected announce(): void {}
-  protected denounce(): void {}
+  protected retract(): void {}
 
   protected sweepCall(operation: LiveOperation): void {
-    if (operation.outcome === "ok" || this.#says(operation)) this.#engine?.call(operation);
+    if (operation.outcome === "ok" || this.#mayWrite(operation)) this.#engine?.call(operation);
   }
 
   protected sweepReturn(operation: LiveOperation): boolean {
@@ -147,7 +146,7 @@ export class ModelKey extends LiveKey {
   }
 }
 
-/** A key that is a register: judged without a search until its values cannot be told apart. */
+/** A register key. It needs no search while each value has an unambiguous writer. */
 export class RegisterKey extends LiveKey {
   readonly #limits: SweepLimits;
   readonly #pending = new Map<ValueKey, number>();
@@ -160,7 +159,7 @@ export class RegisterKey extends LiveKey {
     this.#zones = new Zones(valueKey(initial), this.#pending);
   }
 
-  protected get unforgotten(): number {
+  protected get retained(): number {
     return (this.#zones ?? this.#sweep)?.held ?? 0;
   }
 
@@ -170,7 +169,7 @@ export class RegisterKey extends LiveKey {
     if (value !== undefined) this.#pending.set(value, (this.#pending.get(value) ?? 0) + 1);
   }
 
-  protected denounce(operation: LiveOperation): void {
+  protected retract(operation: LiveOperation): void {
     if (this.#zones === null) return;
     const value = writtenBy(operation);
     if (value === undefined) return;
@@ -180,8 +179,8 @@ export class RegisterKey extends LiveKey {
   }
 
   protected sweepCall(operation: LiveOperation): void {
-    this.denounce(operation);
-    tellRegister(operation);
+    this.retract(operation);
+    translateToRegister(operation);
     if (operation.word === "nothing" || operation.word === "contradiction") return;
     if (this.#zones !== null && !this.#zones.admits(operation)) this.#changeOver(this.#zones);
     (this.#zones ?? this.#sweep)?.call(operation);

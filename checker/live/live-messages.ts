@@ -1,4 +1,4 @@
-// What the live checker's worker and its owner say to each other.
+// The messages between the live checker's worker and its owner.
 import type { HistoryEvent, JsonValue } from "../../history/index.js";
 import type { IncrementalBudget, LiveVerdict } from "./incremental.js";
 

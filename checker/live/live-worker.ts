@@ -1,4 +1,4 @@
-// The worker thread's side of `watchInWorker`: feeds the live checker and reports when its verdict changes.
+// The worker of `watchInWorker`. It feeds the live checker and reports changes of its verdict.
 import { parentPort, workerData } from "node:worker_threads";
 import { createIncrementalChecker, type IncrementalChecker } from "./incremental.js";
 import type { FromLiveWorker, LiveWorkerData, ToLiveWorker } from "./live-messages.js";
@@ -7,13 +7,13 @@ const port = parentPort;
 if (port === null) throw new Error("this file runs in a worker thread only");
 const { model, initial, budget } = workerData as LiveWorkerData;
 const checker: IncrementalChecker = createIncrementalChecker(model, { initial, budget });
-let told: true | false | "unknown" = true;
+let reported: true | false | "unknown" = true;
 let taken = 0;
 
 function report(timeNs: number): void {
   const { verdict } = checker;
-  if (verdict.valid === told) return;
-  told = verdict.valid;
+  if (verdict.valid === reported) return;
+  reported = verdict.valid;
   port?.postMessage({ kind: "verdict", verdict, decidedByNs: timeNs } satisfies FromLiveWorker);
 }
 

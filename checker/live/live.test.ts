@@ -1,5 +1,5 @@
-// What the live checker tells besides its verdict: sentences, how far it is, what it holds, and what it gives up when a budget runs
-// out. And the work of its sweep, told by the least budget that is enough: rules that only save work change no verdict.
+// The live checker's messages, progress, memory and budgets. Optimisations change no verdict, so
+// the sweep's work is measured as the least sufficient budget.
 import { describe, expect, test } from "vitest";
 import { createRandom, operationsOf, type HistoryEvent, type JsonValue, type Operation } from "../../history/index.js";
 import { createIncrementalChecker, type IncrementalBudget, type IncrementalChecker } from "./incremental.js";
@@ -29,9 +29,9 @@ function checker(budget: IncrementalBudget = {}, model = "cas-register"): Increm
   return createIncrementalChecker(model, { initial: 0, budget });
 }
 
-function feedAll(told: IncrementalChecker, events: readonly HistoryEvent[]): IncrementalChecker {
-  for (const event of events) told.feed(event);
-  return told;
+function feedAll(reported: IncrementalChecker, events: readonly HistoryEvent[]): IncrementalChecker {
+  for (const event of events) reported.feed(event);
+  return reported;
 }
 
 test("a violation names its key and operation, in a sentence too, and stays", () => {
@@ -53,10 +53,10 @@ test("a violation names its key and operation, in a sentence too, and stays", ()
   live.feed(answer(9, "get", 7, 1));
   expect(live.end()).toEqual(verdict);
   expect(live.end()).toEqual(verdict);
-  expect(() => live.feed(call(1, "get", null, 9))).toThrow("no more events come");
+  expect(() => live.feed(call(1, "get", null, 9))).toThrow("has already ended");
 });
 
-test("a violation by an operation with an input tells it", () => {
+test("a violation shows its operation's input", () => {
   const live = feedAll(checker(), [
     call(1, "cas", { expected: 5, new: 6 }, 1),
     answer(1, "cas", { status: "ok" }, 2),
@@ -82,8 +82,8 @@ test("progress counts events, keys, what was acted on and what waits for an outc
   ];
   for (const event of events) {
     live.feed(event);
-    const { events: told, keys, swept, waiting } = live.progress;
-    shown.push([told, keys, swept, waiting]);
+    const { events: reported, keys, swept, waiting } = live.progress;
+    shown.push([reported, keys, swept, waiting]);
   }
   expect(shown).toEqual([
     [1, 0, 0, 0],
@@ -112,7 +112,7 @@ describe("a budget that runs out", () => {
     call(300, "get", null, 5, key),
   ];
 
-  test("of configurations gives up its key with a sentence, and the other keys are judged on", () => {
+  test("of configurations gives up only its own key, with a reason", () => {
     const live = feedAll(checker({ configurations: 5 }), crowd("k", 4));
     expect(live.verdict).toEqual({
       valid: "unknown",
@@ -120,7 +120,7 @@ describe("a budget that runs out", () => {
         {
           code: "budget",
           sentence:
-            'key "k": the configurations budget ran out (more than 5 configurations at one return) after 9 events, 56 % of those told',
+            'key "k": the configurations budget ran out (more than 5 configurations at one return) after 9 events, 56 % of those received',
         },
       ],
     });
@@ -156,7 +156,7 @@ describe("a budget that runs out", () => {
     });
   });
 
-  test("of memory gives up the key that holds most, once in so many events", () => {
+  test("of memory periodically gives up the largest key", () => {
     const live = checker({ memoryMb: -1e9 });
     const header = { type: "header", version: 1 } as unknown as HistoryEvent;
     const events: HistoryEvent[] = [header, call(1, "put", 1, 0, "waiting")];
@@ -171,7 +171,7 @@ describe("a budget that runs out", () => {
     const { valid, unknown } = live.verdict as { valid: unknown; unknown: readonly { sentence: string }[] };
     expect(valid).toBe("unknown");
     expect(unknown.map(({ sentence }) => sentence)).toEqual([
-      'key "waiting": the memory budget ran out (more than -1000000000 MiB) after 0 events, 0 % of those told',
+      'key "waiting": the memory budget ran out (more than -1000000000 MiB) after 0 events, 0 % of those received',
     ]);
   });
 });

@@ -1,9 +1,9 @@
-// What every answer of a register says in plain words, those that contradict themselves too; and values as keys of maps.
+// The translation of every answer into a register operation, and values as map keys.
 import { expect, test } from "vitest";
 import type { InvokeEvent, JsonValue, Outcome } from "../../history/index.js";
-import { LiveOperation, tellRegister, valueKey, writtenBy } from "./operation.js";
+import { LiveOperation, translateToRegister, valueKey, writtenBy } from "./operation.js";
 
-function told(name: string, input: JsonValue, output: JsonValue, outcome: Outcome = "ok"): LiveOperation {
+function reported(name: string, input: JsonValue, output: JsonValue, outcome: Outcome = "ok"): LiveOperation {
   const event: InvokeEvent = {
     type: "invoke",
     time: 5,
@@ -17,7 +17,7 @@ function told(name: string, input: JsonValue, output: JsonValue, outcome: Outcom
   const operation = new LiveOperation(3, event, 7);
   operation.outcome = outcome;
   operation.output = output;
-  tellRegister(operation);
+  translateToRegister(operation);
   return operation;
 }
 
@@ -58,7 +58,7 @@ test.each<readonly [string, JsonValue, JsonValue, Outcome, string, JsonValue, Js
   ["cas", swap, { status: "mismatch", observed: null }, "ok", "read", null, null],
   ["cas", swap, { status: "mismatch", observed: 1 }, "ok", "contradiction", null, null],
 ])("%s %j answered %j (%s) says: %s %j, expected %j", (name, input, output, outcome, word, value, expected) => {
-  const operation = told(name, input, output, outcome);
+  const operation = reported(name, input, output, outcome);
   expect([operation.word, operation.value, operation.expected]).toEqual([word, value, expected]);
 });
 
@@ -70,7 +70,7 @@ test.each<readonly [string, JsonValue, JsonValue | undefined]>([
   ["cas", { expected: 2, new: null }, null],
   ["delete", null, null],
 ])("%s %j would write %j", (name, input, value) => {
-  expect(writtenBy(told(name, input, null, "info"))).toBe(value);
+  expect(writtenBy(reported(name, input, null, "info"))).toBe(value);
 });
 
 test("values have equal keys where they are equal, and only there", () => {
@@ -95,7 +95,7 @@ test("values have equal keys where they are equal, and only there", () => {
 });
 
 test("a copy is plain and has all that the history says, nothing else", () => {
-  expect(told("put", 4, null).copy()).toEqual({
+  expect(reported("put", 4, null).copy()).toEqual({
     index: 3,
     process: 1,
     function: "put",

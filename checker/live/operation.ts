@@ -1,19 +1,24 @@
-// One operation while the history is still being told, and what it asks of a register in plain words.
+// An operation of a live history, and its translation into a register operation.
 import type { InvokeEvent, JsonValue, Operation, Outcome } from "../../history/index.js";
 import { canonical, fieldOf } from "../common/values.js";
 import type { Generation } from "./zones.js";
 
-/** A value as a key of maps: equal for equal JSON values, cheap for plain ones. Forgotten with the last map that holds it. */
+/** A map key that is equal for equal JSON values. It needs no table that would outlive the map. */
 export type ValueKey = string | number | boolean | null;
 
 /**
- * What an operation says of a register. `read`: the value is `value`. `not`: the value is not `expected`, at some moment. `write`:
- * makes it `value`. `cas`: where it is `expected`, makes it `value`. `replace`: where it is not `expected`, makes it `value`.
- * `nothing`: says nothing. `contradiction`: contradicts itself.
+ * What an operation means for a register.
+ * - `read`: the value is `value`.
+ * - `not`: at some moment the value is not `expected`.
+ * - `write`: sets `value`.
+ * - `cas`: changes `expected` to `value`.
+ * - `replace`: changes anything but `expected` to `value`.
+ * - `nothing`: adds no constraint.
+ * - `contradiction`: contradicts itself.
  */
 export type RegisterWord = "read" | "not" | "write" | "cas" | "replace" | "nothing" | "contradiction";
 
-/** Its fields are written once, by the constructor: hundreds of thousands of these are made in a second. */
+/** `declare` avoids initialising fields twice. Hundreds of thousands are created per second. */
 export class LiveOperation implements Operation {
   declare readonly index: number;
   declare readonly process: number;
@@ -28,15 +33,15 @@ export class LiveOperation implements Operation {
   declare readonly node: string | null;
   declare readonly callEvent: number;
   declare returnEvent: number | null;
-  /** Its outcome is known, and everything that happened before its end was told. */
+  /** Its outcome is known, and all events before its end have arrived. */
   declare settled: boolean;
-  /** Its call was acted on. */
+  /** Its call was processed. */
   declare swept: boolean;
   /** Registers only, once it is settled. */
   declare word: RegisterWord;
   declare expected: ValueKey;
   declare value: ValueKey;
-  /** In zones only: what it observes and what it writes, and its place in their list of open operations. */
+  /** For zones: what it observes and writes, and its index in the list of open operations. */
   declare observed: Generation | null;
   declare written: Generation | null;
   declare openAt: number;
@@ -69,12 +74,12 @@ export class LiveOperation implements Operation {
   copy(): Operation {
     const { index, process, function: name, key, input, output, outcome, error } = this;
     const { callNs, returnNs, node, callEvent, returnEvent } = this;
-    const told = { index, process, function: name, key, input, output, outcome, error };
-    return { ...told, callNs, returnNs, node, callEvent, returnEvent };
+    const reported = { index, process, function: name, key, input, output, outcome, error };
+    return { ...reported, callNs, returnNs, node, callEvent, returnEvent };
   }
 }
 
-/** Texts that begin so stand for values that are no plain ones. */
+/** The prefix of keys for lists and objects. */
 const mark = "\u0001";
 
 export function valueKey(value: JsonValue): ValueKey {
@@ -83,77 +88,77 @@ export function valueKey(value: JsonValue): ValueKey {
   return mark + canonical(value);
 }
 
-/** The value that an operation would write, or undefined when it writes none: known from its call on. */
+/** The value that an operation would write, if any. It is known from the call alone. */
 export function writtenBy({ function: name, input }: Operation): ValueKey | undefined {
   if (name === "put") return valueKey(input);
   if (name === "cas") return valueKey(fieldOf(input, "new") ?? null);
   return name === "delete" ? null : undefined;
 }
 
-/** Puts a settled operation of get, put, cas and delete into a register's words. Its shape must have been checked. */
-export function tellRegister(operation: LiveOperation): void {
+/** Translates a settled, validated get, put, cas or delete into a register operation. */
+export function translateToRegister(operation: LiveOperation): void {
   const known = operation.outcome === "ok";
   switch (operation.function) {
     case "get":
-      if (known) tell(operation, "read", valueKey(operation.output));
+      if (known) assign(operation, "read", valueKey(operation.output));
       return;
     case "put":
-      return tellPut(operation, valueKey(operation.input), known);
+      return translatePut(operation, valueKey(operation.input), known);
     case "delete":
-      return tellDelete(operation, known);
+      return translateDelete(operation, known);
     default:
-      tellCas(operation, known);
+      translateCas(operation, known);
   }
 }
 
-function tell(operation: LiveOperation, word: RegisterWord, value: ValueKey, expected: ValueKey = null): void {
+function assign(operation: LiveOperation, word: RegisterWord, value: ValueKey, expected: ValueKey = null): void {
   operation.word = word;
   operation.value = value;
   operation.expected = expected;
 }
 
-function tellPut(operation: LiveOperation, value: ValueKey, known: boolean): void {
+function translatePut(operation: LiveOperation, value: ValueKey, known: boolean): void {
   const previous = known ? fieldOf(operation.output, "previous") : undefined;
-  if (previous === undefined) return tell(operation, "write", value);
-  tellSwap(operation, valueKey(previous), value);
+  if (previous === undefined) return assign(operation, "write", value);
+  translateSwap(operation, valueKey(previous), value);
 }
 
-function tellDelete(operation: LiveOperation, known: boolean): void {
+function translateDelete(operation: LiveOperation, known: boolean): void {
   const status = known ? fieldOf(operation.output, "status") : undefined;
-  if (status === undefined) return tellPut(operation, null, known);
-  const told = fieldOf(operation.output, "previous");
-  const previous = told === undefined ? undefined : valueKey(told);
+  if (status === undefined) return translatePut(operation, null, known);
+  const reported = fieldOf(operation.output, "previous");
+  const previous = reported === undefined ? undefined : valueKey(reported);
   if (status === "not-found") {
     if (previous !== undefined && previous !== null) operation.word = "contradiction";
-    else tell(operation, "read", null);
-  } else if (previous === undefined) tell(operation, "replace", null, null);
+    else assign(operation, "read", null);
+  } else if (previous === undefined) assign(operation, "replace", null, null);
   else if (previous === null) operation.word = "contradiction";
-  else tell(operation, "cas", null, previous);
+  else assign(operation, "cas", null, previous);
 }
 
-function tellSwap(operation: LiveOperation, expected: ValueKey, value: ValueKey): void {
-  if (expected === value) tell(operation, "read", value);
-  else tell(operation, "cas", value, expected);
+function translateSwap(operation: LiveOperation, expected: ValueKey, value: ValueKey): void {
+  if (expected === value) assign(operation, "read", value);
+  else assign(operation, "cas", value, expected);
 }
 
-function tellCas(operation: LiveOperation, known: boolean): void {
+function translateCas(operation: LiveOperation, known: boolean): void {
   const { input, output } = operation;
   const expected = valueKey(fieldOf(input, "expected") ?? null);
   const value = valueKey(fieldOf(input, "new") ?? null);
   if (!known) {
-    if (expected !== value) tell(operation, "cas", value, expected);
+    if (expected !== value) assign(operation, "cas", value, expected);
     return;
   }
   const status = fieldOf(output, "status");
-  const told = fieldOf(output, "observed");
-  const observed = told === undefined ? undefined : valueKey(told);
+  const reported = fieldOf(output, "observed");
+  const observed = reported === undefined ? undefined : valueKey(reported);
   if (status === "ok") {
     if (observed !== undefined && observed !== expected) operation.word = "contradiction";
-    else tellSwap(operation, expected, value);
+    else translateSwap(operation, expected, value);
   } else if (status === "not-found") {
     if (observed !== undefined && observed !== null) operation.word = "contradiction";
-    else tell(operation, "read", null);
-  } else if (observed === undefined) tell(operation, "not", null, expected);
+    else assign(operation, "read", null);
+  } else if (observed === undefined) assign(operation, "not", null, expected);
   else if (observed === expected) operation.word = "contradiction";
-  else tell(operation, "read", observed);
+  else assign(operation, "read", observed);
 }

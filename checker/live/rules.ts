@@ -1,4 +1,4 @@
-// What the sweep needs to know of a sequential specification: of any model, and of a register in particular.
+// What the sweep needs from a model, in a general version and in one for registers.
 import type { JsonValue, Operation } from "../../history/index.js";
 import type { Model } from "../common/model.js";
 import { canonical } from "../common/values.js";
@@ -11,15 +11,14 @@ export interface Rules<State> {
   identify(state: State): ValueKey;
   /** It changes no state: taken as soon as a state allows it. */
   isRead(operation: LiveOperation): boolean;
-  /** Possible in every state and leaves the same one: nobody can tell whether it was overwritten at once. */
+  /** Whether it is legal in every state and always leaves the same state, so it can be hidden. */
   isBlind(operation: LiveOperation): boolean;
-  /** Equal for operations that can stand for each other, all answers known, or all unknown. */
+  /** Equal for interchangeable operations, if both are answered or both are unknown. */
   kindOf(operation: LiveOperation): string;
-  /** Whether one of known and one of unknown outcome, of the same kind, leave the same state wherever both are possible. */
+  /** Whether an answered operation can replace an unknown one of the same kind. */
   readonly knownStandsForUnknown: boolean;
   /**
-   * Registers: only those operations matter that look at the value, so that one of unknown outcome is worth trying only where the
-   * value it leaves is looked at by the very next step.
+   * For registers: an unknown operation is worth trying only if the next step observes its value.
    */
   readonly observesValues: boolean;
 }

@@ -1,8 +1,9 @@
-// From zones to configurations: where the sweep takes over from the algorithm without a search.
+// Converts zones into configurations, when the sweep takes over.
 //
-// Any chain with a return that need not come before another one may be the last so far; its value is the state. Every other chain
-// with a return lies before it as a whole. A chain without a return that could lie before it may do so as a whole, or not have
-// begun: a single write is free, anything longer is tried both ways. All other configurations are reached from these by steps.
+// Any chain with a return that need not precede another may be the last so far. Its value is then
+// the state, and every other chain with a return lies wholly before it. A chain without a return
+// either lies wholly before it or has not begun. A single write stays free, and a longer chain is
+// tried both ways. Steps from these seeds reach all other configurations.
 import type { Seed } from "./sweep.js";
 import { getOrCreate } from "../common/values.js";
 import { EngineGaveUp } from "./engine.js";
@@ -11,7 +12,7 @@ import { chainOf, type Chain, type Generation, type Zones } from "./zones.js";
 
 export interface Seeds {
   readonly open: readonly LiveOperation[];
-  /** Of unknown outcome, used up in some seeds or in none. */
+  /** Unknown operations. Some seeds may have used them up. */
   readonly unknown: readonly LiveOperation[];
   readonly seeds: readonly Seed<ValueKey>[];
 }
@@ -59,7 +60,7 @@ function contentsOf(zones: Zones): Map<Chain, ChainContent> {
   return contents;
 }
 
-/** From a value back to another, or to the beginning of its chain. A chain that goes round in circles ends where it began. */
+/** Collects unknown writers backwards to `until` or the chain's start. Stops at a cycle. */
 function unknownWriters(from: Generation, until: Generation | null): LiveOperation[] {
   const writers: LiveOperation[] = [];
   const seen = new Set<Generation>();

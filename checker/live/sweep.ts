@@ -1,10 +1,12 @@
-// Just-in-time linearization with sets of configurations (after Lowe, "Testing for Linearizability", 2017), one event at a time and
-// without a look at what comes later: at the return of an operation every configuration is extended until that operation is
-// linearized in it. No configuration left: not linearizable.
+// Just-in-time linearization without lookahead (Lowe, "Testing for Linearizability", 2017). At each
+// return, every configuration is extended until the operation is linearized. If none survives, the
+// history is not linearizable.
 //
-// What keeps the sets small: reads are taken as soon as they are possible; operations that can stand for each other are used in
-// the order of their deadlines; a configuration that can do no more than another is dropped; and whether a blind write was hidden
-// by another is left open until somebody asks (configuration.ts).
+// These rules keep the sets small:
+// - Reads are taken as soon as possible.
+// - Interchangeable operations are used in order of deadline.
+// - A dominated configuration is dropped.
+// - Whether a blind write was hidden stays open until it matters (configuration.ts).
 import { addUsed, bitsPerWord, countUsed, Frontier, type Configuration } from "./configuration.js";
 import { EngineGaveUp, type LiveEngine } from "./engine.js";
 import type { LiveOperation } from "./operation.js";
@@ -14,16 +16,16 @@ import { UnknownKinds, type UnknownKind } from "./unknown-kinds.js";
 export interface SweepLimits {
   /** Configurations visited at the return of one operation. */
   readonly configurations: number;
-  /** Asked now and then inside the search; throws EngineGaveUp. */
+  /** Called periodically during the search. Throws EngineGaveUp. */
   readonly look: () => void;
 }
 
-/** Where a sweep begins, if not before everything. */
+/** A starting configuration in the middle of a history. */
 export interface Seed<State> {
   readonly state: State;
   readonly done: readonly LiveOperation[];
   readonly free: readonly LiveOperation[];
-  /** One of a kind for each that is used up. */
+  /** One entry for each unknown operation that is used up. */
   readonly used: readonly LiveOperation[];
 }
 
@@ -33,7 +35,7 @@ interface OpenOperation {
   readonly bit: number;
   readonly isBlind: boolean;
   readonly kind: string;
-  /** Slots, by words, of open operations that can stand for this one and have to be done earlier. */
+  /** A bit set of the interchangeable open operations with an earlier deadline. */
   readonly earlierTwins: number[];
 }
 
@@ -67,7 +69,7 @@ export class Sweep<State> implements LiveEngine {
     return this.#configurations.length + this.#unknown.size;
   }
 
-  /** Starts in the middle of a history: with these operations open, and unknown ones that may still take effect. */
+  /** Starts in the middle of a history, with these open and unknown operations. */
   seed(open: Iterable<LiveOperation>, unknown: Iterable<LiveOperation>, seeds: readonly Seed<State>[]): void {
     for (const operation of open) this.#openUp(operation);
     for (const operation of unknown) this.#unknown.add(operation);
@@ -177,11 +179,12 @@ export class Sweep<State> implements LiveEngine {
       if (((done[word] ?? 0) & bit) === 0) {
         if (!entered.add(configuration)) return;
         stack.push(configuration);
-        // It may have been hidden, or be seen yet.
+        // The write may have been hidden, or may still be seen.
         if (((free[word] ?? 0) & bit) !== 0 && !owing) survivors.add(without(configuration, word, bit));
         return;
       }
-      // An unknown operation whose effect nobody has looked at: without it, which is tried too, as much is possible.
+      // Nothing observed the last unknown operation. The search also tries without it, which is as
+      // good.
       if (owing) return;
       done[word] = (done[word] ?? 0) & ~bit;
       survivors.add(configuration);
@@ -261,7 +264,7 @@ export class Sweep<State> implements LiveEngine {
     return false;
   }
 
-  /** Is one that can stand for it, with an earlier deadline and as free as it, not linearized yet? */
+  /** Whether an interchangeable, equally free operation with an earlier deadline is pending. */
   #hasEarlierTwin({ done, free }: Configuration<State>, { word, bit, earlierTwins }: OpenOperation): boolean {
     const isFree = ((free[word] ?? 0) & bit) !== 0;
     for (const [at, twins] of earlierTwins.entries()) {
@@ -280,7 +283,7 @@ export class Sweep<State> implements LiveEngine {
     return false;
   }
 
-  /** What every configuration has used up is gone. */
+  /** Forgets the unknown operations that every configuration has used up. */
   #settle(): void {
     const [first, ...others] = this.#configurations;
     if (first === undefined || first.used.length === 0) return;
@@ -307,7 +310,7 @@ export class Sweep<State> implements LiveEngine {
   }
 }
 
-/** The same with one open operation no longer open. */
+/** Copies a configuration and clears one free operation. */
 function without<State>(configuration: Configuration<State>, word: number, bit: number): Configuration<State> {
   const free = configuration.free.slice();
   free[word] = (free[word] ?? 0) & ~bit;

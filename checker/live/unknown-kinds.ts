@@ -1,4 +1,4 @@
-// Operations of unknown outcome that may still take effect: interchangeable within a kind, so that only their number counts.
+// Counts the unknown operations that may still take effect. Those of one kind are interchangeable.
 import type { StandIns } from "./configuration.js";
 import type { LiveOperation, ValueKey } from "./operation.js";
 import type { Rules } from "./rules.js";
@@ -52,7 +52,7 @@ export class UnknownKinds<State> {
     return kind;
   }
 
-  /** Some of them were used up in every configuration. */
+  /** Removes `count` operations that every configuration has used up. */
   settle(id: number, count: number): void {
     const kind = this.#byId.get(id);
     if (kind === undefined || kind.count < count) throw new Error("invariant: more was used up than was there");
@@ -67,7 +67,7 @@ export class UnknownKinds<State> {
     if (writing?.size === 0) this.#writing.delete(kind.operation.value);
   }
 
-  /** Kinds that write one value. */
+  /** Pairs each cas with the plain write, among kinds that write the same value. */
   #matchStandIns(kinds: Iterable<UnknownKind>): void {
     for (const write of kinds) {
       if (write.operation.word !== "write") continue;
@@ -80,8 +80,8 @@ export class UnknownKinds<State> {
   }
 
   /**
-   * Registers: the kinds that lead to a value that an open operation looks at, by themselves or through each other. With an open
-   * operation that only says what the value was not, that is every kind.
+   * For registers: the kinds that lead, alone or chained, to a value that an open operation needs.
+   * If an open operation only excludes a value, all kinds qualify.
    */
   towards(open: Iterable<LiveOperation>): Iterable<UnknownKind> {
     const wanted: ValueKey[] = [];

@@ -1,5 +1,5 @@
-// The live verdict on a thread of its own: it says what the live checker says, soon after the event that it had to wait for, without
-// ever blocking who feeds it; a worker that falls behind is said to, and so is one that cannot start.
+// The worker gives the live checker's verdict promptly, and never blocks its feeder. It reports
+// when it falls behind or cannot start.
 import { describe, expect, test } from "vitest";
 import type { HistoryEvent } from "../../history/index.js";
 import { createIncrementalChecker, type LiveVerdict } from "./incremental.js";
@@ -41,7 +41,7 @@ describe("the live verdict in a worker", () => {
     expect(heard).toEqual([]);
   });
 
-  test("a planted bug is told once, as the checker in this thread tells it, with the event that decided", async () => {
+  test("a planted bug is reported once, as in this thread, with the deciding event", async () => {
     const events = simulateRegister({ ...load, seed: 1, bug: "stale-reads" });
     const { live, heard } = watch();
     for (const event of events) live.feed(event);
@@ -56,7 +56,7 @@ describe("the live verdict in a worker", () => {
   test("one that falls behind says so and is unknown", async () => {
     const events = simulateRegister({ ...load, seed: 1 });
     const { live, heard } = watch(1_000);
-    // Nobody lets the worker answer in between.
+    // The worker gets no chance to answer in between.
     for (const event of events) live.feed(event);
     expect(live.verdict).toEqual({
       valid: "unknown",
@@ -66,7 +66,7 @@ describe("the live verdict in a worker", () => {
     expect(await live.end()).toEqual(live.verdict);
   });
 
-  test("a model that nobody knows makes it unknown, not silent", async () => {
+  test("an unknown model makes the verdict unknown", async () => {
     const verdict = await new Promise<LiveVerdict>((resolve) => {
       watchInWorker({ model: "no-such-model", initial: null, onVerdict: resolve });
     });

@@ -1,5 +1,5 @@
-// The live verdict beside a run, on a thread of its own, so that no search ever delays the runner. Events go over in batches, once a
-// turn of the event loop; those that the worker has not taken yet are bounded, and past the bound the live verdict ends as unknown.
+// Runs the live checker in a worker thread, so that no search delays the runner. Events are sent in
+// one batch per turn of the event loop. If the worker falls too far behind, the verdict is unknown.
 import type { Worker } from "node:worker_threads";
 import type { HistoryEvent, JsonValue } from "../../history/index.js";
 import type { IncrementalBudget, LiveVerdict } from "./incremental.js";
@@ -14,8 +14,8 @@ export interface WatchInWorkerOptions {
   /** Events that may wait for the worker. Default 200,000. */
   readonly maxBehind?: number;
   /**
-   * Called when the verdict stops being valid, and again if unknown becomes false. `decidedByNs`: time of the event that it had to
-   * wait for; null when the worker failed or fell behind.
+   * Called when the verdict stops being valid, and again if unknown becomes false.
+   * `decidedByNs` is the time of the deciding event, or null if the worker failed or fell behind.
    */
   readonly onVerdict: (verdict: LiveVerdict, decidedByNs: number | null) => void;
 }
@@ -26,7 +26,7 @@ export interface LiveWatch {
   readonly verdict: LiveVerdict;
   /** Events that the worker has not taken yet. */
   readonly behind: number;
-  /** Waits until everything was judged, then says the last verdict and ends the worker. */
+  /** Waits until all events are judged, stops the worker and returns the final verdict. */
   end(): Promise<LiveVerdict>;
   /** Ends the worker at once. */
   stop(): void;
@@ -55,7 +55,7 @@ class WorkerWatch implements LiveWatch {
     const workerData: LiveWorkerData = { model, initial, budget };
     this.#worker = startWorker("live-worker", import.meta.url, { workerData });
     this.#worker.unref();
-    this.#worker.on("message", (message: FromLiveWorker) => this.#hear(message));
+    this.#worker.on("message", (message: FromLiveWorker) => this.#receive(message));
     this.#worker.on("error", (error) => this.#fail("checker-threw", `the live checker failed: ${error.message}`));
     this.#worker.on("exit", () => this.#fail("checker-threw", "the live checker's thread ended early"));
   }
@@ -86,7 +86,7 @@ class WorkerWatch implements LiveWatch {
       this.#onEnded = resolve;
     });
     this.#worker.ref();
-    this.#tell({ kind: "end" });
+    this.#send({ kind: "end" });
     return ended;
   }
 
@@ -95,14 +95,14 @@ class WorkerWatch implements LiveWatch {
     this.#scheduled = null;
     const events = this.#batch;
     this.#batch = [];
-    if (events.length > 0 && !this.#isOver) this.#tell({ kind: "events", events });
+    if (events.length > 0 && !this.#isOver) this.#send({ kind: "events", events });
   }
 
-  #tell(message: ToLiveWorker): void {
+  #send(message: ToLiveWorker): void {
     this.#worker.postMessage(message, []);
   }
 
-  #hear(message: FromLiveWorker): void {
+  #receive(message: FromLiveWorker): void {
     if (this.#isOver) return;
     if (message.kind === "taken") {
       this.#taken = message.events;

@@ -1,5 +1,5 @@
 // Corner cases of the live verdict, event by event against brute force: generations of a value, writers of unknown outcome that wake
-// each other, values that cannot be told apart any more, and ties.
+// each other, values that cannot be distinguished any more, and ties.
 import { describe, expect, test } from "vitest";
 import { createRandom, operationsOf, type Operation } from "../../history/index.js";
 import { createIncrementalChecker } from "./incremental.js";
@@ -120,7 +120,7 @@ const cases: readonly (readonly [name: string, history: readonly Operation[], va
   ["touching operations are concurrent", operations(put(1, 0, 1), put(2, 1, 2), get(1, 2, 2), get(2, 2, 3)), true],
   ["a read that returned before its writer was called", operations(get(1, 0, 1), put(1, 2, 3)), false],
   [
-    "a write and its read hidden before another value, told apart until something else comes",
+    "a write and its read hidden before another value, distinguished until something else comes",
     operations(put(5, 0, 20), get(5, 1, 30), put(6, 2, 4), failedCas(9, 10, 11), get(6, 40, 41)),
     true,
   ],
@@ -147,7 +147,7 @@ describe("on every prefix", () => {
 });
 
 test("what clients cannot have done is unknown, and says which event", () => {
-  const told = (...events: readonly Parameters<ReturnType<typeof createIncrementalChecker>["feed"]>[0][]) => {
+  const reported = (...events: readonly Parameters<ReturnType<typeof createIncrementalChecker>["feed"]>[0][]) => {
     const checker = createIncrementalChecker("register", { initial: null });
     for (const event of events) checker.feed(event);
     const verdict = checker.end();
@@ -157,19 +157,19 @@ test("what clients cannot have done is unknown, and says which event", () => {
   const call = { type: "invoke", time: 5, ...by, function: "get", input: null } as const;
   const answer = { type: "ok", time: 6, ...by, function: "get", output: null } as const;
   const lost = { type: "info", time: 6, ...by, function: "get", output: null } as const;
-  expect(told(call, answer)).toBe("true");
-  expect(told(answer)).toBe("event 0: process 3 returns from an operation that it never called");
-  expect(told(call, call)).toBe("event 1: process 3 calls while it is busy");
-  expect(told(call, lost, { ...call, time: 7 })).toBe(
+  expect(reported(call, answer)).toBe("true");
+  expect(reported(answer)).toBe("event 0: process 3 returns from an operation that it never called");
+  expect(reported(call, call)).toBe("event 1: process 3 calls while it is busy");
+  expect(reported(call, lost, { ...call, time: 7 })).toBe(
     "event 2: process 3 calls after its operation of unknown outcome",
   );
-  expect(told(call, { ...answer, function: "put" })).toBe(
+  expect(reported(call, { ...answer, function: "put" })).toBe(
     "event 1: process 3 returns from something else than it called",
   );
-  expect(told(call, { ...answer, time: 4 })).toBe(
-    "event 1: time 4 runs backwards or is no safe integer of nanoseconds",
+  expect(reported(call, { ...answer, time: 4 })).toBe(
+    "event 1: time 4 runs backwards or is not a safe integer of nanoseconds",
   );
-  expect(told({ ...call, function: "pop" }, { ...answer, function: "pop" })).toMatch(
+  expect(reported({ ...call, function: "pop" }, { ...answer, function: "pop" })).toMatch(
     /^event 0: operation 0 \(pop\): function "pop" is not/,
   );
 });

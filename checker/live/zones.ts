@@ -1,17 +1,20 @@
-// The live verdict of a register whose written values can be told apart, without a search: at most a few comparisons an event, and
-// memory only for what can still be read.
+// Judges a register with distinct written values live, without a search. It needs a few comparisons
+// per event, and keeps only values that can still be read.
 //
-// After Gibbons and Korach ("Testing Shared Memories", 1997), as in CHECKER.md: a chain is a write, the cas operations from it one
-// after the other, and everything that observed their values. It takes effect in one piece. f is the least return in it, s the
-// greatest call; chain X must come before chain Y iff f_X < s_Y; there is a contradiction iff two chains must each come before the other.
+// It follows Gibbons and Korach ("Testing Shared Memories", 1997). A chain is a write, the sequence
+// of cas from it, and all observers of their values. A chain takes effect contiguously. Let f be
+// its least return and s its greatest call. X must precede Y iff f_X < s_Y. There is a
+// contradiction iff each of two chains must precede the other.
 //
-// Told in order of time, s can only grow to the present, and f is set once, by the first return. So a call contradicts its chain X
-// iff X has had a return and some other chain with a return has s > f_X; that stays so for all later calls: such a chain is past and
-// can be forgotten. Likewise a value from which a cas has returned. Whoever observes a value that is past needs another writer of
-// it, called before he returns: he begins a new generation of the value, and is a violation if he returns before its writer came.
+// Events arrive in time order, so s only grows, and the first return fixes f. A call contradicts
+// its chain X iff X has a return and another chain with a return has s > f_X. This stays true, so X
+// is past and can be forgotten. A value is also past once a cas from it has returned. An observer
+// of a past value starts a new generation of it, which needs another writer. If the observer
+// returns before that writer is called, it is a violation.
 //
-// What can observe the present of two writers of one value, or says only what the value was not, is not for this algorithm:
-// `admits` answers false before anything was changed, and `seeds.ts` hands over to the sweep.
+// This engine cannot handle a value with two possible writers, or an operation that only excludes a
+// value. `admits` then returns false before anything changes, and `seeds.ts` hands over to the
+// sweep.
 import type { LiveEngine } from "./engine.js";
 import type { LiveOperation, ValueKey } from "./operation.js";
 
@@ -68,7 +71,7 @@ export class Generation {
   }
 }
 
-/** A write of unknown outcome that nobody has observed; `from` where it is a cas. Those that are equal stand for each other. */
+/** An unknown write that was not observed yet, with the number of equal ones. */
 export interface DormantWrite {
   readonly operation: LiveOperation;
   count: number;
@@ -78,11 +81,11 @@ export class Zones implements LiveEngine {
   readonly #pending: PendingWrites;
   readonly #current = new Map<ValueKey, Generation>();
   readonly #dormant = new Map<ValueKey, DormantWrite[]>();
-  /** Of known outcome; each knows its place here. */
+  /** Open operations of known outcome. `openAt` is their index here. */
   readonly #open: LiveOperation[] = [];
   /** Chains with a return that are not past, in order of their first return. */
   readonly #begun: Chain[] = [];
-  /** Of chains with a return: the one with the greatest call, and the greatest call of all others. */
+  /** Among chains with a return: the one with the greatest call, and the second greatest call. */
   #top: Chain;
   #second = -Infinity;
 
@@ -101,7 +104,7 @@ export class Zones implements LiveEngine {
     return this.#current.size + this.#dormant.size;
   }
 
-  /** Whether `call` may be told of this operation. */
+  /** Whether `call` can handle this operation. */
   admits(operation: LiveOperation): boolean {
     const { word, value, expected } = operation;
     if (word === "not" || word === "replace") return false;
@@ -110,7 +113,7 @@ export class Zones implements LiveEngine {
     if (operation.outcome === "info") {
       if (word !== "cas" || waiting === null || waiting.hasWriter) return true;
     } else if (waiting?.hasWriter === true) {
-      // A second writer of a value that can still be observed would leave open whose it is.
+      // A second writer of an observable value would make its reads ambiguous.
       return false;
     }
     return word === "write" || this.#hasOneSource(expected, value, waiting === null ? null : chainOf(waiting));
@@ -146,7 +149,7 @@ export class Zones implements LiveEngine {
     if (observed !== null) observed.open -= 1;
     if (written !== null) written.open -= 1;
     for (let at = last.previous; at !== null && !at.left; at = at.previous) at.left = true;
-    // Whatever was left just now and has nothing open is forgotten, from here to the chain's beginning.
+    // Forget the values that were just left and have no open operation, back to the chain's start.
     for (let at: Generation | null = last; at !== null;) {
       const { previous }: Generation = at;
       this.#forgetIfPast(at);
@@ -156,7 +159,7 @@ export class Zones implements LiveEngine {
     return true;
   }
 
-  /** The last one takes its place in the list. */
+  /** Removes an open operation by moving the last one into its place. */
   #close({ openAt }: LiveOperation): void {
     const last = this.#open.pop();
     if (last === undefined || openAt === this.#open.length) return;
@@ -165,12 +168,13 @@ export class Zones implements LiveEngine {
   }
 
   /**
-   * Does at most one writer, called or to be called, explain whoever observes the value now; and so on for what it needs? `written`:
-   * what the observer writes himself; `waiting`: the chain that it would explain, which must not be what it needs.
+   * Whether the value has at most one possible writer, and so has each value that writer needs.
+   * `written` is the observer's own write. `waiting` is the chain that this write would explain,
+   * which the observer must not depend on.
    */
   #hasOneSource(value: ValueKey, written: ValueKey | null = null, waiting: Chain | null = null): boolean {
-    // As many steps as there are values with such writes: more means cas in a circle. Alone they explain nothing, but a write of one
-    // of their values may yet come that sets them going.
+    // More steps than dormant values mean a cycle of cas. A cycle explains nothing yet, but a later
+    // write of one of its values may start it.
     let at = value;
     for (let step = 0; step <= this.#dormant.size; step++) {
       const dormant = this.#dormant.get(at) ?? [];
@@ -194,22 +198,23 @@ export class Zones implements LiveEngine {
   }
 
   #write(value: ValueKey, now: number): Generation {
-    const generation = this.#observable(value) ?? this.#begetGeneration(value, now);
+    const generation = this.#observable(value) ?? this.#newGeneration(value, now);
     generation.hasWriter = true;
     const chain = chainOf(generation);
     chain.greatestCall = now;
     return generation;
   }
 
-  #begetGeneration(value: ValueKey, now: number): Generation {
+  #newGeneration(value: ValueKey, now: number): Generation {
     const generation = new Generation(value, now);
     this.#current.set(value, generation);
     return generation;
   }
 
   /**
-   * A value is observed now. Where one write of unknown outcome explains it, that write did happen, and with it whatever it needs in
-   * its turn. `leaving`: by a cas, of which there can be one only.
+   * Records that a value is observed now.
+   * If one unknown write explains it, that write happened, and so did the writes that it needs.
+   * `leaving`: the observer is a cas, and only one cas can leave a generation.
    */
   #observe(value: ValueKey, now: number, leaving: boolean): Generation {
     const observed = this.#take(value, now, leaving);
@@ -220,7 +225,7 @@ export class Zones implements LiveEngine {
 
   #take(value: ValueKey, now: number, leaving: boolean): Generation {
     const generation = this.#observable(value);
-    if (generation === null || (leaving && generation.next !== null)) return this.#begetGeneration(value, now);
+    if (generation === null || (leaving && generation.next !== null)) return this.#newGeneration(value, now);
     return generation;
   }
 
@@ -257,7 +262,7 @@ export class Zones implements LiveEngine {
     this.#touch(head, now);
   }
 
-  /** A call in a chain, now. */
+  /** Records a call in a chain. */
   #touch(chain: Chain, now: number): void {
     const { greatestCall } = this.#top;
     chain.greatestCall = now;
@@ -267,7 +272,7 @@ export class Zones implements LiveEngine {
     this.#forgetPastChains();
   }
 
-  /** A chain's first return. */
+  /** Records a chain's first return. */
   #begin(chain: Chain, now: number): void {
     chain.firstReturn = now;
     this.#begun.push(chain);
@@ -301,7 +306,7 @@ export class Zones implements LiveEngine {
     begun.length = kept;
   }
 
-  /** Nobody called from now on can be of this chain. */
+  /** Marks a chain as past: no later call can join it. */
   #pass(chain: Chain): void {
     chain.past = true;
     for (let value: Generation | null = chain.tail; value !== null;) {
@@ -330,11 +335,11 @@ export class Zones implements LiveEngine {
     const waiting = this.#observable(value);
     if (waiting === null || waiting.hasWriter) return;
     this.#wake(waiting, operation.callNs);
-    // Its own call is of the chain too, be it later than every observer's.
+    // The write's own call belongs to the chain too, even if it is later than every observer's.
     if (waiting.hasWriter) this.#touch(chainOf(waiting), operation.callNs);
   }
 
-  // What seeds.ts asks.
+  // Accessors for seeds.ts.
 
   /** Chains with a return that could be the last one now. */
   get lastChains(): readonly Chain[] {

@@ -1,18 +1,18 @@
-// Models of your own: a sequential specification with its inputs, outputs and states typed through, deterministic or not, with its
-// own partition, equality, hash and description.
+// User-defined models: typed sequential specifications, with optional partition, equality, hash and
+// description.
 //
-// A nondeterministic model is judged as a deterministic one over sets of states (the powerset construction): an order of the
-// operations is possible when some choice at each step is, that is, when the set of states it can have led to is not empty.
+// A nondeterministic model becomes a deterministic one over sets of states (the powerset
+// construction). An order of operations is legal if its set of possible states is not empty.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { anyModel, type AnyModel, type Model } from "../common/model.js";
 import { canonical } from "../common/values.js";
 
-/** What a model's functions take and answer, by name: `{deposit: {input: number; output: null}; …}`. */
+/** The input and output types of each function: `{deposit: {input: number; output: null}; …}`. */
 export type FunctionTable<Functions> = {
   readonly [Name in keyof Functions]: { readonly input: JsonValue; readonly output: JsonValue };
 };
 
-/** One operation of such a model. Of unknown outcome (`info`) it has no output. */
+/** One operation of a typed model. An `info` operation has no output. */
 export type OperationOf<Functions extends FunctionTable<Functions>> = {
   [Name in keyof Functions & string]: {
     readonly function: Name;
@@ -24,34 +24,35 @@ export type OperationOf<Functions extends FunctionTable<Functions>> = {
   );
 }[keyof Functions & string];
 
-/** What an operation leads to: one state, one of several (nondeterministic models only), or nothing: it could not have happened so. */
+/** The result of a step: one state, several (nondeterministic models only), or `illegal`. */
 export type Step<State> = { readonly state: State } | { readonly states: readonly State[] } | "illegal";
 
 export interface ModelDefinition<State, Functions extends FunctionTable<Functions>> {
   /** Kebab-case. */
   readonly name: string;
-  /** The state before everything, from the history's initial value (null where none is told). */
+  /** Builds the first state from the history's initial value, which is null by default. */
   initial(value: JsonValue): State;
   /**
-   * Pure: states are never changed in place. An operation of unknown outcome is judged by its input alone: the state if it took
-   * effect here. It may use function, key, input, output and outcome, and nothing else that it may find on the value.
+   * Applies an operation to a state, without changing that state.
+   * For an unknown operation, use only the input and assume that it took effect. Use no fields
+   * other than function, key, input, output and outcome.
    */
   step(state: State, operation: OperationOf<Functions>): Step<State>;
   /** Lets `step` answer `{states}`. */
   readonly nondeterministic?: boolean;
-  /** What an operation touches; operations of different parts are judged apart. Default: its key. */
+  /** Maps an operation to its part. Parts are judged separately. Default: the key. */
   partition?(operation: OperationOf<Functions>): JsonValue;
-  /** Equal texts for equal states. Default: by content, for states that JSON can carry; others need this, or `equal`. */
+  /** Returns equal strings for equal states. States that are not JSON need this or `equal`. */
   identify?(state: State): string;
-  /** Instead of `identify`: when two states are the same, … */
+  /** Compares two states. An alternative to `identify`. */
   equal?(left: State, right: State): boolean;
-  /** … and a number or text that is equal for equal states. Without it every state is compared with every other. */
+  /** A hash for `equal`. Without it, every state is compared with every other. */
   hash?(state: State): number | string;
-  /** What is wrong with an operation's shape, or null. Default: nothing. Of values read from files, types promise nothing. */
+  /** Returns what is wrong with an operation's shape, or null. Files may violate your types. */
   refuses?(operation: Operation): string | null;
   /**
-   * True only for an operation that cannot change any state. Never asked to be true: it makes the search faster, and unanswered
-   * reads are dropped. Default: false.
+   * Whether an operation cannot change any state. Default: false, which is always safe.
+   * True makes the search faster, and drops unanswered reads.
    */
   isRead?(operation: OperationOf<Functions>): boolean;
   /** For people: a state in a few words. */
@@ -63,7 +64,7 @@ export interface DefinedModel<State, Functions extends FunctionTable<Functions>>
   readonly definition: ModelDefinition<State, Functions>;
 }
 
-/** Any function, of any input and output: for models whose types are nobody's business. */
+/** The function table of an untyped model. */
 export type AnyFunctions = Readonly<Record<string, { readonly input: JsonValue; readonly output: JsonValue }>>;
 
 /** Makes a model of your own ready for `check`, `judge` and `checkLinearizability`. */
@@ -71,7 +72,7 @@ export function defineModel<State, Functions extends FunctionTable<Functions> = 
   definition: ModelDefinition<State, Functions>,
 ): DefinedModel<State, Functions> {
   if (!/^[a-z][a-z0-9-]*$/.test(definition.name))
-    throw new Error(`"${definition.name}" is no name for a model: use kebab-case`);
+    throw new Error(`"${definition.name}" is not a valid name for a model: use kebab-case`);
   if (definition.identify !== undefined && (definition.equal !== undefined || definition.hash !== undefined))
     throw new Error(`model ${definition.name}: give identify, or equal and hash, not both`);
   if (definition.hash !== undefined && definition.equal === undefined)
@@ -83,20 +84,20 @@ export function defineModel<State, Functions extends FunctionTable<Functions> = 
       : { partition: (operation: Operation) => partition.call(definition, typed<Functions>(operation)) };
   return {
     ...anyModel(modelOf(definition), partitioned),
-    // A table of states of its own each time: it lives as long as the search that filled it.
+    // Each search gets its own table of states, which is freed with it.
     open: (use) => (definition.nondeterministic === true ? use(powersetOf(definition)) : use(modelOf(definition))),
     definition,
   };
 }
 
-/** The same operation, its output forgotten where nobody may trust it. */
+/** Types an operation, and drops its output if the outcome is unknown. */
 function typed<Functions extends FunctionTable<Functions>>(operation: Operation): OperationOf<Functions> {
   const plain = operation.outcome === "info" && operation.output !== null ? { ...operation, output: null } : operation;
-  // What a file holds is checked by `refuses`; from there on the types are the author's word.
+  // `refuses` checks the content of files. After that, the author's types are trusted.
   return plain as unknown as OperationOf<Functions>;
 }
 
-/** What both views share. */
+/** The fields that deterministic and powerset models share. */
 function shared<State, Functions extends FunctionTable<Functions>>(definition: ModelDefinition<State, Functions>) {
   return { name: definition.name, refuses: (operation: Operation) => definition.refuses?.(operation) ?? null };
 }
@@ -134,7 +135,7 @@ function powersetOf<State, Functions extends FunctionTable<Functions>>(
         .map((state) => JSON.stringify(identify(state)))
         .sort()
         .join(" "),
-    // An answered read leaves fewer states, so that taking it at once could lose a choice; only unanswered ones say nothing.
+    // An answered read narrows the set of states, so taking it at once could lose a choice.
     isRead: (operation) => operation.outcome === "info" && (definition.isRead?.(typed<Functions>(operation)) ?? false),
     describe: (states) => states.map((state) => describe(definition, state)).join(" or "),
   };
@@ -191,7 +192,7 @@ function tableOf<State, Functions extends FunctionTable<Functions>>(
   };
 }
 
-/** By content. Refuses what JSON would print as something else: two different states must never look the same. */
+/** Serialises a state. Rejects values that JSON would alter, so different states never collide. */
 function textOf(state: unknown, model: string): string {
   requirePlain(state, model, 0);
   return canonical(state as JsonValue);
@@ -212,7 +213,7 @@ function requirePlain(value: unknown, model: string, depth: number): void {
   throw new Error(`model ${model}: a state holds ${found}; give the model identify, or equal and hash`);
 }
 
-/** Operations in an order, such as the linearization of a `valid` answer, each with the state or states after it. */
+/** Replays operations, such as a linearization, and returns the possible states after each. */
 export function replay<State, Functions extends FunctionTable<Functions>>(
   model: DefinedModel<State, Functions>,
   operations: readonly OperationOf<Functions>[],

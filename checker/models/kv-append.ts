@@ -1,4 +1,4 @@
-// Texts that can be read, replaced and appended to; the model of the shared kv histories.
+// Strings with get, put and append: the model of the shared kv histories.
 import type { Operation } from "../../history/index.js";
 import { anyModel } from "../common/model.js";
 
@@ -18,7 +18,8 @@ export const kvAppend = anyModel<string>(
       if (name === "put") return { state: text };
       if (name === "append") return { state: state + text };
       if (outcome === "info") return { state };
-      // The answer as the state: it lies in one piece, whereas a text that was put together is made one each time it is compared.
+      // Keep the answer as the state. It is a flat string, and compares faster than a concatenated
+      // one.
       return output === state ? { state: output } : "illegal";
     },
     identify: (state) => state,

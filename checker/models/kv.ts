@@ -1,11 +1,11 @@
-// A key-value store: get, put, cas and delete over keys that are judged apart. An absent value is null.
+// A key-value store with get, put, cas and delete on independent keys. An absent value is null.
 //
 // To a register a delete is a put of null, so almost every key is judged by the register engines:
 //   delete → null                      put null
 //   delete → {previous}                put null → {previous}
 //   delete → {status: "not-found"}     get → null: nothing was there, nothing changed
 //   delete → {status: "ok"}            no equivalent, so the general search judges the key
-// put may not write null, so that whoever reads null knows what it means.
+// put must not write null, so that a read of null is unambiguous.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { anyModel, type Model } from "../common/model.js";
 import { canonical, fieldOf } from "../common/values.js";
@@ -49,19 +49,19 @@ const model: Model<JsonValue> = {
       : cells.isRead(operation),
 };
 
-function inRegisterWords(operations: readonly Operation[], loosely = false): readonly Operation[] | null {
-  const told: Operation[] = [];
+function asRegister(operations: readonly Operation[], loosely = false): readonly Operation[] | null {
+  const translated: Operation[] = [];
   for (const operation of operations) {
     const { function: name, output, outcome } = operation;
     const status = name === "delete" && outcome === "ok" ? fieldOf(output, "status") : undefined;
     const previous = status === undefined ? undefined : fieldOf(output, "previous");
     if (!loosely && (status === "ok" || previous !== undefined)) return null;
-    if (name !== "delete") told.push(operation);
-    else if (status === "not-found") told.push({ ...operation, function: "get", output: null });
-    else told.push({ ...operation, function: "put", output: status === "ok" ? null : output });
+    if (name !== "delete") translated.push(operation);
+    else if (status === "not-found") translated.push({ ...operation, function: "get", output: null });
+    else translated.push({ ...operation, function: "put", output: status === "ok" ? null : output });
   }
-  return told;
+  return translated;
 }
 
 /** get, put, cas and delete on each key; absent is null. */
-export const kv = anyModel(model, { inRegisterWords });
+export const kv = anyModel(model, { asRegister });

@@ -1,7 +1,7 @@
-// One conformance suite for every built-in model. For each: a sequential run of a plain reference object is valid, also with its
-// operations made concurrent; the violation that such objects are known for is found with a core that is inconsistent by itself; and
-// on thousands of small random histories the verdict is that of an oracle which knows the object only as the reference written
-// down here and tries every order.
+// One conformance suite for every built-in model:
+// - A run of a plain reference object is valid, also with concurrent operations.
+// - The model's typical violation is found, with an inconsistent core.
+// - On small random histories, the verdict matches a brute-force oracle that uses the reference.
 import { describe, expect, test } from "vitest";
 import { createRandom, type JsonValue, type Operation, type Random } from "../../history/index.js";
 import { check } from "../check.js";
@@ -9,7 +9,7 @@ import { operation } from "../testing/builders.js";
 import { modelNamed, modelNames } from "./index.js";
 import { cases } from "../../test/testing/cases.js";
 
-/** A tenth of them where hundreds of mutants are tried on them. */
+/** Mutation testing runs a tenth of them. */
 const sequentialRuns = cases(30);
 const randomRuns = cases(500);
 

@@ -1,5 +1,5 @@
-// A lock: acquire and release. An input names the owner: only who holds the lock can release it. Without one (null) nobody asks
-// who: the lock is free or taken.
+// A lock with acquire and release. The input names the owner, and only the owner can release. With
+// null inputs, the lock is just free or taken.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { anyModel } from "../common/model.js";
 import { canonical } from "../common/values.js";
@@ -9,7 +9,7 @@ type Lock = "free" | { readonly owner: string };
 
 function refuses({ function: name, output, outcome }: Operation): string | null {
   if (name !== "acquire" && name !== "release") return `function "${name}" is not one of acquire, release`;
-  // A refusal ("somebody else holds it") is of outcome fail.
+  // An acquire that finds the lock taken has the outcome fail.
   return outcome !== "ok" || output === null || output === true ? null : `${name} answers null or true`;
 }
 
@@ -17,7 +17,7 @@ function initial(value: JsonValue): Lock {
   return value === null || value === false ? "free" : { owner: canonical(value === true ? null : value) };
 }
 
-/** acquire and release, by owner where an input names one; an initial owner, or null for a free lock. */
+/** A lock with acquire and release. The initial value is its owner, or null if it is free. */
 export const mutex = anyModel<Lock>({
   name: "mutex",
   initial,

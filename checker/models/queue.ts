@@ -1,5 +1,5 @@
-// Queues: enqueue, and dequeue of an element or of null where there is none. `queue` gives elements in the order they came in;
-// `unordered-queue` gives any of them, so that a dequeue of unknown outcome may have taken any: a nondeterministic model.
+// Queues with enqueue and dequeue. An empty queue returns null. `queue` is first in, first out.
+// `unordered-queue` is nondeterministic, because an unknown dequeue may have taken any element.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { defineModel } from "./define-model.js";
 import { anyModel } from "../common/model.js";
@@ -11,7 +11,7 @@ function refuses({ function: name, input }: Operation): string | null {
   return input === null ? null : "a dequeue takes no input";
 }
 
-/** Texts of the elements; for the unordered queue sorted. */
+/** The elements as canonical JSON. The unordered queue sorts them. */
 type Elements = readonly string[];
 
 function initial(value: JsonValue): Elements {
@@ -38,7 +38,7 @@ type QueueFunctions = {
   readonly dequeue: { readonly input: null; readonly output: JsonValue };
 };
 
-/** In any order. An initial list of elements, or null for none. */
+/** A queue that returns elements in any order. The initial value is a list, or null. */
 export const unorderedQueue = defineModel<Elements, QueueFunctions>({
   name: "unordered-queue",
   nondeterministic: true,
@@ -46,7 +46,7 @@ export const unorderedQueue = defineModel<Elements, QueueFunctions>({
   step(state, operation) {
     if (operation.function === "enqueue") return { state: [...state, canonical(operation.input)].sort() };
     if (operation.outcome === "info") {
-      // Of an empty queue it takes nothing.
+      // It takes nothing from an empty queue.
       const rests = [...new Set(state)].map((element) => state.toSpliced(state.indexOf(element), 1));
       return rests.length === 0 ? { state } : { states: rests };
     }

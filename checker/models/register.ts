@@ -1,7 +1,9 @@
-// A register with get and put, and with cas as well. An absent value is null.
+// A register with get, put and optionally cas. An absent value is null.
 //
-// cas answers `{status, observed?}`: `ok` compared equal and wrote; `mismatch` found another value (the observed one, where it
-// is told); `not-found` found null. put may answer `{previous}`, the value it replaced.
+// put may answer `{previous}`, the replaced value. cas answers `{status, observed?}`:
+// - `ok`: it found the expected value and wrote.
+// - `mismatch`: it found another value, which it may report as `observed`.
+// - `not-found`: it found null.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { anyModel, type Model } from "../common/model.js";
 import { expectedIn, newIn, previousIn, statusIn } from "../engines/register/fields.js";
@@ -29,7 +31,7 @@ function stepCas(state: JsonValue, { input, output, outcome }: Operation): Step 
   const expected = fieldOf(input, "expected") ?? null;
   const replacement = fieldOf(input, "new") ?? null;
   const same = canonical(state) === canonical(expected);
-  // Of unknown outcome: a comparison that fails changes nothing, which is the same as not having happened.
+  // An unknown cas whose comparison fails is the same as one that never happened.
   if (outcome === "info") return same ? { state: replacement } : "illegal";
   const observed = fieldOf(output, "observed");
   if (observed !== undefined && canonical(observed) !== canonical(state)) return "illegal";

@@ -3,7 +3,7 @@ import type { Operation } from "../../history/index.js";
 import { anyModel } from "../common/model.js";
 import { canonical, listOf } from "../common/values.js";
 
-/** Texts of the elements, sorted. */
+/** The elements as canonical JSON, sorted. */
 type Elements = readonly string[];
 
 function sorted(elements: Iterable<string>): Elements {
@@ -35,7 +35,7 @@ export const set = anyModel<Elements>({
     if (name === "get") {
       if (!known) return { state };
       const seen = listOf(output).map(canonical);
-      // An element told twice is in no set.
+      // A list with a duplicate matches no set.
       const same = seen.length === state.length && sorted(seen).join(" ") === state.join(" ");
       return same ? { state } : "illegal";
     }

@@ -1,5 +1,5 @@
-// The built-in models row by row: what each refuses, in which words; what every operation makes of a state; and which operations
-// change nothing. The oracle of models.property.test.ts knows nothing of messages, of texts of states, or of answers that nobody gives.
+// Tables of the built-in models' refusals, steps and reads. The oracle in models.property.test.ts
+// does not cover messages, state identities or impossible answers.
 import { describe, expect, test } from "vitest";
 import type { JsonValue, Operation } from "../../history/index.js";
 import { operation } from "../testing/builders.js";
@@ -26,8 +26,8 @@ function asked(model: string, initial: JsonValue, row: Asked) {
 const refused = (model: string, row: Asked) => resolveModel(model).open((opened) => opened.refuses(operationOf(row)));
 const isRead = (model: string, row: Asked) => resolveModel(model).open((opened) => opened.isRead(operationOf(row)));
 
-describe("a model is told by its name", () => {
-  test("and one of another name is refused with the names that there are", () => {
+describe("a model is found by its name", () => {
+  test("an unknown name is refused, with the known names", () => {
     expect(resolveModel("kv").name).toBe("kv");
     expect(modelNamed("nothing")).toBeNull();
     expect(() => resolveModel("nothing")).toThrow(
@@ -233,10 +233,10 @@ test.each<[string, Asked, boolean]>([
   expect(isRead(model, row)).toBe(expected);
 });
 
-test("states of a lock and of a text have texts of their own", () => {
-  const texts = (model: string, ...values: readonly JsonValue[]) =>
+test("different states of a lock or a string have different identities", () => {
+  const strings = (model: string, ...values: readonly JsonValue[]) =>
     resolveModel(model).open((opened) => values.map((value) => opened.identify(opened.initial(value))));
-  expect(texts("mutex", null, "a", true)).toEqual(["", '"a"', "null"]);
-  expect(texts("set", [2, "a", 1])).toEqual(['"a" 1 2']);
-  expect(texts("queue", [2, "a"], null)).toEqual(['["2","\\"a\\""]', "[]"]);
+  expect(strings("mutex", null, "a", true)).toEqual(["", '"a"', "null"]);
+  expect(strings("set", [2, "a", 1])).toEqual(['"a" 1 2']);
+  expect(strings("queue", [2, "a"], null)).toEqual(['["2","\\"a\\""]', "[]"]);
 });

@@ -1,6 +1,6 @@
-// Hard keys judged on threads of their own, as many at a time as there are processors: nothing that a search does can keep the
-// caller from his other work, and a thread can be ended at any moment: by a signal, by a violation in another key, or because a
-// model of the user's does not come back. Its heap is bounded: a search too large ends its thread and not the process.
+// Judges hard keys in worker threads, one per processor, so that no search blocks the caller. A
+// signal, a violation on another key or a hanging model can end a thread at any time. Each heap is
+// limited, so a huge search ends its thread and not the process.
 import type { Worker } from "node:worker_threads";
 import type { BudgetLimits } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
@@ -21,12 +21,12 @@ export interface ThreadsOptions extends PartsOptions {
   readonly budget: BudgetLimits & { readonly timeMs: number; readonly memoryMb: number };
 }
 
-/** Beyond its budget, a thread gets this long to come back before it is ended. */
+/** A thread may exceed its time budget by this much before it is terminated. */
 const graceMs = 2_000;
-/** Memory that a thread may use for what no budget counts: code, the operations themselves. */
+/** A thread's memory outside the budget, for code and the operations. */
 const threadMb = 256;
 
-/** Tells `onJudged` once of each part. Rejects with the signal's reason, or with what a thread threw. */
+/** Calls `onJudged` once per part. Rejects with the signal's reason or a thread's error. */
 export async function judgeOnThreads(parts: readonly KeyHistory[], options: ThreadsOptions): Promise<void> {
   options.signal?.throwIfAborted();
   const pool = new Pool(parts, options);
@@ -40,7 +40,7 @@ export async function judgeOnThreads(parts: readonly KeyHistory[], options: Thre
   }
 }
 
-/** A part that nobody judged to the end. */
+/** The result for a part that was not judged to the end. */
 export function notJudged(
   part: KeyHistory,
   engine: string,
@@ -104,7 +104,7 @@ class Pool {
     const worker = startWorker("judge-worker", import.meta.url, { workerData, resourceLimits });
     const thread: Thread = { worker, part: null, guard: undefined };
     this.#threads.add(thread);
-    worker.on("message", (message: FromJudgeWorker) => this.#hear(thread, message));
+    worker.on("message", (message: FromJudgeWorker) => this.#receive(thread, message));
     worker.on("error", (error) => this.#lose(thread, error));
     return thread;
   }
@@ -121,7 +121,7 @@ class Pool {
     const timeMs = Math.max(0, this.#deadlineMs - performance.now());
     thread.part = part;
     thread.guard = setTimeout(
-      () => this.#giveUp(thread, "budget", `the time budget ran out and its model did not come back`),
+      () => this.#giveUp(thread, "budget", `the time budget ran out and its model did not return`),
       timeMs + explainMs + graceMs,
     );
     const task: ToJudgeWorker = {
@@ -132,7 +132,7 @@ class Pool {
     thread.worker.postMessage(task, []);
   }
 
-  #hear(thread: Thread, message: FromJudgeWorker): void {
+  #receive(thread: Thread, message: FromJudgeWorker): void {
     const { part } = thread;
     if (this.#isOver || part === null) return;
     if (message.kind === "visited") this.#options.onVisited(message.configurations);

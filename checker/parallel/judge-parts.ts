@@ -1,5 +1,6 @@
-// Keys judged where they are judged fastest. Most take less time than it takes to tell another thread of them, so each first gets a
-// moment in the caller's thread, small ones first; those that turn out to be hard go to threads of their own, side by side.
+// Judges each key where that is fastest. Most keys take less time than sending them to a thread. So
+// each key first gets a moment in the caller's thread, small keys first. Hard keys then go to
+// worker threads.
 import { availableParallelism } from "node:os";
 import type { JsonValue } from "../../history/index.js";
 import type { CheckOptions } from "../check.js";
@@ -18,7 +19,7 @@ export interface PartsOptions extends CheckOptions {
   readonly onJudged: (part: KeyHistory, result: LinearizabilityResult) => void;
 }
 
-/** How long the caller's event loop may be kept from its other work, between keys. */
+/** After this time, the check yields to the event loop between two keys. */
 const sliceMs = 20;
 /** How long a key may take in the caller's thread before it counts as hard. */
 const momentMs = 100;
@@ -26,7 +27,7 @@ const defaultLimits = { timeMs: 60_000, memoryMb: 1024 };
 /** How many violated keys are explained in full. */
 const explainedKeys = 20;
 
-/** Tells `onJudged` once of each part. Rejects with the signal's reason, or with what judging threw. */
+/** Calls `onJudged` once per part. Rejects with the signal's reason or a checker's error. */
 export async function judgeParts(parts: readonly KeyHistory[], model: AnyModel, options: PartsOptions): Promise<void> {
   const limitMs = options.budget?.timeMs ?? defaultLimits.timeMs;
   const leftMs = (): number => Math.max(0, limitMs - (performance.now() - options.startedMs));

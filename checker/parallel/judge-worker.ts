@@ -8,9 +8,9 @@ import type { FromJudgeWorker, JudgeWorkerData, ModelReference, ToJudgeWorker } 
 const port = parentPort;
 if (port === null) throw new Error("this file runs in a worker thread only");
 const { model, ...options } = workerData as JudgeWorkerData;
-const tellEveryMs = 50;
+const reportEveryMs = 50;
 
-function tell(message: FromJudgeWorker): void {
+function send(message: FromJudgeWorker): void {
   port?.postMessage(message);
 }
 
@@ -22,26 +22,26 @@ async function find(reference: ModelReference): Promise<AnyModel> {
 }
 
 function judge(found: AnyModel, { operations, budget, explainKeys }: ToJudgeWorker): FromJudgeWorker {
-  let untold = 0;
-  let toldMs = performance.now();
+  let unreported = 0;
+  let reportedMs = performance.now();
   const onVisited = (configurations: number): void => {
-    untold += configurations;
-    if (performance.now() - toldMs < tellEveryMs) return;
-    tell({ kind: "visited", configurations: untold });
-    untold = 0;
-    toldMs = performance.now();
+    unreported += configurations;
+    if (performance.now() - reportedMs < reportEveryMs) return;
+    send({ kind: "visited", configurations: unreported });
+    unreported = 0;
+    reportedMs = performance.now();
   };
   const result = checkLinearizability(operations, found, { ...options, budget, explainKeys, watch: { onVisited } });
-  tell({ kind: "visited", configurations: untold });
+  send({ kind: "visited", configurations: unreported });
   return { kind: "judged", result };
 }
 
 const finding = find(model);
 port.on("message", (task: ToJudgeWorker) => {
   finding
-    .then((found) => tell(judge(found, task)))
+    .then((found) => send(judge(found, task)))
     .catch((error: unknown) => {
       const { name, message, stack } = error instanceof Error ? error : new Error(String(error));
-      tell({ kind: "threw", name, message, stack });
+      send({ kind: "threw", name, message, stack });
     });
 });

@@ -1,10 +1,10 @@
-// What the threads that judge hard keys and their owner say to each other.
+// The messages between the threads that judge hard keys and their owner.
 import type { JsonValue, Operation } from "../../history/index.js";
 import type { BudgetLimits } from "../common/budget.js";
 import type { EngineName } from "../engines/engine.js";
 import type { LinearizabilityResult } from "../linearizability/linearizability.js";
 
-/** A model that another thread can find: a built-in by its name, or what a module exports under a name. */
+/** Lets another thread find a model: a built-in name, or a module's export. */
 export type ModelReference =
   | { readonly kind: "built-in"; readonly name: string }
   | { readonly kind: "module"; readonly url: string; readonly exported: string };

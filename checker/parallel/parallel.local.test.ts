@@ -1,5 +1,5 @@
 // Keys on threads: the answers are those of the caller's thread; hard keys run side by side and leave the event loop free; a violation
-// stops the others unless asked not to; a signal ends them at once; models of one's own are found by their module or stay here.
+// stops the others unless asked not to; a signal ends them at once; users' models are found by their module or stay here.
 import { describe, expect, test } from "vitest";
 import type { Operation } from "../../history/index.js";
 import { check, type CheckProgress } from "../check.js";
@@ -145,7 +145,7 @@ describe("check", () => {
     expect(whole.unknown[0]?.sentence).toMatch(/time budget ran out/);
   });
 
-  test("judges a model of one's own here, or on threads when told its module", async () => {
+  test("judges a user's model here, or on threads if given its module", async () => {
     const history = together([operations(put(1, 0, 1), get(1, 2, 3), get(1, 2, 3))]);
     const here = await check(history, slowRegister, { initial: 0 });
     expect(here.valid).toBe(true);

@@ -78,8 +78,8 @@ describe("corruptions", () => {
       const nearFaults = stretches.map(([fromNs, untilNs]) => ({ fromNs, untilNs }));
       return (exposingReadsNearFaults: number) => {
         const measures = measureCorruptions({ ...input, nearFaults, exposingReadsNearFaults });
-        const told = measures.find(({ id }) => id === "exposing_reads_near_faults");
-        return [told?.value, told?.sample?.judged, weaknesses(measures).length];
+        const reported = measures.find(({ id }) => id === "exposing_reads_near_faults");
+        return [reported?.value, reported?.sample?.judged, weaknesses(measures).length];
       };
     };
     // Reads take from 2 to 3, from 6 to 7, …: those from 10, 14 and 18 on are near, and the one until 7 touches it.
@@ -96,8 +96,8 @@ describe("corruptions", () => {
     const { keys } = checkLinearizability(history, "cas-register", { initial: null });
     const input = { operations: history, model: resolveModel("cas-register"), initial: null, keys, seed: 1 };
     const floorsNotAsked = { exposing_read_share: "too short", exposing_reads_near_faults: "nothing is broken" };
-    const told = measureCorruptions({ ...input, floorsNotAsked });
-    expect(told.flatMap(({ bound }) => bound ?? [])).toEqual([
+    const reported = measureCorruptions({ ...input, floorsNotAsked });
+    expect(reported.flatMap(({ bound }) => bound ?? [])).toEqual([
       { kind: "not-asked", reason: "too short" },
       { kind: "not-asked", reason: "nothing is broken" },
     ]);
@@ -111,7 +111,7 @@ describe("corruptions", () => {
   test("where everything happens at once, no older value does", () => {
     const { exposing, caught } = measured(alternating(50, true));
     expect(exposing?.value).toBe(0);
-    // A value that nobody wrote any more shows all the same.
+    // A value whose write was dropped is still caught.
     expect(caught?.sample?.kinds).toEqual({
       stale: { judged: 334, caught: 0 },
       dropped: { judged: 333, caught: 333 },
@@ -132,13 +132,13 @@ describe("corruptions", () => {
     expect(done.exposing?.value).toBe(1);
   });
 
-  test("a cas that happened is a value before, answered or not; one that failed is none", () => {
+  test("a cas that happened gives an older value, and a failed cas does not", () => {
     const exposed = (...makers: readonly Maker[]) => measured(operations(...makers)).exposing?.value;
     // While 2 becomes 3 a read may answer 2 as well: 2 came before 3, and not 1.
     expect(exposed(put(1, 0, 1), cas(1, 2, 2, 3), cas(2, 3, 4, 9), get(3, 5, 6))).toBe(0);
     expect(exposed(put(1, 0, 1), cas(1, 2, 2, null), cas(2, 3, 4, 9), get(3, 5, 6))).toBe(0);
     expect(exposed(put(1, 0, 1), cas(1, 2, 2, 3), cas(2, 3, 4, 5), get(3, 6, 7))).toBe(1);
-    // Nothing but a put that nobody heard of again explains "never".
+    // Only an unanswered put explains "never".
     expect(exposed(put(1, 0, 1), put("never", 2, null), mismatch(7, 1, 3, 4), get(1, 5, 6))).toBe(1);
   });
 
@@ -159,7 +159,7 @@ describe("corruptions", () => {
     expect(stale(put(1, 0, 1), put(2, 2, 3), put(1, 4, 5), put(2, 6, 7), get(2, 8, 9))).toEqual([500, 500]);
   });
 
-  test("only what can be damaged is: no reads, no writes, no pairs", () => {
+  test("kinds of damage without reads, writes or pairs are skipped", () => {
     const how = (history: readonly Operation[], model?: string, initial?: JsonValue) => {
       const { measures, caught } = measured(history, {
         count: 10,
@@ -192,11 +192,11 @@ describe("corruptions", () => {
     expect(how(operations(add, contains), "set", [])).toEqual([2, single]);
   });
 
-  test("of a model that is no register a read's older values are those that other reads answered", () => {
+  test("in other models than registers, older values come from other reads", () => {
     const append = (text: string, from: number) => (index: number) =>
       operation(index, "append", text, null, from, from + 1);
-    const texts = operations(append("a", 0), get("a", 2, 3), append("b", 4), get("ab", 6, 7), get("ab", 8, 9));
-    const { exposing } = measured(texts, { model: "kv-append", initial: "" });
+    const strings = operations(append("a", 0), get("a", 2, 3), append("b", 4), get("ab", 6, 7), get("ab", 8, 9));
+    const { exposing } = measured(strings, { model: "kv-append", initial: "" });
     expect(exposing).toMatchObject({
       value: 0.6667,
       unit: "share",
@@ -204,7 +204,7 @@ describe("corruptions", () => {
     });
   });
 
-  test("damages that a search cannot decide are told apart, and cost by the configurations they took", () => {
+  test("undecided corruptions are counted separately, and cost their configurations", () => {
     const letters = "abcdefghijklm".split("");
     const history = operations(
       put("x", 0, 1),
@@ -242,7 +242,7 @@ describe("corruptions", () => {
     expect(measureCorruptions({ operations: history, model, initial: null, keys, seed: 1, count: 1 })).toEqual([]);
     const few = history.slice(0, 10);
     expect(measureCorruptions({ operations: few, model, initial: null, keys, seed: 1, count: 1 })).toHaveLength(2);
-    // Of a key that was not judged there is no order to tell what came before.
+    // An unjudged key has no linearization to take older values from.
     expect(measureCorruptions({ operations: few, model, initial: null, keys: [], seed: 1, count: 1 })).toEqual([]);
   });
 
@@ -298,13 +298,13 @@ describe("corruptions", () => {
   test("a delete is a change, and other models are damaged too", () => {
     const kept = operations(put(1, 0, 1), (index) => operation(index, "delete", null, null, 2, 3), get(null, 4, 5));
     expect(measured(kept, { model: "kv" }).exposing?.value).toBe(1);
-    const texts = operations(
+    const strings = operations(
       (index) => operation(index, "append", "a", null, 0, 1),
       get("a", 2, 3),
       (index) => operation(index, "append", "b", null, 4, 5),
       get("ab", 6, 7),
     );
-    expect(measured(texts, { model: "kv-append", initial: "" })).toMatchObject({
+    expect(measured(strings, { model: "kv-append", initial: "" })).toMatchObject({
       caught: { value: 1 },
       judged: { value: 1000 },
     });

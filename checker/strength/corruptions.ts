@@ -1,12 +1,15 @@
-// How much this very history could have shown: it is damaged in one place at a time, as a faulty system would have damaged it, and
-// judged again. What the checker does not catch here, it would not have caught in the run either.
+// Measures what this history could have shown. It damages the history in one place, as a faulty
+// system would, and judges it again. Damage that the checker misses here would have been missed in
+// the run too.
 //
-// Two questions. Of the reads, how many would have given away an older value: each with the answer that the register held before.
-// And of 1,000 damages drawn by a seed, how many are caught: a read that answers one of the three values before its own (stale), an
-// acknowledged write that is gone from the record (dropped), two reads that follow each other and exchange their answers (swapped).
+// The first measure counts the reads that would be caught if they returned the previous value. The
+// second counts how many of 1,000 seeded corruptions are caught:
+// - stale: a read returns one of the three values before its own.
+// - dropped: an acknowledged write is removed.
+// - swapped: two consecutive reads exchange their answers.
 //
-// Bounded by work and not by time, so that the same history always gives the same figures; how much was judged is said. Histories in
-// which something is wrong, and keys too large to be judged again and again, are left alone.
+// The limit is work and not time, so a history always gives the same figures. Invalid histories and
+// very large keys are skipped.
 import { createRandom, type JsonValue, type Operation, type Random } from "../../history/index.js";
 import { Budget, BudgetExhausted } from "../common/budget.js";
 import { judgeOperations } from "../engines/engine.js";
@@ -29,14 +32,14 @@ export interface CorruptionInput {
   readonly operations: readonly Operation[];
   readonly model: AnyModel;
   readonly initial: JsonValue;
-  /** As the linearizability checker judged them; only keys that are valid are damaged. */
+  /** The linearizability results. Only valid keys are damaged. */
   readonly keys: readonly KeyResult[];
   readonly seed: number;
   /** How many corruptions to draw. Default 1,000; 0: none, and no reads either. */
   readonly count?: number | undefined;
   /** Least share of reads that must expose an older value. */
   readonly exposingReadShare?: number | undefined;
-  /** When faults acted, and for some time after each: reads count there twice. */
+  /** The intervals during and shortly after faults. Reads in them are also counted separately. */
   readonly nearFaults?: readonly Stretch[];
   /** Least number of reads there that must expose an older value. */
   readonly exposingReadsNearFaults?: number | undefined;
@@ -52,10 +55,10 @@ interface Stretch {
 const usualCount = 1000;
 /** A larger part would use up all of the work at once. */
 const largestPart = 200_000;
-/** Operations that may be judged again, for each question: about half a second of searchless judging. */
+/** The operations that each measure may judge again: about half a second without a search. */
 const workForReads = 600_000;
 const workForCorruptions = 1_500_000;
-/** A search that needs more than this is left undecided. A configuration costs about as much as so many operations. */
+/** A larger search stays undecided. A configuration costs `workOfConfiguration` operations. */
 const configurations = 2_000;
 const workOfConfiguration = 4;
 const olderValues = 3;
@@ -71,11 +74,11 @@ interface Part {
   readonly pairs: readonly (readonly [number, number])[];
 }
 
-/** Nothing where nothing can be damaged. */
+/** Measures how much damage the checker would catch. Empty if nothing can be damaged. */
 export function measureCorruptions(input: CorruptionInput): readonly RunMeasure[] {
   if (input.count === 0) return [];
   const parts = partsOf(input);
-  // The label is older than the name of this folder; with another one every figure would change.
+  // This old label seeds the draws. Renaming it would change every figure.
   const random = createRandom(input.seed, "teeth");
   return [
     ...exposingReads(parts, input, random.fork("reads")),
@@ -88,10 +91,10 @@ function partsOf({ operations, model, initial, keys }: CorruptionInput): readonl
   return splitByKey(operations, model.partition).flatMap((part) => {
     const linearization = judged.get(canonical(part.key))?.linearization ?? null;
     if (linearization === null || part.operations.length > largestPart) return [];
-    const told = model.inRegisterWords?.(part.operations) ?? null;
-    return told === null
+    const translated = model.asRegister?.(part.operations) ?? null;
+    return translated === null
       ? [describe(part.operations, model, initial, linearization)]
-      : [describe(told, casRegister, initial, linearization)];
+      : [describe(translated, casRegister, initial, linearization)];
   });
 }
 
@@ -122,12 +125,12 @@ function describe(
   return { operations, model, reads, writes, pairs };
 }
 
-/** For each read the different values before its own, in the order that the certificate proves possible. */
+/** For each read, the distinct values before its own in the linearization. */
 function olderAnswers(
   operations: readonly Operation[],
   linearization: readonly number[],
   positionOf: ReadonlyMap<number, number>,
-  /** What a register held at first; null: it is no register. */
+  /** The register's initial value. Null for other models. */
   held: readonly JsonValue[] | null,
 ): ReadonlyMap<number, readonly JsonValue[]> {
   const answers = new Map<number, readonly JsonValue[]>();
@@ -177,7 +180,7 @@ class Judge {
   }
   /** Null: undecided. */
   isCaught(operations: readonly Operation[], model: AnyModel): boolean | null {
-    // So few configurations need no watch over the heap, which takes longer than most of these searches.
+    // Skip the heap check: these searches are small, and mostly faster than the check.
     const budget = new Budget({ configurations, timeMs: 2_000 }, undefined, () => 0);
     try {
       const { answer } = judgeOperations(operations, model, this.initial, budget);
@@ -204,7 +207,7 @@ function exposingReads(parts: readonly Part[], input: CorruptionInput, random: R
   for (const { part, position, older, isNear } of random.shuffle(all)) {
     if (judge.exhausted) break;
     const [previous] = older;
-    // A read before which there was no other value cannot give one away: judged at no cost.
+    // A read without an older value cannot expose one, so it needs no check.
     const caught =
       previous === undefined ? false : judge.isCaught(withAnswer(part.operations, position, previous), part.model);
     for (const tally of isNear ? [tallies.all, tallies.near] : [tallies.all]) {

@@ -1,4 +1,4 @@
-// Each further floor on both sides of it, on a history of two nodes small enough to count by hand.
+// Tests each optional floor from both sides, on a history small enough to count by hand.
 import { expect, test } from "vitest";
 import { operationsOf, type HistoryEvent } from "../../history/index.js";
 import { faultSpans } from "../common/faults.js";
@@ -85,7 +85,7 @@ const figures: readonly (readonly [keyof FurtherFloors, number])[] = [
   ["cut_links_proved", 1],
   ["node_share", 0.4],
 ];
-/** Of these less is better. Four answers took 10, 15, 20 and 20 ms, and one 4 ms. */
+/** These are upper limits. Four answers took 10, 15, 20 and 20 ms, and one 4 ms. */
 const limits: readonly (readonly [keyof FurtherFloors, number])[] = [
   ["max_runner_lag_p99_ms", 3],
   ["max_runner_lag_share", 0.2],
@@ -113,11 +113,11 @@ test("every floor is tried above, and one that is not asked for is not measured"
 });
 
 test.each([...figures, ...limits])(
-  "%s is told without a floor, and with the reason, where it cannot be asked for",
+  "%s is reported without a floor, and with the reason, where it cannot be asked for",
   (name, value) => {
-    const [told, ...rest] = measureFloors({}, { [name]: "nothing is broken" }, input);
+    const [reported, ...rest] = measureFloors({}, { [name]: "nothing is broken" }, input);
     expect(rest).toEqual([]);
-    expect(told).toMatchObject({ value, bound: { kind: "not-asked", reason: "nothing is broken" } });
+    expect(reported).toMatchObject({ value, bound: { kind: "not-asked", reason: "nothing is broken" } });
     const [asked] = measureFloors({ [name]: value }, { [name]: "nothing is broken" }, input);
     expect(asked?.bound).toEqual({ kind: limits.some(([limit]) => limit === name) ? "at-most" : "at-least", value });
   },
@@ -142,7 +142,7 @@ test("operations called during a fault are counted together for a series, and fo
   expect(fewest(span(0, "n1", 0, 9, "s"), span(1, "n1", 1_060, 1_070, "t"))).toBe(0);
 });
 
-test("a direction of a link is seen to be cut by bytes that did not come out or an attempt that was refused, and by nothing else", () => {
+test("only undelivered bytes or a refused attempt prove a cut", () => {
   const faults = faultSpans([
     cut(5, 0, {
       "n1>n2": { offered_bytes: 8, delivered_bytes: 0 },
@@ -153,8 +153,8 @@ test("a direction of a link is seen to be cut by bytes that did not come out or 
     // Slow links deliver, and are not cut.
     { ...cut(7, 2, { "n1>n2": { offered_bytes: 8, delivered_bytes: 8 } }), kind: "bandwidth" },
   ]);
-  const [told] = measureFloors({ cut_links_proved: 0.4 }, {}, { ...input, faults });
-  expect(told?.value).toBe(0.4);
+  const [reported] = measureFloors({ cut_links_proved: 0.4 }, {}, { ...input, faults });
+  expect(reported?.value).toBe(0.4);
 });
 
 test("without faults, leaders, nodes and operations every figure is 0, and no cut is without proof", () => {

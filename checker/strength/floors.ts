@@ -1,5 +1,5 @@
-// Floors that a plan may ask for beyond the usual ones: each is measured where it is asked for, and only there. How much was going on
-// where a fault struck, a leader changed, or a deposed leader was still asked.
+// Optional floors, which are measured only if a plan asks for them. Most measure the activity
+// around faults and leader changes.
 import type { HistoryEvent } from "../../history/index.js";
 import { disturbances, isProved } from "../common/faults.js";
 import type { JudgedRun } from "../common/judge-input.js";
@@ -9,35 +9,35 @@ import { OpenOperations } from "./open-operations.js";
 import { medianLatencyMs, runnerLag } from "./runner-lag.js";
 import { fieldOf } from "../common/values.js";
 
-/** With less than a floor a run is `unknown: weak`; with more lag than a limit it is `unknown: starved`. */
+/** Optional floors. A run below a floor is `weak`; a run above a lag limit is `starved`. */
 export interface FurtherFloors {
-  /** Of operations on keys with overlaps: mean number under way on the key while one is, itself counted. */
+  /** On contended keys: the mean number of operations that overlap one, including itself. */
   readonly mean_concurrency?: number;
-  /** Least over the confirmed faults: operations open when it was asked for. */
+  /** The fewest operations that were open when a confirmed fault was requested. */
   readonly in_flight_at_fault?: number;
   /**
-   * Least over the confirmed disturbances (a fault, or several that overlap at the same nodes or are one series): operations called
-   * from the first confirmation to the last request to heal.
+   * The fewest operations called during a disturbance, from first confirmation to last heal.
+   * A disturbance is a fault, a series, or faults that overlap on the same nodes.
    */
   readonly called_during_fault?: number;
   readonly leader_changes_open?: number;
-  /** Faults while which a leader that they were aimed at lost its place. */
+  /** The number of faults that deposed a leader among their targets. */
   readonly leaders_deposed?: number;
   /** Operations called at a leader within a second after another took its place. */
   readonly sent_to_deposed?: number;
-  /** Of the directions of links that were cut: share of those on which bytes were offered and none delivered, or an attempt was refused. */
+  /** The share of cut link directions that dropped all offered bytes or refused a connection. */
   readonly cut_links_proved?: number;
-  /** Least over the nodes: share of all operations. */
+  /** The smallest share of operations on any node. */
   readonly node_share?: number;
-  /** What 99 in a hundred of the runner's events waited at most while there was load. */
+  /** The 99th percentile of the runner's lag under load. */
   readonly max_runner_lag_p99_ms?: number;
-  /** The same, of the median latency. */
+  /** That lag divided by the median latency. */
   readonly max_runner_lag_share?: number;
 }
 
 type FloorsInput = Required<Pick<JudgedRun, "events" | "operations" | "faults" | "nodes">>;
 
-/** The most that may be, for measures where less is better. */
+/** The measures with an upper limit. */
 const limits = { max_runner_lag_p99_ms: "runner_lag_p99_ms", max_runner_lag_share: "runner_lag_share" } as const;
 
 const figures: Readonly<Record<keyof FurtherFloors, (input: FloorsInput) => number>> = {
@@ -134,7 +134,7 @@ function meanConcurrency({ operations, events }: FloorsInput): number {
   return count === 0 ? 0 : sum / count;
 }
 
-/** One measure for each floor that is asked for, and for each that is not for a reason that is given. */
+/** Measures each floor that is set, or that is waived with a reason. */
 export function measureFloors(
   floors: FurtherFloors,
   notAsked: { readonly [floor: string]: string },

@@ -1,8 +1,8 @@
 import { countWhile, type HistoryEvent, type Operation, type TimeNs } from "../../history/index.js";
 
 /**
- * Counts operations open at a time or overlapping an interval, by two sorted lists. One of unknown outcome was open until its
- * client gave it up; one without any completion, for ever.
+ * Counts the operations that are open at a time or overlap an interval.
+ * An unknown operation is open until its client gives up. Without a completion it stays open.
  */
 export class OpenOperations {
   readonly #calls: readonly TimeNs[];

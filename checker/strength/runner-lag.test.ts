@@ -8,7 +8,7 @@ import { weaknesses } from "./test-strength.js";
 const ms = 1_000_000;
 const lag = (detail: JsonValue): HistoryEvent => ({ type: "runner", time: 1, what: "lag", detail });
 
-test("the worst lag, the percentile of the load and the time held back are read from wherever they stand", () => {
+test("the worst lag, its percentile and the throttled time are read from any lag event", () => {
   const note: HistoryEvent = { type: "runner", time: 1, what: "note", detail: { lag_ms: 999 } };
   const load = lag({ lag_p99_ms: 4.5, throttled_ms: 70, throttled_periods: 2 });
   expect(runnerLag([lag({ lag_ms: 120 }), note, load, lag({ lag_ms: 130, worst: true })])).toEqual({
@@ -18,7 +18,7 @@ test("the worst lag, the percentile of the load and the time held back are read 
   });
 });
 
-test("a history that does not tell the percentile lagged by no more than its worst", () => {
+test("the worst lag replaces a missing percentile", () => {
   expect(runnerLag([lag({ lag_ms: 120 })])).toEqual({ worstMs: 120, p99Ms: 120, throttledMs: null });
   expect(runnerLag([])).toEqual({ worstMs: 0, p99Ms: 0, throttledMs: null });
 });

@@ -1,5 +1,5 @@
-// How late the runner itself was: what its events waited before it could handle them, and how long the kernel held it back. A run
-// whose runner or machine had no time is `unknown: starved`: what it shows is no fault of the system.
+// Measures the runner's own lag and throttling. A run with too much lag is `unknown: starved`,
+// because the system is not to blame for it.
 import type { HistoryEvent, Operation } from "../../history/index.js";
 import type { Measure, MeasureId } from "../common/measure.js";
 import { numberIn } from "../common/values.js";
@@ -13,9 +13,9 @@ export const runnerMeasures: ReadonlySet<MeasureId> = new Set([
 
 export interface RunnerLag {
   readonly worstMs: number;
-  /** While there was load. The worst, where a history does not tell: it was no more than that. */
+  /** Measured under load. If the history lacks it, the worst lag is its upper bound. */
   readonly p99Ms: number;
-  /** How long the kernel held the runner back, in ms; null where it does not tell. */
+  /** How long the kernel throttled the runner. Null if unknown. */
   readonly throttledMs: number | null;
 }
 
@@ -31,7 +31,7 @@ export function runnerLag(events: readonly HistoryEvent[]): RunnerLag {
   return { worstMs, p99Ms: p99Ms ?? worstMs, throttledMs };
 }
 
-/** From when an operation was due to its answer; 0 without answers. */
+/** The median time from when an operation was due to its answer. 0 without answers. */
 export function medianLatencyMs(operations: readonly Operation[], events: readonly HistoryEvent[]): number {
   const latencies = operations.flatMap(({ outcome, callNs, returnNs, callEvent }) => {
     if (outcome !== "ok" || returnNs === null) return [];
@@ -51,5 +51,5 @@ export function runnerStrain(strength: readonly Measure[]): number {
   return Math.max(0, ...shares);
 }
 
-/** Whether the runner lagged more than the plan allows: then what took long says nothing of the system. */
+/** Whether the runner lagged more than the plan allows. Delays then prove nothing. */
 export const isStarved = (strength: readonly Measure[]): boolean => runnerStrain(strength) > 1;

@@ -136,7 +136,7 @@ describe("test strength", () => {
     expect(figures("run", [], {}, []).map(([id]) => id)).not.toContain("operations_per_node");
   });
 
-  test("of nothing at all is of zeros", () => {
+  test("of an empty history is all zeros", () => {
     const empty = measureStrength({
       mode: "run",
       events: [],
@@ -199,7 +199,7 @@ describe("the measures of a fault", () => {
     expect(figures("run", spans)[always.length]).toEqual(["confirmed_faults", 2]);
   });
 
-  test("of a cut are told link by link: the least bytes offered to a direction, and the refused attempts", () => {
+  test("of a cut include the least bytes offered to a direction, and the refused attempts", () => {
     const spans = faultSpans([
       fault(30, 0, "confirmed-on", "partition", ["n1>n2", "n2>n1"], {
         "n1>n2": { offered_bytes: 5, delivered_bytes: 0 },

@@ -1,4 +1,4 @@
-// Test strength: how much a run could have shown, measured from its events. Below a floor the run is `unknown: weak`.
+// Test strength: how much a run could have shown. Below a floor the run is `unknown: weak`.
 import type { HistoryEvent, Operation } from "../../history/index.js";
 import { struckNothing, type FaultSpan } from "../common/faults.js";
 import type { JudgedRun } from "../common/judge-input.js";
@@ -64,7 +64,7 @@ function measuresOfRun(input: StrengthInput): readonly Measure[] {
   ];
 }
 
-/** Whoever asks for every fault does not ask for those that could not strike anything. */
+/** Lowers the floor of confirmed faults, so that it ignores faults on unused links. */
 function leastFaults(floor: number | undefined, faults: readonly FaultSpan[]): number | undefined {
   const others = faults.filter((fault) => !struckNothing(fault)).length;
   return floor === undefined || others === faults.length ? floor : Math.min(floor, Math.max(1, others));
@@ -124,9 +124,10 @@ export function weaknesses(strength: readonly Measure[]): readonly UnknownReason
   return strength.flatMap((measure) => {
     const { id, value, unit, bound } = measure;
     if (bound === null || bound.kind === "not-asked" || keepsBound(measure)) return [];
-    const told = `${measureWords(measure).name}: ${value} ${unit}`;
-    if (bound.kind === "at-least") return [{ code: "weak", sentence: `${told}, below the floor of ${bound.value}` }];
-    const sentence = `${told}, above the limit of ${bound.value}`;
+    const measured = `${measureWords(measure).name}: ${value} ${unit}`;
+    if (bound.kind === "at-least")
+      return [{ code: "weak", sentence: `${measured}, below the floor of ${bound.value}` }];
+    const sentence = `${measured}, above the limit of ${bound.value}`;
     return [runnerMeasures.has(id) ? { code: "starved", sentence: `${sentence}${held}` } : { code: "weak", sentence }];
   });
 }

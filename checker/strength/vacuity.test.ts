@@ -51,7 +51,7 @@ describe("faults", () => {
     expect(gaps([], [], { expectedFaults: 0 })).toEqual([]);
   });
 
-  test("that were never begun, void, unconfirmed or never ended are told, with the reason where one was recorded", () => {
+  test("that were never begun, void, unconfirmed or never ended are reported, with the reason where one was recorded", () => {
     const others = [
       ...complete,
       fault(4, 2, "requested"),
@@ -75,7 +75,7 @@ describe("faults", () => {
     ]);
   });
 
-  test("of links that nobody used are no gap, unless there were no others", () => {
+  test("on unused links leave no gap, unless there were no other faults", () => {
     const idle = [
       { ...fault(4, 1, "requested"), targets: ["n2>n3"] },
       { ...fault(5, 1, "unconfirmed", { unused_links: ["n2>n3"] }), targets: ["n2>n3"] },
@@ -103,7 +103,7 @@ describe("faults", () => {
       fault(9, 0, "confirmed-off"),
     ];
     expect(gaps([put("k", 1, 5)], long, { expectedFaults: 1 })).toEqual([]);
-    // A fault that nobody saw is none that could be overlapped.
+    // An unconfirmed fault cannot be overlapped.
     expect(
       gaps([put("k", 1, 0)], [fault(0, 0, "requested"), fault(5, 0, "heal-requested")], { expectedFaults: 1 }),
     ).toContain(none[0]);

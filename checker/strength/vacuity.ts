@@ -1,4 +1,4 @@
-// Vacuity: what a run did not do cannot have gone wrong, so a run that left out what it was for is unknown.
+// Vacuity: a run that skipped what it was meant to test is unknown, not valid.
 import type { Operation } from "../../history/index.js";
 import { struckNothing, type FaultSpan } from "../common/faults.js";
 import type { JudgedRun } from "../common/judge-input.js";
@@ -70,7 +70,7 @@ function keyGaps({ keys = [], operations }: VacuityInput): string[] {
   });
 }
 
-/** Every key through every node, after the last fault was healed. */
+/** Checks that every key was read through every node after the last heal. */
 function finalReadGaps({ events, operations, nodes = [], keys = [] }: VacuityInput): string[] {
   const done = new Set<string>();
   for (const { outcome, callEvent, node, key } of operations) {

@@ -1,5 +1,5 @@
-// The oracle that the engines are held against: tries every order. Obviously right, and only for a handful of operations. It has
-// a register's meaning written down once more, on purpose.
+// The oracle for the engines. It tries every order, so it handles only a few operations. It defines
+// a register again on purpose.
 import type { JsonValue, Operation } from "../../history/index.js";
 
 function object(value: JsonValue): { readonly [name: string]: JsonValue } {
@@ -8,7 +8,7 @@ function object(value: JsonValue): { readonly [name: string]: JsonValue } {
     : {};
 }
 
-/** Equal texts for equal values, whatever the order of fields. */
+/** Equal strings for equal values, whatever the order of fields. */
 function text(value: JsonValue | undefined): string {
   if (value === undefined || value === null || typeof value !== "object") return JSON.stringify(value ?? null);
   return JSON.stringify(value, (_, item: JsonValue) => {
@@ -46,11 +46,11 @@ function meaningOf(
 
 /** Numbers for values, as they come; the initial value is number 0. */
 function numbering(initial: JsonValue): (value: JsonValue | undefined) => number {
-  const texts: string[] = [text(initial)];
+  const strings: string[] = [text(initial)];
   return (value) => {
     const own = text(value);
-    const known = texts.indexOf(own);
-    return known === -1 ? texts.push(own) - 1 : known;
+    const known = strings.indexOf(own);
+    return known === -1 ? strings.push(own) - 1 : known;
   };
 }
 

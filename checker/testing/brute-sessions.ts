@@ -37,8 +37,8 @@ export function actsOf(operations: readonly Operation[], initial: JsonValue): Ac
     if (name === "get") {
       if (outcome === "ok") acts.push({ ...act, saw: { value: text(output) }, wrote: null });
     } else if (name === "put") {
-      const told = outcome === "ok" && answered["previous"] !== undefined;
-      acts.push({ ...act, saw: told ? { value: text(answered["previous"]) } : null, wrote: text(input) });
+      const reported = outcome === "ok" && answered["previous"] !== undefined;
+      acts.push({ ...act, saw: reported ? { value: text(answered["previous"]) } : null, wrote: text(input) });
     } else {
       const { expected, new: wanted } = object(input);
       const observed = answered["observed"];
@@ -53,7 +53,7 @@ export function actsOf(operations: readonly Operation[], initial: JsonValue): Ac
       else acts.push({ ...act, saw: { value: text(observed) }, wrote: null });
     }
   }
-  // What replaces a value by itself changes nothing that anybody could see: it is a read.
+  // Replacing a value with itself is invisible, so it counts as a read.
   const plain = acts.flatMap((act): Act[] => {
     if (act.saw === null || !("value" in act.saw) || act.saw.value !== act.wrote) return [act];
     return act.isOptional ? [] : [{ ...act, wrote: null }];
@@ -145,7 +145,7 @@ function isOrder(
           const later = order.filter((write) => before(read, write) || write === read);
           if (later.some((write) => visible.some((seen) => !arbitrated(seen, write)))) continue;
         }
-        // A cas cannot see its own write: who read that before can read it no more.
+        // A cas cannot see its own write, so an earlier read of that write is not monotonic.
         if (guarantees.includes("monotonic reads") && seenBefore.some((write) => !visible.includes(write))) continue;
         if (choose(at + 1, guarantees.includes("monotonic reads") ? visible : [])) return true;
       }

@@ -62,7 +62,7 @@ export const mismatch =
   (expected: JsonValue, observed: JsonValue, from: number, to: number): Maker =>
   (index) =>
     operation(index, "cas", { expected, new: "never" }, { status: "mismatch", observed }, from, to);
-/** A failed cas that says only that the value was not `expected`: CHECKER.md's F. */
+/** A failed cas that says only that the value was not `expected`, also called F. */
 export const failedCas =
   (expected: JsonValue, from: number, to: number): Maker =>
   (index) =>

@@ -1,4 +1,4 @@
-// One history of a text, judged without a search and with one, and held against the truth.
+// One history of a text, judged without a search and with one, and compared with the truth.
 import { createRandom } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
 import { judgeOperations } from "../engines/engine.js";
@@ -39,7 +39,7 @@ export function compareAppendedStrings(history: TinyHistory): Compared {
     if (answer.valid !== truth) throw new Error(`${engine} judged ${String(answer.valid)}, but it is ${String(truth)}`);
     if (answer.valid) checkOrder(answer.order);
     else if (answer.stuck !== null && operations[answer.stuck] === undefined)
-      throw new Error(`${engine} is stuck at operation ${answer.stuck}, which there is not`);
+      throw new Error(`${engine} is stuck at operation ${answer.stuck}, which does not exist`);
   }
   return withScratch(0, (scratch) => {
     const found = judgeAppendedStrings(operations, initial, scratch);
@@ -52,7 +52,11 @@ export function compareAppendedStrings(history: TinyHistory): Compared {
     }
     const { stuck } = found;
     if (stuck !== null && (operations[stuck]?.function !== "get" || operations[stuck]?.outcome !== "ok"))
-      throw new Error(`it is said to be stuck at operation ${stuck}, which is no get that was answered`);
-    return { truth, noSearch: stuck === null ? "no order" : "a get of what nobody wrote", decidedWithoutSearch: true };
+      throw new Error(`it is said to be stuck at operation ${stuck}, which is not an answered get`);
+    return {
+      truth,
+      noSearch: stuck === null ? "no order" : "a get of what was never written",
+      decidedWithoutSearch: true,
+    };
   });
 }

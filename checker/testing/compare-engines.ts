@@ -1,4 +1,4 @@
-// One history of a register, judged by every engine and held against the truth; whatever an engine claims is checked: a
+// One history of a register, judged by every engine and compared with the truth; whatever an engine claims is checked: a
 // linearization by replaying it, a conflict by the verifier of cores.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
@@ -20,7 +20,7 @@ export interface Compared {
   readonly decidedWithoutSearch: boolean;
 }
 
-/** Throws, naming the engine, when one is wrong. `truth`: null where it is not known; then the engines are held against each other. */
+/** Throws, naming the engine, when one is wrong. `truth`: null where it is not known; then the engines are compared with each other. */
 export function compareEngines(operations: readonly Operation[], initial: JsonValue, known: boolean | null): Compared {
   // Asking for the heap costs more than a tiny history does.
   const budget = new Budget({ timeMs: 20_000 }, undefined, () => 0);

@@ -1,4 +1,4 @@
-// Scratch memory that counts what it lends, for tests of what is not done: work that changes no answer shows in memory only.
+// Scratch memory that counts what it lends. Needless work shows only in memory use.
 import { Scratch } from "../common/scratch.js";
 
 export class CountingScratch extends Scratch {

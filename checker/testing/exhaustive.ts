@@ -54,7 +54,7 @@ function permutations(count: number): number[][] {
   );
 }
 
-/** One of each: n operations need no more than n moments to stand in any order that intervals can stand in. */
+/** One of each shape. n moments are enough for every order of n intervals. */
 function shapesOf(count: number): Shape[] {
   const single = Array.from({ length: count }, (_, from) =>
     Array.from({ length: count - from }, (_, more) => [from, from + more] as const),

@@ -1,5 +1,6 @@
-// Small random histories of any model as a faulty system answers them: writes that are lost, done twice, seen and undone, or done though the
-// client was told that they failed; old answers, answers with one wrong field, and many operations of unknown outcome.
+// Small random histories of a faulty system, for any model. Writes get lost, repeat, are undone, or
+// take effect despite a failure. Answers are stale or have a wrong field, and many outcomes are
+// unknown.
 import type { HistoryEvent, JsonValue, Random, Reading } from "../../history/index.js";
 import { canonical, fieldOf } from "../common/values.js";
 
@@ -237,15 +238,15 @@ function eventsOf(drafts: readonly Draft[], clock: Reading["clock"]): readonly H
     const call: HistoryEvent = { type: "invoke", time: draft.from, thread: process, node, input, ...common };
     if (outcome === "info" && place % 2 === 0) return [call];
     const error = outcome === "ok" ? {} : { error: errors[place % errors.length] ?? "" };
-    const told = outcome === "ok" ? output : null;
-    return [call, { type: outcome, time: draft.to, output: told, attempts, ...error, ...common }];
+    const reported = outcome === "ok" ? output : null;
+    return [call, { type: outcome, time: draft.to, output: reported, attempts, ...error, ...common }];
   });
   const isCall = ({ type }: HistoryEvent): number => (type === "invoke" ? 0 : 1);
   const timeOf = (event: HistoryEvent): number => (event.type === "header" ? 0 : event.time);
   return events
     .toSorted((one, other) => timeOf(one) - timeOf(other) || isCall(one) - isCall(other))
     .map((event, place) => {
-      // Some lines are no events.
+      // Some lines are not events.
       if (event.type === "header" || clock === "times") return event;
       return { ...event, time: clock === "events" ? place + 1 : 3 * place + 5 };
     });

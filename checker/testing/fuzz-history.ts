@@ -30,7 +30,7 @@ interface Style {
   readonly getShare: number;
   readonly putShare: number;
   readonly notShare: number;
-  readonly tellsPrevious: boolean;
+  readonly reportsPrevious: boolean;
   /** What is written somewhere. */
   readonly written: JsonValue[];
 }
@@ -58,7 +58,7 @@ function drawStyle(random: Random, count: number): Style {
     getShare: random.pick([0.2, 0.4]),
     putShare: random.pick([0.1, 0.3]),
     notShare: random.pick([0, 0.1, 0.5]),
-    tellsPrevious: random.chance(0.1),
+    reportsPrevious: random.chance(0.1),
     written: [],
   };
 }
@@ -97,13 +97,13 @@ function draw(style: Style, count: number): Draft[] {
   });
 }
 
-function randomAnswer({ random, domain, initial, notShare, tellsPrevious, written }: Style, draft: Draft): JsonValue {
+function randomAnswer({ random, domain, initial, notShare, reportsPrevious, written }: Style, draft: Draft): JsonValue {
   const value = (): JsonValue => {
     if (written.length === 0 || random.chance(0.2)) return initial;
     return random.chance(0.95) ? random.pick(written) : random.pick(domain);
   };
   if (draft.name === "get") return value();
-  if (draft.name === "put") return tellsPrevious && random.chance(0.5) ? { previous: value() } : null;
+  if (draft.name === "put") return reportsPrevious && random.chance(0.5) ? { previous: value() } : null;
   if (random.chance(notShare)) return { status: "mismatch" };
   const kind = random.unit();
   if (kind < 0.7) return random.chance(0.05) ? { status: "ok", observed: draft.expected } : { status: "ok" };
@@ -116,7 +116,7 @@ function randomAnswer({ random, domain, initial, notShare, tellsPrevious, writte
 }
 
 function answerTruly(style: Style, drafts: readonly Draft[]): void {
-  const { random, notShare, tellsPrevious, initial, span } = style;
+  const { random, notShare, reportsPrevious, initial, span } = style;
   const moments = drafts.map((draft) => ({
     draft,
     at: draft.unknown
@@ -131,7 +131,7 @@ function answerTruly(style: Style, drafts: readonly Draft[]): void {
     if (draft.name === "get") draft.output = before;
     else if (draft.name === "put") {
       state = draft.written;
-      draft.output = tellsPrevious && random.chance(0.5) ? { previous: before } : null;
+      draft.output = reportsPrevious && random.chance(0.5) ? { previous: before } : null;
     } else if (draft.expected === before) {
       state = draft.written;
       draft.output = random.chance(0.05) ? { status: "ok", observed: before } : { status: "ok" };

@@ -1,6 +1,6 @@
 // The live verdict against brute force and the batch check on every prefix of random histories, for as long as one likes.
 //   npm run fuzz:live -- [histories, default 200000] [first seed, default 0]
-// Every fifth history is a larger one, held against the batch check. Ends with a count, or at the first disagreement with its seed.
+// Every fifth history is a larger one, compared with the batch check. Ends with a count, or at the first disagreement with its seed.
 import { createRandom, operationsOf, type HistoryEvent, type JsonValue } from "../../history/index.js";
 import { createIncrementalChecker } from "../live/incremental.js";
 import { decide } from "../decide.js";
@@ -9,7 +9,10 @@ import { clientsHistory, largerHistory, spoil } from "../live/testing/larger-his
 import { bruteForce } from "./brute-force.js";
 import { tinyHistory } from "./tiny-history.js";
 
-/** Prefixes before a strictly later event: only there does what is wrong stay wrong, since touching operations are concurrent. */
+/**
+ * The prefixes that end before a strictly later event. Only these stay wrong, because touching
+ * operations are concurrent.
+ */
 function cutsOf(events: readonly HistoryEvent[]): readonly number[] {
   const timeOf = (event: HistoryEvent | undefined): number =>
     event === undefined || !("time" in event) ? Infinity : event.time;
@@ -79,8 +82,8 @@ for (let seed = first; seed < first + count; seed++) {
       if (limit !== Infinity) seen.wrong += 1;
     } else {
       const { operations, initial } = seed % 10 === 0 ? largerHistory(random) : clientsHistory(random);
-      const told = random.chance(0.5) ? operations : spoil(operations, random);
-      const events = eventsOf(told, random);
+      const reported = random.chance(0.5) ? operations : spoil(operations, random);
+      const events = eventsOf(reported, random);
       const cuts = cutsOf(events);
       const limit = batchLimit(events, cuts, initial);
       seen.prefixes += compare(events, cuts, initial, limit);

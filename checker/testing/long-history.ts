@@ -1,5 +1,5 @@
 // Long histories of one register as clients of a real one would have recorded them: every operation takes effect at a moment inside
-// its interval, written values are distinct, some outcomes are unknown and some failed cas tell nothing.
+// its interval, written values are distinct, some outcomes are unknown and some failed cas report nothing.
 import type { JsonValue, Operation, Random } from "../../history/index.js";
 
 export interface LongHistoryShape {
@@ -7,7 +7,7 @@ export interface LongHistoryShape {
   readonly clients: number;
   /** Share of operations of unknown outcome; half of them take effect. */
   readonly unknownShare: number;
-  /** Share of failed cas that do not tell what they observed. */
+  /** Share of failed cas that do not report what they observed. */
   readonly silentShare: number;
 }
 

@@ -28,8 +28,8 @@ export interface SimulatedRegisterOptions {
   readonly stallShare?: number;
   /** Values of a key: from a domain of this size, or never the same twice. Default: keys alternate between 3 and unique. */
   readonly domain?: number | "unique" | "mixed";
-  /** Whether put tells what it replaced and cas what it saw. Default true. */
-  readonly tells?: boolean;
+  /** Whether put reports what it replaced and cas what it saw. Default true. */
+  readonly reportsValues?: boolean;
   readonly getShare?: number;
   readonly casShare?: number;
   readonly bug?: PlantedBug;
@@ -230,14 +230,14 @@ class Simulation {
   }
 
   #apply({ function: name, key, input }: Request): JsonValue {
-    const tells = this.options.tells ?? true;
+    const reportsValues = this.options.reportsValues ?? true;
     const state = this.#values.get(key) ?? null;
     if (name === "get") return state;
     if (name === "put") {
       this.#set(key, input);
-      return tells ? { previous: state } : null;
+      return reportsValues ? { previous: state } : null;
     }
-    const observed = tells ? { observed: state } : {};
+    const observed = reportsValues ? { observed: state } : {};
     if (state === null) return { status: "not-found", ...observed };
     if (state !== fieldOf(input, "expected")) return { status: "mismatch", ...observed };
     this.#set(key, fieldOf(input, "new") ?? null);

@@ -1,4 +1,4 @@
-// A register by a model of one's own, slow enough for any key to count as hard.
+// A register by a user's model, slow enough for any key to count as hard.
 import type { JsonValue } from "../../history/index.js";
 import { defineModel } from "../models/define-model.js";
 

@@ -7,7 +7,7 @@ export interface SmallOperation {
   readonly input: JsonValue;
   readonly output: JsonValue;
   readonly from: number;
-  /** null: never heard of again. */
+  /** Null if it never completed. */
   readonly to: number | null;
   readonly outcome: "ok" | "fail" | "info";
   readonly node: string | null;

@@ -1,6 +1,6 @@
 // Small random histories of one text that is put and appended to, and the truth about them: every order is tried. Dense in what goes
-// wrong when texts are taken apart: ties, operations of no length, unknown outcomes, failures, texts written twice, empty ones, puts
-// in the middle, and texts that begin with others or are made of them.
+// wrong when strings are split: ties, operations of no length, unknown outcomes, failures, strings written twice, empty ones, puts
+// in the middle, and strings that begin with others or are made of them.
 import type { JsonValue, Operation, Random } from "../../history/index.js";
 import { operation } from "./builders.js";
 import type { TinyHistory } from "./tiny-history.js";
@@ -70,7 +70,7 @@ function lieAbout(state: string, past: readonly string[], written: readonly stri
   return text;
 }
 
-/** A write that took effect at once is called later or returns earlier than that: mostly a lie, sometimes none. */
+/** Moves a write's call later or its return earlier, which usually makes the history wrong. */
 function lateWrites(operations: readonly Operation[], random: Random): readonly Operation[] {
   const moved = random.integer(0, operations.length - 1);
   const by = random.integer(-6, 6);

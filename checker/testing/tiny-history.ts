@@ -17,7 +17,7 @@ export function tinyHistory(random: Random): TinyHistory {
   const initial: JsonValue = random.chance(0.3) ? null : 0;
   const share = { get: 0.2 + random.unit() * 0.4, put: 0.2 + random.unit() * 0.3 };
   const unknownShare = random.pick([0, 0.15, 0.4]);
-  const tells = random.chance(0.3);
+  const reportsValues = random.chance(0.3);
   let nextUnique = 1;
   const value = (): JsonValue => (random.chance(0.1) ? initial : random.pick(domain));
   const written = (): JsonValue => (unique && random.chance(0.9) ? nextUnique++ : value());
@@ -30,7 +30,7 @@ export function tinyHistory(random: Random): TinyHistory {
     const extra: Partial<Operation> = failed ? { outcome: "fail" } : {};
     if (draw < share.get) operations.push(operation(index, "get", null, value(), from, to, extra));
     else if (draw < share.get + share.put) {
-      const output: JsonValue = tells && random.chance(0.6) ? { previous: value() } : null;
+      const output: JsonValue = reportsValues && random.chance(0.6) ? { previous: value() } : null;
       operations.push(operation(index, "put", written(), output, from, to, extra));
     } else {
       const input = { expected: value(), new: written() };

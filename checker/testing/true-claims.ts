@@ -1,15 +1,16 @@
-// Holds a violation against the history that it speaks of: each claim, and the class. Written apart from the code that makes the claims, from
-// the meaning that `explain/claims.ts` gives them: by sets of values that operations can lead to, for small histories only.
+// Checks a violation's claims and class against its history. It shares no code with the
+// explanations, and follows the definitions in `explain/claims.ts`. It computes sets of reachable
+// values, so it suits only small histories.
 import type { JsonValue, Operation } from "../../history/index.js";
 import type { Claim } from "../explain/claims.js";
-import { tell } from "../explain/sentence.js";
+import { describeClaims } from "../explain/sentence.js";
 import type { Clock } from "../explain/moments.js";
 import { modelNamed } from "../models/index.js";
 import { canonical, fieldOf } from "../common/values.js";
 import { verifyCore } from "../verifier/verifier-core.js";
 import type { Violation, ViolationClass } from "../common/verdict.js";
 
-export interface Told {
+export interface JudgedHistory {
   readonly model: string;
   readonly initial: JsonValue;
   readonly clock: Clock;
@@ -19,19 +20,19 @@ export interface Told {
 }
 
 /** What is untrue about a violation, or null. */
-export function untruthOf(violation: Violation, told: Told): string | null {
+export function untruthOf(violation: Violation, reported: JudgedHistory): string | null {
   const { claims } = violation;
   if (claims === undefined) return "its sentence is made of no claims";
-  const { sentence } = tell(claims, told.operations, told.clock);
+  const { sentence } = describeClaims(claims, reported.operations, reported.clock);
   if (sentence !== violation.sentence) return `its claims say something else: ${sentence}`;
-  const object = new ObjectHistory(violation, claims, told);
+  const object = new ObjectHistory(violation, claims, reported);
   for (const claim of claims) {
     const isTrue = truths[claim.says] as (claim: Claim, object: ObjectHistory) => boolean;
     if (!isTrue(claim, object)) return `it is not true that: ${JSON.stringify(claim)}`;
   }
   return classes[violation.class](object, new Set(claims.map(({ says }) => says)))
     ? null
-    : `it is no ${violation.class}`;
+    : `it is not a ${violation.class}`;
 }
 
 /** What an operation does to the value: makes it `to`, where it is `from`, or anyhow. */
@@ -40,7 +41,7 @@ interface Effect {
   readonly to: string;
 }
 
-/** The operations on one key, with values as texts. */
+/** The operations on one key, with values as strings. */
 class ObjectHistory {
   readonly operations: readonly Operation[];
   readonly initial: ReadonlySet<string>;
@@ -48,11 +49,11 @@ class ObjectHistory {
   constructor(
     readonly violation: Violation,
     readonly claims: readonly Claim[],
-    readonly told: Told,
+    readonly reported: JudgedHistory,
   ) {
     const key = canonical(violation.key);
-    this.operations = told.operations.filter((operation) => canonical(operation.key) === key);
-    const { initial, model } = told;
+    this.operations = reported.operations.filter((operation) => canonical(operation.key) === key);
+    const { initial, model } = reported;
     const elements = model === "set" || model === "queue" || model === "unordered-queue";
     this.initial = new Set(elements ? listOf(initial).map(canonical) : [canonical(initial)]);
   }
@@ -63,7 +64,7 @@ class ObjectHistory {
     return operation;
   }
 
-  /** By when it had looked; one of unknown outcome by the time at which its effect was seen. */
+  /** The latest time of its read. For an unknown operation, the time its effect was seen. */
   until(operation: Operation): number {
     if (operation.returnNs !== null) return operation.returnNs;
     const seen = this.claims.find((claim) => claim.says === "came of" && claim.operation === operation.index);
@@ -121,12 +122,12 @@ class ObjectHistory {
   }
 
   judge(operations: readonly Operation[], core = this.violation.operations): string {
-    const model = modelNamed(this.told.model);
-    if (model === null) throw new Error(`no model ${this.told.model}`);
+    const model = modelNamed(this.reported.model);
+    if (model === null) throw new Error(`no model ${this.reported.model}`);
     const context = this.violation.certificate?.context ?? "open-ended";
     return model.open((opened) => {
       const specification = {
-        initial: opened.initial(this.told.initial),
+        initial: opened.initial(this.reported.initial),
         step: (state: Parameters<typeof opened.identify>[0], operation: Operation) => {
           const after = opened.step(state, operation);
           return after === "illegal" ? undefined : after.state;
@@ -170,8 +171,8 @@ function seenBy({ function: name, input, output, outcome }: Operation): readonly
   if (name === "get" || name === "dequeue") return [canonical(output)];
   if (name === "contains") return output === true ? [canonical(input)] : [];
   const previous = fieldOf(output, "previous");
-  const told = previous === undefined ? fieldOf(output, "observed") : previous;
-  if (told !== undefined) return [canonical(told)];
+  const reported = previous === undefined ? fieldOf(output, "observed") : previous;
+  if (reported !== undefined) return [canonical(reported)];
   const status = fieldOf(output, "status");
   if (status === "not-found") return ["null"];
   return name === "cas" && status === "ok" ? [canonical(fieldOf(input, "expected") ?? null)] : [];
@@ -238,7 +239,7 @@ const truths: Truths = {
     return outcome === "fail" && /time|deadline/i.test(error ?? "");
   },
   "sent again": ({ operation, attempts }, object) =>
-    attempts > 1 && object.told.attemptsOf(object.at(operation)) === attempts,
+    attempts > 1 && object.reported.attemptsOf(object.at(operation)) === attempts,
   "saw itself": ({ value, operation, since }, object) => {
     const one = object.at(operation);
     const own = meant(one);
@@ -249,7 +250,7 @@ const truths: Truths = {
     if (needed !== null && !object.reach(object.initial, others).has(needed)) return false;
     if (since !== undefined) {
       const alone = new ObjectHistory(object.violation, object.claims, {
-        ...object.told,
+        ...object.reported,
         operations: object.operations.filter((other) => other !== one),
       });
       return (
@@ -328,7 +329,7 @@ const truths: Truths = {
     const one = object.at(operation);
     const needed = one.function === "cas" ? effectOf({ ...one, outcome: "info" })?.from : null;
     if (typeof needed === "string" && !object.since(object.at(since), Infinity).has(needed)) return false;
-    const isRepeated = one.outcome === "info" || (object.told.attemptsOf(one) === attempts && (attempts ?? 1) > 1);
+    const isRepeated = one.outcome === "info" || (object.reported.attemptsOf(one) === attempts && (attempts ?? 1) > 1);
     return isRepeated && one.outcome !== "fail" && meant(one) === canonical(value);
   },
   "held twice": ({ operation, other, acquired, released, heldAtFirst }, object) => {
@@ -339,7 +340,7 @@ const truths: Truths = {
     const releases = object.operations.filter(
       (one) => one.function === "release" && one.outcome !== "fail" && one.callNs <= untilNs,
     );
-    const { initial } = object.told;
+    const { initial } = object.reported;
     return (
       acquires.includes(object.at(operation)) &&
       (other === null ? acquires.length === 1 : other !== operation && acquires.includes(object.at(other))) &&
@@ -353,7 +354,7 @@ const truths: Truths = {
     const untilNs = object.at(operation).returnNs ?? -Infinity;
     const count = (name: string, isCounted: (one: Operation) => boolean): number =>
       object.operations.filter((one) => one.function === name && isCounted(one)).length;
-    const { initial } = object.told;
+    const { initial } = object.reported;
     return (
       released === count("release", (one) => one.outcome === "ok" && (one.returnNs ?? Infinity) <= untilNs) &&
       acquired === count("acquire", (one) => one.outcome !== "fail" && one.callNs <= untilNs) &&
@@ -375,7 +376,7 @@ const truths: Truths = {
   "taken again": ({ operation, other, value, taken, put }, object) => {
     const text = canonical(value);
     const takers = object.operations.filter((one) => one.function === "dequeue" && saw(one, value));
-    const { initial } = object.told;
+    const { initial } = object.reported;
     const first = Array.isArray(initial) ? initial.filter((one: JsonValue) => canonical(one) === text).length : 0;
     const puts = object.operations.filter(
       (one) => one.function === "enqueue" && one.outcome !== "fail" && meant(one) === text,
@@ -424,8 +425,8 @@ const truths: Truths = {
 };
 
 /** Every addition that surely or possibly counts by an answer, its own included. */
-function boundOf({ operations, told }: ObjectHistory, answer: Operation, bound: "least" | "most"): number {
-  let sum = typeof told.initial === "number" ? told.initial : 0;
+function boundOf({ operations, reported }: ObjectHistory, answer: Operation, bound: "least" | "most"): number {
+  let sum = typeof reported.initial === "number" ? reported.initial : 0;
   for (const one of operations) {
     const { function: name, input, outcome, callNs, returnNs } = one;
     if (name !== "add" || outcome === "fail" || typeof input !== "number") continue;

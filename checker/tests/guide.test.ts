@@ -1,4 +1,4 @@
-// docs/checker.md tells the truth: each piece of code in it compiles under the project's settings and runs, assertions and all.
+// All code in docs/checker.md compiles with the project's settings, and its assertions pass.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,5 +1,4 @@
-// Lies that a harness can tell itself, those that live in history/ and checker/. Each is told on purpose to a correct run (or about a
-// broken one), and the test shows what catches it.
+// Plants each mistake that a harness can make in history/ or checker/, and shows what catches it.
 import { describe, expect, test } from "vitest";
 import {
   formatEvent,
@@ -23,7 +22,7 @@ function verdictOf(events: readonly HistoryEvent[], initial: null | number = nul
   return checkLinearizability(operationsOf(events), "cas-register", { initial, explainMs: 300 }).valid;
 }
 
-/** Every seed is valid as it was recorded and condemned once the lie is told. */
+/** Every seed is valid as recorded, and invalid with the planted mistake. */
 function caughtAsViolation(lie: (events: readonly HistoryEvent[]) => readonly HistoryEvent[]): void {
   for (const seed of seeds) {
     const events = simulateRegister({ ...load, seed });
@@ -76,7 +75,7 @@ describe("lies of the harness", () => {
     ).toThrow(/before it called/);
   });
 
-  test("an answer dropped under load: its process speaks again, which is malformed", () => {
+  test("an answer dropped under load: its process calls again, which is malformed", () => {
     const events = simulateRegister({ ...load, seed: 1 });
     const at = events.findIndex((event) => event.type === "ok");
     expect(() => operationsOf(events.filter((_, place) => place !== at))).toThrow(/is still open/);
@@ -115,7 +114,7 @@ describe("lies of the harness", () => {
     const reused = events.map((event): HistoryEvent =>
       "process" in event ? { ...event, process: event.process % load.clients } : event,
     );
-    expect(() => operationsOf(reused)).toThrow(/must never speak again/);
+    expect(() => operationsOf(reused)).toThrow(/must never call again/);
   });
 
   test("a process reused after an info is refused by the recorder", () => {
@@ -133,7 +132,7 @@ describe("lies of the harness", () => {
     const call = () => recorder.call({ process: 0, thread: 0, node: null, function: "get", key: null, input: null });
     call();
     recorder.complete({ type: "info", process: 0, function: "get", key: null, output: null });
-    expect(call).toThrow(/must not speak again/);
+    expect(call).toThrow(/must not call again/);
   });
 
   test("keys split wrongly: two keys taken for one contradict each other", () => {
@@ -209,7 +208,7 @@ describe("lies of the harness", () => {
     }
   });
 
-  test("a torn line in the middle is no torn line: it is malformed", () => {
+  test("a torn line in the middle is malformed", () => {
     const lines = simulateRegister({ ...load, seed: 1, operations: 50 }).map(formatEvent);
     const cut = lines.map((line, at) => (at === 20 ? `${line.slice(0, 30)}\n` : line)).join("");
     expect(readHistory(cut)).toBeInstanceOf(MalformedHistory);

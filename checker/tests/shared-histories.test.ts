@@ -1,4 +1,4 @@
-// Recorded histories of public projects with known verdicts: 52 Jepsen logs of etcd and four key-value histories. They are no part
+// Recorded histories of public projects with known verdicts: 52 Jepsen logs of etcd and four key-value histories. They are not part
 // of the repository; where their folder is missing this is skipped with one visible line.
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
-// The certificate verifier, second half: is a core inconsistent in its context (ViolationCertificate)? Intervals can be put in an order
-// iff none ends before the latest call so far; orders are tried, remembering what was placed, the state, and the earliest such call.
+// Verifies that a core is inconsistent in its context (ViolationCertificate), by trying all orders.
+// An order respects real time iff no interval ends before the latest call so far.
 import type { Operation } from "../../history/index.js";
 import { part, text, type Specification } from "./verifier.js";
 
@@ -8,7 +8,7 @@ export interface CoreClaim {
   readonly context: "own-window" | "any-time" | "open-ended";
 }
 
-/** What an operation outside the core may have written, its answer forgotten. */
+/** What an operation outside the core may have written, ignoring its answer. */
 function shadowOf(one: Operation, context: CoreClaim["context"]): Operation {
   const told = one.outcome === "ok" && context !== "open-ended" ? part(one.output, "previous") : undefined;
   const change = told === undefined ? {} : { function: "cas", input: { expected: told, new: one.input } };
@@ -17,7 +17,7 @@ function shadowOf(one: Operation, context: CoreClaim["context"]): Operation {
   return { ...one, ...change, callNs, returnNs, outcome: "info", output: null };
 }
 
-/** Of the others, those that wrote what somebody in the core can look at, be it through a chain of comparisons. */
+/** The outside writes that the core can observe, directly or through a chain of comparisons. */
 function useful(others: readonly Operation[], core: readonly Operation[]): readonly Operation[] {
   const writes = others.filter(
     ({ outcome, output }) => outcome === "info" || (part(output, "status") ?? "ok") === "ok",

@@ -17,9 +17,9 @@ function weakened(operations: readonly Operation[], { operations: core, context 
     if (core.includes(one.index)) return [one];
     const { function: name, outcome, output, callNs, returnNs } = one;
     if (outcome === "fail" || name === "get") return [];
-    const told = output as { readonly status?: string; readonly previous?: JsonValue } | null;
-    if (outcome === "ok" && told?.status !== undefined && told.status !== "ok") return [];
-    const replaced = outcome === "ok" ? told?.previous : undefined;
+    const reported = output as { readonly status?: string; readonly previous?: JsonValue } | null;
+    if (outcome === "ok" && reported?.status !== undefined && reported.status !== "ok") return [];
+    const replaced = outcome === "ok" ? reported?.previous : undefined;
     const change = replaced === undefined ? {} : { function: "cas", input: { expected: replaced, new: one.input } };
     const times = context === "any-time" ? { callNs: -1, returnNs: null } : { callNs, returnNs };
     return [{ ...one, ...change, ...times, outcome: "info", output: null }];
@@ -50,7 +50,7 @@ function isConsistent(operations: readonly Operation[], initial: JsonValue, clai
 }
 
 describe("tiny random histories", () => {
-  test(`of ${histories}, every linearization that brute force finds is accepted, and no spoilt one`, () => {
+  test(`in ${histories} of them, all linearizations of brute force pass and all spoilt ones fail`, () => {
     let accepted = 0;
     let spoilt = 0;
     for (let seed = 0; seed < histories; seed++) {
@@ -89,7 +89,7 @@ describe("tiny random histories", () => {
     expect(spoilt).toBeGreaterThan(histories / 30);
   });
 
-  test.each(["own-window", "any-time"] as const)("a core drawn by lot is judged as its context %s says", (context) => {
+  test.each(["own-window", "any-time"] as const)("a random core is judged as its context %s says", (context) => {
     const seen = { consistent: 0, inconsistent: 0 };
     for (let seed = 0; seed < histories; seed++) {
       const random = createRandom(seed);

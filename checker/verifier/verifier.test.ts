@@ -93,7 +93,7 @@ describe("a claimed core", () => {
   });
 
   test("an answer outside it is forgotten, and so is what an operation without an answer is said to have replaced", () => {
-    const told = (outcome: "ok" | "info") =>
+    const reported = (outcome: "ok" | "info") =>
       operations(
         put(4, 2, 2),
         (index) => ({
@@ -102,8 +102,8 @@ describe("a claimed core", () => {
         }),
         get(5, 1, 1),
       );
-    expect(verifyCore(specification, told("ok"), { operations: [2], context: "own-window" })).toBe("inconsistent");
-    expect(verifyCore(specification, told("info"), { operations: [2], context: "own-window" })).toBe("consistent");
+    expect(verifyCore(specification, reported("ok"), { operations: [2], context: "own-window" })).toBe("inconsistent");
+    expect(verifyCore(specification, reported("info"), { operations: [2], context: "own-window" })).toBe("consistent");
   });
 
   test("a cas outside it works only from its own value", () => {
@@ -124,7 +124,7 @@ describe("a claimed core", () => {
   const verdict = (history: readonly Operation[], core: readonly number[], context: CoreClaim["context"]) =>
     verifyCore(specification, history, { operations: core, context });
 
-  test("what certainly failed helps nobody, inside it or outside", () => {
+  test("a failed operation has no effect, inside or outside the core", () => {
     const refused = (index: number): Operation => ({ ...put(7, 0, 9)(index), outcome: "fail" });
     const history = operations(refused, get(7, 2, 3));
     for (const context of ["own-window", "any-time", "open-ended"] as const) {
@@ -149,7 +149,7 @@ describe("a claimed core", () => {
     ["a put replaced", (index: number): Operation => ({ ...put(9, 2, 3)(index), output: { previous: 5 } })],
     ["a cas expected", cas(5, 9, 2, 3)],
     ["a get returned", get(5, 2, 3)],
-  ])("a write outside of the value that %s explains it, and one of another value does not", (_, maker) => {
+  ])("an outside write of the value that %s explains it, and a write of another value does not", (_, maker) => {
     for (const context of ["own-window", "any-time"] as const) {
       expect(verdict(operations(maker, put(5, 0, 9)), [0], context)).toBe("consistent");
       expect(verdict(operations(maker, put(6, 0, 9)), [0], context)).toBe("inconsistent");
@@ -169,10 +169,10 @@ describe("a claimed core", () => {
     expect(verdict(operations(cas(0, 5, 0, 9), get(5, 2, 3)), [1], "own-window")).toBe("consistent");
   });
 
-  test("an outside put that tells what it replaced works from that value only", () => {
-    const told = (index: number): Operation => ({ ...put(5, 0, 9)(index), output: { previous: 4 } });
-    expect(verdict(operations(told, get(5, 2, 3)), [1], "own-window")).toBe("inconsistent");
-    expect(verdict(operations(told, get(5, 2, 3), put(4, 0, 9)), [1], "own-window")).toBe("consistent");
+  test("an outside put that reports what it replaced works from that value only", () => {
+    const reported = (index: number): Operation => ({ ...put(5, 0, 9)(index), output: { previous: 4 } });
+    expect(verdict(operations(reported, get(5, 2, 3)), [1], "own-window")).toBe("inconsistent");
+    expect(verdict(operations(reported, get(5, 2, 3), put(4, 0, 9)), [1], "own-window")).toBe("consistent");
   });
 
   test("an operation that ends when another begins may still come after it", () => {
@@ -194,8 +194,8 @@ describe("a claimed core", () => {
   test("open-ended, nothing that an outside operation answered counts", () => {
     const failed = (index: number): Operation => ({ ...cas(0, 5, 0, 9)(index), output: { status: "mismatch" } });
     expect(verdict(operations(failed, get(5, 2, 3)), [1], "open-ended")).toBe("consistent");
-    const told = (index: number): Operation => ({ ...put(5, 0, 9)(index), output: { previous: 4 } });
-    expect(verdict(operations(told, get(5, 2, 3)), [1], "open-ended")).toBe("consistent");
+    const reported = (index: number): Operation => ({ ...put(5, 0, 9)(index), output: { previous: 4 } });
+    expect(verdict(operations(reported, get(5, 2, 3)), [1], "open-ended")).toBe("consistent");
     const odd = (index: number): Operation => ({ ...cas(0, 5, 0, null)(index), output: { status: "mismatch" } });
     expect(verdict(operations(odd, get(5, 2, 3)), [1], "own-window")).toBe("consistent");
   });
@@ -221,7 +221,7 @@ describe("a claimed core", () => {
     expect(verifyCore(specification, gets, { operations: [0], context: "open-ended" }, 1)).toBe("consistent");
   });
 
-  test("what a failed comparison may have seen are all values", () => {
+  test("a failed comparison may have seen any value", () => {
     const history = operations(failedCas(0, 2, 3), cas(0, 7, 0, 9));
     expect(verdict(history, [0], "own-window")).toBe("consistent");
   });
@@ -230,7 +230,7 @@ describe("a claimed core", () => {
     const puts = Array.from({ length: 11 }, (_, at) => put(at + 1, 0, 9));
     const history = operations(...puts, get(77, 2, 3));
     const claim = { operations: history.map(({ index }) => index), context: "own-window" } as const;
-    // One step for each set, value and operation; orders there are 11! = 40 million.
+    // One step for each set, value and operation, instead of 11! = 40 million orders.
     expect(verifyCore(specification, history, claim, 2 ** 11 * 11 * 12)).toBe("inconsistent");
   });
 });

@@ -1,8 +1,8 @@
-// The certificate verifier: re-checks what the engines claim, from the operations alone. It shares no code with them, down to the
-// meaning of a register. Here a linearization is replayed; verifier-core.ts checks the core of a violation.
+// Checks the engines' answers from the operations alone. It shares no code with them, not even the
+// register model. This file replays a linearization; verifier-core.ts checks a violation's core.
 import type { JsonValue, Operation } from "../../history/index.js";
 
-/** What operations mean: the value afterwards, or undefined when the operation could not have answered so. */
+/** A model whose `step` returns the next state, or undefined if the answer is illegal. */
 export interface Specification<State> {
   readonly initial: State;
   readonly step: (state: State, operation: Operation) => State | undefined;

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { createRandom } from "../../history/index.js";
 import { cycleIn, type Edge } from "./graph.js";
 
-const nobody = -1;
+const origin = -1;
 
 /** A ring of as many nodes, numbered from `first` on. */
 function ring(first: number, size: number): Edge[] {
@@ -42,7 +42,7 @@ describe("a cycle", () => {
         from: random.integer(0, size - 1),
         to: random.integer(0, size - 1),
       })).filter(({ from, to }) => from !== to || random.chance(0.1));
-      const cycle = cycleIn(edges, nobody);
+      const cycle = cycleIn(edges, origin);
       expect([seed, cycle?.length ?? Infinity]).toEqual([seed, shortestCycle(edges, size)]);
       expectCycle(cycle, edges);
       seen[cycle === null ? "none" : "some"] += 1;
@@ -51,29 +51,29 @@ describe("a cycle", () => {
   });
 
   test("is any edge to what comes before everything", () => {
-    const edges = [...ring(0, 3), { from: 4, to: nobody }];
-    expect(cycleIn(edges, nobody)).toEqual([{ from: 4, to: nobody }]);
-    expect(cycleIn([{ from: nobody, to: 4 }], nobody)).toBeNull();
+    const edges = [...ring(0, 3), { from: 4, to: origin }];
+    expect(cycleIn(edges, origin)).toEqual([{ from: 4, to: origin }]);
+    expect(cycleIn([{ from: origin, to: 4 }], origin)).toBeNull();
   });
 
   test("is sought only from nodes that may be in one: those before and behind use up no starts", () => {
     const before = [...chain(100, 70), { from: 169, to: 0 }];
     const behind = [...chain(200, 70), { from: 0, to: 200 }];
     for (const tail of [before, behind])
-      expect(cycleIn([...tail, ...ring(0, 5), ...ring(10, 2)], nobody)).toHaveLength(2);
+      expect(cycleIn([...tail, ...ring(0, 5), ...ring(10, 2)], origin)).toHaveLength(2);
   });
 
   test("is sought from 64 of them; a shorter one further on stays unseen", () => {
-    expect(cycleIn([...ring(0, 63), ...ring(100, 2)], nobody)).toHaveLength(2);
-    expect(cycleIn([...ring(0, 64), ...ring(100, 2)], nobody)).toHaveLength(64);
+    expect(cycleIn([...ring(0, 63), ...ring(100, 2)], origin)).toHaveLength(2);
+    expect(cycleIn([...ring(0, 64), ...ring(100, 2)], origin)).toHaveLength(64);
     // Unless it takes no search.
     const self = { from: 500, to: 500 };
-    expect(cycleIn([...ring(0, 64), ...ring(100, 2), self], nobody)).toEqual([self]);
+    expect(cycleIn([...ring(0, 64), ...ring(100, 2), self], origin)).toEqual([self]);
   });
 
   test("is sought until one is found, however many nodes lie between two of them", () => {
     const between = [{ from: 0, to: 100 }, ...chain(100, 70), { from: 169, to: 10 }];
     const edges = [...between.slice(1), ...ring(10, 3), ...ring(0, 3), ...between.slice(0, 1)];
-    expect(cycleIn(edges, nobody)).toHaveLength(3);
+    expect(cycleIn(edges, origin)).toHaveLength(3);
   });
 });

@@ -1,4 +1,4 @@
-// A relation between writes, each pair with the operations that show it, and the shortest contradiction in it that is found.
+// Finds short cycles in an order between writes.
 
 import { addTo } from "../common/values.js";
 
@@ -11,9 +11,7 @@ export interface Edge {
 /** How many starts are tried for a short cycle. */
 const starts = 64;
 
-/**
- * A cycle as its edges, or null. `first` comes before every other node, so a single edge to it is a cycle.
- */
+/** Finds a cycle, or null. `first` precedes every node, so any edge to it is a cycle. */
 export function cycleIn<Link extends Edge>(edges: readonly Link[], first: number): readonly Link[] | null {
   const next = new Map<number, Link[]>();
   for (const edge of tangled(edges, first)) {
@@ -29,7 +27,7 @@ export function cycleIn<Link extends Edge>(edges: readonly Link[], first: number
   return best;
 }
 
-/** Only the edges that may be part of a cycle, in their order: most often none. A cycle of some of the edges is among these. */
+/** Keeps only the edges that may be on a cycle, in their order. Usually there are none. */
 export function tangled<Link extends Edge>(edges: readonly Link[], first: number): readonly Link[] {
   // Nodes are counted from 0 on here.
   const tails = new Int32Array(edges.length);
@@ -37,10 +35,10 @@ export function tangled<Link extends Edge>(edges: readonly Link[], first: number
   for (let at = 0; at < edges.length; at++) {
     const { from, to } = edges[at] ?? { from: first, to: first };
     tails[at] = from + 1;
-    // What leads to the first node leads back to itself.
+    // An edge to the first node counts as a self-loop.
     heads[at] = to === first ? from + 1 : to + 1;
   }
-  // What nothing leads to is in no cycle, and neither is what leads nowhere.
+  // A node without incoming or outgoing edges is on no cycle.
   const ahead = peel(tails, heads);
   const behind = peel(
     ahead.map((at) => heads[at] ?? 0),
@@ -49,7 +47,7 @@ export function tangled<Link extends Edge>(edges: readonly Link[], first: number
   return Array.from(behind).flatMap((place) => edges[ahead[place] ?? 0] ?? []);
 }
 
-/** Places of the edges that are left when nodes to which no edge leads are taken away, with theirs, again and again. */
+/** Repeatedly removes nodes without incoming edges. Returns the indices of the remaining edges. */
 function peel(tails: Int32Array, heads: Int32Array): Int32Array {
   const count = tails.length;
   let size = 0;
@@ -61,7 +59,7 @@ function peel(tails: Int32Array, heads: Int32Array): Int32Array {
     begin[tails[at] ?? 0] = (begin[tails[at] ?? 0] ?? 0) + 1;
   }
   for (let node = 1; node < size; node++) begin[node] = (begin[node] ?? 0) + (begin[node - 1] ?? 0);
-  // Filled from behind: where a node's part ended, it begins afterwards.
+  // Fill backwards, so that each node's end offset becomes its start offset.
   const reached = new Int32Array(count);
   for (let at = 0; at < count; at++) {
     const place = (begin[tails[at] ?? 0] ?? 0) - 1;

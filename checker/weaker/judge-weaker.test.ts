@@ -1,5 +1,4 @@
-// What is said of the models that a history satisfies, by example: the strongest one in words, each failure with its witness, and
-// where nobody knows.
+// Examples of weaker models: the strongest that holds, each failure's witness, and unknown cases.
 import { describe, expect, test } from "vitest";
 import type { JsonValue, Operation } from "../../history/index.js";
 import type { AnyModel } from "../common/model.js";
@@ -11,7 +10,7 @@ import { judgeGuarantees, sessionGuarantees } from "./session-guarantees.js";
 
 type Step = readonly [process: number, name: string, input: JsonValue, output?: JsonValue];
 
-/** Operations one after the other; `null` as output of what writes: nobody knows whether it happened. */
+/** Sequential operations. A write with the output `null` has an unknown outcome. */
 function line(...steps: readonly Step[]): Operation[] {
   return steps.map(([process, name, input, output], at) => {
     const isUnknown = output === null && name !== "get";
@@ -99,7 +98,7 @@ describe("a register", () => {
     expect(answer.guarantees.flatMap(({ guarantee, holds }) => (holds === false ? [guarantee] : []))).toEqual(broken);
   });
 
-  test("a guarantee that fails by itself is given nothing, one that fails by the order of writes is given that", () => {
+  test("a failed guarantee lists only the guarantees that it conflicts with", () => {
     const byItself = judged(line(put(1, 1), get(1, 0))).guarantees.at(-1);
     expect(byItself).toEqual({ guarantee: "read your writes", holds: false, given: [], witness: [0, 1] });
     const byOrder = judged(line(put(1, 1), put(1, 2), get(2, 2), get(2, 1))).guarantees[2];
@@ -164,7 +163,7 @@ describe("where it is open which write was seen", () => {
     expect(judged(line(...upsideDown, ...twice)).sequential.holds).toBe(true);
   });
 
-  test("and neither finds one in time, nobody knows", () => {
+  test("and neither finds an order in time, the result is unknown", () => {
     const answers = line(
       ...upsideDown,
       put(200, 50),
@@ -179,7 +178,7 @@ describe("where it is open which write was seen", () => {
     expect(["unknown", true]).toContain(answer.sequential.holds);
   });
 
-  test("and no guess is to be had, the guarantees are not known", () => {
+  test("and no guess is found, the guarantees are unknown", () => {
     const steps: Step[] = [
       [1, "cas", { expected: 0, new: 1 }, null],
       [2, "cas", { expected: 0, new: 2 }, null],
@@ -195,7 +194,7 @@ describe("where it is open which write was seen", () => {
   });
 });
 
-describe("guarantees of sessions of which only some is known", () => {
+describe("guarantees of partly known sessions", () => {
   const write = (at: number) => ({ at, writes: true, sees: null });
   const read = (at: number, sees: number) => ({ at, writes: false, sees });
   const judge = (...sessions: Parameters<typeof judgeGuarantees>[0]["sessions"][number][]) =>
@@ -218,14 +217,14 @@ describe("guarantees of sessions of which only some is known", () => {
     ]);
   });
 
-  test("are not known either where they demand too much to be looked at", () => {
+  test("are unknown if they need too many edges", () => {
     const reads = Array.from({ length: 650 }, (_, at) => read(at, 2_000 + at));
     const writes = Array.from({ length: 650 }, (_, at) => write(1_000 + at));
     expect(judge([...reads, ...writes], [read(5_000, 1_000), write(2_000)])).toEqual([open, open, open, open]);
   });
 });
 
-describe("a model that is no register", () => {
+describe("a model that is not a register", () => {
   const enqueue = (process: number, value: JsonValue): Step => [process, "enqueue", value];
   const dequeue = (process: number, value: JsonValue): Step => [process, "dequeue", null, value];
 

@@ -1,6 +1,6 @@
-// Which models weaker than linearizability do the operations of one key satisfy? Sequential consistency is the strongest of them;
-// where it fails, the four session guarantees are judged one by one. All of it is about this key alone: keys that are each
-// sequentially consistent need not be so together.
+// Finds the weaker models that one key still satisfies. It tries sequential consistency first, then
+// the four session guarantees. The result covers only this key, because sequential consistency does
+// not compose.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { Budget, BudgetExhausted } from "../common/budget.js";
 import type { AnyModel } from "../common/model.js";
@@ -19,8 +19,8 @@ const maxWitness = 200;
 const searchConfigurations = 50_000;
 
 /**
- * `operations`: all of one key. Registers are judged for everything, other models for sequential consistency only. `given`: the
- * operations of a register normalised, where that has been done.
+ * Judges all operations on one key against the weaker models.
+ * Only registers get the session guarantees. `given` is the normalised register, if available.
  */
 export function judgeWeaker(
   model: AnyModel,
@@ -83,7 +83,7 @@ function searched(
   try {
     const budget = new Budget({ timeMs, configurations: searchConfigurations });
     const order = model.open((opened) => searchSequential(opened, opened.initial(initial), operations, budget));
-    // The whole history is the witness then, which says nothing.
+    // The only witness is the whole history, which would not help.
     if (order === null) return { holds: false, witness: [] };
     return { holds: stands(model, operations, initial, order) ? true : "unknown", witness: [] };
   } catch (error) {
@@ -110,7 +110,6 @@ function finding(sequential: SequentialFinding, guarantees: readonly GuaranteeFi
   return { strongest: strongestOf(sequential, guarantees), sequential, guarantees };
 }
 
-/** In words, for people. */
 function strongestOf(sequential: SequentialFinding, guarantees: readonly GuaranteeFinding[]): string {
   if (sequential.holds === true) return "sequential consistency";
   const kept = guarantees.filter(({ holds }) => holds === true).map(({ guarantee }) => guarantee);

@@ -1,4 +1,4 @@
-// Whether an order that a search claims is sequentially consistent: looked at once more, from the operations alone.
+// Verifies a claimed sequential order from the operations alone.
 import type { Operation } from "../../history/index.js";
 import type { Model } from "../common/model.js";
 
@@ -16,7 +16,7 @@ export function isSequentialOrder<State>(
     const operation = operations[at];
     if (operation === undefined || operation.outcome === "fail" || placed.has(at)) return false;
     placed.add(at);
-    // A session's operations do not overlap, so their calls tell their order; at equal calls, their positions do.
+    // A session's operations do not overlap, so calls give their order. Positions break ties.
     const { process, callNs } = operation;
     const before = latest.get(process);
     if (before !== undefined && (before.callNs > callNs || (before.callNs === callNs && before.at > at))) return false;

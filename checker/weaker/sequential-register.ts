@@ -1,7 +1,8 @@
-// Sequential consistency (Lamport, 1979) of one register: is there one order of all operations that keeps each session's own order
-// and explains every answer? Where it is certain which write each operation saw, this takes no search: the operations of a value
-// stand together, a cas ties the value it saw to the value it wrote, so chains of values are blocks whose inner order is fixed, and
-// the sessions say which block comes before which. (The same blocks as in ../no-search, but without times.)
+// Sequential consistency (Lamport, 1979) of one register: one order must keep each session's order
+// and explain every answer. This needs no search if each read's writer is certain. The operations
+// on a value are contiguous, and a cas links two values. So chains of values form blocks with a
+// fixed inner order, and the sessions order the blocks. These are the chains of the no-search
+// engine, without times.
 import { addTo } from "../common/values.js";
 import { cycleIn, type Edge } from "./graph.js";
 import { initialWrite, withProofs, type Sessions, type Step } from "./sessions.js";
@@ -14,11 +15,11 @@ export type BlocksAnswer =
 
 interface Place {
   readonly root: number;
-  /** 0: the root; 1: what saw it; 2: the cas that took it away; 3: what saw that; and so on. */
+  /** 0 is the root, 1 its readers, 2 the cas that replaced it, 3 that cas's readers, and so on. */
   readonly depth: number;
 }
 
-/** Two operations of one session that stand in different blocks, one block before the other. */
+/** Two consecutive operations of a session, which order two blocks. */
 interface BlockEdge extends Edge {
   readonly leaving: Place;
   readonly arriving: Place;
@@ -59,7 +60,7 @@ class Blocks {
     return lost === undefined ? null : this.#ringOf(lost.at);
   }
 
-  /** What no root leads to is in a ring of cas, each of which needs the value that the next one wrote. */
+  /** Collects a cycle of cas. Every write that no root reaches is in one. */
   #ringOf(start: number): readonly number[] {
     const ring = [start];
     for (let at = this.#seenBy.get(start) ?? start; at !== start; at = this.#seenBy.get(at) ?? start) ring.push(at);
@@ -72,7 +73,7 @@ class Blocks {
     return seen === undefined ? null : { root: seen.root, depth: seen.depth + 1 };
   }
 
-  /** The writes of a block from one depth to another, with the one whose value the first of them saw. */
+  /** The writes of a block between two depths, and the write just before them. */
   between(root: number, low: number, high: number): readonly number[] {
     const found: number[] = [];
     for (let at: number | undefined = root, depth = 0; at !== undefined && depth <= high; depth += 2) {
@@ -83,7 +84,7 @@ class Blocks {
   }
 }
 
-/** `sessions`: of steps that saw nothing and wrote nothing nothing is said. */
+/** Orders the blocks or finds a contradiction. Ignores steps that neither read nor write. */
 export function judgeBlocks(given: Sessions): BlocksAnswer {
   const { sessions } = given;
   const contradiction = (witness: readonly number[]): BlocksAnswer => ({
@@ -116,11 +117,11 @@ export function judgeBlocks(given: Sessions): BlocksAnswer {
   return { kind: "order", order: inOrder(sessions, blocks, edges) };
 }
 
-/** With each block that the cycle passes, the writes that tie what it meets there to each other. */
+/** The operations of a cycle, with the writes that link them inside each block. */
 function operationsOf(cycle: readonly BlockEdge[], blocks: Blocks): readonly number[] {
   const [only] = cycle;
   if (only?.to === initialWrite) {
-    // Nothing comes before what leads back to the initial value.
+    // Nothing can come before the initial value's block.
     return [
       only.earlier.at,
       only.later.at,
@@ -146,7 +147,7 @@ function inOrder(sessions: readonly (readonly Step[])[], blocks: Blocks, edges: 
   const order: number[] = [];
   for (const root of rootsInOrder([...members.keys()], edges)) {
     const block = members.get(root) ?? [];
-    // Stable: what stands at one depth stays in the order of its session.
+    // The sort is stable, so steps of equal depth keep their session order.
     block.sort((one, other) => one.depth - other.depth);
     for (const { at } of block) order.push(at);
   }

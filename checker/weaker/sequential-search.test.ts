@@ -11,7 +11,7 @@ import { searchSequential } from "./sequential-search.js";
 
 const model = registerModel("cas-register", true);
 
-/** One operation after the other, each by the process that is told. */
+/** Sequential operations, each by the given process. */
 function line(...steps: readonly (readonly [process: number, name: string, value: JsonValue])[]): Operation[] {
   return steps.map(([process, name, value], at) =>
     operation(at, name, name === "get" ? null : value, name === "get" ? value : null, 2 * at, 2 * at + 1, { process }),
@@ -61,21 +61,21 @@ describe("an order", () => {
   });
 });
 
-describe("not tried", () => {
-  test("is when else a read could come that can come now", () => {
+describe("the search skips", () => {
+  test("later places for a read that is legal now", () => {
     const reads = Array.from({ length: 8 }, (_, process) => [process, "get", 0] as const);
     // After all of them no order is left for the last one.
     const history = line(...reads, ...reads, [9, "get", 7]);
     expect(search(history, 20)).toBeNull();
   });
 
-  test("is the same place with the same value again", () => {
+  test("a repeated position with the same value", () => {
     const puts = Array.from({ length: 8 }, (_, process) => [process, "put", 1] as const);
     // 2^8 places at most, while there are 8! orders.
     expect(search(line(...puts, [9, "get", 7]), 8 * 2 ** 8)).toBeNull();
   });
 
-  test("is what certainly did not happen, or a read without an answer", () => {
+  test("failed operations and unanswered reads", () => {
     const failed = operation(0, "put", 7, null, 0, 1, { outcome: "fail", process: 1 });
     const blind = Array.from({ length: 4 }, (_, at) =>
       operation(at + 1, "get", null, null, 0, null, { process: at + 2 }),

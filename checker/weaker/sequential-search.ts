@@ -1,5 +1,6 @@
-// Sequential consistency (Lamport, 1979) of an object of any model, by search: sessions are queues, and what stands at the head of
-// one may come next. An operation that changes nothing is taken as soon as it can be: waiting would gain nothing.
+// Searches for a sequentially consistent order (Lamport, 1979) for any model. Sessions are queues,
+// and the head of any queue may come next. A read is taken as soon as it is legal, because waiting
+// gains nothing.
 import type { Operation } from "../../history/index.js";
 import type { Budget } from "../common/budget.js";
 import type { Model } from "../common/model.js";
@@ -39,7 +40,7 @@ export function searchSequential<State>(
       }
       choices.push({ point: next, call: operation.callNs });
     }
-    // What was called first is tried first: most histories are nearly in order.
+    // Try the earliest call first, because most histories are nearly in order.
     choices.sort((one, other) => other.call - one.call);
     for (const choice of choices) stack.push(choice.point);
   }
@@ -60,9 +61,9 @@ function orderOf(point: Point<unknown>): readonly number[] {
   return order.reverse();
 }
 
-/** Positions by process, without what certainly did not happen and reads without an answer. */
+/** Groups positions by process, without failed operations and unanswered reads. */
 function queuesOf<State>(model: Model<State>, operations: readonly Operation[]): readonly (readonly number[])[] {
-  // Stable: what was called at one moment stays in the order of the operations.
+  // The sort is stable, so simultaneous calls keep their order.
   const inOrder = [...operations.entries()].sort(([, one], [, other]) => one.callNs - other.callNs);
   const kept = inOrder.filter(([, one]) => one.outcome === "ok" || (one.outcome === "info" && !model.isRead(one)));
   return [...grouped(kept, ([, { process }]) => process).values()].map((queue) => queue.map(([at]) => at));

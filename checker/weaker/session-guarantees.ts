@@ -1,20 +1,24 @@
-// The four session guarantees of Terry, Demers, Petersen, Spreitzer, Theimer and Welch ("Session Guarantees for Weakly Consistent
-// Replicated Data", 1994), on one register, as Viotti and Vukolić write them down ("Consistency in Non-Transactional Distributed
-// Storage Systems", 2016): is there one order of all writes, and for each read a set of writes visible to it of which it returns
-// the latest (the initial value if there are none), so that
+// The four session guarantees on one register. They come from Terry, Demers, Petersen, Spreitzer,
+// Theimer and Welch ("Session Guarantees for Weakly Consistent Replicated Data", 1994). The
+// definitions follow Viotti and Vukolić ("Consistency in Non-Transactional Distributed Storage
+// Systems", 2016).
+//
+// All writes have one order. Each read returns the latest write visible to it, or the initial
+// value. The guarantees require:
 //
 //   read your writes     the writes that its session made before are visible to a read;
 //   monotonic reads      what was visible to a read is visible to the later reads of its session;
 //   monotonic writes     the writes of a session stand in the session's order;
 //   writes follow reads  what was visible to a read stands before the later writes of its session.
 //
-// A cas that succeeded is a read and a write, and its write follows its own read. The fewer writes are visible the better, so each
-// guarantee says of some pairs of writes which comes first; some guarantees hold together iff all they say is free of cycles.
+// A successful cas is a read followed by a write. Fewer visible writes are always better, so each
+// guarantee only orders some pairs of writes. Guarantees hold together iff their pairs form no
+// cycle.
 import { cycleIn, tangled, type Edge } from "./graph.js";
 import type { GuaranteeFinding, SessionGuarantee } from "../common/verdict.js";
 import { initialWrite, withProofs, type Sessions, type Step } from "./sessions.js";
 
-/** What the writes themselves must keep comes first: what reads must keep is judged by the order of writes that follows. */
+/** Guarantees about writes come first, because reads are judged against the order of writes. */
 export const sessionGuarantees: readonly SessionGuarantee[] = [
   "monotonic writes",
   "writes follow reads",
@@ -25,14 +29,14 @@ export const sessionGuarantees: readonly SessionGuarantee[] = [
 interface GuaranteeEdge extends Edge {
   /** Operations that show it, beside the two writes. */
   readonly because: readonly number[];
-  /** What demands it. */
+  /** The guarantee that requires this edge. */
   readonly label: SessionGuarantee;
 }
 
-/** More pairs than this are not looked at. */
+/** With more pairs, the result is unknown. */
 const maxEdges = 400_000;
 
-/** Each guarantee in turn, taken if it can hold together with those taken before. */
+/** Accepts each guarantee that can hold with those accepted before. Witnesses are positions. */
 export function judgeGuarantees(known: Sessions, guess: Sessions | null): readonly GuaranteeFinding[] {
   const certainly = new Demands(known);
   const possibly = guess === known ? certainly : guess === null ? null : new Demands(guess);
@@ -54,9 +58,9 @@ export function judgeGuarantees(known: Sessions, guess: Sessions | null): readon
   });
 }
 
-/** What the guarantees say of pairs of writes. */
+/** The pairs of writes that the guarantees order. */
 class Demands {
-  /** What all four say, as far as it may contradict itself; null: too much to look at. */
+  /** The edges of all four guarantees that may be on a cycle. Null if there are too many. */
   readonly #tangled: readonly GuaranteeEdge[] | null;
 
   constructor(private readonly sessions: Sessions) {
@@ -71,7 +75,7 @@ class Demands {
   }
 
   #edgesFor(wanted: readonly SessionGuarantee[]): readonly GuaranteeEdge[] | null {
-    // Where a session's writes stand in order, what the other guarantees say can be said with fewer pairs.
+    // With monotonic writes, the other guarantees need fewer pairs.
     if (this.#tangled === null || !wanted.includes("monotonic writes")) return edgesOf(this.sessions, wanted);
     return this.#tangled.filter(({ label }) => wanted.includes(label));
   }
@@ -94,7 +98,7 @@ function addEdges(edges: GuaranteeEdge[], steps: readonly Step[], wanted: readon
   const readYourWrites = wanted.includes("read your writes");
   const writesFollowReads = wanted.includes("writes follow reads");
   const writes: number[] = [];
-  /** Reads whose visible writes stand before the next write; if writes are not in order, before all later ones. */
+  /** Reads whose visible writes precede the next write, or all later writes if not `ordered`. */
   let reads: Step[] = [];
   /** By write: the first read of the session that saw it. */
   const firstToSee = new Map<number, number>();
@@ -106,7 +110,7 @@ function addEdges(edges: GuaranteeEdge[], steps: readonly Step[], wanted: readon
       if (monotonicReads) {
         if (previous?.sees != null && previous.sees !== sees)
           add(previous.sees, sees, [previous.at, at], "monotonic reads");
-        // A cas cannot see its own write: who has seen that before can see it no more.
+        // A cas cannot see its own write, so an earlier read of that write is not monotonic.
         const seer = step.writes ? firstToSee.get(at) : undefined;
         if (seer !== undefined) add(at, at, [seer, sees], "monotonic reads");
       }

@@ -1,5 +1,5 @@
-// One key's operations as its sessions saw them. A session is a process: what it did on the key, in its own order. What real time
-// says of operations of different sessions is forgotten: the models weaker than linearizability do not know it.
+// Groups one key's operations into sessions, one per process. The weaker models ignore real time
+// between sessions.
 import type { Operation } from "../../history/index.js";
 import { addTo, grouped } from "../common/values.js";
 import { isWrite, lookedAt, type NormalisedRegister, type RegisterOperation } from "../engines/register/normalise.js";
@@ -7,7 +7,7 @@ import { isWrite, lookedAt, type NormalisedRegister, type RegisterOperation } fr
 /** The virtual write of the initial value. */
 export const initialWrite = -1;
 
-/** An operation that happened. Operations are named by their positions in the list of operations given. */
+/** An operation that happened. Operations are identified by their position in the input. */
 export interface Step {
   readonly at: number;
   /** It wrote the value, so that others may have seen it. */
@@ -19,28 +19,30 @@ export interface Step {
 export interface Sessions {
   /** By process, in the order of that process. */
   readonly sessions: readonly (readonly Step[])[];
-  /** By write of unknown outcome that happened: an operation that saw its value. */
+  /** Maps each unknown write that happened to an operation that saw its value. */
   readonly provedBy: ReadonlyMap<number, number>;
 }
 
 export type Reading =
   /**
-   * `known`: only what is certain, the rest left open. `guess`: complete, but one possibility of several, or null where none was
-   * found; the same as `known` where everything is certain.
+   * `known` holds only what is certain. `guess` is one possible completion, or null.
+   * They are the same object if everything is certain.
    */
   | { readonly known: Sessions; readonly guess: Sessions | null }
   /**
-   * A value that nobody wrote was seen: no model explains it. The operation that saw it, and those that prove that it happened if
-   * its own outcome is unknown.
+   * An operation saw a value that was never written, which no model explains.
+   * If its outcome is unknown, the witness includes the operations that prove it happened.
    */
   | { readonly witness: readonly number[] };
 
-/** So many writes are looked at for guessing. */
+/** The most writes that guessing examines. */
 const maxGuessing = 5_000_000;
 
 /**
- * Which write each operation saw. Certain where a value was written once and is not the initial one, or was never written and is;
- * such a write of unknown outcome did happen. Elsewhere the guess is the write that was called last before the answer.
+ * Finds the write that each operation saw.
+ * This is certain if the value has one source: a single write, or the initial value. Such a write
+ * happened even if its outcome is unknown. Otherwise the guess is the last write called before the
+ * answer.
  */
 export function readSessions({ operations }: NormalisedRegister, given: readonly Operation[]): Reading {
   const writers = grouped(operations.filter(isWrite), ({ value }) => value);
@@ -79,7 +81,7 @@ export function readSessions({ operations }: NormalisedRegister, given: readonly
 
 type Writers = ReadonlyMap<number, readonly RegisterOperation[]>;
 
-/** A write for each operation that is open; adds what must have happened for it. Null when none was found. */
+/** Guesses a write for each ambiguous operation, and adds it to `happened`. Null on failure. */
 function guess(
   open: RegisterOperation[],
   happened: Set<RegisterOperation>,
@@ -99,18 +101,18 @@ function guess(
     if (source === null && !canBeInitial) return null;
     guessed.set(one, source?.position ?? initialWrite);
     if (source === null || happened.has(source)) continue;
-    // A write of unknown outcome that happened looked at a value itself, if it compared.
+    // An unknown cas that happened needs a writer of its own expected value.
     happened.add(source);
     if (source.kind === "cas") open.push(source);
   }
   return guessed;
 }
 
-/** What the operations of a witness need to be one by themselves: those that prove that one of unknown outcome happened. */
+/** Adds the operations that prove that a witness's unknown operations happened. */
 export function withProofs(witness: Iterable<number>, provedBy: Sessions["provedBy"]): readonly number[] {
   const all = new Set(witness);
   all.delete(initialWrite);
-  // A set grows while it is walked: a proof may need one too. It ends, for the first proof of all was an answer.
+  // The set grows during the loop, because a proof may need a proof. Each chain ends at an answer.
   for (const at of all) {
     const proof = provedBy.get(at);
     if (proof !== undefined) all.add(proof);
@@ -118,12 +120,12 @@ export function withProofs(witness: Iterable<number>, provedBy: Sessions["proved
   return [...all].sort((one, other) => one - other);
 }
 
-/** The value that it saw; `something`: it is only known what it was not. */
+/** The value that an operation saw. `something` if it only excludes a value. */
 function seenBy(operation: RegisterOperation): number | "something" | null {
   return operation.kind === "not" ? "something" : lookedAt(operation);
 }
 
-/** The last called of those that were called before the reader's answer, or else any. */
+/** The last candidate called before the reader's answer, or else any candidate. */
 function latestBefore(
   candidates: readonly RegisterOperation[],
   reader: RegisterOperation,
@@ -146,7 +148,7 @@ function bySession(
   sees: (operation: RegisterOperation) => number | null,
 ): readonly (readonly Step[])[] {
   const sessions = new Map<number, Step[]>();
-  // They were taken from behind; recorded histories are in order then.
+  // They were collected backwards, so reversing nearly sorts a recorded history.
   const inOrder = [...happened].reverse();
   inOrder.sort((one, other) => one.call - other.call || one.position - other.position);
   for (const one of inOrder) {

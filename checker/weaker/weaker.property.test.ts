@@ -19,7 +19,7 @@ interface Drawn {
 function drawHistory(random: Random): Drawn {
   const initial: JsonValue = random.chance(0.3) ? null : 0;
   const isUnique = random.chance(0.7);
-  const tells = random.chance(0.3);
+  const reportsValues = random.chance(0.3);
   const unknownShare = random.pick([0, 0, 0.3]);
   let nextValue = 1;
   let writes = 0;
@@ -44,7 +44,7 @@ function drawHistory(random: Random): Drawn {
       if (draw < 0.5 || writes >= 4) add("get", null, looked());
       else if (draw < 0.75) {
         writes += 1;
-        add("put", written(), tells && random.chance(0.5) ? { previous: looked() } : null);
+        add("put", written(), reportsValues && random.chance(0.5) ? { previous: looked() } : null);
       } else if (draw < 0.93) {
         writes += 1;
         add("cas", { expected: looked(), new: written() }, { status: "ok" });
@@ -61,8 +61,8 @@ function isCertain(operations: readonly Operation[], initial: JsonValue): boolea
   const happened = operations.filter(({ outcome }) => outcome !== "fail");
   const written = happened.flatMap(({ function: name, input, output }): JsonValue[] => {
     if (name === "put") return [input];
-    const told = output as { readonly status: string } | null;
-    return name === "cas" && (told === null || told.status === "ok")
+    const reported = output as { readonly status: string } | null;
+    return name === "cas" && (reported === null || reported.status === "ok")
       ? [(input as { readonly new: JsonValue }).new]
       : [];
   });
@@ -152,7 +152,7 @@ describe("small random histories", () => {
     expect(counts.certain).toBeGreaterThan(histories / 2);
     // Where it is left open which write was seen, a guess mostly serves.
     expect(counts.unknown).toBeLessThan(histories / 16);
-    // Operations of a witness, and guarantees that are given, that it would also do without.
+    // Counts operations and guarantees that a witness does not need.
     expect(counts.idle).toBeLessThan(counts.broken / 5);
   });
 });

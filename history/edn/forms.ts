@@ -1,4 +1,4 @@
-// A file of maps, as EDN or JSON: one a line, or all of them in one vector, list or array.
+// Reads a file of EDN or JSON maps: one per line, or all in one vector, list or array.
 import type { TextPlace, TornLine } from "../document.js";
 import { jsonErrorOffset } from "../json-offset.js";
 import { MalformedHistory } from "../malformed.js";
@@ -17,7 +17,7 @@ export function readForms(text: string, syntax: "edn" | "json"): Forms {
   let { forms, torn } = parseEdn(text, syntax);
   const warnings: string[] = [];
   if (torn !== null && forms.length === 0 && /[[(]/.test(text.charAt(torn.from))) {
-    // A list that is never closed was cut; what it holds reads as lines do.
+    // An unclosed list was cut short. Read its items like lines.
     ({ forms, torn } = parseEdn(`${text.slice(0, torn.from)} ${text.slice(torn.from + 1)}`, syntax));
     warnings.push("the list of events is never closed: the end of the file may be missing");
   }
@@ -44,7 +44,7 @@ function itemsOf(only: Edn | undefined): readonly Edn[] {
   return [only];
 }
 
-/** The parser takes JSON leniently; whatever is none is refused here. */
+/** Rejects invalid JSON, which the parser accepts. */
 function checkJson(text: string, forms: readonly Edn[], placeAt: (offset: number) => TextPlace): void {
   for (const [at, form] of forms.entries()) {
     const one = text.slice(form.at, forms[at + 1]?.at ?? text.length).replace(/[\s,]+$/, "");

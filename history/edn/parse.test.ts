@@ -1,4 +1,4 @@
-// The EDN reader, form by form, held against the `edn-data` package where that can read the form too.
+// The EDN reader, form by form, compared with the `edn-data` package where that can read the form too.
 import { parseEDNString } from "edn-data";
 import { describe, expect, test } from "vitest";
 import { MalformedHistory } from "../malformed.js";
@@ -107,13 +107,13 @@ describe("reading EDN", () => {
     ["{:a 1 :b}", 1, 1, /even number of forms/],
     ["[1 2\n  )", 2, 3, /expected "\]" to close "\[", found "\)"/],
     ["]", 1, 1, /closes nothing/],
-    ['"\\q"', 1, 2, /no escape/],
-    ["1abc", 1, 1, /"1abc" is no number/],
-    ["007", 1, 1, /no number/],
-    ["1/0", 1, 1, /no number/],
-    [":", 1, 1, /no keyword/],
-    ["\n ::x", 2, 2, /no keyword/],
-    ["\\foo", 1, 1, /no character/],
+    ['"\\q"', 1, 2, /not an escape/],
+    ["1abc", 1, 1, /"1abc" is not a number/],
+    ["007", 1, 1, /not a number/],
+    ["1/0", 1, 1, /not a number/],
+    [":", 1, 1, /not a keyword/],
+    ["\n ::x", 2, 2, /not a keyword/],
+    ["\\foo", 1, 1, /not a character/],
     ["[^]", 1, 3, /needs a form after it/],
     ["#:a[1]", 1, 1, /needs a map after it/],
     ["[#_]", 1, 4, /needs a form after it/],

@@ -1,7 +1,6 @@
-// A reader of EDN (github.com/edn-format/edn) and of what Clojure's printer writes beyond it: nil, booleans, numbers, strings,
-// characters, keywords, symbols, lists, vectors, maps, sets, tagged literals, comments and #_ discards; hexadecimal numbers, regular
-// expressions, maps with one namespace for all keys, metadata, vars, and objects that no reader can build. Reads JSON into the same forms.
-// Every form knows where it began, for messages.
+// Parses EDN (github.com/edn-format/edn) and JSON into the same forms. Each form keeps its offset,
+// for messages. It also reads the extensions of Clojure's printer: hexadecimal numbers, regular
+// expressions, namespaced maps, metadata, vars and unreadable objects.
 import { countWhile } from "../count-while.js";
 import type { TextPlace } from "../document.js";
 import { isExactNumber } from "../json-exact.js";
@@ -15,7 +14,7 @@ export type Edn = Placed &
   (
     | { readonly kind: "nil" }
     | { readonly kind: "boolean"; readonly value: boolean }
-    /** `text` as written, without a leading "+"; `value` is null where a double cannot hold it exactly, and for ratios. */
+    /** `text` has no leading "+". `value` is null for ratios, and if a double would be inexact. */
     | { readonly kind: "number"; readonly text: string; readonly value: number | null }
     | { readonly kind: "string"; readonly value: string }
     /** As written. `printed`: a regular expression, a var, an object of the old printer (`#<…>`). */
@@ -26,7 +25,7 @@ export type Edn = Placed &
     | { readonly kind: "tagged"; readonly tag: string; readonly value: Edn }
   );
 
-/** Deeper nesting than this is refused rather than left to the stack. */
+/** Deeper nesting is rejected, so that it cannot overflow the stack. */
 const maxDepth = 200;
 const closers: Readonly<Record<string, string>> = { "(": ")", "[": "]", "{": "}", "#{": "}" };
 const stringEscapes: Readonly<Record<string, string>> = {
@@ -45,7 +44,7 @@ const jsonBlank = /[\s,:]*/y;
 const tokenUnits = /[^\s,()[\]{}";\\]*/y;
 const stringUnits = /[^"\\]*/y;
 
-/** Where a run of such units ends that begins at an offset. */
+/** The end offset of a sticky pattern's match at `from`. */
 function endOf(units: RegExp, text: string, from: number): number {
   units.lastIndex = from;
   units.test(text);
@@ -65,8 +64,8 @@ class EdnTorn extends MalformedHistory {
 }
 
 /**
- * All top-level forms; where the text ends inside one, `torn` says so. Throws MalformedHistory. JSON is read leniently: a colon is a
- * blank there, as a comma is in EDN.
+ * Parses all top-level forms. Sets `torn` if the text ends inside one. Throws MalformedHistory.
+ * JSON is read leniently: a colon counts as white space, like a comma in EDN.
  */
 export function parseEdn(
   text: string,
@@ -89,7 +88,7 @@ export function parseEdn(
   }
 }
 
-/** The first form, and what stands after it; null where there is none. Throws MalformedHistory. */
+/** Parses the first form, if any, and returns the text after it. Throws MalformedHistory. */
 export function parseFirst(text: string): { readonly form: Edn; readonly rest: string } | null {
   const parser = new Parser(text, false);
   const form = parser.next(0);
@@ -213,7 +212,9 @@ class Parser {
     return entries;
   }
 
-  /** `#{…}`, `#_ form` (null: discarded), `#tag form`, `##Inf`, `#"…"`, `#:name{…}`, `#'var`, `#<…>`. */
+  /**
+   * Parses `#{…}`, `#_ form` (as null), `#tag form`, `##Inf`, `#"…"`, `#:a{…}`, `#'var`, `#<…>`.
+   */
   #dispatch(at: number, depth: number): Edn | null {
     const unit = this.text.charAt(at + 1);
     if (unit === "{") {
@@ -229,7 +230,7 @@ class Parser {
       this.offset += 2;
       const name = this.#token();
       const known: Readonly<Record<string, number>> = { Inf: Infinity, "-Inf": -Infinity, NaN };
-      if (!(name in known)) throw this.fail(`"##${name}" is no number`, at);
+      if (!(name in known)) throw this.fail(`"##${name}" is not a number`, at);
       return { at, kind: "number", text: `##${name}`, value: null };
     }
     this.offset += 1;
@@ -245,7 +246,7 @@ class Parser {
     return { at, kind: "tagged", tag, value: this.#required(depth + 1, `the tag #${tag}`) };
   }
 
-  /** Ends at a quote with no backslash before it; its backslashes are its own. */
+  /** Reads up to the first unescaped quote, and keeps the backslashes. */
   #regularExpression(at: number): Edn {
     for (let offset = this.offset + 1; offset < this.text.length; offset++) {
       const unit = this.text.charAt(offset);
@@ -258,7 +259,10 @@ class Parser {
     throw this.torn("a regular expression is never closed");
   }
 
-  /** Clojure before 1.7 wrote objects as `#<Class text>`, any text: it ends where brackets match, arrows aside, and a form may end. */
+  /**
+   * Reads `#<Class text>`, which Clojure wrote for objects before version 1.7.
+   * It ends at the matching `>` before a delimiter. Arrows in the text do not count.
+   */
   #unreadable(at: number): Edn {
     let open = 0;
     for (let offset = this.offset; offset < this.text.length; offset++) {
@@ -306,7 +310,7 @@ class Parser {
         continue;
       }
       const plain = stringEscapes[escape];
-      if (plain === undefined) throw this.fail(`"\\${escape}" is no escape of a string`);
+      if (plain === undefined) throw this.fail(`"\\${escape}" is not an escape of a string`);
       value += plain;
       offset = stop + 2;
     }
@@ -317,7 +321,7 @@ class Parser {
     if (this.offset > this.text.length) throw this.torn('the text ends after "\\"');
     const name = this.text.charAt(at + 1) + this.#token();
     if (name.length > 1 && !/^(newline|return|space|tab|formfeed|backspace|u[0-9a-fA-F]{4}|o[0-7]{1,3})$/.test(name))
-      throw this.fail(`"\\${name}" is no character`, at);
+      throw this.fail(`"\\${name}" is not a character`, at);
     return { at, kind: "char", text: `\\${name}` };
   }
 
@@ -333,11 +337,11 @@ class Parser {
     if (token === (this.json ? "null" : "nil")) return { at, kind: "nil" };
     if (token === "true" || token === "false") return { at, kind: "boolean", value: token === "true" };
     if (token.startsWith(":")) {
-      if (token === ":" || token.startsWith("::")) throw this.fail(`"${token}" is no keyword`, at);
+      if (token === ":" || token.startsWith("::")) throw this.fail(`"${token}" is not a keyword`, at);
       return { at, kind: "keyword", name: token.slice(1) };
     }
     const number = /^[+-]?\d/.test(token) ? numberOf(at, token) : { at, kind: "symbol" as const, name: token };
-    if (number === null) throw this.fail(`"${token}" is no number`, at);
+    if (number === null) throw this.fail(`"${token}" is not a number`, at);
     return number;
   }
 }
@@ -351,7 +355,7 @@ function numberOf(at: number, token: string): Edn | null {
   if (/^-?(0|[1-9]\d*)N?$/.test(text)) {
     const digits = text.replace(/N$/, "");
     const value = Number(digits);
-    // Beyond the safe integers only those that a double prints the same: no two of them become equal.
+    // Accept an unsafe integer only if its double prints the same, so no two become equal.
     return { at, kind: "number", text, value: Number.isSafeInteger(value) || String(value) === digits ? value : null };
   }
   if (/^-?(0|[1-9]\d*)(\.\d*)?([eE][+-]?\d+)?M?$/.test(text)) {

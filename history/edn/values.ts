@@ -1,12 +1,12 @@
-// Between EDN forms and JSON values. What JSON has no word for (keywords, sets, ratios, big integers, …) is carried as
-// `{"edn": "<its text>"}`, equal for equal forms, and written back as that text.
+// Converts between EDN forms and JSON values. Forms that JSON lacks (keywords, sets, ratios, big
+// integers, …) become `{"edn": "<canonical text>"}`, and are written back as that text.
 import type { JsonValue } from "../operation.js";
 import { parseEdn, type Edn } from "./parse.js";
 
-/** Functions whose completion carries an answer; others only say again what was asked. */
+/** Functions whose completion carries an answer. The others only repeat their input. */
 export const answering: readonly string[] = ["get", "dequeue", "contains"];
 
-/** The name of a value that is not there, where nil would be taken for one that nobody knows. */
+/** Marks an absent value where nil would mean an unknown one. */
 export const absent = ":minos/absent";
 
 export function ednToJson(form: Edn): JsonValue {
@@ -50,7 +50,7 @@ function isOneForm(text: string): boolean {
   try {
     const { forms, torn } = parseEdn(text);
     const [form] = forms;
-    // A text that would read back as something plainer is an object that only looks like a carried form.
+    // If the text does not round-trip, this is an ordinary object with a field named "edn".
     return (
       torn === null &&
       forms.length === 1 &&
@@ -62,7 +62,7 @@ function isOneForm(text: string): boolean {
   }
 }
 
-/** One form as text; maps and sets in a fixed order, so that equal forms give equal texts. */
+/** Prints a form. Maps and sets are sorted, so that equal forms give equal strings. */
 export function printEdn(form: Edn): string {
   const all = (items: readonly Edn[]) => items.map(printEdn);
   switch (form.kind) {

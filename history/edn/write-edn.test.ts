@@ -43,7 +43,9 @@ test("every kind of event has its line", () => {
 `);
 });
 
-/** Knossos' register over operations that follow one another: it begins with nil, and a read of nil is one that nobody knows. */
+/**
+ * Knossos' register for sequential operations. It starts with nil, and a read of nil is unknown.
+ */
 function knossosAccepts(text: string): boolean {
   let state = "nil";
   return parseEdn(text).forms.every((form) => {

@@ -1,4 +1,4 @@
-// A run's history as Jepsen's `history.edn`, so that Jepsen's and Knossos' own tools can judge it too.
+// Writes a history as Jepsen's `history.edn`, so that Jepsen and Knossos can judge it too.
 import type { CompleteEvent, HistoryEvent } from "../event.js";
 import { fieldOf } from "../field-of.js";
 import type { JsonValue } from "../operation.js";
@@ -7,11 +7,13 @@ import { absent, answering, jsonToEdn } from "./values.js";
 const names: Readonly<Record<string, string>> = { get: "read", put: "write" };
 
 /**
- * One map a line: calls, completions, and faults as operations of the nemesis. An answered mismatch or not-found, our `ok`, becomes
- * `:fail` with what was observed. Keyed histories carry `[k v]`. Phases and other notes are left out.
+ * Formats calls, completions and faults as EDN, one map per line.
+ * Faults become operations of the nemesis. A mismatch or not-found becomes `:fail`, with the
+ * observed value. Keyed histories use `[k v]`. Other events are omitted.
  *
- * Knossos takes a read of nil for one that nobody knows, so that a lost write would pass. An absent value therefore has a name of its own,
- * and where it matters each key begins with a write of what was there before, for models that begin with nil.
+ * Knossos treats a read of nil as unknown, which would hide a lost write. So an absent value has
+ * its own name. If needed, each key starts with a write of its initial value, because Knossos'
+ * models start with nil.
  */
 export function formatEdn(events: readonly HistoryEvent[]): string {
   const [header] = events;
@@ -26,7 +28,7 @@ export function formatEdn(events: readonly HistoryEvent[]): string {
   return lines.join("");
 }
 
-/** A call and its answer for each key, marked so that our own reader takes them for the initial value. */
+/** A write of the initial value for each key, marked so that our own reader recognises it. */
 function firstWrites(events: readonly HistoryEvent[], keyed: boolean): string[] {
   const [header] = events;
   if (header?.type !== "header" || !["register", "cas-register", "kv"].includes(header.model)) return [];
@@ -37,9 +39,9 @@ function firstWrites(events: readonly HistoryEvent[], keyed: boolean): string[] 
   const keys = new Map(calls.map(({ key }) => [JSON.stringify(key), key]));
   return [...keys.values()].flatMap((key, place) =>
     ["invoke", "ok"].map((type, half) => {
-      const value = keyed ? `[${jsonToEdn(key)} ${told(initial)}]` : told(initial);
+      const value = keyed ? `[${jsonToEdn(key)} ${ednOrAbsent(initial)}]` : ednOrAbsent(initial);
       const index = 2 * place + half;
-      return `{:index ${index}, :time 0, :type :${type}, :process ${process}, :f :write, :value ${value}, :minos/initial ${told(initial)}}\n`;
+      return `{:index ${index}, :time 0, :type :${type}, :process ${process}, :f :write, :value ${value}, :minos/initial ${ednOrAbsent(initial)}}\n`;
     }),
   );
 }
@@ -49,7 +51,7 @@ function seesAbsent(event: HistoryEvent): boolean {
   return event.type === "invoke" && event.function === "cas" && fieldOf(event.input, "expected") === null;
 }
 
-function told(value: JsonValue): string {
+function ednOrAbsent(value: JsonValue): string {
   return value === null ? absent : jsonToEdn(value);
 }
 
@@ -68,7 +70,7 @@ function bodyOf(event: HistoryEvent, keyed: boolean, inputs: ReadonlyMap<number,
   const previous = fieldOf(event.output, "previous");
   const refused = event.function === "cas" && event.type === "ok" && status !== "ok";
   const extras = [
-    observed === undefined ? "" : `, :observed ${told(observed)}`,
+    observed === undefined ? "" : `, :observed ${ednOrAbsent(observed)}`,
     refused ? `, :minos/status :${JSON.stringify(status).replaceAll('"', "")}` : "",
     previous === undefined ? "" : `, :previous ${jsonToEdn(previous)}`,
     hasOwnAnswer(event) ? `, :minos/output ${jsonToEdn(event.output)}` : "",
@@ -100,9 +102,9 @@ function valueOf(
 ): string {
   const value =
     answer !== null && answer.type === "ok" && answering.includes(name)
-      ? (name === "get" ? told : jsonToEdn)(answer.output)
+      ? (name === "get" ? ednOrAbsent : jsonToEdn)(answer.output)
       : name === "cas"
-        ? `[${told(fieldOf(input, "expected") ?? null)} ${told(fieldOf(input, "new") ?? null)}]`
-        : (name === "put" ? told : jsonToEdn)(input);
+        ? `[${ednOrAbsent(fieldOf(input, "expected") ?? null)} ${ednOrAbsent(fieldOf(input, "new") ?? null)}]`
+        : (name === "put" ? ednOrAbsent : jsonToEdn)(input);
   return keyed ? `[${jsonToEdn(key)} ${value}]` : value;
 }

@@ -1,5 +1,5 @@
-// Each call with its completion. A process that goes on after an operation of unknown outcome would break the rule that such a
-// process never speaks again: its later operations get a process of their own.
+// Pairs each call with its completion. A process must stop after an unknown outcome, so its later
+// operations get a new process number.
 import { MalformedHistory } from "../malformed.js";
 import { leavesUnknown, type Entry } from "./entry.js";
 
@@ -11,16 +11,16 @@ export interface Call {
 
 export interface Part {
   readonly entry: Entry;
-  /** Its number in the history, which differs from the entry's where a process went on after an unknown outcome. */
+  /** Differs from the entry's process if that continued after an unknown outcome. */
   readonly process: number | null;
-  /** Of a client's event; null where there is no call for it. */
+  /** The operation of a client's event. Null if it has no call. */
   readonly operation: Call | null;
 }
 
 export interface Calls {
   readonly parts: readonly Part[];
   readonly warnings: readonly string[];
-  /** A number for a further process, none of the file's. */
+  /** Returns a new process number that the file does not use. */
   readonly nextProcess: (of: number) => number;
 }
 
@@ -49,7 +49,7 @@ export function callsOf(entries: readonly Entry[]): Calls {
         names.set(process, numbers.next(process));
         reused ??= { entry, process: names.get(process) ?? process };
       }
-      // A second call of a busy process is left to be refused by name.
+      // A later check rejects a second call of a busy process.
       if (!open.has(process)) open.set(process, parts.length);
       parts.push({ entry, process: names.get(process) ?? process, operation: { call: entry, completion: null } });
       continue;
@@ -71,7 +71,7 @@ export function callsOf(entries: readonly Entry[]): Calls {
   return { parts, warnings, nextProcess: (of) => numbers.next(of) };
 }
 
-/** Further processes, numbered so that one sees whose they were: 1003 goes on for process 3, then 2003. */
+/** Numbers new processes after their origin: process 3 continues as 1003, then as 2003. */
 export class Numbers {
   readonly #step: number;
   readonly #used = new Map<number, number>();

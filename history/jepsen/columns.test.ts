@@ -128,7 +128,7 @@ describe("a failed cas", () => {
   });
 });
 
-test("a last line that was cut is left out, and said", () => {
+test("a torn last line is dropped and reported", () => {
   const document = read(`${log("0\t:invoke\t:write\t1", "0\t:ok\t:write\t1")}INFO  jepsen.util - 0\t:inv`);
   expect(document.torn?.line).toBe(3);
   expect(document.reading.leftOut).toEqual([{ count: 1, why: "line that was cut short", line: 3 }]);

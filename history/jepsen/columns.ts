@@ -1,4 +1,5 @@
-// Columns like `0<TAB>:invoke<TAB>:read<TAB>nil` → entries: history.txt, and jepsen.log in all the forms that it has had since 2014.
+// Reads columns like `0<TAB>:invoke<TAB>:read<TAB>nil` from history.txt, and from all forms of
+// jepsen.log since 2014:
 //   INFO  jepsen.util - 0 :invoke :read nil                           with tabs or blanks
 //   INFO [2018-06-07 13:14:12,057] jepsen worker 0 - jepsen.util 0 :invoke :read nil
 //   2024-03-02 10:00:00,101{GMT} INFO [jepsen worker 0] jepsen.util: 0 :invoke :read nil
@@ -16,7 +17,7 @@ const columns = /(?<=^|[\s[])(-?\d+|:nemesis)\s+(:[\w-]+)\s+(:\S+)([^]*)$/;
 /** A process and a type with nothing after them were cut. */
 const cutColumns = /(?<=^|[\s[])(?:-?\d+|:nemesis)\s+:[\w-]*\s*$/;
 const logger = /\bjepsen\.(?:util|print)\b/;
-/** A run says so once. */
+/** Each of these lines appears once per run. */
 const runBegins = /\bjepsen\.\w+\b[\s:-]*(Running test|Relative time begins now|Worker \d+ starting)/;
 /** For some days of 2014 the log ended with the whole history once more. */
 const historyAgain = /\bjepsen\.core - Case complete: history was/;
@@ -103,7 +104,7 @@ class ColumnsReader {
   }
 }
 
-/** What a line that was logged as JSON says, in the form of the others. */
+/** Converts a line that was logged as JSON into the plain form. */
 function messageIn(line: string): string {
   if (!line.includes('"logger_name"')) return line;
   try {

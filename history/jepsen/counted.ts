@@ -1,4 +1,4 @@
-// Counts what a reader leaves out, and knows where it began.
+// Counts what a reader skips, and remembers the first line.
 import type { LeftOut } from "../document.js";
 
 export class Counted {

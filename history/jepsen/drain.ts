@@ -1,17 +1,17 @@
-// A drain takes elements out of a queue until there are none: a dequeue for each, and one that finds nothing. Other clients may act
-// between them, so that each is an operation of its own, by a process of its own, at some moment of the drain.
+// Expands a drain into one dequeue per element, and one that finds nothing. Other clients may act
+// in between, so each dequeue has its own process and spans the whole drain.
 import type { Edn } from "../edn/parse.js";
 import type { Calls, Call } from "./calls.js";
 import { untag } from "./entry.js";
 
-/** What each dequeue of a drain answered; null: nobody knows. A drain that failed took nothing. */
+/** The answer of each dequeue in a drain, or null if unknown. A failed drain took nothing. */
 export type Answers = readonly (Edn | null)[];
 
 const nil: Edn = { at: 0, kind: "nil" };
 
 export function drainsIn({ parts }: Calls): ReadonlyMap<Call["call"], Answers> {
   const drains = new Map<Call["call"], Answers>();
-  /** Elements that were put in and did not come out again, as far as is known: what a lost drain may have taken. */
+  /** The elements not known to be dequeued. An unanswered drain may have taken them. */
   let left = 0;
   const lost: Call["call"][] = [];
   for (const { entry, operation } of parts) {

@@ -1,4 +1,4 @@
-// One line of a Jepsen history, whichever way it was written: a map of EDN or JSON, or columns of history.txt and jepsen.log.
+// One line of a Jepsen history, from an EDN or JSON map, history.txt or jepsen.log.
 import type { TextPlace } from "../document.js";
 import type { Edn } from "../edn/parse.js";
 import { printEdn } from "../edn/values.js";
@@ -10,12 +10,12 @@ export interface Entry {
   readonly process: number | null;
   /** `get` and `put` for Jepsen's read and write; others as they are called. */
   readonly function: string;
-  /** Null where none is told, which is not the same as nil. */
+  /** Null if the line has no value, which differs from nil. */
   readonly value: Edn | null;
-  /** Of a `:key` of its own. */
+  /** The value of a separate `:key` field. */
   readonly key: Edn | null;
   readonly error: string | null;
-  /** As told, in nanoseconds of a clock that may begin anywhere. */
+  /** The recorded time in nanoseconds, from any origin. */
   readonly time: bigint | null;
   /** Anything else that a map holds, by name. */
   readonly fields: ReadonlyMap<string, Edn>;
@@ -37,12 +37,12 @@ export function isEntryType(name: string | null): name is Entry["type"] {
   return entryTypes.some((known) => known === name);
 }
 
-/** Nobody knows what came of it; a dequeue that does not say what it took is such a one too. */
+/** Whether the outcome is unknown. This includes a dequeue that does not report what it took. */
 export function leavesUnknown({ type, function: name, value }: Entry): boolean {
   return type === "info" || (type === "ok" && value === null && (name === "dequeue" || name === "drain"));
 }
 
-/** Tags are looked through: `#jepsen.history.Op{…}`. */
+/** Removes tags such as `#jepsen.history.Op{…}`. */
 export function untag(form: Edn): Edn {
   return form.kind === "tagged" ? untag(form.value) : form;
 }

@@ -1,4 +1,4 @@
-// Entries → the events of a history: what was asked, what was answered, and what was left out because it tells nothing.
+// Converts entries into history events, and counts those that carry no information.
 import type { LeftOut, TextPlace } from "../document.js";
 import { answering, ednToJson } from "../edn/values.js";
 import type { CompleteEvent, HistoryEvent, InvokeEvent } from "../event.js";
@@ -12,13 +12,13 @@ import { isTransaction } from "./keyed.js";
 
 export interface Understanding {
   readonly model: string;
-  /** Whether a failed cas says that its comparison failed, where no other reason is told. */
+  /** Whether a failed cas without another reason means a failed comparison. */
   readonly failedCas: "unknown-reason" | "mismatch";
 }
 
 export interface Events {
   readonly events: readonly HistoryEvent[];
-  /** Of each event. */
+  /** One place per event. */
   readonly places: readonly TextPlace[];
   readonly leftOut: readonly LeftOut[];
 }
@@ -44,7 +44,7 @@ export function eventsOf(calls: Calls, times: readonly TimeNs[], how: Understand
   return { events, places, leftOut: [...silent.leftOut(), ...alone.leftOut()] };
 }
 
-/** A read with no `:value` tells nothing, a read of nil tells that the value is absent. */
+/** A read without `:value` has no information. A read of nil means that the value is absent. */
 function saysNothing({ call, completion }: Call): boolean {
   return (
     (call.function === "get" || call.function === "contains") && completion?.type === "ok" && completion.value === null
@@ -53,7 +53,7 @@ function saysNothing({ call, completion }: Call): boolean {
 
 class Builder {
   readonly #drains: ReadonlyMap<Entry, Answers>;
-  /** Of the dequeues of a drain. */
+  /** The processes of each drain's dequeues. */
   readonly #processes = new Map<Entry, readonly number[]>();
   constructor(
     readonly calls: Calls,
@@ -128,9 +128,10 @@ class Builder {
       const status = fields.get("minos/status");
       if (status?.kind === "keyword" && (status.name === "mismatch" || status.name === "not-found"))
         return { outcome: "ok", output: { status: status.name, ...seen } };
-      // A comparison that failed is an answer, where the file says so; else all that is known is that nothing happened.
-      const isTold = this.how.failedCas === "mismatch" && isComparison(errorOf(entry, call).error);
-      return observed !== undefined || isTold
+      // A failed comparison is an answer, if the file says so. Otherwise the cas just did not
+      // happen.
+      const isMismatch = this.how.failedCas === "mismatch" && isComparison(errorOf(entry, call).error);
+      return observed !== undefined || isMismatch
         ? { outcome: "ok", output: { status: "mismatch", ...seen } }
         : { outcome, output: null };
     }
@@ -156,7 +157,7 @@ function wholeAnswer(entry: Entry): Answer {
   return { outcome: outcomeOf(entry), output: type === "ok" && value !== null ? ednToJson(value) : null };
 }
 
-/** Some tell the key with the call only, or with its completion. */
+/** Some tools write the key only in the call, or only in the completion. */
 function keyOf(entry: Entry, other: Entry | null): JsonValue {
   const key = entry.key ?? other?.key ?? null;
   return key === null ? null : ednToJson(key);

@@ -1,4 +1,4 @@
-// Whether a history has keys is told from all its calls, never from a completion, and never guessed.
+// Keys are detected from all calls, never from a completion, and never guessed.
 import { describe, expect, test } from "vitest";
 import { read, refusal, rows } from "../testing/read.js";
 
@@ -7,7 +7,8 @@ function history(...operations: readonly string[]): string {
   return operations
     .map((operation, process) => {
       const [, f = "", value = "", answer = value] = /^(\S+) (.*?)(?: -> (.*))?$/.exec(operation) ?? [];
-      const one = (type: string, told: string) => `{:type ${type}, :process ${process}, :f :${f}, :value ${told}}\n`;
+      const one = (type: string, reported: string) =>
+        `{:type ${type}, :process ${process}, :f :${f}, :value ${reported}}\n`;
       return one(":invoke", value) + one(answer.startsWith(":") ? ":info" : ":ok", answer);
     })
     .join("");
@@ -35,7 +36,7 @@ describe("keys in front of values", () => {
     expect(keyedOf(...operations)).toBe(keyed);
   });
 
-  test("are taken apart, in every form of a cas", () => {
+  test("are split, in every form of a cas", () => {
     const text = history("write [:x 1]", "read [:x nil] -> [:x 5]", "read :x -> 5", "cas [7 [1 2]]", "cas [7 1 2]");
     const cas = ["cas", 7, { expected: 1, new: 2 }, { status: "ok" }, "ok"];
     expect(rows(read(text)).map((row) => row.slice(0, 5))).toEqual([
@@ -63,7 +64,7 @@ describe("keys in front of values", () => {
     ]);
   });
 
-  test("are there or not when the reader is told", () => {
+  test("follow the reader's option, if it is given", () => {
     const pairs = history("write [1 2]", "write [3 4]");
     expect(read(pairs, { keyed: true }).operations[0]).toMatchObject({ key: 1, input: 2 });
     expect(read(pairs, { keyed: false }).operations[0]).toMatchObject({ key: null, input: [1, 2] });

@@ -1,5 +1,5 @@
-// Does a history have keys? Jepsen's independent tests write `[key value]`, which a register that holds pairs writes too. Only calls
-// tell: completions may hold anything, such as :timed-out.
+// Detects whether a history has keys. Jepsen's independent tests write `[key value]`, but so does a
+// register of pairs. Only calls count, because completions may hold anything, such as :timed-out.
 import type { Reading } from "../document.js";
 import type { Edn } from "../edn/parse.js";
 import { MalformedHistory } from "../malformed.js";
@@ -7,16 +7,16 @@ import { pairOf, short, untag, type Entry } from "./entry.js";
 
 export interface Keyed {
   readonly keyed: Reading["keyed"];
-  /** Each with its key apart from its value. */
+  /** The entries with key and value separated. */
   readonly entries: readonly Entry[];
   readonly warnings: readonly string[];
 }
 
-/** `told`: what the reader was told. Throws MalformedHistory where a call has no key in front of its value, and should. */
-export function keysApart(entries: readonly Entry[], told: boolean | undefined): Keyed {
+/** Separates keys from values. Throws MalformedHistory if a keyed call has no key. */
+export function keysApart(entries: readonly Entry[], requested: boolean | undefined): Keyed {
   const clients = entries.filter(({ process }) => process !== null);
   if (clients.some(({ key }) => key !== null && key.kind !== "nil")) return { keyed: "yes", entries, warnings: [] };
-  const keyed = told === undefined ? keyedBy(clients) : told ? "yes" : "no";
+  const keyed = requested === undefined ? keyedBy(clients) : requested ? "yes" : "no";
   if (keyed !== "yes") return { keyed, entries, warnings: [] };
   const apart = entries.map((entry) => (entry.process === null ? entry : keyApart(entry)));
   if (!isVersioned(apart)) return { keyed, entries: apart, warnings: [] };
@@ -27,7 +27,7 @@ export function keysApart(entries: readonly Entry[], told: boolean | undefined):
   };
 }
 
-/** What can be judged key by key; of other functions nobody knows what a pair means. */
+/** The functions that can be judged per key. For others, the meaning of a pair is unknown. */
 const judgedByKey = /^(?:get|put|cas|append|delete|add|remove|contains|enqueue|dequeue|drain|acquire|release)$/;
 
 function keyedBy(clients: readonly Entry[]): Reading["keyed"] {
@@ -70,7 +70,7 @@ function signOf({ function: name, value }: Entry): "keyed" | "plain" | "either" 
     if (isTriple(value)) return "keyed";
     return pair !== null && pairOf(pair[1]) !== null ? "keyed" : "plain";
   }
-  // What a read asks for can only be its key.
+  // A read's argument can only be its key.
   if (pair === null) return name === "get" && value !== null && value.kind !== "nil" ? "either" : "plain";
   const isEmpty = pair[1].kind === "nil" || pairOf(pair[1])?.every(({ kind }) => kind === "nil") === true;
   return name !== "put" && isEmpty ? "keyed" : "either";

@@ -88,11 +88,11 @@ describe("when things happened", () => {
       [20, 40],
       [50, null],
     ]);
-    // So far behind that it tells nothing of when the event happened.
+    // This time is too far behind to be reliable.
     const far = read(register.replace(":time 30", ":time 900000000000"));
     expect(far.reading.clock).toBe("lines");
     expect(far.warnings).toEqual([
-      "line 5: :time runs backwards, as 2 more do; the order of lines holds, and times are not told",
+      "line 5: :time runs backwards, as 2 more do; the order of lines holds, and times are ignored",
     ]);
   });
 
@@ -112,14 +112,14 @@ describe("when things happened", () => {
     }
   });
 
-  test("nanoseconds since 1970 are told from the first event on", () => {
+  test("nanoseconds since 1970 are counted from the first event", () => {
     const text = register.replaceAll(/:time (\d+)/g, ":time 17612253070571902$1");
     expect(rows(read(text))).toEqual(
       expected.map((row) => row.map((cell, at) => (at > 4 && typeof cell === "number" ? cell - 10 : cell))),
     );
   });
 
-  test("lines that stand in order of processes or of operations are refused: it is no order of events", () => {
+  test("lines that are sorted by process or by operation are refused", () => {
     const pair = (process: number, ...times: readonly number[]) =>
       times
         .map(
@@ -144,20 +144,20 @@ describe("when things happened", () => {
   });
 });
 
-describe("what answers tell", () => {
+describe("the meaning of answers", () => {
   const answer = (text: string, options = {}) => {
     const [first] = read(text, options).operations;
     return [first?.outcome, first?.output];
   };
 
-  test("a read of nil saw an absent value; a read without :value tells nothing and is left out", () => {
+  test("a read of nil saw an absent value, and a read without :value is dropped", () => {
     expect(answer(operation("read", "nil", "ok", ", :value nil"))).toEqual(["ok", null]);
     const silent = read(operation("read", "nil", "ok", ""));
     expect(silent.operations).toEqual([]);
     expect(silent.reading.leftOut).toEqual([{ count: 1, why: "read that was answered without a :value", line: 1 }]);
   });
 
-  test("a failed cas tells nothing unless it shows what it saw, or the reader is told", () => {
+  test("a failed cas is a mismatch only with an observed value or the reader's option", () => {
     const failed = (more: string) => operation("cas", "[1 2]", "fail", `, :value [1 2]${more}`);
     expect(answer(failed(""))).toEqual(["fail", null]);
     expect(answer(failed(""), { failedCas: "mismatch" })).toEqual(["ok", { status: "mismatch" }]);
@@ -191,13 +191,13 @@ describe("what answers tell", () => {
   });
 });
 
-test("texts that are appended to are no register", () => {
+test("appends select the model for strings", () => {
   const text = operation("append", '"x"', "ok", ', :value "x"');
   expect(read(text)).toMatchObject({ model: "kv-append", initial: "" });
   expect(read(text.replaceAll("append", "write"))).toMatchObject({ model: "cas-register", initial: null });
 });
 
-test("a last line that was cut is left out, and said", () => {
+test("a torn last line is dropped and reported", () => {
   for (const text of [register, `[${register}`]) {
     const document = read(text.slice(0, -10));
     expect(document.torn?.line).toBe(7);
@@ -205,7 +205,7 @@ test("a last line that was cut is left out, and said", () => {
     expect(document.operations[2]?.returnEvent).toBeNull();
     expect(document.reading.leftOut).toEqual([{ count: 1, why: "line that was cut short", line: 7 }]);
   }
-  // A newline after it means that nobody was interrupted: the file is wrong.
+  // A final newline means that the writer was not interrupted, so the file is wrong.
   expect(refusal(`${register.slice(0, -10)}\n`)).toMatch(/line 7/);
 });
 

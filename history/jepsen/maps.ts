@@ -1,4 +1,4 @@
-// Maps like {:type :invoke, :process 0, :f :read, :value nil} → entries. JSON has no keywords: there names are texts.
+// Reads maps like {:type :invoke, :process 0, :f :read}. JSON has strings instead of keywords.
 import type { TextPlace } from "../document.js";
 import type { Edn } from "../edn/parse.js";
 import { printEdn } from "../edn/values.js";
@@ -19,12 +19,12 @@ export function entryOfMap(form: Edn, placeOf: (form: Edn) => TextPlace): Entry 
     throw bad(`:type must be one of :invoke, :ok, :fail, :info, found ${short(typeForm)}`, typeForm ?? form);
   const who = fields.get("process");
   if (who === undefined) throw bad(":process is missing");
-  // Whoever else has a name only tells what it did, as the nemesis does.
-  const isTold = nameIn(who) === "nemesis" || (type === "info" && nameIn(who) !== null);
-  const process = isTold ? null : who.kind === "number" && Number.isSafeInteger(who.value) ? who.value : "unclear";
+  // Other named processes only write notes, like the nemesis.
+  const isNote = nameIn(who) === "nemesis" || (type === "info" && nameIn(who) !== null);
+  const process = isNote ? null : who.kind === "number" && Number.isSafeInteger(who.value) ? who.value : "unclear";
   if (process === "unclear") throw bad(`:process must be an integer or :nemesis, found ${short(who)}`, who);
   const f = fields.get("f") ?? null;
-  // Elle's short form leaves out what every operation is.
+  // Elle's short form omits :f, because every operation is a transaction.
   const name = f === null && isTransaction(fields.get("value") ?? null) ? "txn" : nameIn(f);
   if (process !== null && name === null) throw bad(`:f must be a keyword, found ${short(f)}`, f ?? form);
   const error = fields.get("error");
@@ -41,7 +41,7 @@ export function entryOfMap(form: Edn, placeOf: (form: Edn) => TextPlace): Entry 
   };
 }
 
-/** By name; a namespace that all of them share is left out. */
+/** Indexes fields by name, and removes a namespace that all of them share. */
 function fieldsOf(entries: readonly (readonly [Edn, Edn])[]): ReadonlyMap<string, Edn> {
   const fields = new Map<string, Edn>();
   for (const [key, value] of entries) {

@@ -1,4 +1,4 @@
-// Histories as Jepsen writes them, and maps like Jepsen's that others write: history.edn, history.txt, jepsen.log, JSON.
+// Reads Jepsen's histories and similar files: history.edn, history.txt, jepsen.log and JSON.
 import type { HistoryDocument, ReadOptions, TextPlace } from "../document.js";
 import { readForms } from "../edn/forms.js";
 import { ednToJson } from "../edn/values.js";
@@ -30,14 +30,14 @@ export function readJepsen(text: string, format: JepsenFormat, options: ReadOpti
   } = format === "edn" || format === "json"
     ? readMaps(text, format)
     : { ...readColumns(text, format === "jepsen-log"), warnings: [] };
-  // A history.edn of ours begins with writes of what was there before: see write-edn.ts.
-  const told = all.filter(({ fields }) => !fields.has("minos/initial"));
+  // Our own history.edn starts with writes of the initial value: see write-edn.ts.
+  const recorded = all.filter(({ fields }) => !fields.has("minos/initial"));
   const before = all[0]?.fields.get("minos/initial");
-  const { keyed, entries, ...keys } = keysApart(told, options.keyed);
+  const { keyed, entries, ...keys } = keysApart(recorded, options.keyed);
   const { clock, times, warnings } = clockOf(entries);
   const calls = callsOf(entries);
-  const isTexts = entries.some(({ process, function: name }) => process !== null && name === "append");
-  const model = options.model ?? (isTexts ? "kv-append" : "cas-register");
+  const hasAppends = entries.some(({ process, function: name }) => process !== null && name === "append");
+  const model = options.model ?? (hasAppends ? "kv-append" : "cas-register");
   const failedCas = options.failedCas ?? defaultOfFailedCas(format, entries);
   const isCasSilent = format === "jepsen-log" && options.failedCas === undefined && failedCas === "unknown-reason";
   const silent = isCasSilent && entries.some(({ type, function: name }) => type === "fail" && name === "cas");
@@ -50,7 +50,13 @@ export function readJepsen(text: string, format: JepsenFormat, options: ReadOpti
     header: null,
     model,
     initial:
-      options.initial !== undefined ? options.initial : before !== undefined ? ednToJson(before) : isTexts ? "" : null,
+      options.initial !== undefined
+        ? options.initial
+        : before !== undefined
+          ? ednToJson(before)
+          : hasAppends
+            ? ""
+            : null,
     reading: { keyed, clock, leftOut: [...read.leftOut, ...leftOut, ...cut] },
     events,
     operations: pairOperations(events, placeOf),
@@ -67,7 +73,7 @@ function readMaps(text: string, syntax: "edn" | "json"): Entries {
   return { entries, leftOut: [], torn, warnings: gap === null ? warnings : [...warnings, gap] };
 }
 
-/** A warning where indices leave some out: lines may be missing. Throws MalformedHistory where they do not ascend. */
+/** Warns about a gap in the indices. Throws MalformedHistory if they do not ascend. */
 function gapIn(entries: readonly Entry[]): string | null {
   let last: number | null = null;
   let gap: string | null = null;
@@ -84,7 +90,7 @@ function gapIn(entries: readonly Entry[]): string | null {
   return gap;
 }
 
-/** A log whose reads and writes fail without a reason has none for its failed cas either. */
+/** If reads and writes fail without a reason, a failed cas need not be a mismatch. */
 function defaultOfFailedCas(format: JepsenFormat, entries: readonly Entry[]): Understanding["failedCas"] {
   if (format !== "jepsen-log") return "unknown-reason";
   const hasReasons = entries.every(

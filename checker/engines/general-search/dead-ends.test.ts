@@ -1,4 +1,4 @@
-// Sets that lead nowhere are told apart exactly, also where their hashes collide, and found again after the table has grown.
+// Dead ends stay distinct when their hashes collide, and survive the growth of the table.
 import { expect, test } from "vitest";
 import { DeadEnds, zobrist } from "./dead-ends.js";
 

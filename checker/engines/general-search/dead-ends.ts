@@ -1,13 +1,14 @@
-// Which configurations of a search lead nowhere: sets of linearized operations, and for each the states (by text) that it is hopeless with.
+// Remembers the dead ends of a search: sets of linearized operations, each with the states that
+// failed.
 //
-// A set is named by a 64-bit Zobrist hash and compared exactly. Of completed operations in order of call, those not taken although a later one
-// is are all open at one moment, so a set is written down as the greatest rank taken and the few smaller ones that are not,
-// and the unknown operations taken. That is as long as the history is concurrent, not as long as the history is.
+// A set is found by a 64-bit Zobrist hash and compared exactly. It is stored as the greatest rank
+// taken, the smaller ranks not taken, and the unknown operations taken. The skipped operations are
+// all open at one moment, so the size depends on concurrency and not on the history's length.
 
 const leastBuckets = 64;
-/** More buckets than that are left to the collector. */
+/** A table with more buckets is not reused. */
 const keptBuckets = 4096;
-/** Cells of an entry before its lists: next entry of the bucket, second half of the hash, greatest rank, lengths of both lists. */
+/** An entry's header: next entry in the bucket, second hash half, greatest rank, list lengths. */
 const headerCells = 5;
 
 export class DeadEnds {
@@ -15,24 +16,24 @@ export class DeadEnds {
   #cells = new Int32Array(0);
   #used = 1;
   #entries = 0;
-  /** By entry in order of making: its texts; the entry's number is kept in the cell before its header. */
-  readonly #texts: (string | Set<string>)[] = [];
-  /** Lists of the set that is looked up or added: ranks. */
+  /** The states of each entry. The cell before an entry's header holds its index here. */
+  readonly #states: (string | Set<string>)[] = [];
+  /** The ranks that describe the set being looked up or added. */
   readonly #list: number[] = [];
   #length = 0;
   #missing = 0;
 
-  /** Memory held, texts apart. */
+  /** The memory in use, without the states. */
   get bytes(): number {
     return this.#buckets.byteLength + this.#cells.byteLength;
   }
 
-  /** What a rank adds to the halves of a set's hash; sets are told apart whatever this says. */
+  /** A rank's contribution to one half of a set's hash. Collisions do not affect correctness. */
   hashOf(rank: number, half: number): number {
     return zobrist(rank, half);
   }
 
-  /** Forgets all, and keeps the memory if that is small: most searches of keys need little. */
+  /** Removes all entries. Keeps the memory if it is small, which is enough for most keys. */
   clear(): void {
     if (this.#entries === 0) return;
     if (this.#buckets.length > keptBuckets) {
@@ -41,10 +42,12 @@ export class DeadEnds {
     } else this.#buckets.fill(0);
     this.#used = 1;
     this.#entries = 0;
-    this.#texts.length = 0;
+    this.#states.length = 0;
   }
 
-  /** Begins the description of a set: ranks below the greatest one that are missing, then unknown ones that are taken, in a fixed order. */
+  /**
+   * Starts to describe a set. Call `missing` and then `unknown` for its ranks, in a fixed order.
+   */
   begin(): void {
     this.#length = 0;
     this.#missing = 0;
@@ -65,25 +68,25 @@ export class DeadEnds {
     return this.#buckets[first & (this.#buckets.length - 1)] !== 0;
   }
 
-  /** Is the set described, with this state, known to lead nowhere? */
+  /** Whether the described set is a known dead end with this state. */
   has(first: number, second: number, greatest: number, text: () => string): boolean {
     const at = this.#find(first, second, greatest);
     if (at === 0) return false;
-    const texts = this.#texts[this.#cells[at - 1] ?? 0];
-    return typeof texts === "string" ? texts === text() : (texts?.has(text()) ?? false);
+    const states = this.#states[this.#cells[at - 1] ?? 0];
+    return typeof states === "string" ? states === text() : (states?.has(text()) ?? false);
   }
 
   add(first: number, second: number, greatest: number, text: string): void {
     const at = this.#find(first, second, greatest);
     if (at === 0) {
       this.#insert(first, second, greatest);
-      this.#texts.push(text);
+      this.#states.push(text);
       return;
     }
     const entry = this.#cells[at - 1] ?? 0;
-    const texts = this.#texts[entry];
-    if (typeof texts === "string") this.#texts[entry] = new Set([texts, text]);
-    else texts?.add(text);
+    const states = this.#states[entry];
+    if (typeof states === "string") this.#states[entry] = new Set([states, text]);
+    else states?.add(text);
   }
 
   #find(first: number, second: number, greatest: number): number {
@@ -140,7 +143,7 @@ export class DeadEnds {
   }
 }
 
-/** Two halves of a number that looks random, for each rank: a set's hash is the exclusive or of its members'. */
+/** One half of a rank's pseudo-random number. A set's hash is the XOR of its members' numbers. */
 export function zobrist(rank: number, half: number): number {
   let mixed = Math.imul(rank + 1, half === 0 ? 0x9e3779b1 : 0x85ebca6b) + (half === 0 ? 0x6d2b79f5 : 0x1b873593);
   mixed = Math.imul(mixed ^ (mixed >>> 16), 0x21f0aaad);

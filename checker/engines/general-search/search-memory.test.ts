@@ -1,9 +1,9 @@
-// The memory of the general search: how much of it there is, which of it the next search gets, and the ranks that it gives.
+// The size and reuse of the general search's memory, and its ranks.
 import { expect, test } from "vitest";
 import { get, operations, put } from "../../testing/builders.js";
 import { borrowSearchMemory, giveBackSearchMemory, SearchMemory } from "./search-memory.js";
 
-test("room grows to what is asked for, to twice what there was where that is little, and not for what there is", () => {
+test("the memory grows on demand, and doubles while it is small", () => {
   const memory = new SearchMemory();
   for (const [asked, room] of [
     [1, 64],
@@ -27,7 +27,7 @@ test("room grows to what is asked for, to twice what there was where that is lit
   }
 });
 
-test("the next search gets what the last one had, once, unless that is large, with no dead ends in it", () => {
+test("the next search reuses small memory once, without dead ends", () => {
   const memory = borrowSearchMemory();
   memory.reserve(2 ** 15);
   memory.dead.add(1, 2, 3, "state");
@@ -41,7 +41,7 @@ test("the next search gets what the last one had, once, unless that is large, wi
   expect(borrowSearchMemory()).not.toBe(again);
 });
 
-test("what was answered comes before what was not, each in order of call, ties as they were given", () => {
+test("answered operations rank before unknown ones, each in stable order of call", () => {
   const memory = new SearchMemory();
   memory.reserve(6);
   const history = operations(

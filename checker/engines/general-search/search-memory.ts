@@ -1,12 +1,12 @@
-// What a general search works in, and how it numbers operations. It is used again by the next search: keys are small and many.
+// The working memory of the general search. It is reused, because keys are small and many.
 import type { Operation } from "../../../history/index.js";
 import { sortByTime } from "../../common/sort-by-time.js";
 import { DeadEnds } from "./dead-ends.js";
 
-/** More operations than that, and the memory is left to the collector. */
+/** Memory for more operations than this is not reused. */
 const keptOperations = 2 ** 15;
 
-/** Columns by rank or by place in the order of events (wing-gong.ts says what they hold); longer than they need to be. */
+/** Columns indexed by rank or by event, with spare room. wing-gong.ts describes their content. */
 export class SearchMemory {
   room = 0;
   positionOf = new Int32Array(0);
@@ -37,8 +37,8 @@ export class SearchMemory {
   }
 
   /**
-   * Ranks: completed operations in order of call, then those of unknown outcome in order of call. Fills in positions and times by
-   * rank; the number of completed ones.
+   * Fills in positions and times by rank, and returns the number of completed operations.
+   * Completed operations rank before unknown ones. Both are in order of call.
    */
   rank(operations: readonly Operation[]): number {
     const { positionOf, callTimes, returnTimes } = this;

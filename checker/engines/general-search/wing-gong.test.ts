@@ -1,5 +1,5 @@
-// What the general search does, told by what it asks of its model on small histories, which no verdict shows; that its memory of dead
-// ends is exact where every set has the same hash; and what it says of a history that cannot be, or that it did not finish.
+// Tests the general search's calls to its model, its dead ends under hash collisions, and its
+// reports for invalid and unfinished histories.
 import { describe, expect, test } from "vitest";
 import { createRandom, type Operation } from "../../../history/index.js";
 import { Budget } from "../../common/budget.js";
@@ -25,14 +25,14 @@ class CollidingMemory extends SearchMemory {
 interface Searched {
   readonly answer: EngineAnswer;
   readonly steps: number;
-  readonly texts: number;
+  readonly strings: number;
   readonly reads: number;
   readonly configurations: number;
 }
 
 function search(history: readonly Operation[], budget = new Budget({}, undefined, () => 0)): Searched {
   return casRegister.open((model) => {
-    const asked = { steps: 0, texts: 0, reads: 0 };
+    const asked = { steps: 0, strings: 0, reads: 0 };
     const counting: typeof model = {
       ...model,
       step: (state, operation) => {
@@ -40,7 +40,7 @@ function search(history: readonly Operation[], budget = new Budget({}, undefined
         return model.step(state, operation);
       },
       identify: (state) => {
-        asked.texts += 1;
+        asked.strings += 1;
         return model.identify(state);
       },
       isRead: (operation) => {
@@ -77,7 +77,7 @@ describe("where every set has the same hash", () => {
 const writes = (count: number) => Array.from({ length: count }, (_, at) => put(1 + at, at, 100 + at));
 const unknowns = (count: number) => Array.from({ length: count }, (_, at) => put(1 + at, at, null));
 
-// Configurations, steps, texts of states, and whether an operation is a read. Where the search got better, lower the figure.
+// Configurations, steps, strings of states, and whether an operation is a read. Where the search got better, lower the figure.
 test.each<readonly [string, readonly Operation[], boolean, readonly number[]]>([
   [
     "writes that all overlap and a read of the first",
@@ -92,7 +92,7 @@ test.each<readonly [string, readonly Operation[], boolean, readonly number[]]>([
     [1, 5, 1, 5],
   ],
   ["writes of unknown outcome, one seen", operations(...unknowns(4), get(3, 200, 201)), true, [3, 7, 1, 1]],
-  ["a value that nobody wrote", operations(...writes(4), get(9, 200, 201)), false, [65, 56, 70, 5]],
+  ["a value that was never written", operations(...writes(4), get(9, 200, 201)), false, [65, 56, 70, 5]],
   [
     "a value that no unknown write wrote",
     operations(...unknowns(4), put(7, 0, 50), get(9, 200, 201)),
@@ -124,13 +124,13 @@ test.each<readonly [string, readonly Operation[], boolean, readonly number[]]>([
     [1, 2, 1, 1],
   ],
 ])("%s cost the search no more than they did", (_, history, valid, most) => {
-  const { answer, configurations, steps, texts, reads } = search(history);
+  const { answer, configurations, steps, strings, reads } = search(history);
   expect(answer.valid).toBe(valid);
-  for (const [at, figure] of [configurations, steps, texts, reads].entries())
-    expect(figure, ["configurations", "steps", "texts", "reads"][at]).toBeLessThanOrEqual(most[at] ?? 0);
+  for (const [at, figure] of [configurations, steps, strings, reads].entries())
+    expect(figure, ["configurations", "steps", "strings", "reads"][at]).toBeLessThanOrEqual(most[at] ?? 0);
 });
 
-describe("a history that cannot be", () => {
+describe("an invalid history", () => {
   test.each([
     ["the only operation", operations(get(9, 0, 1)), 0],
     ["the first of two wrong reads", operations(put(1, 0, 1), get(8, 2, 3), get(9, 4, 5)), 1],
@@ -141,7 +141,7 @@ describe("a history that cannot be", () => {
   });
 });
 
-test("a search cut short tells how far it came, in operations", () => {
+test("an interrupted search reports its progress in operations", () => {
   const history = operations(...writes(6), get(99, 200, 201), put(8, 300, 301));
   const reachedAfter = (configurations: number): number | null => {
     const budget = new Budget({ configurations }, undefined, () => 0);

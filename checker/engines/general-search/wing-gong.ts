@@ -1,14 +1,16 @@
-// The general search for a linearization, for any model: Wing and Gong's ("Testing and Verifying Concurrent Objects", 1993) with
-// Lowe's memoisation of configurations ("Testing for Linearizability", 2017). A configuration is the set of operations that
-// were linearized and the state they led to; one that was found to lead nowhere is not entered again.
+// The general search for a linearization, for any model. It is exponential at worst. It follows
+// Wing and Gong ("Testing and Verifying Concurrent Objects", 1993), with Lowe's memoisation
+// ("Testing for Linearizability", 2017). A configuration is a set of linearized operations and the
+// resulting state. The search never enters a known dead end again.
 //
-// Beyond the papers:
-// - Operations of unknown outcome never have to be linearized, and of those with equal function, key and input only the earliest called is tried:
-//   they are interchangeable. They are tried last, and not where they would leave the very same state.
-// - A read that the state allows is taken at once, without an alternative: it can only help. Moved to the front of any completion
-//   it changes no state, and nothing that is left had returned before it was called.
-// - Only dead ends are remembered (dead-ends.ts), when they are left: the configurations on the way to the present one have smaller
-//   sets. A search that never turns back remembers nothing.
+// Additions to the papers:
+// - Unknown operations need not be linearized. They are tried last, and only if they change the
+//   state. Those with equal function, key and input are interchangeable, so only the earliest is
+//   tried.
+// - A read that the state allows is taken at once. This loses nothing: it changes no state, and no
+//   remaining operation returned before its call.
+// - Only dead ends are remembered (dead-ends.ts). Configurations on the current path have smaller
+//   sets and cannot recur. A search that never backtracks remembers nothing.
 import type { Operation } from "../../../history/index.js";
 import type { Budget } from "../../common/budget.js";
 import type { DeadEnds } from "./dead-ends.js";
@@ -57,13 +59,13 @@ class Search<State> {
   /** Completed operations not linearized yet. */
   #remaining: number;
   readonly #isRead: boolean[] = [];
-  /** Events of the completed operations, 2 · rank for a call, + 1 for a return, in order of time, calls first. */
+  /** Events of completed operations by time, calls first: 2 · rank, plus 1 for a return. */
   readonly #events: Int32Array;
-  /** Places in `#events` of those not linearized, linked in both directions from `#head` on, which is one past the last. */
+  /** A doubly linked list of the events not yet linearized. `#head` is one past the last event. */
   readonly #next: Int32Array;
   readonly #previous: Int32Array;
   readonly #head: number;
-  /** By rank: the place of the call; of an unknown operation, the place of the first event that is not before it. */
+  /** By rank: the place of the call. For an unknown operation, the first event not before it. */
   readonly #callAt: Int32Array;
   readonly #returnAt: Int32Array;
   readonly #kinds: UnknownKind[] = [];
@@ -71,7 +73,7 @@ class Search<State> {
   readonly #steps: Step<State>[] = [];
   readonly #dead: DeadEnds;
   #state: State;
-  /** Of the set of linearized operations: its hash, and the greatest rank of a completed one. */
+  /** The hash of the linearized set, and the greatest rank of a completed operation in it. */
   #first = 0;
   #second = 0;
   #greatest = -1;
@@ -112,10 +114,12 @@ class Search<State> {
     let deepest = -1;
     // The deepest try so far, in answered operations.
     this.budget.measuredBy(() => Math.max(0, deepest) / Math.max(1, this.#byRank.length));
-    // Asked at least once, so that a model whose states have no text is noticed in every search.
+    // Call this at least once, so that every search notices a model that cannot identify states.
     this.model.identify(this.#state);
     this.#takeReads();
-    /** The last candidate tried here: the place of its return, or, past the head, that of its kind in `#kinds`. */
+    /**
+     * The last candidate tried: the place of its return, or `#head` + 1 + the place of its kind.
+     */
     let tried = -1;
     while (this.#remaining > 0) {
       this.budget.spend(1);
@@ -141,8 +145,8 @@ class Search<State> {
   }
 
   /**
-   * Takes the first candidate after those already tried that is possible and not known to lead nowhere: answered ones in order of return, since
-   * what must come first most often does, then unknown ones.
+   * Takes the next legal candidate that is not a known dead end.
+   * Answered operations come first, in order of return, which is most often right.
    */
   #advance(tried: number): boolean {
     let last = tried;
@@ -161,7 +165,7 @@ class Search<State> {
     return false;
   }
 
-  /** Of the answered operations that nothing left must precede, other than reads, the one whose return is the next after this place. */
+  /** Finds the enabled, answered write with the next return after `place`. */
   #nextByReturn(place: number): number {
     let found = -1;
     let least = this.#head;
@@ -196,7 +200,7 @@ class Search<State> {
     return false;
   }
 
-  /** Takes every read that the state allows and that nothing left must precede. */
+  /** Takes every enabled read that the state allows. */
   #takeReads(): void {
     for (let at = this.#startOf(); at !== this.#head;) {
       const event = this.#events[at] ?? 1;
@@ -207,12 +211,12 @@ class Search<State> {
       const after = this.model.step(this.#state, this.#operation(rank));
       if (after === "illegal") continue;
       this.#take(rank, after.state, true);
-      // Its return may have been the limit: more reads may be possible now, none of those passed over.
+      // Removing its return may enable more reads, but none of those already skipped.
       if (at === this.#returnAt[rank]) at = this.#next[at] ?? 0;
     }
   }
 
-  /** Leaves the present configuration, which leads nowhere: the rank of the step that is undone, -1 when there is none. */
+  /** Backtracks from a dead end. Returns the rank of the undone step, or -1 if there is none. */
   #turnBack(): number {
     for (;;) {
       const step = this.#steps.at(-1);
@@ -232,7 +236,7 @@ class Search<State> {
     return operation;
   }
 
-  /** Negative places in an array would be looked up by name. */
+  /** Avoids negative array indices, which are slow property lookups. */
   #kindOfRank(rank: number): UnknownKind | undefined {
     return rank < this.#completed ? undefined : this.#kindOf[rank - this.#completed];
   }
@@ -321,7 +325,7 @@ class Search<State> {
       this.#callAt[rank] = at;
       events[at++] = 2 * rank;
     }
-    // Called after everything had returned: never of use.
+    // An operation called after the last return is never needed.
     for (; unknown < count; unknown++) this.#callAt[unknown] = this.#head + 1;
     events[this.#head] = 1;
     for (let node = 0; node <= this.#head; node++) {

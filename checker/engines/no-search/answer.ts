@@ -3,23 +3,23 @@ import type { RegisterColumns } from "../register/columns.js";
 
 /**
  * Why operations conflict.
- * `nowhere`: a value was seen that nobody wrote.
- * `fork`: two cas took the same value away.
- * `cycle`: each cas needs the value that the next one wrote.
- * `order`: an operation had returned before one was called that must come first in the history of their values.
- * `zones`: two values (with what cas made of them) would both have to come before the other.
- * `not`: a value was there during the whole of a failed cas that says it was not.
+ * - `nowhere`: a value was seen but never written.
+ * - `fork`: two cas replaced the same value.
+ * - `cycle`: each cas needs the value that the next one wrote.
+ * - `order`: real time contradicts the order of the values.
+ * - `zones`: each of two chains of values must come before the other.
+ * - `not`: a cas failed although its expected value was current throughout.
  */
 export type ConflictReason = "nowhere" | "fork" | "cycle" | "order" | "zones" | "not";
 
 export interface Conflict {
   readonly reason: ConflictReason;
   /**
-   * Positions of answered operations, at most four (all members for a cycle). They have no linearization even when each write
-   * outside them may have happened or not, once at most, inside its own interval, and nothing else is known.
+   * Positions of at most four answered operations, or of all members of a cycle.
+   * They have no linearization, even if every other write is optional within its own interval.
    */
   readonly operations: readonly number[];
-  /** Positions of operations of unknown outcome that take part: one of `operations` proves that each of them happened. */
+  /** Positions of the unknown operations involved. `operations` prove that they happened. */
   readonly unknown: readonly number[];
 }
 
@@ -27,7 +27,7 @@ export type NoSearchAnswer =
   /** `order`: positions in the list of operations given, a linearization. */
   | { readonly kind: "linearizable"; readonly order: Int32Array }
   | { readonly kind: "violation"; readonly conflict: Conflict }
-  /** `reason`: what about the history needs a search, in words. */
+  /** `reason` says why the history needs a search. */
   | { readonly kind: "not-applicable"; readonly reason: string };
 
 /** A violation between rows; -1 stands for the virtual first write of the initial value. */

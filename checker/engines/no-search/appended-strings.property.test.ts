@@ -1,4 +1,4 @@
-// Texts judged without a search, against every order: 20,000 random histories of 2 to 8 operations, by the engine as it is chosen, by
+// Strings judged without a search, against every order: 20,000 random histories of 2 to 8 operations, by the engine as it is chosen, by
 // the general search and without any. Each linearization is replayed by the verifier. A failure names seed and case and prints the
 // history. `npm run fuzz:checker -- --texts` does the same for as many as one likes.
 import { expect, test } from "vitest";
@@ -8,7 +8,7 @@ import { cases } from "../../../test/testing/cases.js";
 const seed = 20_261_123;
 const count = cases(20_000);
 
-test(`${count} random histories of texts are judged as the trial of every order judges them`, () => {
+test(`${count} random histories of strings are judged as brute force judges them`, () => {
   const seen = new Map<string, number>();
   let valid = 0;
   for (let number = 0; number < count; number++) {
@@ -18,11 +18,11 @@ test(`${count} random histories of texts are judged as the trial of every order 
   }
   expect(valid).toBeGreaterThan(count / 4);
   expect(valid).toBeLessThan((count * 3) / 4);
-  // Every way out was taken, and often.
+  // Every kind of result occurred often.
   expect(seen.get("linearizable")).toBeGreaterThan(count / 4);
   for (const reason of [
     "no order",
-    "a get of what nobody wrote",
+    "a get of what was never written",
     "there is a text before the first operation",
     "a written text begins with another one",
     "a text that was seen is written twice",

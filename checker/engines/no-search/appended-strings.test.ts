@@ -1,4 +1,4 @@
-// What texts tell without a search, case by case: which engine answers, how a text is taken apart, and what is left to the search.
+// Strings without a search: which engine answers, how a string is split, and what needs the search.
 import { describe, expect, test } from "vitest";
 import type { JsonValue, Operation } from "../../../history/index.js";
 import { checkLinearizability } from "../../linearizability/linearizability.js";
@@ -39,12 +39,12 @@ const searchFor = (reason: string) => ({ kind: "not-applicable", reason });
 describe("which engine answers", () => {
   const seen = [append("a", 0, 5), append("b", 0, 5), get("ba", 6, 7)];
 
-  test("no search, where texts can be taken apart; and the verdict says so", () => {
+  test("no-search, if strings can be split", () => {
     expect(check(seen).keys[0]).toMatchObject({ valid: true, engine: "no-search", linearization: [1, 0, 2] });
     expect(check([...seen, get("ab", 8, 9)]).keys[0]).toMatchObject({ valid: false, engine: "no-search" });
   });
 
-  test("the search, where they cannot; and the verdict says so", () => {
+  test("the general search, if they cannot", () => {
     const nested = [append("a", 0, 5), append("aa", 0, 5), get("aaa", 6, 7), get("aa", 8, 9)];
     expect(check(nested).keys[0]).toMatchObject({ valid: false, engine: "wing-gong" });
     const forced = check(nested, "no-search");
@@ -59,14 +59,14 @@ describe("which engine answers", () => {
   });
 });
 
-describe("taken apart", () => {
+describe("splitting", () => {
   test("appends stand in the order in which a get shows them", () => {
     expect(judged([append("a", 0, 20), append("b", 0, 20), append("c", 0, 20), get("cab", 5, 6)])).toEqual([
       2, 0, 1, 3,
     ]);
   });
 
-  test("a put begins a text of its own, and what nobody saw is lost before it", () => {
+  test("a put starts a new string, and unseen appends go before it", () => {
     expect(judged([append("a", 0, 1), put("b", 2, 3), append("c", 4, 5), get("bc", 6, 7)])).toEqual([0, 1, 2, 3]);
     expect(judged([append("a", 0, 1), get("", 2, 3)])).toEqual({ kind: "violation", stuck: null });
   });
@@ -75,12 +75,12 @@ describe("taken apart", () => {
     expect(judged([append("a", 0, null), append("b", 0, null), get("b", 5, 6)])).toEqual([1, 2]);
   });
 
-  test("of an append that failed nothing may be seen", () => {
+  test("a failed append must not be seen", () => {
     expect(judged([append("a", 0, 1, { outcome: "fail" }), get("a", 2, 3)])).toEqual({ kind: "violation", stuck: 1 });
   });
 
   test.each([
-    ["shows what nobody wrote", [append("a", 0, 1), get("az", 2, 3)], 1],
+    ["shows what was never written", [append("a", 0, 1), get("az", 2, 3)], 1],
     ["ends within a text", [append("ab", 0, 1), get("a", 2, 3)], 1],
     ["ends within a text that another get shows", [append("ab", 0, 1), get("ab", 2, 3), get("a", 2, 3)], 2],
     ["shows a text twice", [append("a", 0, 1), get("aa", 2, 3)], 1],
@@ -96,7 +96,7 @@ describe("taken apart", () => {
     expect(judged(makers)).toEqual({ kind: "violation", stuck });
   });
 
-  test("more texts than are looked at one by one are looked up", () => {
+  test("strings beyond the linear scan are looked up", () => {
     const words = Array.from({ length: 30 }, (_, at) => `${at};`);
     const backwards = words.toReversed();
     const all = [...words.map((word) => append(word, 0, 99)), get(backwards.join(""), 5, 6)];
@@ -110,7 +110,7 @@ describe("taken apart", () => {
     expect(judged(all)).toHaveLength(41);
   });
 
-  test("a text is taken for the end of another one only where it stands there", () => {
+  test("a written string matches only at its actual position", () => {
     const seen = inTurn(
       (from, to) => append("aa", from, to),
       (from, to) => get("aa", from, to),
@@ -139,7 +139,7 @@ describe("left to the search", () => {
     );
   });
 
-  test("but what the gets contradict that show nothing written twice is a violation for certain", () => {
+  test("but a conflict among gets without duplicates is a certain violation", () => {
     const twice = [append("a", 0, 1), append("c", 2, 3), append("a", 4, 5), get("aca", 6, 7)];
     expect(judged([...twice, get("", 8, 9)])).toEqual({ kind: "violation", stuck: null });
     expect(judged([...twice, get("z", 8, 9)])).toEqual({ kind: "violation", stuck: 4 });

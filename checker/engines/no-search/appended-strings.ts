@@ -1,12 +1,14 @@
-// Texts that are put and appended to, told as a register's history: what was read says in which order the appends took effect that
-// were seen, without a search. An append that was seen is a cas from the text before it to the text after it; one that nobody saw
-// leaves a text that nobody knows, as a put that nobody saw does; both are writes of a value of their own.
+// Judges put and append on strings without a search, by translating them into a register's history.
+// Reads show the order of the appends that they contain. An observed append becomes a cas from the
+// string before it to the string after it. An unobserved append or put becomes a write of a unique
+// value.
 //
-// A text that was read is taken apart from its beginning. Where no written text begins with another one there is one way only to do so,
-// and then the register has a linearization exactly if the texts have one. Otherwise the way that was found may be a wrong one: what
-// comes of it as a linearization is one all the same, as a linearization of the register always is. Where texts were merely written
-// twice, the gets that show one of those are then forgotten: for what remains there is one way again, and if even that has no
-// linearization, neither has the whole. Anything else is left to the search.
+// Each read is split into written strings, from its start. If no written string is a prefix of
+// another, the split is unique, and the register is linearizable exactly if the strings are.
+// Otherwise a linearization is still valid, but a failure may come from a wrong split.
+//
+// If strings were only written twice, the gets that show them are dropped. The rest splits
+// uniquely, and a violation in it is a violation of the whole. All other cases need the search.
 import { countWhile, type JsonValue, type Operation } from "../../../history/index.js";
 import type { Budget } from "../../common/budget.js";
 import { casKind, emptyColumns, firstRows, readKind, writeKind, type RegisterColumns } from "../register/columns.js";
@@ -16,12 +18,12 @@ import { judgeWithoutSearch } from "./index.js";
 export type AppendedStringsAnswer =
   /** `order`: positions in the list of operations given. It lies in the scratch memory. */
   | { readonly kind: "linearizable"; readonly order: Int32Array }
-  /** `stuck`: position of a get that tells of something that nobody wrote; null: it is none in particular. */
+  /** `stuck` is the position of a get that shows something never written, if there is one. */
   | { readonly kind: "violation"; readonly stuck: number | null }
-  /** `reason`: what about the history needs a search, in words. */
+  /** `reason` says why the history needs a search. */
   | { readonly kind: "not-applicable"; readonly reason: string };
 
-/** Operations of get, put and append on one key, validated. Throws BudgetExhausted. */
+/** Judges validated get, put and append operations on one key. Throws BudgetExhausted. */
 export function judgeAppendedStrings(
   operations: readonly Operation[],
   initial: JsonValue,
@@ -48,7 +50,7 @@ export function judgeAppendedStrings(
   return { kind: "violation", stuck: rest.stuck === null ? null : (positions[rest.stuck] ?? null) };
 }
 
-/** An order that explains every answer; or that none was found, and the get that could not be taken apart, if it was for that. */
+/** Returns a linearization, or else the get that could not be split, if that was the cause. */
 function linearize(
   operations: readonly Operation[],
   scratch: Scratch,
@@ -58,22 +60,22 @@ function linearize(
   const stuck = reader.read();
   if (stuck !== null) return { stuck };
   const answer = judgeWithoutSearch(reader.columns(), scratch, budget);
-  // A register told so always can be judged: each value has a writer of its own, and nobody writes the initial one.
+  // This cannot happen: each value has its own writer, and nothing writes the initial value.
   if (answer.kind === "not-applicable") throw new Error(`invariant: ${answer.reason}`);
   return answer.kind === "linearizable" ? answer.order : { stuck: null };
 }
 
-/** Texts written more than once; null where one is empty or begins with another one, so that a text can be taken apart in two ways. */
+/** Strings written more than once. Null if an empty string or a prefix makes splits ambiguous. */
 function writtenTwice(operations: readonly Operation[]): readonly string[] | null {
-  const texts: string[] = [];
+  const strings: string[] = [];
   for (const { function: name, input, outcome } of operations)
-    if (name !== "get" && outcome !== "fail" && typeof input === "string") texts.push(input);
-  // Texts that begin with another one stand right behind it, or behind more of the kind.
-  texts.sort();
+    if (name !== "get" && outcome !== "fail" && typeof input === "string") strings.push(input);
+  // Sorting puts a prefix directly before the strings that start with it.
+  strings.sort();
   const twice: string[] = [];
-  for (let at = 0; at < texts.length; at++) {
-    const text = texts[at] ?? "";
-    const next = texts[at + 1];
+  for (let at = 0; at < strings.length; at++) {
+    const text = strings[at] ?? "";
+    const next = strings[at + 1];
     if (text === "") return null;
     if (next === text) twice.push(text);
     else if (next?.startsWith(text) === true) return null;
@@ -81,36 +83,36 @@ function writtenTwice(operations: readonly Operation[]): readonly string[] | nul
   return twice;
 }
 
-function showsAny({ function: name, output }: Operation, texts: readonly string[]): boolean {
+function showsAny({ function: name, output }: Operation, strings: readonly string[]): boolean {
   if (name !== "get" || typeof output !== "string") return false;
-  for (const text of texts) if (output.includes(text)) return true;
+  for (const text of strings) if (output.includes(text)) return true;
   return false;
 }
 
-/** What is known of the text that grew from one put, or from the initial one. */
+/** The string that grew from one put, or from the initial value. */
 interface Growth {
-  /** As far as it was seen. */
+  /** The longest version that was read. */
   text: string;
-  /** Of each operation that made it, in order: the length of the text after it, and the value that stands for that. */
+  /** For each of its writes, in order: the resulting length, and the register value for it. */
   readonly lengths: number[];
   readonly values: number[];
 }
 
-/** So many growths, the latest first, and operations not seen before, the earliest first, are tried before all are looked up by text. */
+/** How many recent growths and early unseen writes are tried before a full lookup. */
 const looks = 8;
 
 class AppendReader {
   #count = 0;
   readonly #rows: RegisterColumns;
-  /** Rows of writes, linked in order: from that of `length` on; -1: the end. Those that were seen are left out in passing. */
+  /** A linked list of write rows, from index `length` to -1. Seen rows are removed lazily. */
   readonly #next: Int32Array;
   /** By row, 1: it was seen. */
   readonly #seen: Uint8Array;
   readonly #recent: Growth[] = [];
-  /** By the row of the operation that a text begins with; null until it is needed. */
+  /** Indexed by the row of the string's first write. Created lazily. */
   #growths: Map<number, Growth> | null = null;
   #byText: Map<string, number> | null = null;
-  /** Different lengths of written texts. */
+  /** The distinct lengths of written strings. */
   #lengths: readonly number[] = [];
   readonly #initial: Growth = { text: "", lengths: [0], values: [0] };
 
@@ -119,12 +121,12 @@ class AppendReader {
     scratch: Scratch,
   ) {
     const { length } = operations;
-    this.#rows = emptyColumns(length, { size: length + 1, texts: () => [] }, scratch);
+    this.#rows = emptyColumns(length, { size: length + 1, strings: () => [] }, scratch);
     this.#next = scratch.int32(length + 1);
     this.#seen = scratch.uint8(length).fill(0);
   }
 
-  /** Fills the columns. Null, or the position of a get that cannot be taken apart. */
+  /** Fills the columns. Returns the position of a get that cannot be split, or null. */
   read(): number | null {
     const { operations } = this;
     const columns = this.#rows;
@@ -161,7 +163,7 @@ class AppendReader {
     return firstRows(this.#rows, this.#count);
   }
 
-  /** The value that stands for a text; -1: it cannot be taken apart, or not together with those before it. */
+  /** The register value for a string, or -1 if no split agrees with the earlier reads. */
   #valueOf(text: string): number {
     if (text === "") return 0;
     const growth = this.#recentOf(text) ?? this.#growthOf(text);
@@ -169,27 +171,27 @@ class AppendReader {
     return text.length > growth.text.length ? this.#grow(growth, text) : valueAt(growth, text.length);
   }
 
-  /** One of the latest, where the text is one with it. */
+  /** Finds a recent growth that is a prefix or an extension of the string. */
   #recentOf(text: string): Growth | null {
     const recent = this.#recent;
     for (let at = recent.length - 1; at >= 0; at--) {
       const growth = recent[at];
       if (growth === undefined) continue;
-      if (areOne(growth.text, text)) return growth;
+      if (arePrefixRelated(growth.text, text)) return growth;
     }
     return null;
   }
 
-  /** That which begins with the same operation, a new one if need be; null: with none. */
+  /** Finds or creates the growth that begins with the same write. Null if none fits. */
   #growthOf(text: string): Growth | null {
     const row = this.#at(text, 0);
     if (row === -1) return null;
     this.#growths ??= new Map();
     let growth = this.#growths.get(row);
-    // Two texts that begin alike and are not one.
-    if (growth !== undefined && !areOne(growth.text, text)) return null;
+    // The two strings start with the same write and then diverge.
+    if (growth !== undefined && !arePrefixRelated(growth.text, text)) return null;
     if (growth === undefined) {
-      // An append that was seen stands behind another one already.
+      // This append was already seen after another write.
       if (this.#seen[row] === 1) return null;
       const own = this.#textOf(row);
       const isPut = this.#operation(row).function === "put";
@@ -202,7 +204,7 @@ class AppendReader {
         growth.text = own;
       }
       this.#growths.set(row, growth);
-      if (!areOne(own, text)) return null;
+      if (!arePrefixRelated(own, text)) return null;
     }
     this.#recent.push(growth);
     if (this.#recent.length > looks) this.#recent.shift();
@@ -220,7 +222,7 @@ class AppendReader {
     return growth.values.at(-1) ?? -1;
   }
 
-  /** The row is an append that was seen at the end of this: how long the text is after it. */
+  /** Records an observed append at the end of a growth. Returns the new length. */
   #append({ lengths, values }: Growth, row: number): number {
     const length = (lengths.at(-1) ?? 0) + this.#textOf(row).length;
     this.#rows.kind[row] = casKind;
@@ -230,7 +232,7 @@ class AppendReader {
     return length;
   }
 
-  /** The row of an operation that writes what stands at this place of a text, -1: there is none. */
+  /** The row of a write that matches the string at `place`, or -1. */
   #at(text: string, place: number): number {
     let before = this.operations.length;
     let row = this.#next[before] ?? -1;
@@ -238,7 +240,7 @@ class AppendReader {
       while (row !== -1 && this.#seen[row] === 1) row = this.#next[before] = this.#next[row] ?? -1;
       if (row === -1) break;
       const own = this.#textOf(row);
-      if (own !== "" && standsAt(text, own, place)) return row;
+      if (own !== "" && matchesAt(text, own, place)) return row;
       before = row;
       row = this.#next[before] ?? -1;
     }
@@ -272,16 +274,16 @@ class AppendReader {
 }
 
 /** Does one begin with the other? */
-function areOne(one: string, other: string): boolean {
-  return one.length < other.length ? standsAt(other, one, 0) : standsAt(one, other, 0);
+function arePrefixRelated(one: string, other: string): boolean {
+  return one.length < other.length ? matchesAt(other, one, 0) : matchesAt(one, other, 0);
 }
 
 /** `startsWith` compares letter by letter, which takes ten times as long. */
-function standsAt(text: string, part: string, place: number): boolean {
+function matchesAt(text: string, part: string, place: number): boolean {
   return (place === 0 && text.length === part.length ? text : text.slice(place, place + part.length)) === part;
 }
 
-/** The value that stands for so long a beginning; -1: no operation ended there. */
+/** The register value for the prefix of this length, or -1 if no write ends there. */
 function valueAt({ lengths, values }: Growth, length: number): number {
   const place = countWhile(lengths.length, (at) => (lengths[at] ?? 0) < length);
   return lengths[place] === length ? (values[place] ?? -1) : -1;

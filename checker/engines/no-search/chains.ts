@@ -1,15 +1,15 @@
-// Chains of values: a first write, its reads, the cas from it, that one's reads, and so on. Each value is current for one
-// contiguous time, which a cas from it ends; so a chain stands together in every linearization, in one order but for reads of the
-// same value.
+// A chain of values is a write, its reads, the cas from it, that cas's reads, and so on. Each value
+// is current for one interval, which the cas from it ends. So a chain is contiguous in every
+// linearization, and only reads of the same value can change places.
 import { casKind, readKind, writeKind, type RegisterColumns } from "../register/columns.js";
 import type { Scratch } from "../../common/scratch.js";
 import { violation, type NoSearchAnswer } from "./answer.js";
 import { hasHappened, type Writers } from "./writers.js";
 
-/** Chain 0 is the initial value's, whose first write is virtual: it has no row, was called and returned at -Infinity. */
+/** Chain 0 starts with the virtual write of the initial value, at -Infinity and without a row. */
 export interface Chains {
   readonly count: number;
-  /** Rows, chain after chain, in the order in which they take effect; chain `c` holds places `start[c]` up to `start[c + 1]`. */
+  /** Rows in the order of effect. Chain `c` runs from `start[c]` to `start[c + 1]`. */
   readonly members: Int32Array;
   readonly start: Int32Array;
   /** By chain: the rows with its least return and with its greatest call; -1 is the virtual write. */
@@ -37,10 +37,10 @@ class ChainBuilder {
   #chains = 0;
   #placed = 0;
   #placedCas = 0;
-  /** Of the chain being walked. Rows only: numbers that are no small integers would be made anew at each change. */
+  /** For the current chain. These are rows, because V8 would allocate each stored time. */
   #leastReturnRow = -1;
   #greatestCallRow = -1;
-  /** Rows that read value `v` are `reads[readStart[v]]` up to `reads[readStart[v + 1]]`, in order of call. */
+  /** The reads of value `v` run from `readStart[v]` to `readStart[v + 1]`, in order of call. */
   readonly #readStart: Int32Array;
   readonly #reads: Int32Array;
 
@@ -60,7 +60,7 @@ class ChainBuilder {
     let sum = 0;
     for (let own = 0; own <= values.size; own++) readStart[own] = sum += readStart[own] ?? 0;
     this.#reads = scratch.int32(sum);
-    // From the last row to the first: each value's starts then stand where its first read is.
+    // Fill backwards, so that each value's start ends up at its first read.
     for (let row = count - 1; row >= 0; row--) {
       if (kind[row] !== readKind) continue;
       const own = value[row] ?? 0;
@@ -91,12 +91,12 @@ class ChainBuilder {
     return { count: this.#chains, members, start, leastReturnRow, greatestCallRow };
   }
 
-  /** Follows the chain from its first value to its end; -1, or the row that returned before an earlier one was called. */
+  /** Follows a chain to its end. Returns a row that returned before an earlier call, or -1. */
   #walk(first: number): number {
     const { columns, writers } = this;
     let value = first;
-    // Ends: each turn passes another cas, and a chain that began at a root never meets a value again. A value that is written more
-    // than once has no reads and no cas from it: it ends its chain.
+    // The loop ends, because a chain from a root never repeats a value. A value with several
+    // writers has no reads and no cas from it, so it ends its chain.
     for (;;) {
       const late = this.#placeReads(value);
       if (late !== -1) return late;
@@ -114,7 +114,7 @@ class ChainBuilder {
     return -1;
   }
 
-  /** Reads of one value come in any order among themselves; in order of call none is later than the one after it. */
+  /** Places the reads of a value in order of call, which always respects real time. */
   #placeReads(value: number): number {
     const end = this.#readStart[value + 1] ?? 0;
     for (let at = this.#readStart[value] ?? 0; at < end; at++) {
@@ -133,8 +133,9 @@ class ChainBuilder {
   }
 
   /**
-   * The members of a cycle of cas. What no walk reached is in one: its value was written by another that no walk reached, and so on
-   * back, and since one cas at most leaves a value there is no way out of a cycle.
+   * Finds the members of a cycle of cas.
+   * Every unreached cas is in a cycle: another unreached cas wrote its expected value, and at most
+   * one cas leaves each value.
    */
   #cycle(): readonly number[] {
     const { columns, writers } = this;

@@ -1,5 +1,5 @@
-// Where the failed cas that observed nothing find their place: many of them among few writes, with ties, against brute force; and the
-// linearization that holds them, replayed. The seed of a failure is in its message: createRandom(seed) makes the history again.
+// Places many failed cas without an observed value among few writes, and compares with brute force.
+// A failure prints its seed; createRandom(seed) rebuilds the history.
 import { expect, test } from "vitest";
 import { createRandom, type Operation, type Random } from "../../../history/index.js";
 import { bruteForce } from "../../testing/brute-force.js";

@@ -1,5 +1,6 @@
-// Failed cas that observed nothing, F(e): at some moment of their interval the value was not e. They only add constraints, and
-// are fitted into the gaps of a linearization of everything else.
+// Places failed cas that report no observed value. Such an F(e) says that the value was not e at
+// some moment of its interval. It only adds a constraint, so it goes into a gap of the
+// linearization of all other operations.
 import { countWhile } from "../../../history/index.js";
 import { casKind, notKind, writeKind, type RegisterColumns } from "../register/columns.js";
 import type { Scratch } from "../../common/scratch.js";
@@ -9,8 +10,9 @@ import { orderOf } from "./order.js";
 import { hasHappened, type Writers } from "./writers.js";
 
 /**
- * Puts every F of the columns into the linearization `rows` of all the rest. Not applicable when one does not fit and it is not
- * certain that it never can: another order of the chains, or a dropped write of unknown outcome, may make room.
+ * Inserts every F into `rows`, the linearization of the other operations.
+ * Returns "not-applicable" if an F does not fit, but might with another order of the chains or with
+ * a dropped unknown write.
  */
 export function placeFailedComparisons(
   columns: RegisterColumns,
@@ -38,7 +40,7 @@ interface Places {
   /** By row; -1 for what is in no chain. */
   readonly placeOf: Int32Array;
   readonly chainOf: Int32Array;
-  /** Along each chain: the row with the least return from here on, and the one with the greatest call up to here. */
+  /** Per chain: the row with the least return from here on, and the greatest call up to here. */
   readonly returnsFrom: Int32Array;
   readonly callsUpTo: Int32Array;
 }
@@ -68,7 +70,7 @@ function describePlaces(columns: RegisterColumns, { members, start, count }: Cha
   return { placeOf, chainOf, returnsFrom, callsUpTo };
 }
 
-/** Is there an F(e) during the whole of whose interval e is certainly current? */
+/** Finds an F(e) whose value e is certainly current during its whole interval. */
 function findCovered(
   columns: RegisterColumns,
   { writer, next, evidence }: Writers,
@@ -86,7 +88,7 @@ function findCovered(
     const chain = chainOf[first] ?? 0;
     const leaving = next[value] ?? -1;
     const last = leaving === -1 ? (chains.start[chain + 1] ?? 0) - 1 : (placeOf[leaving] ?? -1);
-    // Nobody but the virtual write in the initial value's chain: it may have been gone at once.
+    // The initial chain has only the virtual write, so its value may have been replaced at once.
     if (last < 0) continue;
     const begun = returnsFrom[first] ?? -1;
     const ended = callsUpTo[last] ?? -1;
@@ -98,8 +100,9 @@ function findCovered(
 }
 
 /**
- * By F, in order of call, the gap that it takes: gap `g` lies before `rows[g]`. The earliest that its interval admits, where the
- * value is another, and not before the gap of an F that had returned. Null when one finds none.
+ * Chooses a gap for each F, in order of call. Gap `g` is before `rows[g]`.
+ * An F takes the earliest gap in its interval that has another value and is not before the gap of a
+ * returned F. Returns null if an F has no such gap.
  */
 function chooseGaps(
   columns: RegisterColumns,
@@ -136,7 +139,7 @@ function chooseGaps(
 }
 
 interface Gaps {
-  /** By gap: the greatest call before it, the least return after it, the value in it. The first two only grow. */
+  /** By gap: the greatest earlier call and least later return (both ascending), and the value. */
   readonly greatestCall: Float64Array;
   readonly leastReturn: Float64Array;
   readonly value: Int32Array;
@@ -167,7 +170,7 @@ function describeGaps(columns: RegisterColumns, rows: Int32Array, scratch: Scrat
   return { greatestCall, leastReturn, value, nextValue };
 }
 
-/** In one gap the F stand in order of call. */
+/** Merges the F into their gaps, in order of call within a gap. */
 function merge(rows: Int32Array, failed: Int32Array, gaps: Int32Array, scratch: Scratch): Int32Array {
   const byGap = orderOf(Float64Array.from(gaps), scratch);
   const merged = scratch.int32(rows.length + failed.length);

@@ -8,7 +8,7 @@ import { cases, isNightly } from "../../../test/testing/cases.js";
 
 const seed = 20_261_122;
 const count = cases(50_000);
-/** Of the histories of four operations every so many-th. */
+/** The step between the tested histories of four operations. */
 const stride = 199;
 
 describe("random histories", () => {
@@ -22,7 +22,7 @@ describe("random histories", () => {
     }
     expect(valid).toBeGreaterThan(count / 4);
     expect(valid).toBeLessThan((count * 3) / 4);
-    // Every way out of the algorithm without a search was taken, most of them often.
+    // Every kind of result of the no-search engine occurred, most of them often.
     expect(seen.get("linearizable")).toBeGreaterThan(count / 4);
     for (const reason of ["nowhere", "order", "fork", "zones"])
       expect(seen.get(reason), reason).toBeGreaterThan(count / 100);

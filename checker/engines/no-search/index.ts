@@ -1,8 +1,9 @@
-// Linearizability of a register whose written values are distinct, without a search: O(n log n) for any number of clients and
-// operations of unknown outcome. The idea is Gibbons and Korach's ("Testing Shared Memories", 1997), that the operations of one
-// value stand together, carried over to cas, which ties values into chains, and to operations of unknown outcome.
+// Judges a register with distinct written values without a search. It takes O(n log n) for any
+// number of clients and unknown operations. Gibbons and Korach ("Testing Shared Memories", 1997)
+// showed that the operations on one value are contiguous. This engine extends the idea to unknown
+// operations and to cas, which links values into chains.
 //
-// Anything that this way of judging does not cover is answered with "not-applicable", never with a guess.
+// It answers "not-applicable" to anything else, and never guesses.
 import type { Budget } from "../../common/budget.js";
 import { notKind, type RegisterColumns } from "../register/columns.js";
 import type { Scratch } from "../../common/scratch.js";
@@ -15,7 +16,7 @@ import { orderChains } from "./zones.js";
 
 export type { Conflict, NoSearchAnswer } from "./answer.js";
 
-/** Throws BudgetExhausted. A linearization lies in the scratch memory. */
+/** Judges a register's columns. The order is in scratch memory. Throws BudgetExhausted. */
 export function judgeWithoutSearch(given: RegisterColumns, scratch: Scratch, budget?: Budget): NoSearchAnswer {
   const columns = inOrderOfCall(given, scratch);
   budget?.look();
@@ -49,7 +50,7 @@ function concatenate({ members, start, count }: Chains, order: Int32Array, scrat
   return rows;
 }
 
-/** Reads of one value, and the F, are placed in order of call; recorded histories are in that order already. */
+/** Sorts the rows by call, as placing reads and F requires. Recorded histories are sorted. */
 function inOrderOfCall(columns: RegisterColumns, scratch: Scratch): RegisterColumns {
   const { count, call } = columns;
   let sorted = 1;

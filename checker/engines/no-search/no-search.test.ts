@@ -1,5 +1,4 @@
-// What the algorithm without a search says, beyond its verdict: which operations conflict and why, when it leaves a history to a
-// search, and that it does not where it need not.
+// The no-search engine names its conflicts, and falls back to a search only when it must.
 import { describe, expect, test } from "vitest";
 import type { JsonValue, Operation } from "../../../history/index.js";
 import { columnsOf } from "../register/columns.js";
@@ -27,7 +26,7 @@ function judge(makers: readonly Maker[], initial: JsonValue = 0, laterNs = 0): N
 }
 
 const conflicts: readonly (readonly [string, readonly Maker[], string, readonly number[], readonly number[]])[] = [
-  ["a value that nobody wrote", [put(1, 0, 1), get(2, 2, 3)], "nowhere", [1], []],
+  ["a value that was never written", [put(1, 0, 1), get(2, 2, 3)], "nowhere", [1], []],
   ["an unknown cas from such a value, seen", [cas(7, 8, 0, null), get(8, 2, 3)], "nowhere", [1], []],
   ["two cas that took one value", [put(1, 0, 1), cas(1, 2, 2, 5), cas(1, 3, 2, 5)], "fork", [1, 2], []],
   [
@@ -133,7 +132,7 @@ const left: readonly (readonly [string, readonly Maker[], RegExp])[] = [
     /a cas writes the initial value/,
   ],
   [
-    "an F needs an unknown write that nobody saw",
+    "an F needs an unknown write that was never seen",
     [put(1, 0, null), failedCas(0, 2, 3), put(2, 4, 5)],
     /a failed cas fits nowhere/,
   ],
@@ -148,10 +147,10 @@ describe("it leaves to a search a history in which", () => {
 });
 
 const decided: readonly (readonly [string, readonly Maker[], readonly number[]])[] = [
-  ["duplicates that nobody looks at", [put(1, 0, 1), put(1, 2, 3), put(2, 4, 5), get(2, 6, 7)], [0, 1, 2, 3]],
+  ["duplicates that are never read", [put(1, 0, 1), put(1, 2, 3), put(2, 4, 5), get(2, 6, 7)], [0, 1, 2, 3]],
   ["the initial value written again, unseen", [put(0, 0, 1), put(1, 2, 3), put(0, 4, 5)], [0, 1, 2]],
   ["a cas to a value written elsewhere too, unseen", [put(1, 0, 1), cas(1, 2, 2, 3), put(2, 4, 5)], [0, 1, 2]],
-  ["an unknown write that nobody saw", [put(1, 0, null), get(0, 2, 3)], [1]],
+  ["an unknown write that was never seen", [put(1, 0, null), get(0, 2, 3)], [1]],
   ["an unknown write that was seen", [put(1, 0, null), get(0, 2, 3), get(1, 4, 5)], [1, 0, 2]],
   ["operations that touch", [put(1, 0, 2), get(0, 2, 3)], [1, 0]],
   ["an F that touches the write that satisfies it", [failedCas(0, 0, 2), put(1, 2, 3)], [1, 0]],
@@ -192,8 +191,8 @@ function lent(makers: readonly Maker[]): number {
   return scratch.numbers;
 }
 
-// Sorting again or fitting in nothing changes no answer; only the memory that it takes tells.
-test("a history in order of call, ties too, is not sorted again, and without an F no place for any is looked for", () => {
+// Needless sorting changes no answer, so only the memory use shows it.
+test("a sorted history is not sorted again, and gaps are computed only for an F", () => {
   const ordered = [put(1, 0, 1), get(1, 2, 5), get(1, 2, 5), put(2, 6, 7)];
   expect(lent(ordered)).toBeLessThanOrEqual(45);
   expect(lent(ordered.toReversed())).toBeGreaterThan(45);

@@ -30,7 +30,7 @@ test("keys in order already stay where they are", () => {
   expect([...orderOf(keys, new Scratch())]).toEqual([...keys.keys()]);
 });
 
-test("keys further apart than a safe integer tells are still in order", () => {
+test("keys whose range exceeds the safe integers are still sorted", () => {
   const ends = [Number.MAX_SAFE_INTEGER, Number.MIN_SAFE_INTEGER, 0];
   const keys = Float64Array.from({ length: 200 }, (_, at) => ends[at % 3] ?? 0);
   expect([...orderOf(keys, new Scratch())]).toEqual(reference(keys));
@@ -41,7 +41,7 @@ test.each<readonly [string, number, (at: number) => number, number]>([
   ["few and out of order are compared", 63, (at) => -at, 63],
   ["too far apart are compared", 64, (at) => (at % 2 === 0 ? Number.MAX_SAFE_INTEGER : -at), 64],
   ["many and close to each other are sorted by one word", 64, (at) => -at, 4 * 64 + 2 ** 11],
-  ["many, as far apart as one word tells, too", 64, (at) => (at === 0 ? 2 ** 32 - 1 : 0), 4 * 64 + 2 ** 11],
+  ["many, as far apart as one word allows, too", 64, (at) => (at === 0 ? 2 ** 32 - 1 : 0), 4 * 64 + 2 ** 11],
   ["many and one further are sorted by two words", 64, (at) => (at === 0 ? 2 ** 32 : 0), 6 * 64 + 2 ** 11],
 ])("keys %s", (_, length, keyAt, numbers) => {
   const keys = Float64Array.from({ length }, (__, at) => keyAt(at));

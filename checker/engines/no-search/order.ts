@@ -6,8 +6,8 @@ const digits = 2 ** digitBits;
 const twoTo32 = 2 ** 32;
 
 /**
- * The places of `keys` in ascending order of key, equal keys in ascending order of place. Keys are safe integers; differences
- * that are not fall back to a sort by comparison.
+ * Returns the indices of `keys` in stable, ascending order of key.
+ * Keys are safe integers. If their range is not, a comparison sort is used.
  */
 export function orderOf(keys: Float64Array, scratch: Scratch): Int32Array {
   const count = keys.length;

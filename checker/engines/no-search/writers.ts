@@ -1,17 +1,17 @@
-// Who wrote each value, which operations of unknown outcome happened after all, and which cas took each value away.
+// Finds each value's writer, the cas that replaced it, and the unknown operations that happened.
 import { casKind, notKind, readKind, writeKind, type RegisterColumns } from "../register/columns.js";
 import type { Scratch } from "../../common/scratch.js";
 import { violation, type NoSearchAnswer } from "./answer.js";
 
 export interface Writers {
   /**
-   * By value: the row that writes it; -1 when none does. A value with several writers (the initial value: with any) is one that
-   * nobody looks at; the first is named, and each of them stands alone.
+   * By value: the row of its first writer, or -1.
+   * A value has several writers only if it is never observed. The initial value counts as written.
    */
   readonly writer: Int32Array;
   /** By value: the row of the cas that takes it away; -1 when none does. */
   readonly next: Int32Array;
-  /** Rows of writes of unknown outcome that must have happened, with the row of an answered operation that proves it. */
+  /** Maps each unknown write that must have happened to the answered row that proves it. */
   readonly evidence: ReadonlyMap<number, number>;
   /** How many cas happened. */
   readonly casCount: number;
@@ -39,7 +39,7 @@ export function hasHappened(columns: RegisterColumns, evidence: ReadonlyMap<numb
   return columns.return[row] !== Infinity || evidence.has(row);
 }
 
-/** Fails, with the reason, where a value that somebody looks at is written twice. */
+/** Finds the writer of each value. Gives a reason if an observed value is written twice. */
 function uniqueWriters(columns: RegisterColumns, scratch: Scratch) {
   const { count, kind, value, expected, values } = columns;
   const writer = scratch.int32(values.size).fill(-1);
@@ -67,7 +67,7 @@ function uniqueWriters(columns: RegisterColumns, scratch: Scratch) {
   return { writer, reason };
 }
 
-/** A value that was seen was written, and what a cas that happened expected was there. */
+/** Requires a writer for every value that was read, or that a successful cas expected. */
 function requireSeen(columns: RegisterColumns, writer: Int32Array): Map<number, number> | NoSearchAnswer {
   const { count, kind, value, expected } = columns;
   const evidence = new Map<number, number>();

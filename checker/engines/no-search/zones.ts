@@ -1,6 +1,7 @@
-// The order of chains. X must come before Y when some operation of X returned before some operation of Y was called. If that
-// relation has a cycle at all it has one of two chains, and one look at the chains in order of their zones finds it (after Gibbons
-// and Korach, "Testing Shared Memories", 1997, who speak of forward and backward zones).
+// Orders the chains. X must come before Y if an operation of X returned before an operation of Y
+// was called. If this relation has any cycle, it has a cycle of two chains. One pass in order of
+// zones finds it. See the forward and backward zones of Gibbons and Korach ("Testing Shared
+// Memories", 1997).
 import type { RegisterColumns } from "../register/columns.js";
 import type { Scratch } from "../../common/scratch.js";
 import { violation, type NoSearchAnswer } from "./answer.js";
@@ -26,7 +27,7 @@ export function orderChains(
       const rows = [latestChain, chain].flatMap((one) => [leastReturnRow[one] ?? -1, greatestCallRow[one] ?? -1]);
       return violation(columns, evidence, "zones", rows);
     }
-    // A backward zone sets no bound that matters: what comes later in the order returns after its greatest call.
+    // A backward zone sets no effective bound: later chains return after its greatest call.
     if (greatest > latest) {
       latest = greatest;
       latestChain = chain;
@@ -35,7 +36,10 @@ export function orderChains(
   return order;
 }
 
-/** By the earlier end of the zone, backward zones (whose operations all overlap) first on ties; the initial chain before all. */
+/**
+ * Sorts the chains by the earlier end of their zones, with the initial chain first.
+ * Backward zones, whose operations all overlap, win ties.
+ */
 function byZone(
   columns: RegisterColumns,
   { count, leastReturnRow, greatestCallRow }: Chains,

@@ -1,5 +1,6 @@
-// All configurations at once, return by return (just-in-time linearization, after Lowe, "Testing for Linearizability", 2017): where none is left,
-// there is no linearization. It forgets what it has gone over, so its memory is that of the widest moment.
+// Advances all configurations together, one return at a time. If none survives, there is no
+// linearization. Memory depends only on the widest moment. This is Lowe's just-in-time
+// linearization ("Testing for Linearizability", 2017).
 import type { Budget } from "../../common/budget.js";
 import type { EngineAnswer } from "../engine.js";
 import { logCell, type ConfigurationSet } from "./configurations.js";
@@ -12,11 +13,11 @@ export class BreadthFirst {
   readonly #extension: Extension;
   #current: ConfigurationSet;
   #survivors: ConfigurationSet;
-  /** Events and returns gone over. */
+  /** The number of events and of returns processed. */
   #applied = 0;
   #level = 0;
 
-  /** The plan must be its own: what is open at its moment stands there. */
+  /** The plan must not be shared, because the search stores its open operations there. */
   constructor(
     readonly plan: SweepPlan,
     readonly budget: Budget,
@@ -30,12 +31,12 @@ export class BreadthFirst {
     this.#extension.putFirst(this.#current);
   }
 
-  /** The share of the returns that were gone over. */
+  /** The share of returns processed. */
   get reached(): number {
     return this.#level / Math.max(1, this.plan.returns.length);
   }
 
-  /** Goes on until about so many more configurations were visited; null: it is not decided by then. Throws BudgetExhausted. */
+  /** Visits about this many more configurations. Null if undecided. Throws BudgetExhausted. */
   run(configurations: number): EngineAnswer | null {
     const { plan, budget } = this;
     const { log } = this.#extension;
@@ -50,7 +51,7 @@ export class BreadthFirst {
     return { valid: true, order: placeReads(plan, log.writes(plan, this.#current.rows[logCell] ?? 0)) };
   }
 
-  /** Goes over the return at this place in the events, and says which event it is. */
+  /** Processes the return at this place in the events, and returns that event. */
   #step(at: number): number {
     const { events, layout } = this.plan;
     const { open } = this.#extension;

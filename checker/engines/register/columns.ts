@@ -1,5 +1,6 @@
-// One key's operations brought to four plain kinds, with small integers for values, in columns: a million operations take no
-// objects. What says nothing is left out, and an answer that contradicts itself is found here.
+// Reduces one key's operations to four kinds, with small integers as values. They are stored in
+// columns, so a million operations need no objects. This step drops operations that add no
+// constraint, and finds answers that contradict themselves.
 import type { JsonValue, Operation } from "../../../history/index.js";
 import type { Budget } from "../../common/budget.js";
 import type { Scratch } from "../../common/scratch.js";
@@ -7,8 +8,11 @@ import { expectedIn, newIn, observedIn, previousIn, statusIn } from "./fields.js
 import { ValueNumbers } from "./value-numbers.js";
 
 /**
- * `read`: the value is `value`. `not`: at some moment the value is not `value`. `write`: makes it `value`. `cas`: where it is
- * `expected`, makes it `value` (never equal to `expected`).
+ * The kinds of register operations.
+ * - `read`: the value is `value`.
+ * - `not`: at some moment the value is not `value`.
+ * - `write`: sets `value`.
+ * - `cas`: changes `expected` to a different `value`.
  */
 export type RegisterKind = "read" | "not" | "write" | "cas";
 
@@ -18,7 +22,7 @@ export const notKind = 1;
 export const writeKind = 2;
 export const casKind = 3;
 
-/** A row is an operation; rows stand in the order in which the operations were given. */
+/** One row per operation, in input order. */
 export interface RegisterColumns {
   readonly count: number;
   /** Position in the list of operations given. */
@@ -31,10 +35,10 @@ export interface RegisterColumns {
   readonly call: Float64Array;
   /** Infinity: of unknown outcome. */
   readonly return: Float64Array;
-  readonly values: Pick<ValueNumbers, "size" | "texts">;
+  readonly values: Pick<ValueNumbers, "size" | "strings">;
 }
 
-/** Room for so many rows; it lies in the scratch memory. */
+/** Allocates `count` rows in scratch memory. */
 export function emptyColumns(count: number, values: RegisterColumns["values"], scratch: Scratch): RegisterColumns {
   return {
     count,
@@ -49,7 +53,7 @@ export function emptyColumns(count: number, values: RegisterColumns["values"], s
 }
 
 export function firstRows(columns: RegisterColumns, count: number): RegisterColumns {
-  // New views take longer than all that is done with a row.
+  // Creating views costs more than processing a row.
   if (count === columns.count) return columns;
   return {
     count,
@@ -71,15 +75,15 @@ export interface Contradiction {
 const nothing = -1;
 const contradiction = -2;
 
-/** The clock is looked at after so many operations. */
+/** The number of operations between two checks of the clock. */
 const lookEvery = 2 ** 16;
 
-/** About how much scratch memory the columns of one operation take, with all that the algorithm without a search needs. */
+/** The approximate scratch memory per operation, for the columns and the no-search engine. */
 export const bytesPerOperation = 96;
 
 /**
- * Operations of outcome `fail` and reads without an answer are left out; shapes must have been checked. The columns lie in the
- * scratch memory. Throws BudgetExhausted.
+ * Builds the columns of validated operations in scratch memory.
+ * Drops failed operations and unanswered reads. Throws BudgetExhausted.
  */
 export function columnsOf(
   operations: readonly Operation[],
@@ -128,14 +132,14 @@ export class ColumnFiller {
     return firstRows(this.#rows, this.#count);
   }
 
-  /** The kind of an operation, its values put into the row. */
+  /** Stores an operation's values in the row, and returns its kind. */
   #kindOf(operation: Operation, row: number): number {
     const { function: name, input, output, returnNs } = operation;
     if (name === "get") return returnNs === null ? nothing : this.#one(readKind, this.values.numberOf(output), row);
     if (name !== "put") return this.#casKind(operation, row);
     const previous = returnNs === null ? undefined : previousIn(output);
     const value = this.values.numberOf(input);
-    // A put that tells what it replaced is a cas that succeeded.
+    // A put that reports the replaced value acts as a successful cas.
     return previous === undefined
       ? this.#one(writeKind, value, row)
       : this.#swap(this.values.numberOf(previous), value, row);
@@ -148,8 +152,8 @@ export class ColumnFiller {
       return expected === value ? nothing : this.#swap(expected, value, row);
     }
     const status = statusIn(output);
-    const told = observedIn(output);
-    const observed = told === undefined ? -1 : this.values.numberOf(told);
+    const reported = observedIn(output);
+    const observed = reported === undefined ? -1 : this.values.numberOf(reported);
     if (status === "ok") {
       if (observed !== -1 && observed !== expected) return contradiction;
       return this.#swap(expected, this.values.numberOf(newIn(input) ?? null), row);

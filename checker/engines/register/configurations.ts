@@ -1,4 +1,4 @@
-// Sets of configurations in which no member is made superfluous by another.
+// Sets of configurations in which no member dominates another.
 //
 // A configuration is a row of integers in one typed array:
 //
@@ -14,15 +14,15 @@
 //
 // F and R are disjoint from T and D.
 
-/** Where the parts of a row stand, and how kinds of unknown operations relate. */
+/** The offsets within a row, and the relations between kinds of unknown operations. */
 export interface Layout {
   readonly writeWords: number;
   readonly readWords: number;
   /** The first of the counts. */
   readonly counts: number;
   /**
-   * Cells of the kinds of unknown operations, three numbers for each value that they write: the cell of the plain write (-1: there is none), the first cell
-   * of its cas, one past the last.
+   * Three cell offsets for each value that unknown operations write.
+   * They are: the plain write (or -1), the first cas, and one past the last cas.
    */
   readonly targets: Int32Array;
   readonly size: number;
@@ -42,7 +42,7 @@ export const levelCell = 3;
 export const firstWord = 4;
 
 const leastTable = 64;
-/** Stands in the value cell of a row that a better one has replaced. */
+/** Marks the value cell of a dominated row. */
 export const superseded = -1;
 
 const emptyLayout: Layout = {
@@ -62,7 +62,7 @@ export class ConfigurationSet {
   size = 0;
   #layout: Layout = emptyLayout;
   #stride = 0;
-  /** First row of each bucket + 1, valid where the stamp is current; and the next row + 1 of each row's bucket. */
+  /** Each bucket's first row + 1, valid if its stamp is current. `#next` links the other rows. */
   #heads = new Int32Array(leastTable);
   #stamps = new Int32Array(leastTable);
   #stamp = 1;
@@ -99,9 +99,9 @@ export class ConfigurationSet {
   }
 
   /**
-   * Takes a copy of the row in, unless a member is at least as good: then false. Members that it makes superfluous are superseded. Only rows of
-   * one moment, of equal value and of equal linearized writes within `exact` (words of T) are compared; the mask must be the same for all rows
-   * of a moment.
+   * Adds a copy of the row and supersedes the members that it dominates.
+   * Returns false if a member dominates the row. Rows are compared only if they agree in level,
+   * value and the linearized writes in the mask `exact`. The mask must be constant within a level.
    */
   add(row: Int32Array, exact: Int32Array): boolean {
     if (4 * this.length >= 3 * this.#heads.length) this.#chain(2 * this.#heads.length);
@@ -149,7 +149,7 @@ export class ConfigurationSet {
     this.#stamps[bucket] = this.#stamp;
   }
 
-  /** Forgets superseded members and those of earlier moments; the others move together. Says which rows they were. */
+  /** Removes superseded rows and rows of earlier levels. Returns the old indices of the rest. */
   forgetBefore(level: number): readonly number[] {
     const stride = this.#stride;
     const rows = this.rows;
@@ -167,7 +167,7 @@ export class ConfigurationSet {
     return kept;
   }
 
-  /** Moves the members together. Afterwards rows may be changed, and nothing may be added before `clear`. */
+  /** Removes superseded rows. Afterwards rows may change, but `add` needs a `clear` first. */
   compact(): void {
     if (this.size === this.length) return;
     const stride = this.#stride;
@@ -181,7 +181,7 @@ export class ConfigurationSet {
     this.length = kept;
   }
 
-  /** Links all members again, in so many buckets. */
+  /** Rehashes all members. */
   #chain(buckets: number): void {
     this.#heads = new Int32Array(buckets);
     this.#stamps = new Int32Array(buckets);
@@ -191,11 +191,11 @@ export class ConfigurationSet {
   }
 
   /**
-   * Whatever the row at `worse`, of equal value, can still do, that at `better` can do too.
-   * - An open write: linearized in both or in neither, unless it fits into the better one's gap, where it may go unseen at any time.
-   * - Reads: linearized or fitting into the gap in the better one where they are in the other one.
-   * - Unknown operations: at most as many used, kind by kind, except that a plain write saved stands for a cas to the same value spent,
-   *   since it can do all that the cas can.
+   * Whether the row at `better` can do all that the row at `worse` can. Their values are equal.
+   * - An open write is linearized in both or in neither, unless it fits into the better row's gap.
+   * - A read that is linearized or fits the gap in the worse row also does in the better row.
+   * - The better row used no more unknown operations of any kind. A saved plain write makes up for
+   *   a spent cas to the same value, because it can do all that the cas can.
    */
   #dominates(better: number, worse: number): boolean {
     const rows = this.rows;

@@ -1,10 +1,9 @@
-// The most promising configurations first, and those after many returns before those after few. The others wait, and are gone back to where nothing
-// leads on: a witness is found after few configurations even where there are very many, and no choice that was wrong makes the search begin
-// again.
+// Expands the deepest and most promising configurations first, and backtracks to the others at a
+// dead end. It finds a witness early even among very many configurations, and never restarts.
 //
-// A configuration that is reached is compared with all that were reached at the same return, gone over or not: what a better one leads
-// to is found in its own time. Each is gone over once at most. So when none waits any more there is no linearization, unless some had to
-// be forgotten because there were too many: then it gives up.
+// Each new configuration is compared with all others of its level, and is expanded at most once. So
+// if none is waiting, there is no linearization. If some were dropped to save memory, the search
+// gives up instead.
 import type { Budget } from "../../common/budget.js";
 import type { EngineAnswer } from "../engine.js";
 import { doubled, firstWord, levelCell, logCell, superseded, type ConfigurationSet } from "./configurations.js";
@@ -13,18 +12,17 @@ import type { SweepPlan } from "./plan.js";
 import type { SweepMemory } from "./sweep-memory.js";
 import { placeReads } from "./write-log.js";
 
-/** So many configurations are gone over together at first, and so many times as many whenever nothing leads on. */
+/** The width of the search grows by these factors with each turn and at each dead end. */
 const turnWidening = 2;
 const widening = 1.5;
-/** There is room for so many rows at first. */
 const leastRows = 256;
-/** With so many cells of rows some are forgotten. */
+/** Above this many cells, the search drops rows. */
 const defaultMostCells = 2 ** 24;
 
 export class DepthFirst {
   readonly #extension: Extension;
   readonly #rows: ConfigurationSet;
-  /** Waiting rows, + 1: the first of each level, which is a number of returns, and the next one of the same. */
+  /** A linked list of waiting rows (+ 1) for each level. A level is a number of returns. */
   readonly #heads: Int32Array;
   #next: Int32Array;
   #applied = 0;
@@ -36,7 +34,7 @@ export class DepthFirst {
   #hasForgotten = false;
   #gaveUp = false;
 
-  /** The plan must be its own: what is open at its moment stands there. */
+  /** The plan must not be shared, because the search stores its open operations there. */
   constructor(
     readonly plan: SweepPlan,
     readonly budget: Budget,
@@ -52,7 +50,7 @@ export class DepthFirst {
     this.#wait(0);
   }
 
-  /** The share of the returns that were gone over. */
+  /** The share of returns processed. */
   get reached(): number {
     return this.#deepest / Math.max(1, this.plan.returns.length);
   }
@@ -62,7 +60,7 @@ export class DepthFirst {
     return this.#gaveUp;
   }
 
-  /** Goes on until about so many more configurations were visited; null: it is not decided by then. Throws BudgetExhausted. */
+  /** Visits about this many more configurations. Null if undecided. Throws BudgetExhausted. */
   run(configurations: number): EngineAnswer | null {
     const end = this.budget.spent + configurations;
     while (!this.#gaveUp && this.budget.spent <= end) {
@@ -83,7 +81,7 @@ export class DepthFirst {
     return { valid: true, order: placeReads(this.plan, this.#extension.log.writes(this.plan, newest)) };
   }
 
-  /** The first return that no configuration got over. */
+  /** The first return that no configuration survived. */
   #stuck(): number | null {
     const { events, operations, returns } = this.plan;
     return operations[(events[returns[this.#deepest] ?? 0] ?? 0) >> 1]?.position ?? null;
@@ -96,7 +94,7 @@ export class DepthFirst {
     this.#heads[level] = row + 1;
   }
 
-  /** Takes the most promising of those that wait at this level. */
+  /** Takes the most promising rows that wait at this level. */
   #choose(): readonly number[] {
     const { rows } = this.#rows;
     const { size } = this.plan.layout;
@@ -129,8 +127,9 @@ export class DepthFirst {
   }
 
   /**
-   * How much a configuration has used up: operations of unknown outcome, and open writes but those that still fit into its gap. Reads that it
-   * has answered count in its favour. The less, the more it can still do.
+   * Scores how much a configuration has used up. A lower score leaves more options.
+   * Used unknown operations and open writes raise it. Writes that fit the gap and linearized reads
+   * lower it.
    */
   #usedUp(at: number): number {
     const { rows } = this.#rows;
@@ -145,7 +144,7 @@ export class DepthFirst {
     return used;
   }
 
-  /** Takes these rows of the level over the next return. */
+  /** Advances these rows past the next return. */
   #goOver(chosen: readonly number[]): void {
     const { events, returns, layout } = this.plan;
     const { open, log } = this.#extension;
@@ -169,8 +168,8 @@ export class DepthFirst {
   }
 
   /**
-   * Begins another pass with more configurations of each level at once: from the first level at which one waits, to the last. What was wrong may
-   * have been done long before nothing led on.
+   * Starts a wider pass from the first level with a waiting row.
+   * The wrong choice may lie long before the dead end.
    */
   widen(): void {
     this.#leastWidth *= turnWidening;
@@ -189,7 +188,7 @@ export class DepthFirst {
     this.#level = level;
   }
 
-  /** During a pass, to the next level at which something waits. */
+  /** During a pass, moves to the next level with a waiting row. */
   #goForward(): boolean {
     if (!this.#isPassing) return false;
     let level = this.#level;
@@ -199,7 +198,7 @@ export class DepthFirst {
     return this.#isPassing;
   }
 
-  /** To the last level at which something waits; false: nothing does. */
+  /** Backtracks to the last level with a waiting row. False if there is none. */
   #goBack(): boolean {
     let level = this.#level;
     while (level >= 0 && this.#heads[level] === 0) level -= 1;
@@ -209,7 +208,7 @@ export class DepthFirst {
     return true;
   }
 
-  /** Forgets the rows of the first levels, about half of all, but none of this level. When that is not enough, it gives up. */
+  /** Drops about half of the rows, from the earliest levels. Gives up if that is not enough. */
   #forget(): void {
     const { size } = this.plan.layout;
     const before = this.#rows.length;

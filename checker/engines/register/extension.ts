@@ -1,26 +1,33 @@
-// How a configuration goes over the return of an operation: it is extended, in every way that may matter, until that operation is linearized in it.
+// Advances a configuration past a return. The configuration is extended in every relevant way until
+// the returning operation is linearized.
 //
-// What keeps the ways few, and the sets of configurations small:
-// - a read that the value satisfies is linearized at once;
-// - unknown operations of one kind are interchangeable, so only their number counts;
-// - among open operations of one kind the earliest deadline goes first, a completed one before an unknown one;
-// - a configuration that can do no more than another is dropped (configurations.ts);
-// - a value that must still be seen and that nobody can write again is not left;
-// - **the gap**. Just before a plain write that took effect, any plain write that was open then, and reads of its value, can still be put in
-//   without anything afterwards changing, as long as they have not returned. So nothing is decided about them when that plain write takes effect: an open plain
-//   write that fits into the gap of its configuration needs to be put there at its own return at the earliest, and it may still be used where it is
-//   seen; a read that fits, at its return. A configuration in which such a write is still open can do all that one in which it
-//   is used up can. Only the last plain write's gap counts: it has room for whatever fits into an earlier one and is still open.
+// These rules keep the sets of configurations small:
+// - A read that the value satisfies is linearized at once.
+// - Unknown operations of one kind are interchangeable, so only their number counts.
+// - Among open operations of one kind the earliest deadline goes first, and unknown ones go last.
+// - A dominated configuration is dropped (configurations.ts).
+// - A value stays if it must still be seen and no operation can write it again.
+// - Decisions about the gap are deferred.
 //
-// Why nothing is lost by extending so little. Take any linearization with as few unknown operations as can be, equal
-// operations in order of deadline. Claim: at every moment some configuration in the set leads, by moves that are open to it (plain writes or
-// cas at the end, plain writes in the gap), to one that dominates what that linearization has done by then. At the
-// return of x those moves are followed up to x. In them
-// - a plain write whose next write is a plain one again is left out: it and its reads fit into the gap of that later one. So in one
-//   extension a plain write that is not the last must be followed by a cas from its value (`mustCas`);
-// - an unknown cas is followed by something that depends on its value, a read or a cas, or it would not be needed.
-// If x is put into the gap, the other moves are still open afterwards: they only come later, when more operations have been called and the
-// gap is later, if it moved at all. What the moves still owe is open, or it would have been x before.
+// The gap is the place just before the last plain write. Any plain write that was open then can
+// still go there, with reads of its value, and nothing later changes. So such a write or read moves
+// into the gap only when a return needs it. Until then the write can also be used visibly, so
+// keeping it open dominates using it up. Only the last gap counts, because every open operation
+// that fits an earlier gap fits it too.
+//
+// Why this loses no linearization: take one with the fewest unknown operations, and with equal
+// operations in order of deadline. At every moment, some configuration in the set has moves that
+// lead to one that dominates this linearization's prefix. A move appends a plain write or a cas, or
+// puts a plain write into the gap. At the return of x, the moves are followed up to x:
+// - A plain write directly before another plain write is skipped, because it and its reads fit into
+//   the later gap. So within an extension, a cas must follow every plain write but the last
+//   (`mustCas`).
+// - A read or a cas that depends on its value follows each unknown cas. Otherwise the unknown cas
+//   would be unnecessary.
+//
+// If x goes into the gap, the other moves remain possible. They only come later, when more
+// operations have been called and the gap is no earlier. The operations that they still need are
+// open, or those would have been x earlier.
 import type { Budget } from "../../common/budget.js";
 import {
   type ConfigurationSet,
@@ -40,18 +47,20 @@ import type { WriteLog } from "./write-log.js";
 export class Extension {
   readonly open: OpenOperations;
   readonly log: WriteLog;
-  /** Where the reads stand in a row. */
+  /** The offset of the reads in a row. */
   readonly #reads: number;
   readonly #entered: ConfigurationSet;
-  /** The row that is being extended, and what comes of it. */
+  /** The row being extended, and the result. */
   readonly #from: Int32Array;
   readonly #to: Int32Array;
   /** Takes the rows in which the returning operation is linearized. */
   #survivors: ConfigurationSet;
-  /** The event that is being gone over, and how many returns there are up to it. */
+  /** The current event, and the number of returns up to it. */
   #now = -1;
   #level = 0;
-  /** The operation that returns, the word and bit that say that it is linearized, and the word that says that it fits into the gap. */
+  /**
+   * The returning operation, the word and bit that mark it linearized, and its word for the gap.
+   */
   #returning = -1;
   #word = 0;
   #bit = 0;
@@ -78,7 +87,7 @@ export class Extension {
     rows.add(this.#from.fill(0), this.open.cas);
   }
 
-  /** Turns to the return number `level`, counted from 0. All events before it have been applied to `open`. */
+  /** Starts on return number `level`, from 0. `open` must reflect all earlier events. */
   begin(level: number, survivors: ConfigurationSet): void {
     const now = this.plan.returns[level] ?? -1;
     const index = (this.plan.events[now] ?? 0) >> 1;
@@ -95,14 +104,14 @@ export class Extension {
     this.#entered.reset(layout);
   }
 
-  /** Takes a row in, as it was after the return before. What needs an extension waits for `finish`. */
+  /** Takes a row from the previous level. A row that needs an extension waits for `finish`. */
   offer(rows: Int32Array, at: number): void {
     this.budget.spend(1);
     const from = this.#from;
     const { size, readWords } = this.plan.layout;
     for (let cell = 0; cell < size; cell++) from[cell] = rows[at + cell] ?? 0;
     from[levelCell] = this.#level;
-    // Reads that were called meanwhile may be satisfied as it is; the others have been looked at.
+    // The current value may satisfy reads that were called since the last return.
     const value = (from[valueCell] ?? 0) >> 1;
     for (let word = 0, cell = this.#reads; word < readWords; word++, cell++)
       from[cell] = (from[cell] ?? 0) | this.open.satisfied(value, word);
@@ -120,7 +129,7 @@ export class Extension {
     this.#enter();
   }
 
-  /** Extends what was offered until the returning operation is linearized, by few operations before by many. */
+  /** Extends the offered rows, breadth first, until the returning operation is linearized. */
   finish(): void {
     const { size } = this.plan.layout;
     for (let row = 0; row < this.#entered.length; row++) {
@@ -137,7 +146,7 @@ export class Extension {
     for (let cell = 0; cell < size; cell++) this.#to[cell] = this.#from[cell] ?? 0;
   }
 
-  /** `#to` is done with the returning operation: whose slot is free again. */
+  /** Frees the returning operation's slot in `#to`, and adds the row to the survivors. */
   #survive(): boolean {
     this.#to[this.#word] = (this.#to[this.#word] ?? 0) & ~this.#bit;
     this.#to[this.#fitWord] = (this.#to[this.#fitWord] ?? 0) & ~this.#bit;
@@ -164,8 +173,8 @@ export class Extension {
   }
 
   /**
-   * Would a later gap have room for more: for an open plain write, or together with one for a read? If not, a plain write of a value that
-   * nothing depends on changes nothing that matters.
+   * Whether a later gap would fit more open plain writes or reads.
+   * If not, a plain write is useless unless something depends on its value.
    */
   #gapHelps(): boolean {
     const { writeWords, readWords } = this.plan.layout;
@@ -179,7 +188,7 @@ export class Extension {
     return false;
   }
 
-  /** The returning plain write need not be the last one in `#from`: it can go unseen, and nothing would be gained by its being seen. */
+  /** Whether the returning plain write fits the gap, and appending it would gain nothing. */
   #mayGoUnseen(kind: WriteKind, state: number, gapHelps: boolean): boolean {
     if (gapHelps || ((this.#from[this.#fitWord] ?? 0) & this.#bit) === 0) return false;
     if (kind.value === state) return true;
@@ -187,7 +196,7 @@ export class Extension {
     return !this.open.casPossible(this.#from, kind.value);
   }
 
-  /** Appends the operation of a kind with the earliest deadline, or else an unknown one, where there is any. */
+  /** Appends the kind's open operation with the earliest deadline, or else an unknown one. */
   #tryKind(kind: WriteKind): void {
     const index = this.open.firstOpen(this.#from, kind);
     if (index !== -1) this.#append(kind, index, false);
@@ -251,7 +260,10 @@ export class Extension {
     to[edgeCell] = this.open.unknownCalled;
   }
 
-  /** Linearizes every open read that the value satisfies; true when there was one. After a plain write the others fit into its gap. */
+  /**
+   * Linearizes the open reads that the value satisfies, and returns whether there were any.
+   * After a plain write, the other open reads fit into its gap.
+   */
   #linearizeReads(value: number, newGap: boolean): boolean {
     const to = this.#to;
     const { readWords } = this.plan.layout;
@@ -266,7 +278,7 @@ export class Extension {
     return helped;
   }
 
-  /** The returning read fits into the gap: with each kind of plain writes that satisfies it and has one that fits too. */
+  /** Puts the returning read into the gap, with each kind of plain write that can satisfy it. */
   #putReadIntoGap({ kind: name, value }: RegisterOperation): void {
     if (name === "read") for (const kind of this.plan.plainOf[value] ?? []) this.#tryInGap(kind);
     else for (const kind of this.open.plainKinds) if (kind.value !== value) this.#tryInGap(kind);
@@ -286,7 +298,7 @@ export class Extension {
     if ((this.open.unknownBefore[index] ?? 0) < (this.#from[edgeCell] ?? 0)) this.#putIntoGap(kind, index, true);
   }
 
-  /** A plain write goes unseen in the gap of `#from`, but for the reads of its value that fit there too. */
+  /** Puts a plain write into the gap of `#from`, with the reads of its value that fit there. */
   #putIntoGap(kind: WriteKind, index: number, unknown: boolean): void {
     const to = this.#to;
     const { readWords } = this.plan.layout;
@@ -303,7 +315,7 @@ export class Extension {
     if (!this.#survive()) this.log.drop(entry);
   }
 
-  /** Leaving the value of `#from` by any operation but a cas that needs it ends every chance of what must still see it. */
+  /** Whether another operation still needs the current value, and nothing can write it again. */
   #mustStay(next: number, leaving: number): boolean {
     const value = (this.#from[valueCell] ?? 0) >> 1;
     if (next === value || (this.plan.lastWriter[value] ?? -1) > this.#now) return false;

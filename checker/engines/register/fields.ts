@@ -1,5 +1,5 @@
-// Fields of a register's inputs and answers, each read by a function of its own: a field whose name is known when the code is
-// compiled is found several times faster than one whose name is a variable.
+// One accessor for each field of a register's inputs and answers. Access by a constant name is
+// several times faster than access by a variable.
 import type { JsonValue } from "../../../history/index.js";
 
 type Fields = { readonly [name in "expected" | "new" | "status" | "observed" | "previous"]?: JsonValue };

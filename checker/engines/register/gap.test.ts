@@ -1,5 +1,5 @@
-// What may go unseen just before the last plain write: histories that are legal only, or illegal even, because of it. Written with
-// [kind, value(s), call, return]; the initial value is 0.
+// Histories whose verdict depends on the gap before the last plain write. Rows are [kind, value(s),
+// call, return], and the initial value is 0.
 import { describe, expect, test } from "vitest";
 import { Budget } from "../../common/budget.js";
 import type { RegisterKind, RegisterOperation } from "./normalise.js";

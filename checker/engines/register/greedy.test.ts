@@ -1,5 +1,5 @@
-// The greedy pass: what it answers for small histories that can only be ordered in one way or few, that it answers for most valid histories
-// with operations of unknown outcome, and that no answer of it is wrong, against brute force and the verifier.
+// The greedy pass orders small histories and most valid ones with unknown operations. Brute force
+// and the verifier confirm its answers.
 import { expect, test } from "vitest";
 import { createRandom, type JsonValue, type Operation } from "../../../history/index.js";
 import { Budget } from "../../common/budget.js";
@@ -30,7 +30,7 @@ function found(history: readonly Operation[], initial: JsonValue = 0, budget = n
 
 test.each<[string, readonly Maker[], readonly number[]]>([
   ["a write of unknown outcome that was seen late", [put(1, 0, null), put(2, 2, 3), get(1, 4, 5)], [1, 0, 2]],
-  ["one that nobody saw is left out", [put(1, 0, null), put(2, 2, 3), get(2, 4, 5)], [1, 2]],
+  ["one that was never seen is left out", [put(1, 0, null), put(2, 2, 3), get(2, 4, 5)], [1, 2]],
   ["a write that returns late and is overwritten", [put(1, 0, 9), put(2, 1, 2), get(2, 10, 12)], [0, 1, 2]],
   ["and one that overwrites", [put(1, 0, 9), put(2, 1, 2), get(1, 8, 12)], [1, 0, 2]],
   ["a read between two writes", [put(1, 0, 9), put(2, 1, 5), get(1, 2, 6), get(2, 7, 10)], [0, 2, 1, 3]],

@@ -1,25 +1,25 @@
-// A linearization at the first try, where one is easily found: one pass over the events that puts every operation in place no sooner
-// than it must be, with the value that is there and what is pending for its only state. It is stuck where a choice that it made was
-// wrong, and takes none back: that says nothing, and the search begins as it would have without it. What it finds is a linearization
-// like any other, and is verified as all are.
+// Tries to find a linearization in one pass, and places each operation as late as possible. It
+// never backtracks. Getting stuck proves nothing, and the search then starts as usual. The verifier
+// checks the result like any other linearization.
 //
-// A read is placed as soon as the value is right, which never harms. At the return of anything else that is not placed yet, pending
-// writes make the value fit, those that return soonest first. What was called before the last plain write took effect may also go just
-// before that one, where nothing after it can tell. Where both are possible, the next one that sees either value decides.
+// A read is placed as soon as the value matches, which is always safe. When an unplaced operation
+// returns, pending writes produce the value that it needs, earliest return first. An operation
+// called before the last plain write may also go just before that write, where it stays invisible.
+// If both places work, the next operation that sees either value decides.
 import type { Budget } from "../../common/budget.js";
 import type { Scratch } from "../../common/scratch.js";
 import { casKind, notKind, readKind, writeKind, type RegisterColumns } from "./columns.js";
 import type { Timeline } from "./timeline.js";
 
-/** So many pending operations are looked through for each operation, and some more; then it is left to the search. */
+/** The pass gives up after it scans this many pending operations per operation, plus `atLeast`. */
 const looksEach = 48;
 const atLeast = 512;
-/** So many returns ahead it looks for one that sees a value. */
+/** How many returns ahead the pass looks for an operation that sees a value. */
 const window = 24;
-/** So many writes at most make a value fit. */
+/** The most writes that are chained to produce a value. */
 const longestChain = 3;
 
-/** Positions in the list of operations given, or null: stuck. The order lies in the scratch memory. Throws BudgetExhausted. */
+/** Returns input positions in scratch memory, or null if it gets stuck. Throws BudgetExhausted. */
 export function linearizeGreedily(
   columns: RegisterColumns,
   timeline: Timeline,
@@ -35,7 +35,7 @@ class Greedy {
   readonly #budget: Budget;
   /** By row, 1: it has its place, or is about to get it. */
   readonly #placed: Uint8Array;
-  /** By row, the one that follows in the order; that of `count` is the first. */
+  /** The order as a linked list of rows. It starts at index `count`. */
   readonly #next: Int32Array;
   readonly #order: Int32Array;
   /** Rows that have no place yet. */
@@ -48,9 +48,11 @@ class Greedy {
 
   #value = 0;
   #last: number;
-  /** The call that was the last one up to now. */
+  /** The time of the latest call. */
   #now = -Infinity;
-  /** Just before the last plain write: after this row, with this value, for what was called by then. */
+  /**
+   * The gap before the last plain write: the row before it, its value, and the last call it fits.
+   */
   #gapAfter: number;
   #gapValue = 0;
   #gapCall = -Infinity;
@@ -103,7 +105,7 @@ class Greedy {
     return this.#order.subarray(0, length);
   }
 
-  /** A row that returns now gets its place; `end`: of the next return. False: there is none for it. */
+  /** Places a returning row, or returns false. `end` is the index of the next return. */
   #place(row: number, end: number): boolean {
     const { kind, call, value, expected } = this.#columns;
     const what = kind[row];
@@ -113,7 +115,7 @@ class Greedy {
     if ((call[row] ?? 0) <= this.#gapCall) {
       const length = this.#reach(this.#gapValue, sees, this.#gapCall, 0);
       if (length !== -1 && (!this.#isReachable(sees) || this.#keeps(value[row] ?? 0, end))) {
-        // Looked for once more: the look at the end used the same memory for its chain.
+        // Search again, because `#isReachable` overwrote the chain.
         const again = this.#reach(this.#gapValue, sees, this.#gapCall, 0);
         for (let at = 0; at < again; at++) this.#insert(this.#chain[at] ?? 0);
         this.#insert(row);
@@ -132,8 +134,8 @@ class Greedy {
   }
 
   /**
-   * Is the present value seen before the other one, by those that return from there on? Both are gone after the return of a write that
-   * is called later.
+   * Whether the next returns see the current value before they see `other`.
+   * Both values are gone once a write that is called later returns.
    */
   #keeps(other: number, end: number): boolean {
     const { kind, call, value, expected } = this.#columns;
@@ -152,7 +154,7 @@ class Greedy {
     return false;
   }
 
-  /** Any other value than the present one. */
+  /** Places a pending write that changes the current value. */
   #change(): boolean {
     const { kind, value, expected, return: returns } = this.#columns;
     let best = -1;
@@ -170,8 +172,9 @@ class Greedy {
   }
 
   /**
-   * Puts pending writes into the chain, called by a time, that lead from one value to another; -1: to whatever there is. How many, or -1:
-   * there are none. The last is put in first, so that those before it are looked for without it.
+   * Fills the chain with pending writes, called by time `by`, that lead from one value to another.
+   * `to` is -1 for any value. Returns the chain's length, or -1. It searches from the last write
+   * backwards, so that no write is used twice.
    */
   #reach(from: number, to: number, by: number, depth: number): number {
     if (to === -1 || from === to) return 0;
@@ -215,7 +218,7 @@ class Greedy {
     this.#last = row;
   }
 
-  /** At the end of the order, with the reads that fit then. */
+  /** Places a row at the end of the order, followed by the reads that it satisfies. */
   #set(row: number): void {
     const what = this.#columns.kind[row];
     if (what === writeKind) {
@@ -243,7 +246,7 @@ class Greedy {
     this.#gapAfter = row;
   }
 
-  /** Before the last plain write, with the reads that fit then. */
+  /** Places a row before the last plain write, followed by the reads that it satisfies. */
   #insert(row: number): void {
     const { kind, call, value } = this.#columns;
     this.#after(row);

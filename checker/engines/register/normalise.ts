@@ -1,6 +1,5 @@
-// One key's operations as objects of four plain kinds with small integers for values, and everything that can be said without a
-// search: an operation of unknown outcome whose value was seen becomes one that happened, and what nobody can tell from not
-// having happened is dropped.
+// Turns one key's operations into objects of four kinds, and simplifies them without a search. An
+// unknown write whose value was seen becomes required. One that cannot be observed is dropped.
 import type { JsonValue, Operation } from "../../../history/index.js";
 import { withScratch } from "../../common/scratch.js";
 import {
@@ -24,7 +23,7 @@ export interface RegisterOperation {
   readonly call: number;
   /** Infinity: it may have happened at any later time, or never. */
   readonly return: number;
-  /** It happened, whatever its outcome says. What is not required but has a return may have happened, but only within its interval. */
+  /** It certainly happened. Other operations may have happened, within their intervals. */
   readonly required: boolean;
 }
 
@@ -40,24 +39,24 @@ export function lookedAt({ kind, value, expected }: RegisterOperation): number |
 
 export interface NormalisedRegister {
   readonly operations: readonly RegisterOperation[];
-  /** Texts of the values by their number; the initial value is number 0. */
+  /** The canonical JSON of each value, by number. The initial value is number 0. */
   readonly values: readonly string[];
 }
 
-/** All that a search asks of a register: how many values there are, not which. */
+/** A register as the search needs it, with only the number of values. */
 export interface NumberedRegister {
   readonly operations: readonly RegisterOperation[];
   readonly values: { readonly length: number };
 }
 
-/** Operations of outcome `fail` are left out; shapes must have been checked. */
+/** Normalises validated operations, and drops those that failed. */
 export function normaliseRegister(
   operations: readonly Operation[],
   initial: JsonValue,
 ): NormalisedRegister | Contradiction {
   return withScratch(bytesPerOperation * operations.length, (scratch) => {
     const columns = columnsOf(operations, initial, scratch);
-    return "operations" in columns ? columns : { operations: objectsOf(columns), values: columns.values.texts() };
+    return "operations" in columns ? columns : { operations: objectsOf(columns), values: columns.values.strings() };
   });
 }
 
@@ -79,8 +78,9 @@ export function objectsOf(columns: RegisterColumns): RegisterOperation[] {
 }
 
 /**
- * Tightens intervals to a fixpoint: the one writer of a value that a required operation observed happened, and before the
- * observer's return. The initial value is left out: it needs no writer.
+ * Tightens intervals to a fixpoint.
+ * If a required operation observed a value with one writer, that write happened before the observer
+ * returned. The initial value needs no writer.
  */
 export function tighten({ operations: given, values }: NumberedRegister): NumberedRegister | Contradiction {
   const operations = [...given];
@@ -91,7 +91,7 @@ export function tighten({ operations: given, values }: NumberedRegister): Number
     facts.take(operation, place);
     facts.observe(operation, place);
   }
-  // Each turn makes some return earlier or some operation required; both are bounded, and the second turn rarely changes much.
+  // Each turn moves a return earlier or makes an operation required. Both are bounded.
   for (let turn = 0; turn <= operations.length; turn++) {
     let changed = false;
     for (let value = 1; value < values.length; value++) {
@@ -118,9 +118,9 @@ const several = -2;
 
 /** What is known of each value; places are those in the list of operations. */
 class ValueFacts {
-  /** The one that writes it, or `none` or `several`. */
+  /** The value's writer, or `none` or `several`. */
   readonly writer: Int32Array;
-  /** The required operation that observes it and returns first, or `none`; and when that returns. */
+  /** The required observer that returns first, or `none`. `#observed` is its return time. */
   readonly observer: Int32Array;
   readonly #observed: Float64Array;
   /** 1: some operation, required or not, reads or expects it. */
@@ -152,8 +152,9 @@ class ValueFacts {
   }
 
   /**
-   * Can anybody tell an operation that is not required from not having happened? Not a write of a value, other than the initial one, that
-   * no operation at all reads or expects, while nothing says what a value was not; nor a cas from a value that never was.
+   * Whether an optional operation can make an observable difference.
+   * A cas from a value that never existed cannot. Nor can a write of a new value that nothing reads
+   * or expects, unless the history has a "not".
    */
   canMatter({ kind, expected, value }: RegisterOperation): boolean {
     if (kind === "read" || kind === "not") return true;

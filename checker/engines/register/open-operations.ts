@@ -1,4 +1,4 @@
-// What is open at one moment of a sweep: slots of operations that were called and have not returned, and what rows of configurations say of them.
+// Tracks the operations that are open at one moment of a sweep, and their slots in rows.
 import type { Scratch } from "../../common/scratch.js";
 import { firstWord } from "./configurations.js";
 import type { RegisterOperation } from "./normalise.js";
@@ -8,7 +8,7 @@ export class OpenOperations {
   readonly #slotOf: Int32Array;
   /** Kinds of plain writes with an operation open, or called and of unknown outcome. */
   readonly plainKinds: WriteKind[] = [];
-  /** Slots of open plain writes, cas, reads ("not"s among them), "not"s. */
+  /** Slots of open plain writes, cas, reads (with failed comparisons), and failed comparisons. */
   readonly plain: Int32Array;
   readonly cas: Int32Array;
   readonly reads: Int32Array;
@@ -16,11 +16,11 @@ export class OpenOperations {
   /** Unknown plain writes called so far, and for each of them how many were before it. */
   unknownCalled = 0;
   readonly unknownBefore: Int32Array;
-  /** By value, words: slots of open reads of it, and of "not"s of it. */
+  /** By value: bit sets of its open reads, and of its open failed comparisons. */
   readonly #readsOf: Int32Array;
   readonly #comparisonsOf: Int32Array;
   readonly #readWords: number;
-  /** By value: whether a chain of cas from it leads to something that needs it. Valid at `#worthAt`. */
+  /** By value: whether a chain of cas leads from it to a needed value. Valid at `#worthAt`. */
   readonly #worth: Uint8Array;
   #worthAt = -1;
 
@@ -43,7 +43,7 @@ export class OpenOperations {
     this.#readWords = readWords;
   }
 
-  /** Goes over an event in order of time; `undo` takes back the last one that was gone over. */
+  /** Applies the next event in time. `undo` reverts the last one. */
   apply(event: number): void {
     if ((event & 1) === 0) this.#call(event >> 1);
     else this.#close(event >> 1);
@@ -127,7 +127,7 @@ export class OpenOperations {
     return kind;
   }
 
-  /** Slots of open reads, "not"s among them, that the value satisfies. */
+  /** The slots of open reads and failed comparisons that the value satisfies. */
   satisfied(value: number, word: number): number {
     const reads = this.#readsOf[value * this.#readWords + word] ?? 0;
     if (!this.plan.hasNot) return reads;
@@ -138,7 +138,7 @@ export class OpenOperations {
     return kind.cell !== -1 && (row[kind.cell] ?? 0) < kind.called;
   }
 
-  /** The open operation of a kind with the earliest deadline that is not linearized in the row yet, or -1. */
+  /** The kind's open operation with the earliest deadline that the row has not used, or -1. */
   firstOpen(row: Int32Array, kind: WriteKind): number {
     for (const index of kind.open) {
       const slot = this.#slotOf[index] ?? 0;
@@ -166,7 +166,8 @@ export class OpenOperations {
   }
 
   /**
-   * Does a chain of cas from this value lead to something that could need it: a cas that happened, or an open read? Asked of all configurations at once, so it says yes too often. `now` tells one moment from another.
+   * Whether a chain of cas leads from this value to a required cas or an open read.
+   * It over-approximates, because it covers all configurations. `now` is the key of its cache.
    */
   isWorth(value: number, now: number): boolean {
     if (this.#worthAt !== now) this.#findWorth();

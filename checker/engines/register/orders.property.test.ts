@@ -132,7 +132,9 @@ function tightened(operations: readonly Operation[], initial: JsonValue): Number
   return "values" in tight ? tight : null;
 }
 
-/** Every value by its remainder: what was linearizable with plain writes and reads still is. A cas that matched becomes a write. */
+/**
+ * Reduces values by a modulus, and turns successful cas into writes. This keeps linearizability.
+ */
 function overFewValues(operations: readonly Operation[], count: number): Operation[] {
   const few = (value: JsonValue): JsonValue => Number(value) % count;
   return operations.flatMap((one): Operation[] => {

@@ -1,5 +1,5 @@
-// What the look for values that were seen when they were gone finds, and what it must let pass: one history of a few operations for
-// each way in which a value can be gone or there. The fuzz of the engines holds it against brute force.
+// One small history for each way in which a value can be overwritten or still present. The engines'
+// fuzz test compares with brute force.
 import { expect, test } from "vitest";
 import type { Operation } from "../../../history/index.js";
 import { bruteForce } from "../../testing/brute-force.js";
@@ -28,7 +28,7 @@ test.each<[string, readonly Maker[], number]>([
   ["by a cas", [put(1, 0, 1), put(2, 2, 3), cas(1, 3, 4, 5)], 2],
   ["by a failed cas that observed it", [put(1, 0, 1), put(2, 2, 3), mismatch(7, 1, 4, 5)], 2],
   ["the initial value, after a write", [put(1, 0, 1), get(0, 2, 3)], 1],
-  ["a value that nobody has written yet", [get(1, 0, 1), put(1, 2, 3)], 0],
+  ["a value that is not written yet", [get(1, 0, 1), put(1, 2, 3)], 0],
   ["although both of its writers", [put(1, 0, 1), put(1, 0, 2), put(2, 3, 4), get(1, 5, 6)], 3],
   ["before a cas to it from another value", [put(1, 0, 1), put(2, 2, 3), get(1, 4, 5), cas(2, 1, 6, 7)], 2],
   ["and the first that returned is named", [put(1, 0, 1), put(2, 2, 3), get(1, 4, 9), get(1, 5, 6)], 3],

@@ -1,21 +1,23 @@
-// A value that was seen although it was certainly gone: most violations that happen are of this kind, and they are found in one pass
-// over the events, whatever else is in the history. Zones say the same of values that are written once (Gibbons and Korach, 1997).
+// Finds a read of a value that was certainly overwritten. Most real violations are of this kind,
+// and one pass finds them in any history. Zones do the same for values that are written once
+// (Gibbons and Korach, 1997).
 //
-// Whoever sees a value needs one who wrote it: called before the seeing one returned, and not followed by anything that shows another
-// value and stands between the two in time. So: take the latest call of those that returned before the seeing one was called and
-// that show another value. Every writer must have been open at that call or later; a value of which no writer was is gone.
+// A reader needs a writer that was called before the reader returned. No operation that shows
+// another value may lie strictly between them. So take the operations that show another value and
+// returned before the reader's call, and find their latest call. If no writer was open then or
+// later, the value was gone.
 import type { Scratch } from "../../common/scratch.js";
 import { casKind, notKind, readKind, writeKind, type RegisterColumns } from "./columns.js";
 import type { Timeline } from "./timeline.js";
 
-/** The row of an operation that saw such a value, of those the first that returned; -1: there is none. Its memory is scratch. */
+/** The row of the first operation to return that saw an overwritten value, or -1. */
 export function findOverwritten(columns: RegisterColumns, timeline: Timeline, scratch: Scratch): number {
   const { count, kind, call, return: returns } = columns;
   const { calls, ends, answered } = timeline;
   const latest = new LatestShown();
-  /** By value: the latest return of those called so far that write it. */
+  /** By value: the latest return among its writers called so far. */
   const written = scratch.float64(columns.values.size).fill(-Infinity);
-  /** By row: the least moment until which somebody who writes what it sees must have been open. */
+  /** By row: a writer of the value that it sees must have been open until at least this time. */
   const needed = scratch.float64(count);
   let end = 0;
   for (let place = 0; place <= count; place++) {
@@ -37,7 +39,7 @@ export function findOverwritten(columns: RegisterColumns, timeline: Timeline, sc
   return -1;
 }
 
-/** The initial value, number 0, was there without being written, until another one was shown. */
+/** The initial value, number 0, needs no writer until another value is shown. */
 function isGone(seen: number, needed: number, written: number): boolean {
   return written < needed || (written === -Infinity && seen !== 0);
 }
@@ -47,12 +49,12 @@ function seenBy({ kind, value, expected }: RegisterColumns, row: number): number
   return what === readKind ? (value[row] ?? -1) : what === casKind ? (expected[row] ?? -1) : -1;
 }
 
-/** The one value that is there whenever this operation takes effect, just before or just after; -1: a cas shows two. */
+/** The value that a read or a write shows. -1 for a cas, which shows two. */
 function shownBy({ kind, value }: RegisterColumns, row: number): number {
   return kind[row] === readKind || kind[row] === writeKind ? (value[row] ?? -1) : -1;
 }
 
-/** The latest calls of operations that show a value: of all, and of those that do not show the same one as that. */
+/** Tracks the latest call that shows a value, and the latest that shows a different value. */
 class LatestShown {
   #call = -Infinity;
   #value = -1;
@@ -66,7 +68,7 @@ class LatestShown {
     } else if (value !== this.#value && call > this.#otherCall) this.#otherCall = call;
   }
 
-  /** Of an operation that shows another value than this one. */
+  /** The latest call that shows a value other than this one. */
   otherThan(value: number): number {
     return value !== -1 && value === this.#value ? this.#otherCall : this.#call;
   }

@@ -1,5 +1,5 @@
-// Everything about one key that the sweep can know before it begins: the order of events, the kinds of writes, and until when
-// each value is still written or looked at.
+// Precomputes what the sweep needs for one key: the order of events, the kinds of writes, and the
+// last write and read of each value.
 import type { Scratch } from "../../common/scratch.js";
 import { sortByTime } from "../../common/sort-by-time.js";
 import { firstWord, wordsFor, type Layout } from "./configurations.js";
@@ -10,34 +10,34 @@ export interface WriteKind {
   readonly isCas: boolean;
   readonly expected: number;
   readonly value: number;
-  /** Operations of unknown outcome, in order of call: interchangeable, so the earliest called are used first. */
+  /** Unknown operations in order of call. They are interchangeable, so the earliest goes first. */
   readonly unknown: number[];
   /** The cell that counts the unknown ones used; -1 when there are none. */
   cell: number;
-  /** At the moment that is being searched: unknown ones called so far, and completed ones open now, the earliest deadline first. */
+  /** Search state: the unknown ones called so far, and the open completed ones by deadline. */
   called: number;
   readonly open: number[];
 }
 
 export interface SweepPlan {
   readonly operations: readonly RegisterOperation[];
-  /** 2·operation for a call, 2·operation + 1 for a return. In order of time, at equal times calls first. */
+  /** 2 · operation, plus 1 for a return. Sorted by time, with calls first on ties. */
   readonly events: Int32Array;
-  /** Position in `events` of each operation's return; and of the first return, the second, … */
+  /** Positions of returns in `events`: `deadline` by operation, `returns` in time order. */
   readonly deadline: Int32Array;
   readonly returns: Int32Array;
-  /** By operation, where it has a return: its place among the writes, or the reads, that are open at the same time. */
+  /** By completed operation: its slot among the open writes, or among the open reads. */
   readonly slotOf: Int32Array;
   /** By operation; null for reads. */
   readonly kindOf: readonly (WriteKind | null)[];
   readonly casKinds: readonly WriteKind[];
-  /** By value: the kinds that write it, all of them and the plain ones; and the kinds of cas from it. */
+  /** By value: all kinds that write it, the plain ones among them, and the cas from it. */
   readonly writersOf: readonly (readonly WriteKind[])[];
   readonly plainOf: readonly (readonly WriteKind[])[];
   readonly casFrom: readonly (readonly WriteKind[])[];
   /** By value: position in `events` of the last call of an operation that writes it. */
   readonly lastWriter: Int32Array;
-  /** By value: of the last call that certainly looks at it; and that perhaps looks at it (an unknown cas). */
+  /** By value: the last call that certainly observes it, and the last that may (an unknown cas). */
   readonly lastObserver: Int32Array;
   readonly lastPossibleObserver: Int32Array;
   readonly hasNot: boolean;
@@ -175,9 +175,9 @@ function orderEvents(operations: readonly RegisterOperation[], scratch: Scratch)
   return events;
 }
 
-/** Small numbers, those given back last used again first. */
+/** Allocates small numbers, and reuses the most recently freed one first. */
 class Slots {
-  /** So many different ones were taken. */
+  /** How many distinct slots were used. */
   used = 0;
   readonly #free: number[] = [];
   take(): number {

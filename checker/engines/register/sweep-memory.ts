@@ -1,4 +1,4 @@
-// What a search works in. It is used again by the next one: making it anew costs more than judging a small history.
+// The working memory of a sweep. It is reused, because allocation costs more than a small history.
 import { Scratch } from "../../common/scratch.js";
 import { ConfigurationSet } from "./configurations.js";
 import { WriteLog } from "./write-log.js";
@@ -12,7 +12,7 @@ export interface SweepMemory {
   readonly scratch: Scratch;
 }
 
-/** More than this is left to the collector. */
+/** Larger memory is not reused. */
 const keptBytes = 2 ** 21;
 let spare: SweepMemory | null = null;
 

@@ -1,7 +1,9 @@
-// The search for registers of which the no-search algorithm can say nothing: sets of configurations that are extended over one return after the other
-// (extension.ts). Two orders take turns, since each is at a loss where the other is not: depth first finds a witness among very many configurations,
-// breadth first ends soonest when there is none. Each goes on where it stopped, so that together they visit at most a few times as many
-// configurations as the better one would alone.
+// Searches registers that the no-search engine cannot judge. It extends sets of configurations one
+// return at a time (extension.ts).
+//
+// Two strategies take turns. Depth first finds a witness quickly, and breadth first ends soonest if
+// there is none. Each resumes where it stopped, so together they cost only a few times as much as
+// the better one.
 import type { Budget } from "../../common/budget.js";
 import type { EngineAnswer } from "../engine.js";
 import { BreadthFirst } from "./breadth-first.js";
@@ -10,11 +12,11 @@ import type { NumberedRegister } from "./normalise.js";
 import { planSweep, type SweepPlan } from "./plan.js";
 import { borrowMemory, giveBack, type SweepMemory } from "./sweep-memory.js";
 
-/** The first turn of each visits so many configurations for each operation, and some more; the next ones twice as many. */
+/** Configurations per operation in the first turn, plus `atLeast`. Each later turn doubles. */
 const firstTurn = 16;
 const atLeast = 1024;
 
-/** Throws BudgetExhausted. A test may say how long the first turn is. */
+/** Searches for a linearization. Throws BudgetExhausted. Tests may set the first turn's length. */
 export function searchRegister(
   normal: NumberedRegister,
   budget: Budget,

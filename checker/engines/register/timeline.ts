@@ -1,13 +1,13 @@
-// The order in time of one key's calls and returns, for all that go over them before a search begins.
+// Sorts one key's calls and returns, for the passes that run before a search.
 import type { Scratch } from "../../common/scratch.js";
 import { sortByTime } from "../../common/sort-by-time.js";
 import type { RegisterColumns } from "./columns.js";
 
-/** Rows in order of call, and those that returned in order of return. At equal times calls come first. */
+/** All rows by call, and the returned rows by return. Calls come first on ties. */
 export interface Timeline {
   readonly calls: Int32Array;
   readonly ends: Int32Array;
-  /** So many of `ends` are rows. */
+  /** The used length of `ends`. */
   readonly answered: number;
 }
 

@@ -1,4 +1,4 @@
-// Values and their numbers: equal numbers exactly where canonical texts are equal.
+// Values and their numbers: equal numbers exactly where canonical strings are equal.
 import { expect, test } from "vitest";
 import type { JsonValue } from "../../../history/index.js";
 import { Scratch } from "../../common/scratch.js";
@@ -6,7 +6,7 @@ import { canonical } from "../../common/values.js";
 import { ValueNumbers } from "./value-numbers.js";
 
 const numbers: readonly JsonValue[] = [0, -0, 1, -1, 1.5, 17, 18, 1e9, 2 ** 31, 2 ** 53 - 1, -5];
-const texts: readonly JsonValue[] = ["0", "1", "", "null", "true", "[1]", '{"a":1}', '{"a":1,"b":2}', "[null]"];
+const strings: readonly JsonValue[] = ["0", "1", "", "null", "true", "[1]", '{"a":1}', '{"a":1,"b":2}', "[null]"];
 const others: readonly JsonValue[] = [
   null,
   true,
@@ -20,7 +20,7 @@ const others: readonly JsonValue[] = [
   { b: 2, a: 1 },
   { a: 1 },
 ];
-const values: readonly JsonValue[] = numbers.concat(texts, others);
+const values: readonly JsonValue[] = numbers.concat(strings, others);
 
 test("equal values get equal numbers and different ones different numbers, whichever is initial", () => {
   for (const initial of values) {
@@ -31,7 +31,7 @@ test("equal values get equal numbers and different ones different numbers, which
         expect(numbering.numberOf(one) === numbering.numberOf(other), `${canonical(one)} and ${canonical(other)}`).toBe(
           canonical(one) === canonical(other),
         );
-    const known = numbering.texts();
+    const known = numbering.strings();
     expect(known.length).toBe(numbering.size);
     for (const value of values) expect(known[numbering.numberOf(value)]).toBe(canonical(value));
   }

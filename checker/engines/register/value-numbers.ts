@@ -1,4 +1,4 @@
-// Small numbers for the values of a register, equal numbers for equal values, so that what judges it compares integers.
+// Numbers the values of a register, so that the engines compare small integers.
 import type { JsonValue } from "../../../history/index.js";
 import type { Scratch } from "../../common/scratch.js";
 import { canonical } from "../../common/values.js";
@@ -12,14 +12,14 @@ export class ValueNumbers {
   #size = 0;
   /** By small whole numbers: the value's number + 1, or 0. Most histories write 0, 1, 2, … */
   readonly #whole: Int32Array;
-  /** So many of them are cleared: a little ahead of what is asked for, so that no memory is gone through twice. */
+  /** The zeroed length of `#whole`. It grows on demand, to avoid a second pass over the memory. */
   #cleared = 0;
   /** Strings, booleans, null and the other numbers. The last one grows. */
   readonly #primitives: Map<JsonValue, number>[] = [];
   /** Lists and objects, by canonical text. */
   readonly #composites = new Map<string, number>();
 
-  /** `operations`: about how many operations there are; only speed depends on it. Good as long as the scratch memory is lent. */
+  /** `operations` is a size hint. The object is valid while the scratch memory is lent. */
   constructor(initial: JsonValue, operations: number, scratch: Scratch) {
     this.#whole = scratch.int32(2 * operations + 16);
     this.numberOf(initial);
@@ -45,14 +45,14 @@ export class ValueNumbers {
     return value === null || typeof value !== "object" ? this.#primitive(value) : this.#composite(value);
   }
 
-  /** Canonical texts by number. */
-  texts(): string[] {
-    const texts = Array.from({ length: this.#size }, () => "");
+  /** The canonical JSON of each value, by number. */
+  strings(): string[] {
+    const strings = Array.from({ length: this.#size }, () => "");
     for (const [value, next] of this.#whole.subarray(0, this.#cleared).entries())
-      if (next !== 0) texts[next - 1] = canonical(value);
-    for (const map of this.#primitives) for (const [value, number] of map) texts[number] = canonical(value);
-    for (const [text, number] of this.#composites) texts[number] = text;
-    return texts;
+      if (next !== 0) strings[next - 1] = canonical(value);
+    for (const map of this.#primitives) for (const [value, number] of map) strings[number] = canonical(value);
+    for (const [text, number] of this.#composites) strings[number] = text;
+    return strings;
   }
 
   #clearUpTo(whole: number): void {

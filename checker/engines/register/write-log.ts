@@ -1,12 +1,12 @@
-// What the configurations of a sweep have linearized: the writes of each, newest first, in one tree that they share, and how a linearization of
-// the whole history comes of one of its branches.
+// Stores the linearized writes of all configurations in one shared tree, newest first. One branch
+// gives the linearization of the whole history.
 import { doubled } from "./configurations.js";
 import type { SweepPlan } from "./plan.js";
 
 const leastEntries = 1024;
 
 export class WriteLog {
-  /** 2 · operation, + 1 when it went unseen just before the last plain write rather than to the end. */
+  /** 2 · operation, plus 1 if it went into the gap before the last plain write. */
   #codes: Int32Array = new Int32Array(leastEntries);
   /** Entries count from 1; 0 is the empty log. */
   #previous: Int32Array = new Int32Array(leastEntries);
@@ -70,7 +70,7 @@ export class WriteLog {
     const codes = new Int32Array(count);
     for (let entry = newest, at = count; entry !== 0; entry = this.#previous[entry] ?? 0)
       codes[--at] = this.#codes[entry] ?? 0;
-    // What went unseen stands before the last plain write that precedes it in the log.
+    // A write in the gap goes before the last plain write that precedes it in the log.
     const order = new Int32Array(count);
     let end = 0;
     for (let at = 0; at < count;) {
@@ -96,9 +96,10 @@ function startsSlot(plan: SweepPlan, code: number): boolean {
 }
 
 /**
- * Puts the reads between writes that are in a right order: in order of call, each into the earliest gap whose value satisfies it, that its interval
- * allows, and that is not before the gap of a read that had returned. Where any placement exists, this one does, since no read
- * is ever put later than there. Positions in the list of operations given.
+ * Places the reads between correctly ordered writes. Returns positions in the input.
+ * In order of call, each read takes the earliest gap that its value and interval allow, and that is
+ * not before the gap of a returned read. This succeeds if any placement does, because no read goes
+ * later than necessary.
  */
 export function placeReads({ operations, events, kindOf }: SweepPlan, writes: Int32Array): readonly number[] {
   const latestCall = new Float64Array(writes.length + 1);

@@ -1,5 +1,5 @@
-// Operations told as events, in an order in which a recorder or a foreign file may tell them: by time, ties in any order that
-// sequential clients allow, unknown outcomes reported some time later or never.
+// Turns operations into events in time order. Ties come in any order that sequential clients allow,
+// and unknown outcomes come late or never.
 import type { CompleteEvent, HistoryEvent, InvokeEvent, Operation, Random } from "../../../history/index.js";
 
 interface Draft {

@@ -57,8 +57,8 @@ export function largerHistory(random: Random): LargerHistory {
       const expected: JsonValue = random.chance(0.7) ? value : random.pick(recent);
       const input: { readonly expected: JsonValue; readonly new: JsonValue } = { expected, new: fresh() };
       const status = expected === value ? "ok" : "mismatch";
-      const told: Record<string, JsonValue> = shape.blindFailures && random.chance(0.5) ? {} : { observed: value };
-      operations.push(operation(index, "cas", input, unknown ? null : { status, ...told }, from, until));
+      const reported: Record<string, JsonValue> = shape.blindFailures && random.chance(0.5) ? {} : { observed: value };
+      operations.push(operation(index, "cas", input, unknown ? null : { status, ...reported }, from, until));
       if (happens && expected === value) value = input.new;
     }
     recent.push(value);
@@ -67,7 +67,7 @@ export function largerHistory(random: Random): LargerHistory {
   return { operations, initial };
 }
 
-/** Up to three answers are another's, or their operations did not happen after all. */
+/** Swaps up to three answers, or marks their operations as failed. */
 export function spoil(operations: readonly Operation[], random: Random): readonly Operation[] {
   const places = new Set(Array.from({ length: random.integer(1, 3) }, () => random.integer(0, operations.length - 1)));
   const others = operations.filter(({ function: name, outcome }) => name === "get" && outcome === "ok");
@@ -78,7 +78,7 @@ export function spoil(operations: readonly Operation[], random: Random): readonl
   });
 }
 
-/** What clients see that call one after the other and give up on many: unknown writes of few values, some taking effect much later. */
+/** Sequential calls with many unknown writes of few values. Some take effect much later. */
 export function clientsHistory(random: Random): LargerHistory {
   const operations = registerHistory({
     seed: random.uint32(),

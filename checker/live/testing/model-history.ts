@@ -1,4 +1,4 @@
-// Random histories of models that are no registers, made from a real order: texts, sets and queues, with unknown outcomes.
+// Random histories of models that are not registers, made from a real order: strings, sets and queues, with unknown outcomes.
 import type { JsonValue, Operation, Random } from "../../../history/index.js";
 import { canonical } from "../../common/values.js";
 import { operation } from "../../testing/builders.js";
@@ -57,7 +57,7 @@ function next(
   return { asked: { function: "dequeue", input: null, output: state[0] ?? null }, after: state.slice(1) };
 }
 
-/** One answer becomes that of another operation of the same function which was answered otherwise, where there is one. */
+/** Replaces one answer with a different answer of the same function, if there is one. */
 export function spoilModel(operations: readonly Operation[], random: Random): readonly Operation[] {
   const otherwise = (given: Operation): readonly Operation[] =>
     operations.filter(
