@@ -22,7 +22,7 @@ export class StatusError extends Error {
   constructor(
     message: string,
     /** The description's own doing: neither the node nor the way to it is to blame. */
-    readonly isDescriptions: boolean,
+    readonly blamesDescription: boolean,
     options?: ErrorOptions,
   ) {
     super(message, options);
@@ -36,7 +36,7 @@ export async function askStatus({ system, node, nodes, admin, signal }: StatusQu
     answer = await unlessAborted(signal, system.status(admin, signal));
   } catch (error) {
     if (signal.aborted) throw new StatusError(`status() gave no answer: ${errorText(signal.reason)}`, false);
-    throw new StatusError(`status() threw \`${errorText(error)}\``, !isOfNetwork(error), { cause: error });
+    throw new StatusError(`status() threw \`${errorText(error)}\``, !isNetworkError(error), { cause: error });
   }
   const problem = problemOf(answer, node, nodes);
   if (problem !== null) throw new StatusError(`status() returned ${problem}`, true);
@@ -51,16 +51,16 @@ export function whyNotReady(asked: Promise<NodeStatus>): Promise<string | null> 
 /** The wait until a node is ready, which remembers why it was not. */
 export class Readiness {
   readonly #reasons = new ReasonTally();
-  #isDescriptions = false;
+  #blamesDescription = false;
 
   /** What the end of the whole wait cuts short (`until`) tells nothing where something is known already. */
   async isReady(asked: Promise<NodeStatus>, until?: AbortSignal): Promise<boolean> {
     const why = await whyNotReady(asked);
     if (why !== null && (until?.aborted !== true || this.#reasons.rows.length === 0)) {
       this.#reasons.add(why);
-      this.#isDescriptions = await asked.then(
+      this.#blamesDescription = await asked.then(
         () => false,
-        (error: unknown) => error instanceof StatusError && error.isDescriptions,
+        (error: unknown) => error instanceof StatusError && error.blamesDescription,
       );
     }
     return why === null;
@@ -68,7 +68,7 @@ export class Readiness {
 
   /** For a boot that ends so. */
   error(node: NodeName, withinMs: number, hint: string, logTail: readonly string[]): ClusterError {
-    const Kind = this.#isDescriptions ? DescriptionError : ClusterError;
+    const Kind = this.#blamesDescription ? DescriptionError : ClusterError;
     return new Kind(this.sentence(node, withinMs), hint, logTail);
   }
 
@@ -79,11 +79,11 @@ export class Readiness {
 }
 
 /** As Node.js marks errors of sockets, of `fetch` and of time-outs, here or further down. */
-function isOfNetwork(error: unknown): boolean {
+function isNetworkError(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   const code = "code" in error ? String(error.code) : "";
   if (/^(?:E(?!RR_)[A-Z]+|UND_ERR)/.test(code) || /^(?:AbortError|TimeoutError)$/.test(error.name)) return true;
-  return isOfNetwork(error instanceof AggregateError ? error.errors[0] : error.cause);
+  return isNetworkError(error instanceof AggregateError ? error.errors[0] : error.cause);
 }
 
 /** The message, with that of its cause: of `fetch` the message alone is always "fetch failed". */
@@ -99,8 +99,8 @@ export function errorText(error: unknown): string {
 /** What no reader of a status could make sense of. */
 function problemOf(answer: unknown, node: NodeName, nodes: readonly NodeName[]): string | null {
   if (typeof answer !== "object" || answer === null) return `${shown(answer)} in place of a status`;
-  const { node: told, ready, groups } = answer as Readonly<Record<string, unknown>>;
-  if (told !== node) return `\`node: ${shown(told)}\` when ${node} was asked`;
+  const { node: reported, ready, groups } = answer as Readonly<Record<string, unknown>>;
+  if (reported !== node) return `\`node: ${shown(reported)}\` when ${node} was asked`;
   if (typeof ready !== "boolean") return `\`ready: ${shown(ready)}\`, which is neither true nor false`;
   if (!Array.isArray(groups)) return `\`groups: ${shown(groups)}\`, which is no list`;
   const isNode = (name: unknown): boolean => nodes.some((one) => one === name);

@@ -1,7 +1,7 @@
 // The contract of a cluster: where a system runs and what can be done to it there.
 import type { DiskContents } from "./disk-contents.js";
 import type { Address, DirectedLink, NodeName } from "./names.js";
-import type { NodeStatus } from "./system.js";
+import type { NodeStatus, SystemUnderTest } from "./system.js";
 
 export type ClusterKind = "simulation" | "local" | "docker";
 
@@ -221,7 +221,7 @@ export interface Cluster {
    * Where `pause` takes long: stops the node's processes at once, and is followed by `pause`, whose end ends it. True when the kernel says that none of them
    * runs any more; false where that cannot be brought about.
    */
-  holdStill?(node: NodeName): Promise<boolean>;
+  suspendNow?(node: NodeName): Promise<boolean>;
   resume(node: NodeName): Promise<void>;
   observeProcess(node: NodeName): Promise<ProcessObservation>;
 
@@ -305,7 +305,7 @@ export interface Inspection {
 
 /** What every cluster is made from. */
 export interface ClusterOptions {
-  readonly system: import("./system.js").SystemUnderTest;
+  readonly system: SystemUnderTest;
   readonly nodes: readonly NodeName[];
   readonly replication: number;
   /** The run's id: labels, directory names and process titles carry it. Lower-case letters, digits, "-". */

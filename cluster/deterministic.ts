@@ -4,7 +4,7 @@
 import type { ClientReply, ClientRequest } from "./client.js";
 import type { NodeName } from "./names.js";
 import type { Decision, NodeStatus } from "./system.js";
-import type { TracedState, TraceTeller } from "./trace.js";
+import type { TracedState, TraceDescriber } from "./trace.js";
 
 export interface DeterministicNodeOptions {
   /** 1 … n: the node's place in `nodes` + 1. */
@@ -154,5 +154,5 @@ export interface DeterministicSystem {
   encode?(messages: readonly unknown[]): string;
   decode?(text: string): readonly unknown[];
   /** For a trace. Without it, messages are told as JSON. */
-  readonly tell?: TraceTeller;
+  readonly describe?: TraceDescriber;
 }

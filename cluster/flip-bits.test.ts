@@ -1,7 +1,7 @@
 // Shows what damage to a stopped node's files changes and what it leaves alone, and that only a node damaged so is excused for its end.
 import { describe, expect, test } from "vitest";
 import type { ClusterEvent } from "./cluster.js";
-import { cutFile, flipBits, tellOfDamaged } from "./flip-bits.js";
+import { cutFile, flipBits, excuseDamaged } from "./flip-bits.js";
 import type { NodeName } from "./names.js";
 
 const files = [
@@ -82,9 +82,9 @@ describe("what is told of a damaged node", () => {
   });
 
   test("its refusal to start is no crash, nor is what it says of it", () => {
-    expect(tellOfDamaged(exit(n1, 1, null), damaged)).toMatchObject({ type: "exited", expected: true });
+    expect(excuseDamaged(exit(n1, 1, null), damaged)).toMatchObject({ type: "exited", expected: true });
     const panic = { type: "panic", node: n1, line: "FATAL the log is damaged" } as const;
-    expect(tellOfDamaged(panic, damaged)).toEqual({
+    expect(excuseDamaged(panic, damaged)).toEqual({
       type: "notice",
       detail: "n1 on its damaged disk: FATAL the log is damaged",
     });
@@ -92,8 +92,8 @@ describe("what is told of a damaged node", () => {
 
   test("an end by a signal, an end without an error, and whatever another node does is told as ever", () => {
     for (const event of [exit(n1, null, "SIGSEGV"), exit(n1, 0, null), exit(n2, 1, null)])
-      expect(tellOfDamaged(event, damaged)).toBe(event);
+      expect(excuseDamaged(event, damaged)).toBe(event);
     const panic = { type: "panic", node: n2, line: "FATAL" } as const;
-    expect(tellOfDamaged(panic, damaged)).toBe(panic);
+    expect(excuseDamaged(panic, damaged)).toBe(panic);
   });
 });

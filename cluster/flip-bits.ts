@@ -49,7 +49,7 @@ export function flipBits(
 }
 
 /** A node that refuses to start on a damaged disk does what it should: its exit is no crash, nor is what it says of it. */
-export function tellOfDamaged(event: ClusterEvent, damaged: ReadonlySet<NodeName>): ClusterEvent {
+export function excuseDamaged(event: ClusterEvent, damaged: ReadonlySet<NodeName>): ClusterEvent {
   if (event.type === "panic" && damaged.has(event.node))
     return { type: "notice", detail: `${event.node} on its damaged disk: ${event.line}` };
   if (event.type !== "exited" || !damaged.has(event.node) || event.code === null || event.code === 0) return event;

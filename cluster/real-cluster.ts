@@ -23,7 +23,7 @@ import {
 } from "./cluster.js";
 import { contentsOf, type DiskContents } from "./disk-contents.js";
 import { findFaketime, NodeClock } from "./fake-clock.js";
-import { cutFile, flipBits, tellOfDamaged, type DamagedFile } from "./flip-bits.js";
+import { cutFile, flipBits, excuseDamaged, type DamagedFile } from "./flip-bits.js";
 import { withLimit } from "./limit.js";
 import { LogFollower } from "./log-follower.js";
 import { logFile, LogTimes, logTimesFile } from "./log-times.js";
@@ -178,7 +178,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   }
 
   async heal(links: readonly DirectedLink[]): Promise<void> {
-    this.#tellOfRecreated(await this.links().heal(links));
+    this.#reportRecreated(await this.links().heal(links));
   }
 
   async shape(links: readonly DirectedLink[], shape: LinkShape): Promise<void> {
@@ -206,7 +206,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       await member.restore();
     });
     const [healed] = await allOrFirstError([this.links().healEverything(), ...restored]);
-    this.#tellOfRecreated(healed);
+    this.#reportRecreated(healed);
   }
 
   async wipe(node: NodeName): Promise<void> {
@@ -283,8 +283,8 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   }
 
   protected emit(event: ClusterEvent): void {
-    const told = tellOfDamaged(event, this.damaged);
-    for (const listener of this.#listeners) listener(told);
+    const reported = excuseDamaged(event, this.damaged);
+    for (const listener of this.#listeners) listener(reported);
   }
 
   protected demand(name: CapabilityName): void {
@@ -342,7 +342,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     }
   }
 
-  #tellOfRecreated({ recreated }: Recreated): void {
+  #reportRecreated({ recreated }: Recreated): void {
     for (const { proxy, reason } of recreated)
       this.emit({ type: "notice", detail: `the proxy ${proxy} had to be made again: ${reason}` });
   }

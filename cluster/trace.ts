@@ -67,7 +67,7 @@ export interface TracedConnection {
 }
 
 /** How a system tells of its messages and writes for a trace. */
-export interface TraceTeller {
+export interface TraceDescriber {
   message(message: unknown): TracedMessage;
   changes(batch: unknown): readonly TracedChange[];
   /** Null: nothing that a reader wants to see. */

@@ -4,7 +4,7 @@ import type Docker from "dockerode";
 import { ownerLives, type CleanReport, type Owner } from "../cluster/index.js";
 import { ask, connectEngine, EngineError, messageOf, readEngine } from "./engine.js";
 import { label, ownerOf, runOf, type Labels } from "./labels.js";
-import { removeCluster } from "./remove.js";
+import { listAll, removeCluster } from "./remove.js";
 
 export interface CleanDockerOptions {
   /** Default: what DOCKER_HOST says, else the local socket. */
@@ -41,15 +41,8 @@ export async function cleanDocker(options: CleanDockerOptions = {}): Promise<Cle
 }
 
 async function findClusters(docker: Docker): Promise<readonly Found[]> {
-  const filters = { label: [label.cluster] };
-  const [containers, networks, volumes] = await Promise.all([
-    ask("list the containers", (abortSignal) => docker.listContainers({ all: true, filters, abortSignal })),
-    ask("list the networks", (abortSignal) => docker.listNetworks({ filters, abortSignal })),
-    ask("list the volumes", (abortSignal) => docker.listVolumes({ filters, abortSignal })),
-  ]);
-  const labels: readonly (Labels | undefined)[] = [...containers, ...networks, ...(volumes.Volumes ?? [])].map(
-    (thing) => thing.Labels,
-  );
+  const things = (await listAll(docker, label.cluster)).flat();
+  const labels: readonly (Labels | undefined)[] = things.map((thing) => thing.Labels);
   const found = new Map<string, Found>();
   for (const of of labels) {
     const cluster = of?.[label.cluster];

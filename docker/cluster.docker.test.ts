@@ -257,18 +257,18 @@ if (isNightly)
         return !answered && (await cluster.observeProcess(n1)).cpuTimeMs === before;
       };
       expect(await isStill()).toBe(false);
-      expect(await cluster.holdStill?.(n1)).toBe(true);
+      expect(await cluster.suspendNow?.(n1)).toBe(true);
       expect(await isStill()).toBe(true);
       expect((await cluster.observeProcess(n1)).state).toBe("running");
       await cluster.pause(n1);
-      expect(await cluster.holdStill?.(n1)).toBe(true);
+      expect(await cluster.suspendNow?.(n1)).toBe(true);
       expect((await cluster.observeProcess(n1)).state).toBe("paused");
       expect(await isStill()).toBe(true);
       // As a user would who looks into the node; Minos has no part in it.
       await (await containerOf(runId, "n1")).container.unpause();
       await until("n1 serves again", async () => (await cluster.status(n1, AbortSignal.timeout(1_000))).ready);
       await cluster.kill(n1);
-      expect(await cluster.holdStill?.(n1)).toBe(false);
+      expect(await cluster.suspendNow?.(n1)).toBe(false);
     });
 
   if (isNightly)

@@ -1,12 +1,10 @@
 // The Docker cluster: one container a node, each in a network of its own that only Toxiproxy shares.
-import { randomBytes } from "node:crypto";
 import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type Docker from "dockerode";
 import {
   allOrFirstError,
   ClusterError,
-  currentOwner,
   RealCluster,
   type Address,
   type BootReport,
@@ -24,7 +22,7 @@ import { connectEngine, messageOf, readEngine } from "./engine.js";
 import { endsContainer, EngineEvents, type ContainerEvent } from "./events.js";
 import type { RunInEngine } from "./helper-container.js";
 import { Images, unlessImageGone, type ToxiproxyImage } from "./images.js";
-import { imageLabelsOf, type RunIdentity } from "./labels.js";
+import { imageLabelsOf, newIdentity, type RunIdentity } from "./labels.js";
 import { linkListen, linkTarget, nodeLayout, type ClusterLayout } from "./layout.js";
 import { PacketRules } from "./packet-rules.js";
 import { LimitedDisks } from "./limited-disks.js";
@@ -39,7 +37,7 @@ import { probeWrites } from "./slow-disk.js";
 
 const enginePollMs = 25;
 /** An engine that is stopped tells all its containers to end within this time. */
-const toldTogetherMs = 1_000;
+const engineStopMs = 1_000;
 
 /** Containers without which a run cannot go on, by role: rules for packets would stay, and a killed node would lose its disk. */
 const helpers: ReadonlyMap<string | null, string> = new Map([
@@ -71,7 +69,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
 
   constructor(private readonly options: DockerClusterOptions) {
     super(options, capabilitiesOf(options));
-    this.#identity = { runId: options.runId, cluster: randomBytes(3).toString("hex"), owner: currentOwner() };
+    this.#identity = newIdentity(options.runId);
     this.#limits = { ...defaultNodeLimits, ...options.nodeLimits };
   }
 
@@ -124,7 +122,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
       startProxy(),
     ]);
     signal.throwIfAborted();
-    this.proxies = await this.#weave(networks, proxy, proxyImage);
+    this.proxies = await this.#createMesh(networks, proxy, proxyImage);
     if (prepare.includes("packet-loss")) {
       this.#packets = new PacketRules({ ...run, layout: networks.layout, images, proxy: proxy.container() });
       await this.#packets.start();
@@ -196,7 +194,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     return program.reference;
   }
 
-  #weave({ layout }: Networks, proxy: ProxyContainer, image: ToxiproxyImage): Promise<LinkMesh<NodeName>> {
+  #createMesh({ layout }: Networks, proxy: ProxyContainer, image: ToxiproxyImage): Promise<LinkMesh<NodeName>> {
     const { client, peer, admin } = this.options.system.ports;
     const tools = proxy.tools();
     const listen = (role: ProxyRole<NodeName>): Address => {
@@ -240,8 +238,8 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     return this.#proxyOrThrow().published(this.links().adminAddress(node).port);
   }
 
-  holdStill(node: NodeName): Promise<boolean> {
-    return this.member(node).holdStill();
+  suspendNow(node: NodeName): Promise<boolean> {
+    return this.member(node).suspendNow();
   }
 
   override async healEverything(): Promise<void> {
@@ -345,7 +343,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
 
   /** Toxiproxy and nodes are told to end at the same time, and one may have ended before another is told. */
   async #isEngineStopping(): Promise<boolean> {
-    const giveUpMs = performance.now() + toldTogetherMs;
+    const giveUpMs = performance.now() + engineStopMs;
     while (!this.#engineStops && performance.now() < giveUpMs)
       await new Promise((resolve) => setTimeout(resolve, enginePollMs));
     return this.#engineStops;

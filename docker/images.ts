@@ -5,13 +5,10 @@
 //   node        base + the program of the system under test
 //   packets     base + this machine's packet filter, for faults of packets and `minos doctor`
 //   toxiproxy   the official image | base + this machine's toxiproxy-server | base + our own server
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import type { Readable } from "node:stream";
 import type Docker from "dockerode";
 import { findProgram, ClusterError, type Program } from "../cluster/index.js";
-import { buildProxyServer } from "../toxiproxy/index.js";
+import { bundleProxyServer } from "../toxiproxy/index.js";
 import { hashEntries, packArchive, readTree, type ArchiveEntry } from "./archive.js";
 import { ask, EngineError, messageOf, type EngineFacts } from "./engine.js";
 import { hostPrograms, hostRoot, type HostProgram } from "./host-files.js";
@@ -101,28 +98,19 @@ export class Images {
   }
 
   async toxiproxy(choice: ToxiproxyChoice): Promise<ToxiproxyImage> {
-    if (choice.kind !== "auto") return this.#toxiproxy(choice);
+    if (choice.kind === "official") return this.#official(choice.reference ?? officialToxiproxy);
+    if (choice.kind === "binary") return this.#fromBinary(choice.path ?? null);
+    if (choice.kind === "builtin") return this.#builtin();
     const reasons: string[] = [];
     for (const kind of ["official", "binary"] as const) {
       try {
-        return withReasons(await this.#toxiproxy({ kind }), reasons);
+        return withReasons(await this.toxiproxy({ kind }), reasons);
       } catch (error) {
         this.signal.throwIfAborted();
         reasons.push(messageOf(error));
       }
     }
-    return withReasons(await this.#toxiproxy({ kind: "builtin" }), reasons);
-  }
-
-  #toxiproxy(choice: Exclude<ToxiproxyChoice, { kind: "auto" }>): Promise<ToxiproxyImage> {
-    switch (choice.kind) {
-      case "official":
-        return this.#official(choice.reference ?? officialToxiproxy);
-      case "binary":
-        return this.#fromBinary(choice.path ?? null);
-      case "builtin":
-        return this.#builtin();
-    }
+    return withReasons(await this.#builtin(), reasons);
   }
 
   async #official(reference: string): Promise<ToxiproxyImage> {
@@ -167,21 +155,14 @@ export class Images {
   }
 
   async #builtin(): Promise<ToxiproxyImage> {
-    const folder = await mkdtemp(join(tmpdir(), "minos-proxy-"));
-    try {
-      const bundle = join(folder, "server.mjs");
-      await buildProxyServer(bundle);
-      const files = [{ path: "proxy/server.mjs", content: await readFile(bundle), mode: 0o644 }];
-      const reference = await this.#build("toxiproxy", () => this.#nodeBase(), files, "COPY proxy /proxy");
-      return {
-        reference,
-        kind: "builtin",
-        description: `the built-in proxy, image made of ${this.named ?? "this machine's Node.js"}`,
-        entrypoint: ["node", "/proxy/server.mjs", "--counters"],
-      };
-    } finally {
-      await rm(folder, { recursive: true, force: true });
-    }
+    const files = [{ path: "proxy/server.mjs", content: Buffer.from(await bundleProxyServer()), mode: 0o644 }];
+    const reference = await this.#build("toxiproxy", () => this.#nodeBase(), files, "COPY proxy /proxy");
+    return {
+      reference,
+      kind: "builtin",
+      description: `the built-in proxy, image made of ${this.named ?? "this machine's Node.js"}`,
+      entrypoint: ["node", "/proxy/server.mjs", "--counters"],
+    };
   }
 
   /** Its id; null: it is not there. */

@@ -1,5 +1,6 @@
 // The labels on everything that a run makes in the engine, by which an interrupted run is found, and its owner judged dead.
-import type { Owner } from "../cluster/index.js";
+import { randomBytes } from "node:crypto";
+import { currentOwner, type Owner } from "../cluster/index.js";
 
 export const label = {
   run: "minos.run",
@@ -21,6 +22,10 @@ export interface RunIdentity {
   /** Random; part of every name too. */
   readonly cluster: string;
   readonly owner: Owner;
+}
+
+export function newIdentity(runId: string): RunIdentity {
+  return { runId, cluster: randomBytes(3).toString("hex"), owner: currentOwner() };
 }
 
 /** What a thing of this cluster is called in the engine. */

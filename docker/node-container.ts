@@ -50,20 +50,20 @@ class Life {
   asked: StopSignal | "out-of-memory" | null = null;
   outOfMemory = false;
   /** Through the engine, by whomever. */
-  toldToEnd = false;
+  signalled = false;
   /** Resolved when the engine's account of the end has been passed on. */
-  readonly told: Promise<void>;
-  readonly tell: () => void;
+  readonly reported: Promise<void>;
+  readonly markReported: () => void;
 
   constructor() {
-    let tell = () => undefined as void;
-    this.told = new Promise((resolve) => (tell = resolve));
-    this.tell = tell;
+    let markReported = () => undefined as void;
+    this.reported = new Promise((resolve) => (markReported = resolve));
+    this.markReported = markReported;
   }
 }
 
 /** The event of an end comes within 50 ms; without it for so long the event stream is lost, which is told elsewhere. */
-const toldWithinMs = 2_000;
+const reportWithinMs = 2_000;
 
 const pauseAttempts = 5;
 const pauseRetryMs = 100;
@@ -117,7 +117,7 @@ export class NodeContainer implements RealNode {
     if (State.Running) throw new ClusterError(`${node} runs already`);
     if (this.#withoutDisk) throw new ClusterError(`the disk of ${node} could not be put back, so it is not started`);
     // Else the end of the life before could be taken for one of the new life, which nobody asked for.
-    if (this.#life !== null) await Promise.race([this.#life.told, elapse(toldWithinMs)]);
+    if (this.#life !== null) await Promise.race([this.#life.reported, elapse(reportWithinMs)]);
     // Attached before the start, so that not one line is missed.
     const output = await ask(`read the output of ${node}`, () =>
       container.attach({ stream: true, stdout: true, stderr: true }),
@@ -145,7 +145,7 @@ export class NodeContainer implements RealNode {
   }
 
   /** Ahead of a pause, which ends it: stops all processes by signals. False where that cannot be done from here. */
-  async holdStill(): Promise<boolean> {
+  async suspendNow(): Promise<boolean> {
     const cgroups = this.#cgroups;
     if (cgroups === null) return false;
     this.#held = true;
@@ -259,16 +259,16 @@ export class NodeContainer implements RealNode {
     const life = this.#life;
     if (life === null || this.#closed || event.containerId !== this.#container?.id) return;
     if (event.action === "oom") life.outOfMemory = true;
-    if (endsContainer(event)) life.toldToEnd = true;
+    if (endsContainer(event)) life.signalled = true;
     if (event.action !== "die") return;
     try {
-      await this.#tellOfEnd(life, event.exitCode);
+      await this.#reportEnd(life, event.exitCode);
     } finally {
-      life.tell();
+      life.markReported();
     }
   }
 
-  async #tellOfEnd(life: Life, code: number | null): Promise<void> {
+  async #reportEnd(life: Life, code: number | null): Promise<void> {
     const { node, emit, limits } = this.options;
     // The kernel's own kill for want of memory has the same exit code as ours.
     const state = await this.#inspect().then(
@@ -287,7 +287,7 @@ export class NodeContainer implements RealNode {
       node,
       code: signal === null ? code : null,
       signal,
-      expected: isAsked || (life.toldToEnd && (await this.options.isEngineStopping())),
+      expected: isAsked || (life.signalled && (await this.options.isEngineStopping())),
       logTail: await this.log.tail(),
     });
     void this.options.follower.finishLine();

@@ -10,7 +10,7 @@ import {
 } from "../cluster/index.js";
 import type { EngineFacts } from "./engine.js";
 import { containerUser, dataDirectory } from "./host-files.js";
-import { label, labelsOf, type RunIdentity } from "./labels.js";
+import { label, labelsOf, nameOf, type RunIdentity } from "./labels.js";
 import { linkTarget, nodeLayout, type ClusterLayout } from "./layout.js";
 import { hostConfig, type ContainerLimits } from "./limits.js";
 import type { Networks } from "./networks.js";
@@ -71,7 +71,7 @@ export function containerOptions(plan: NodePlan, image: string): Docker.Containe
   const ours = program.kind === "node";
   const command = ours ? ["node", `/app/${program.entry}`] : program.kind === "image" ? program.command : [];
   return {
-    name: `minos-${identity.runId}-${identity.cluster}-${node}`,
+    name: nameOf(identity, node),
     Hostname: node,
     Image: image,
     // A base image may bring an entry point of its own; a ready image keeps it.

@@ -1,17 +1,16 @@
 // Whether the engine's kernel drops packets, measured: in a throw-away container that has a network
 // namespace of its own and nothing else in it, a rule drops a share of datagrams. No other
 // namespace is touched.
-import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type Docker from "dockerode";
-import { findProgram, ClusterError, currentOwner } from "../cluster/index.js";
+import { findProgram, ClusterError } from "../cluster/index.js";
 import { entryOf, type ArchiveEntry } from "./archive.js";
 import { ask, connectEngine, messageOf, readEngine, type EngineFacts } from "./engine.js";
 import { startHelper } from "./helper-container.js";
 import { hostPrograms } from "./host-files.js";
 import { Images, unlessImageGone } from "./images.js";
-import { imageLabelsOf, type RunIdentity } from "./labels.js";
+import { imageLabelsOf, newIdentity, type RunIdentity } from "./labels.js";
 import type { Finding } from "./probe.js";
 import { removeCluster } from "./remove.js";
 
@@ -63,10 +62,10 @@ socket.bind(0, "127.0.0.1", async () => {
 `;
 
 /** Whatever it makes carries the labels of a run and is removed. */
-export async function probePackets(engine?: Docker): Promise<Finding> {
-  const identity = { runId: "doctor", cluster: randomBytes(3).toString("hex"), owner: currentOwner() };
+export async function probePackets(): Promise<Finding> {
+  const identity = newIdentity("doctor");
   try {
-    const docker = engine ?? connectEngine();
+    const docker = connectEngine();
     const facts = await readEngine(docker);
     try {
       return judgePackets(await measure(docker, facts, identity));

@@ -1,9 +1,9 @@
 // What this machine's engine can do for a run, found out by asking and by trying, for `minos doctor` and for messages.
-import { randomBytes } from "node:crypto";
 import type Docker from "dockerode";
-import { findProgram, ClusterError, currentOwner, nodeNames } from "../cluster/index.js";
+import { findProgram, ClusterError, nodeNames } from "../cluster/index.js";
 import { ask, connectEngine, EngineError, messageOf, readEngine } from "./engine.js";
 import { officialToxiproxy } from "./images.js";
+import { newIdentity } from "./labels.js";
 import { createNetworks } from "./networks.js";
 import { removeCluster } from "./remove.js";
 
@@ -68,7 +68,7 @@ export async function probeDocker(engine?: Docker): Promise<DockerProbe> {
 
 /** Makes those of a cluster with one node, and removes them. */
 async function probeNetworks(docker: Docker): Promise<Finding> {
-  const identity = { runId: "doctor", cluster: randomBytes(3).toString("hex"), owner: currentOwner() };
+  const identity = newIdentity("doctor");
   try {
     const { ofNode } = await createNetworks(docker, identity, nodeNames(1), { signal: new AbortController().signal });
     for (const name of ofNode.values()) {

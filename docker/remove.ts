@@ -14,6 +14,7 @@ export async function removeCluster(
   cluster: string,
   whenStopped: () => Promise<void> = async () => undefined,
 ): Promise<readonly string[]> {
+  const labelled = `${label.cluster}=${cluster}`;
   const troubles = new Set<string>();
   const attempt = async (what: string, call: (signal: AbortSignal) => Promise<unknown>): Promise<void> => {
     try {
@@ -25,7 +26,7 @@ export async function removeCluster(
     }
   };
   try {
-    const running = await listContainers(docker, cluster);
+    const running = await listContainers(docker, labelled);
     await Promise.all(
       running
         .filter(({ State }) => State === "running" || State === "paused")
@@ -33,7 +34,7 @@ export async function removeCluster(
     );
     await whenStopped();
     for (let round = 0; round < maxRounds; round++) {
-      const [containers, networks, volumes] = await listAll(docker, cluster);
+      const [containers, networks, volumes] = await listAll(docker, labelled);
       if (containers.length + networks.length + volumes.length === 0) return [];
       await Promise.all(
         containers.map(({ Id, Names }) =>
@@ -51,7 +52,7 @@ export async function removeCluster(
         ),
       ]);
     }
-    const [containers, networks, volumes] = await listAll(docker, cluster);
+    const [containers, networks, volumes] = await listAll(docker, labelled);
     const left = [
       ...containers.map(({ Names, Id }) => `container ${Names[0]?.slice(1) ?? Id}`),
       ...networks.map(({ Name }) => `network ${Name}`),
@@ -63,20 +64,16 @@ export async function removeCluster(
   }
 }
 
-function filterOf(cluster: string) {
-  return { label: [`${label.cluster}=${cluster}`] };
+function listContainers(docker: Docker, labelled: string): Promise<Docker.ContainerInfo[]> {
+  const filters = { label: [labelled] };
+  return ask("list the containers", (abortSignal) => docker.listContainers({ all: true, filters, abortSignal }));
 }
 
-function listContainers(docker: Docker, cluster: string): Promise<Docker.ContainerInfo[]> {
-  return ask("list the containers", (abortSignal) =>
-    docker.listContainers({ all: true, filters: filterOf(cluster), abortSignal }),
-  );
-}
-
-function listAll(docker: Docker, cluster: string) {
-  const filters = filterOf(cluster);
+/** Lists the containers, networks and volumes with a label, given as `name` or `name=value`. */
+export function listAll(docker: Docker, labelled: string) {
+  const filters = { label: [labelled] };
   return Promise.all([
-    listContainers(docker, cluster),
+    listContainers(docker, labelled),
     ask("list the networks", (abortSignal) => docker.listNetworks({ filters, abortSignal })),
     ask("list the volumes", (abortSignal) => docker.listVolumes({ filters, abortSignal })).then(
       ({ Volumes }) => Volumes ?? [],

@@ -5,9 +5,9 @@ import { ClusterError } from "../cluster/index.js";
 import { ask } from "./engine.js";
 
 const callTimeoutMs = 8_000;
-const maxSaidBytes = 1 << 20;
+const maxOutputBytes = 1 << 20;
 
-export interface Said {
+export interface ExecResult {
   readonly output: string;
   readonly errors: string;
   readonly exitCode: number | null;
@@ -19,16 +19,16 @@ export async function runInside(
   container: Docker.Container,
   command: readonly string[],
   what: string,
-): Promise<Said> {
+): Promise<ExecResult> {
   const exec = await ask(what, (abortSignal) =>
     container.exec({ Cmd: [...command], AttachStdout: true, AttachStderr: true, abortSignal }),
   );
   const stream = await ask(what, () => exec.start({ hijack: true, stdin: false }));
   const [output, errors] = [new PassThrough(), new PassThrough()];
   docker.modem.demuxStream(stream, output, errors);
-  const said = { output: "", errors: "" };
+  const printed = { output: "", errors: "" };
   const take = (name: "output" | "errors") => (chunk: Buffer) => {
-    said[name] = (said[name] + chunk.toString()).slice(0, maxSaidBytes);
+    printed[name] = (printed[name] + chunk.toString()).slice(0, maxOutputBytes);
   };
   output.on("data", take("output"));
   errors.on("data", take("errors"));
@@ -41,5 +41,5 @@ export async function runInside(
     stream.once("error", reject);
   }).finally(() => clearTimeout(late));
   const { ExitCode } = await ask(what, (abortSignal) => exec.inspect({ abortSignal }));
-  return { ...said, exitCode: ExitCode };
+  return { ...printed, exitCode: ExitCode };
 }

@@ -21,7 +21,7 @@ export async function stopProcesses(cgroups: Cgroups): Promise<boolean> {
     if (processes === null || !signal(processes, "SIGSTOP")) return false;
     await new Promise((resolve) => setTimeout(resolve, lookAgainMs));
     // Whoever stands still starts no other: the list is complete when all on it do.
-    if (processesOf(cgroups)?.every(standsStill) === true) return true;
+    if (processesOf(cgroups)?.every(isStopped) === true) return true;
     if (isFrozen(cgroups) === true) {
       // Paused before: whoever resumes it does not know of the signal, which would take effect then.
       continueProcesses(cgroups);
@@ -77,7 +77,7 @@ function listProcesses(root: string): readonly number[] {
 }
 
 /** Every thread is stopped, or has ended. */
-function standsStill(pid: number): boolean {
+function isStopped(pid: number): boolean {
   try {
     return readdirSync(`/proc/${pid}/task`).every((thread) => {
       const stat = readFileSync(`/proc/${pid}/task/${thread}/stat`, "utf8");

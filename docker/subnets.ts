@@ -1,8 +1,8 @@
 // Which addresses a run takes: one block of 256, cut into subnets of 8, that no network of the engine and no route of this
 // machine overlaps. Two runs that choose at the same time may choose the same block: the engine refuses the second one, who then
 // tries the next.
-import { readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
+import { readText } from "../cluster/index.js";
 
 /** An IPv4 network: first address and prefix length. */
 export interface Subnet {
@@ -64,15 +64,9 @@ export function hostSubnets(): readonly Subnet[] {
   const interfaces = Object.values(networkInterfaces())
     .flatMap((addresses) => addresses ?? [])
     .map((address) => (address.family === "IPv4" && address.cidr !== null ? parseSubnet(address.cidr) : null));
-  return [...interfaces, ...routes()].filter((subnet) => subnet !== null);
-}
-
-function routes(): readonly (Subnet | null)[] {
-  try {
-    return parseRoutes(readFileSync("/proc/net/route", "utf8"));
-  } catch {
-    return []; // Not Linux: the interfaces' own networks must do.
-  }
+  // Without Linux's routing table, the interfaces must do.
+  const routes = parseRoutes(readText("/proc/net/route") ?? "");
+  return [...interfaces, ...routes].filter((subnet) => subnet !== null);
 }
 
 /** /proc/net/route: destination and mask are hexadecimal, least significant byte first. */

@@ -1,7 +1,7 @@
 // Removing what runs left behind whose owner is dead: killed with -9, or gone with the machine's power.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { ownerLives, type CleanReport } from "../cluster/index.js";
+import { ownerLives, sendSignal, type CleanReport } from "../cluster/index.js";
 import { lives, readOwnerFile, removeDeadClaims, storedRuns, survivorsOf, type ChildRecord } from "./registry.js";
 
 const goneWithinMs = 5_000;
@@ -26,7 +26,7 @@ export async function cleanLocal(): Promise<CleanReport> {
       continue;
     }
     const survivors = survivorsOf(record);
-    for (const survivor of survivors) killIfSame(survivor);
+    for (const survivor of survivors) sendSignal(survivor, "SIGKILL");
     const stubborn = await waitUntilGone(survivors);
     removed.push(
       ...survivors.filter((child) => !stubborn.includes(child)).map((child) => `${name}: ${describe(child)}`),
@@ -45,15 +45,6 @@ export async function cleanLocal(): Promise<CleanReport> {
 }
 
 const describe = (child: ChildRecord): string => `${child.what}, process ${child.pid}`;
-
-function killIfSame(child: ChildRecord): void {
-  if (!lives(child)) return;
-  try {
-    process.kill(child.pid, "SIGKILL");
-  } catch {
-    // Gone in between, or not ours: the wait below tells.
-  }
-}
 
 async function waitUntilGone(children: readonly ChildRecord[]): Promise<readonly ChildRecord[]> {
   const deadline = performance.now() + goneWithinMs;

@@ -42,8 +42,8 @@ export interface NodeProcessOptions {
 /** What was killed or stopped by the kernel's own signals may take so long before that is an error. */
 const signalGraceMs = 5_000;
 /** Between two looks at a node that is to end or to stand still, and at one that lives on without the process that was started. */
-const hastyMs = 10;
-const calmMs = 100;
+const fastPollMs = 10;
+const slowPollMs = 100;
 
 /** Who ended so much later than the process that was started did not end with it. */
 const togetherMs = 1_000;
@@ -59,7 +59,7 @@ interface Incarnation {
   /** Set before a signal is sent that asks the node to end. */
   endRequested: NodeJS.Signals | null;
   /** Processes that were sent it. */
-  readonly told: Set<string>;
+  readonly signalled: Set<string>;
   /** Of the process that was started. */
   exit: Exit | null;
   /** A program went on in the background: how the process that was started ended says nothing of the node. */
@@ -174,18 +174,20 @@ export class NodeProcess {
     const current = this.#running();
     current.isOutlived ||= isOutlived(current);
     current.endRequested = signal;
-    current.told.clear();
-    this.#tellToEnd(current, this.#processes.search().living);
+    current.signalled.clear();
+    this.#signalEnd(current, this.#processes.search().living);
     void this.#awaitEnd(current);
   }
 
-  #tellToEnd({ endRequested, told }: Incarnation, living: readonly ProcessFacts[]): void {
+  #signalEnd({ endRequested, signalled }: Incarnation, living: readonly ProcessFacts[]): void {
     if (endRequested === null) return;
     const pids = new Set(living.map(({ pid }) => pid));
     const isTop = ({ parent }: ProcessFacts): boolean => !pids.has(parent);
-    const due = living.filter((one) => (endRequested === "SIGKILL" || isTop(one)) && !told.has(incarnationOf(one)));
+    const due = living.filter(
+      (one) => (endRequested === "SIGKILL" || isTop(one)) && !signalled.has(incarnationOf(one)),
+    );
     this.#processes.signal(endRequested, due);
-    for (const one of due) told.add(incarnationOf(one));
+    for (const one of due) signalled.add(incarnationOf(one));
   }
 
   /** Resolves when all of the node's processes stand still, or after a while; which it is `observe` tells. */
@@ -200,7 +202,7 @@ export class NodeProcess {
         "SIGSTOP",
         living.filter((one) => one.state === "running"),
       );
-      await elapse(hastyMs);
+      await elapse(fastPollMs);
     }
   }
 
@@ -282,7 +284,7 @@ export class NodeProcess {
     const incarnation: Incarnation = {
       record,
       endRequested: null,
-      told: new Set(),
+      signalled: new Set(),
       exit: null,
       isOutlived: false,
       isAwaited: false,
@@ -305,14 +307,14 @@ export class NodeProcess {
     for (;;) {
       const { state, living } = this.#processes.look();
       if (state === "exited" && incarnation.exit !== null) break;
-      this.#tellToEnd(incarnation, living);
+      this.#signalEnd(incarnation, living);
       if (incarnation.endRequested === null && !incarnation.isOutlived && isOutlived(incarnation)) {
         incarnation.isOutlived = true;
         const others = living.map(({ pid }) => pid).join(", ");
         const detail = `${this.node} lives on in other processes (${others}) than the one that was started`;
         this.options.emit({ type: "notice", detail });
       }
-      await elapse(incarnation.endRequested === null ? calmMs : hastyMs);
+      await elapse(incarnation.endRequested === null ? slowPollMs : fastPollMs);
     }
     for (const pid of [incarnation.record.pid, ...this.#unmarked.splice(0)]) this.#forget(pid);
     await this.#reportExit(incarnation).finally(incarnation.reported);

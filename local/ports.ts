@@ -4,9 +4,8 @@
 // So ports are drawn outside of the ephemeral range, in blocks that are claimed on disk against other runs of this user and
 // tried by binding against everybody else.
 import { randomInt } from "node:crypto";
-import { readFileSync } from "node:fs";
 import { createServer } from "node:net";
-import { ClusterError } from "../cluster/index.js";
+import { ClusterError, readText } from "../cluster/index.js";
 import { claimPortBlock, releasePortBlock } from "./registry.js";
 
 const blockSize = 64;
@@ -36,31 +35,24 @@ export function rangeOutside(ephemeral: PortRange): PortRange {
   return size(best) >= minBlocks * blockSize ? best : { from: lowestPort, to: highestPort };
 }
 
+/** Falls back to Linux's default. */
 function ephemeralRange(): PortRange {
-  try {
-    const [from, to] = readFileSync("/proc/sys/net/ipv4/ip_local_port_range", "utf8").trim().split(/\s+/).map(Number);
-    if (from !== undefined && to !== undefined && from <= to) return { from, to };
-  } catch {
-    // Not readable: Linux's default.
-  }
-  return { from: 32_768, to: 60_999 };
+  const [from, to] = readText("/proc/sys/net/ipv4/ip_local_port_range")?.trim().split(/\s+/).map(Number) ?? [];
+  return from !== undefined && to !== undefined && from <= to ? { from, to } : { from: 32_768, to: 60_999 };
 }
 
 /** `count` ports of 127.0.0.1 that were free a moment ago and are claimed against other runs of this user. */
 export async function leasePorts(count: number): Promise<PortLease> {
   const range = rangeOutside(ephemeralRange());
-  const blocks = shuffled(
-    Array.from(
-      { length: Math.floor((range.to - range.from + 1) / blockSize) },
-      (_, index) => range.from + index * blockSize,
-    ),
-  );
+  const length = Math.floor((range.to - range.from + 1) / blockSize);
+  const blocks = Array.from({ length }, (_, index) => range.from + index * blockSize);
   const held: number[] = [];
   const ports: number[] = [];
   const release = () => held.splice(0).forEach(releasePortBlock);
-  for (const firstPort of blocks) {
-    if (ports.length >= count) break;
-    if (!claimPortBlock(firstPort)) continue;
+  while (ports.length < count && blocks.length > 0) {
+    // A random order keeps concurrent runs apart. No result depends on a port's number.
+    const [firstPort] = blocks.splice(randomInt(blocks.length), 1);
+    if (firstPort === undefined || !claimPortBlock(firstPort)) continue;
     held.push(firstPort);
     const block = Array.from({ length: blockSize }, (_, index) => firstPort + index);
     const free = await Promise.all(block.map(isFree));
@@ -83,16 +75,4 @@ export function isFree(port: number): Promise<boolean> {
     server.once("error", () => resolve(false));
     server.listen({ host: "127.0.0.1", port, exclusive: true }, () => server.close(() => resolve(true)));
   });
-}
-
-/** Fisher–Yates. Chance is right here: it keeps two runs apart, and no result depends on a port's number. */
-function shuffled(values: readonly number[]): number[] {
-  const result = [...values];
-  for (let index = result.length - 1; index > 0; index--) {
-    const other = randomInt(index + 1);
-    const [a, b] = [result[index], result[other]];
-    if (a === undefined || b === undefined) throw new Error("index out of range");
-    [result[index], result[other]] = [b, a];
-  }
-  return result;
 }

@@ -1,6 +1,7 @@
 // The clients of a world: each thread's client core on a connection to the node that it is pinned to. No fault touches these ways
 // but a node's death, as on a real cluster.
 import type {
+  ClientHooks,
   ClientReply,
   ClientRequest,
   DeterministicClient,
@@ -15,12 +16,8 @@ import type { EventQueue } from "./queue.js";
 import type { WorldSettings } from "./settings.js";
 import type { Trace } from "./trace.js";
 
-export interface InvocationHooks {
-  called(): void;
-  returned(): void;
+export interface InvocationHooks extends ClientHooks {
   done(reply: ClientReply): void;
-  /** A copy of a request went out, or a request was answered a further time; also after `done`. */
-  repeated?(what: "sent" | "answered"): void;
 }
 
 /** One connection between a client and a process. */
@@ -37,18 +34,11 @@ export class ClientConnections {
   #ids = 0;
 
   constructor(
-    private readonly nodes: readonly SimulatedNode[],
     readonly queue: EventQueue,
     readonly random: Random,
     readonly settings: WorldSettings,
     readonly trace: Trace | null = null,
   ) {}
-
-  node(at: number): SimulatedNode {
-    const node = this.nodes[at];
-    if (node === undefined) throw new Error(`there is no node ${at}`);
-    return node;
-  }
 
   open(client: SimulatedClient, node: SimulatedNode): Connection {
     this.#ids += 1;

@@ -1,7 +1,9 @@
 // The `Cluster` contract over a world: every method does its work at once in virtual time, so its promise is already settled. What
 // it reports is read from the world, never from what was asked for.
 import {
+  able,
   ClusterError,
+  unable,
   type Address,
   type BootReport,
   type Capabilities,
@@ -50,13 +52,13 @@ export function simulationCapabilities(system: SystemUnderTest): Capabilities {
       system.peerAddressing === "shared" && linkCapabilities.includes(name)
         ? `${system.name} gives all nodes one address for a peer, so directed links cannot be told apart`
         : (refusals[name] ?? null);
-    return reason === null ? ({ able: true } as const) : ({ able: false, reason } as const);
+    return reason === null ? able : unable(reason);
   };
   const backward = rollBackCapability(system);
   const noEarlierDisks =
     "a simulated disk keeps no earlier state of itself; hunts wipe disks and lose what was not durable";
   const all = Object.fromEntries(capabilityNames.map((name) => [name, capability(name)])) as Capabilities;
-  const rollBack = backward.able ? { able: false as const, reason: noEarlierDisks } : backward;
+  const rollBack = backward.able ? unable(noEarlierDisks) : backward;
   return { ...all, "roll-back": rollBack, ...clientCapabilities(system) };
 }
 
@@ -78,7 +80,6 @@ export class SimulatedCluster implements Cluster {
   readonly host: string;
   protected readonly system: SystemUnderTest;
   protected made: World | null;
-  #tornDown = false;
 
   constructor({ system, nodes, world, host = "simulation" }: SimulatedClusterOptions) {
     this.nodes = nodes;
@@ -216,10 +217,7 @@ export class SimulatedCluster implements Cluster {
   }
 
   async teardown(): Promise<TeardownReport> {
-    if (!this.#tornDown) {
-      this.#tornDown = true;
-      for (const node of this.made?.nodes ?? []) if (node.alive) this.#world.stop(node.name, "SIGKILL");
-    }
+    for (const node of this.made?.nodes ?? []) if (node.alive) this.#world.stop(node.name, "SIGKILL");
     return { teardownMs: 0, leftBehind: [] };
   }
 

@@ -1,14 +1,11 @@
 // A node's disk with the semantics of fsync: one batch is under way at a time, and it is durable only when its fsync returned.
 // Of a batch under way at a crash the disk holds all, nothing, or some of its bytes, and the system's own reader finds out.
-import type { DeterministicSystem, DiskDamage } from "../cluster/index.js";
+import type { DeterministicSystem, DiskDamage, NodeOutput } from "../cluster/index.js";
 import { messageOf, type Random } from "../history/index.js";
 import type { EventQueue } from "./queue.js";
 import type { WorldSettings } from "./settings.js";
 
-interface Write {
-  readonly number: number;
-  readonly batch: unknown;
-}
+type Write = NonNullable<NodeOutput["write"]>;
 
 /**
  * What may go wrong with a disk within the fault model: the next fsync fails, no write fits any more, or every fsync takes long. The first
@@ -33,8 +30,6 @@ export class DiskRefused extends Error {
 const sectorBits = 512 * 8;
 
 export class SimulatedDisk {
-  readonly #durable: (write: number) => void;
-  readonly #failed: (error: Error) => void;
   #underWay: Write | null = null;
   /** An fsync that a slow disk holds back. */
   #held: (() => void) | null = null;
@@ -58,11 +53,9 @@ export class SimulatedDisk {
     private readonly queue: EventQueue,
     private readonly random: Random,
     private readonly settings: WorldSettings,
-    durable: (write: number) => void,
-    failed: (error: Error) => void,
+    private readonly durable: (write: number) => void,
+    private readonly failed: (error: Error) => void,
   ) {
-    this.#durable = durable;
-    this.#failed = failed;
     this.image = system.emptyDisk();
   }
 
@@ -123,7 +116,7 @@ export class SimulatedDisk {
   }
 
   /** Fsyncs that waited for a slow disk return in their usual time from now. */
-  mend(): void {
+  heal(): void {
     this.#trouble = null;
     const held = this.#held;
     this.#held = null;
@@ -147,10 +140,10 @@ export class SimulatedDisk {
         return;
       }
       // The batch stays under way: the end of the process decides what of it is on the disk, as at any crash.
-      if (this.#trouble === "fail-fsync") return this.#failed(new DiskFailed("fdatasync: input/output error"));
+      if (this.#trouble === "fail-fsync") return this.failed(new DiskFailed("fdatasync: input/output error"));
       this.#underWay = null;
-      if (this.#apply(() => this.system.applyBatch(this.image, write.batch))) this.#durable(write.number);
-      else this.#failed(this.unreadable ?? new Error("its log cannot be read"));
+      if (this.#apply(() => this.system.applyBatch(this.image, write.batch))) this.durable(write.number);
+      else this.failed(this.unreadable ?? new Error("its log cannot be read"));
     };
     this.queue.after(this.#fsyncNs(), synced);
   }

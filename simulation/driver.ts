@@ -1,13 +1,11 @@
 // What the run loop needs of a world: its time, and clients that act in it. The shape is that of `campaign/run/driver.ts`.
-import type { ClientRequest, NodeName, RequestRepeat } from "../cluster/index.js";
+import type { ClientInvocation, NodeName } from "../cluster/index.js";
 import type { InvocationHooks, SimulatedClient } from "./clients.js";
 import type { World } from "./world.js";
 
-export interface SimulatedInvocation extends ClientRequest {
+export interface SimulatedInvocation extends ClientInvocation {
   readonly thread: number;
   readonly node: NodeName;
-  readonly timeoutMs: number;
-  readonly repeat?: RequestRepeat | null;
 }
 
 export interface SimulatedDriver {

@@ -37,9 +37,9 @@ interface NodeRecord {
   decided: number;
   ballot: readonly number[];
   /** The greatest ballot of a promise that has left. */
-  told: readonly number[];
+  sentPromise: readonly number[];
   /** What that promise told of the log: under which ballot it was accepted, and its length. */
-  toldLog: { readonly accepted: readonly number[]; readonly length: number } | null;
+  sentLog: { readonly accepted: readonly number[]; readonly length: number } | null;
   /** Under which it was seen to lead last, since its start. */
   led: readonly number[] | null;
   /** Its disk was emptied: it knows nothing of what it promised and accepted before. */
@@ -70,13 +70,11 @@ export function compareNumbers(left: readonly number[], right: readonly number[]
  * An acceptance may leave after a promise of a greater ballot if that promise told of it: whoever got the promise knows as much as if the
  * two had come the other way round. So it is with all that a node takes in one turn and tells when it is durable.
  */
-function covers(told: NodeRecord["toldLog"], { ballot, length }: MessageClaim): boolean {
-  return told !== null && compareNumbers(told.accepted, ballot) === 0 && told.length >= length;
+function covers(sent: NodeRecord["sentLog"], { ballot, length }: MessageClaim): boolean {
+  return sent !== null && compareNumbers(sent.accepted, ballot) === 0 && sent.length >= length;
 }
 
 export class Invariants {
-  readonly #nowNs: () => number;
-  readonly #onViolation: (violation: InvariantViolation) => void;
   readonly #nodes: NodeRecord[];
   readonly #groups = new Map<number, GroupRecord>();
   readonly #leaders = new Map<string, string>();
@@ -87,17 +85,15 @@ export class Invariants {
   constructor(
     count: number,
     private readonly system: DeterministicSystem,
-    nowNs: () => number,
-    onViolation: (violation: InvariantViolation) => void = () => undefined,
+    private readonly nowNs: () => number,
+    private readonly onViolation: (violation: InvariantViolation) => void = () => undefined,
   ) {
-    this.#nowNs = nowNs;
-    this.#onViolation = onViolation;
     this.#nodes = Array.from({ length: count }, () => ({
       incarnation: 0,
       decided: 0,
       ballot: none,
-      told: none,
-      toldLog: null,
+      sentPromise: none,
+      sentLog: null,
       led: null,
       wiped: false,
     }));
@@ -117,8 +113,8 @@ export class Invariants {
       this.#hold(
         node,
         "promises are kept",
-        compareNumbers(disk.promised, record.told) >= 0,
-        () => `${node.name} forgot in a crash that it had promised ${record.told.join(".")}`,
+        compareNumbers(disk.promised, record.sentPromise) >= 0,
+        () => `${node.name} forgot in a crash that it had promised ${record.sentPromise.join(".")}`,
       );
     record.incarnation = node.incarnation;
     record.decided = 0;
@@ -186,17 +182,18 @@ export class Invariants {
           compareNumbers(disk.promised, claim.ballot) >= 0,
           () => `${node.name} told of its promise of ${claim.ballot.join(".")} before it was durable`,
         );
-        if (compareNumbers(claim.ballot, record.told) > 0) {
-          record.told = claim.ballot;
-          record.toldLog = claim.log ?? null;
+        if (compareNumbers(claim.ballot, record.sentPromise) > 0) {
+          record.sentPromise = claim.ballot;
+          record.sentLog = claim.log ?? null;
         }
         continue;
       }
       this.#hold(
         node,
         "promises are kept",
-        compareNumbers(claim.ballot, record.told) >= 0 || covers(record.toldLog, claim),
-        () => `${node.name} accepted under ${claim.ballot.join(".")} after it had promised ${record.told.join(".")}`,
+        compareNumbers(claim.ballot, record.sentPromise) >= 0 || covers(record.sentLog, claim),
+        () =>
+          `${node.name} accepted under ${claim.ballot.join(".")} after it had promised ${record.sentPromise.join(".")}`,
       );
       const order = compareNumbers(disk.accepted, claim.ballot);
       this.#hold(
@@ -270,9 +267,9 @@ export class Invariants {
   #hold(node: WatchedNode, invariant: InvariantName, holds: boolean, sentence: () => string): void {
     this.checks[invariant] += 1;
     if (holds || this.violations.length >= violationsMax) return;
-    const violation = { invariant, sentence: sentence(), timeNs: this.#nowNs(), node: node.name };
+    const violation = { invariant, sentence: sentence(), timeNs: this.nowNs(), node: node.name };
     this.violations.push(violation);
-    this.#onViolation(violation);
+    this.onViolation(violation);
   }
 
   #record(node: WatchedNode): NodeRecord {

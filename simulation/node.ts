@@ -8,7 +8,7 @@ import type { WorldSettings } from "./settings.js";
 
 export interface NodeHooks {
   send(from: number, to: number, messages: readonly unknown[]): void;
-  answer(node: number, connection: number, response: unknown): void;
+  answer(connection: number, response: unknown): void;
   /** After each turn, before anything of it leaves. */
   turned(node: SimulatedNode, output: NodeOutput): void;
   /** An fsync returned. */
@@ -185,19 +185,14 @@ export class SimulatedNode {
       this.hooks.turned(this, output);
       for (const { to, messages } of output.sends) this.hooks.send(this.at, to - 1, messages);
       if (output.write !== null) this.disk.write(output.write);
-      for (const { connection, response } of output.answers) this.hooks.answer(this.at, connection, response);
+      for (const { connection, response } of output.answers) this.hooks.answer(connection, response);
     } catch (error) {
       this.#die(error);
     }
   }
 
   #die(error: unknown): void {
-    this.node = null;
-    this.state = "exited";
-    this.exit = { code: 1, signal: null };
-    this.#inbox = [];
-    this.#waiting = [];
-    this.disk.crash();
+    this.crash({ code: 1, signal: null });
     this.hooks.died(this, error instanceof Error ? error : new Error(String(error)));
   }
 

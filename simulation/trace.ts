@@ -9,6 +9,7 @@ import type {
   TraceEvent,
   TraceHeader,
 } from "../cluster/index.js";
+import type { CrashOutcome } from "./disk.js";
 import type { SimulatedNode } from "./node.js";
 
 const eventsMax = 100_000;
@@ -59,7 +60,7 @@ export class Trace {
 
   sent(timeNs: number, node: string, to: string, messages: readonly unknown[], link: SendingLink): void {
     const fate = fateOf(link);
-    const sent = messages.map((message): Sent => ({ id: (this.#ids += 1), message: this.#tell(message) }));
+    const sent = messages.map((message): Sent => ({ id: (this.#ids += 1), message: this.#describe(message) }));
     const receivers = this.#underWay.get(messages) ?? new Map<string, readonly Sent[]>();
     this.#underWay.set(messages, receivers.set(to, sent));
     for (const { id, message } of sent) this.#add({ time_ns: timeNs, node, what: "send", id, to, fate, message });
@@ -82,7 +83,9 @@ export class Trace {
     }
     if (write === null) return;
     this.#writing.set(name, write.number);
-    const changes = this.system.tell?.changes(write.batch) ?? [{ type: "other" as const, text: told(write.batch) }];
+    const changes = this.system.describe?.changes(write.batch) ?? [
+      { type: "other" as const, text: asJson(write.batch) },
+    ];
     this.#add({ time_ns: timeNs, node: name, what: "write", write: write.number, changes });
   }
 
@@ -100,10 +103,11 @@ export class Trace {
     content: unknown,
   ): void {
     const at = { node: name, incarnation, connection };
-    const { tell } = this.system;
-    const plain: TracedCommand = { id: null, request: null, key: null, text: told(content) };
+    const { describe } = this.system;
+    const plain: TracedCommand = { id: null, request: null, key: null, text: asJson(content) };
     const asking = what === "ask" || what === "asked";
-    const command = tell === undefined ? plain : asking ? tell.request(content, at) : tell.answer(content, at);
+    const command =
+      describe === undefined ? plain : asking ? describe.request(content, at) : describe.answer(content, at);
     if (command !== null) this.#add({ time_ns: timeNs, node: name, what, thread, command });
   }
 
@@ -114,7 +118,7 @@ export class Trace {
   }
 
   /** `outcome`: what became of the write under way. */
-  crashed(timeNs: number, node: string, text: string, outcome: "nothing under way" | "kept" | "torn" | "lost"): void {
+  crashed(timeNs: number, node: string, text: string, outcome: CrashOutcome): void {
     const write = this.#writing.get(node);
     this.#writing.delete(node);
     const batch = write === undefined || outcome === "nothing under way" ? {} : { write, batch: outcome };
@@ -135,8 +139,8 @@ export class Trace {
     this.#add({ time_ns: timeNs, node, what: "violation", invariant, text });
   }
 
-  #tell(message: unknown): TracedMessage {
-    return this.system.tell?.message(message) ?? { kind: "message", topic: "messages", text: told(message) };
+  #describe(message: unknown): TracedMessage {
+    return this.system.describe?.message(message) ?? { kind: "message", topic: "messages", text: asJson(message) };
   }
 
   #add(event: TraceEvent): void {
@@ -153,6 +157,6 @@ function fateOf({ connection, cut }: SendingLink): SendFate {
   return cut === null ? "sent" : "discarded by a cut";
 }
 
-const toldMax = 400;
+const jsonMax = 400;
 
-const told = (value: unknown): string => (JSON.stringify(value) ?? "nothing").slice(0, toldMax);
+const asJson = (value: unknown): string => (JSON.stringify(value) ?? "nothing").slice(0, jsonMax);

@@ -194,7 +194,7 @@ describe("disks", () => {
       expect(events).toMatchObject([{ type: "exited", node: "n2", expected: true, code: 1 }]);
       expect(diskOf(world).length - before.length).toBeLessThan(3);
       expect(diskOf(world).slice(0, before.length)).toEqual(before);
-      world.mendDisk(n2);
+      world.healDisk(n2);
       world.start(n2);
       world.runUntil(2 * second);
       expect(world.observeProcess(n2).state).toBe("running");
@@ -210,7 +210,7 @@ describe("disks", () => {
     world.runUntil(2 * second);
     expect(diskOf(world).length).toBe(held);
     expect(world.observeProcess(n2).state).toBe("running");
-    world.mendDisk(n2);
+    world.healDisk(n2);
     world.runUntil(2.1 * second);
     expect(diskOf(world).length).toBeGreaterThan(held + 50);
   });

@@ -86,7 +86,7 @@ export class World {
         this.#watcher?.("sent", node, this.node(to), messages);
         this.network.send(from, to, messages);
       },
-      answer: (_node: number, connection: number, response: unknown) => this.#connections.answer(connection, response),
+      answer: (connection: number, response: unknown) => this.#connections.answer(connection, response),
       turned: (node: SimulatedNode, output: NodeOutput) => {
         this.#trace?.turned(this.queue.nowNs, node, output);
         if (output.write !== null) this.invariants?.wrote(node);
@@ -115,7 +115,7 @@ export class World {
         this.node(to).post({ type: "messages", from: from + 1, messages });
       },
     });
-    this.#connections = new ClientConnections(this.nodes, this.queue, stream("clients"), this.settings, this.#trace);
+    this.#connections = new ClientConnections(this.queue, stream("clients"), this.settings, this.#trace);
     const now = (): number => this.queue.nowNs;
     this.invariants =
       options.invariants === false ? null : new Invariants(count, system, now, (seen) => this.#violated(seen));
@@ -169,7 +169,7 @@ export class World {
     if (!node.alive) return;
     this.invariants?.started(node);
     this.network.started(node.at);
-    this.#tell({ type: "started", node: name, pid: pidOf(node), incarnation: String(node.incarnation) });
+    this.#emit({ type: "started", node: name, pid: pidOf(node), incarnation: String(node.incarnation) });
   }
 
   stop(name: NodeName, signal: "SIGKILL" | "SIGTERM"): void {
@@ -179,7 +179,7 @@ export class World {
     this.#note(node, `${signal}; its batch under way: ${outcome}`);
     this.#trace?.crashed(this.queue.nowNs, name, signal, outcome);
     const exit = node.exit ?? { code: null, signal };
-    this.#tell({ type: "exited", node: name, ...exit, expected: true, logTail: this.#tail(node) });
+    this.#emit({ type: "exited", node: name, ...exit, expected: true, logTail: this.#tail(node) });
   }
 
   pause(name: NodeName): void {
@@ -195,8 +195,7 @@ export class World {
   }
 
   troubleDisk(name: NodeName, how: DiskTrouble): void {
-    this.#note(this.nodeNamed(name), `disk: ${how}`);
-    this.#trace?.fault(this.queue.nowNs, "disk", name, how);
+    this.#noteDisk(this.nodeNamed(name), how);
     this.nodeNamed(name).disk.trouble(how);
   }
 
@@ -204,7 +203,7 @@ export class World {
   flipBits(name: NodeName, bits: number, random: Random = this.#flips): DiskDamage | null {
     const node = this.nodeNamed(name);
     const damage = node.disk.flipBits(random, bits);
-    if (damage !== null) this.#damaged(node, `${damage.bits} bits of batch ${damage.batch} turned over`);
+    if (damage !== null) this.#noteDisk(node, `${damage.bits} bits of batch ${damage.batch} turned over`);
     return damage;
   }
 
@@ -212,7 +211,7 @@ export class World {
   breakSector(name: NodeName): void {
     const node = this.nodeNamed(name);
     node.disk.breakSector();
-    this.#damaged(node, "a sector cannot be read any more");
+    this.#noteDisk(node, "a sector cannot be read any more");
   }
 
   /** Of a node that does not run. */
@@ -221,19 +220,19 @@ export class World {
     if (node.alive) throw new Error(`${name} runs on its disk`);
     node.disk.wipe();
     this.invariants?.wiped(node);
-    this.#damaged(node, "wiped");
+    this.#noteDisk(node, "wiped");
   }
 
-  #damaged(node: SimulatedNode, what: string): void {
+  #noteDisk(node: SimulatedNode, what: string): void {
     this.#note(node, `disk: ${what}`);
     this.#trace?.fault(this.queue.nowNs, "disk", node.name, what);
   }
 
-  mendDisk(name: NodeName): void {
+  healDisk(name: NodeName): void {
     const { disk } = this.nodeNamed(name);
     if (disk.troubled === null) return;
     this.#trace?.fault(this.queue.nowNs, "disk", name, "healthy again");
-    disk.mend();
+    disk.heal();
   }
 
   cut({ from, to }: DirectedLink, mode: CutMode): void {
@@ -319,9 +318,7 @@ export class World {
     promise.then(settle, settle);
     for (;;) {
       // A turn of the event loop runs every promise that is due.
-      await new Promise((resolve) => {
-        setImmediate(resolve);
-      });
+      await new Promise((resolve) => setImmediate(resolve));
       if (settled) return promise;
       this.#pauseAsked = false;
       for (let count = 0; count < sliceLength && !this.#pauseAsked; count += 1)
@@ -337,9 +334,9 @@ export class World {
     this.#gone(node);
     // To stop when the disk fails is what a node has to do, and not to start on one that cannot be trusted.
     const expected = error instanceof DiskFailed || error instanceof DiskRefused;
-    if (!expected) this.#tell({ type: "panic", node: node.name, line });
+    if (!expected) this.#emit({ type: "panic", node: node.name, line });
     const exit = node.exit ?? { code: 1, signal: null };
-    this.#tell({ type: "exited", node: node.name, ...exit, expected, logTail: this.#tail(node) });
+    this.#emit({ type: "exited", node: node.name, ...exit, expected, logTail: this.#tail(node) });
   }
 
   #gone(node: SimulatedNode): void {
@@ -362,7 +359,7 @@ export class World {
     return (this.#logs[node.at] ?? []).slice(-logTailLength);
   }
 
-  #tell(event: ClusterEvent): void {
+  #emit(event: ClusterEvent): void {
     for (const listener of this.#listeners) listener(event);
   }
 }

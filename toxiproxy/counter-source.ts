@@ -9,7 +9,6 @@ export interface MeshView<Node extends string = string> {
 }
 
 export interface CounterSource {
-  readonly kind: "builtin" | "kernel";
   /** How often `sample` wants to be called between observations; null: never. */
   readonly sampleEveryMs: number | null;
   /** All n(n-1) links. Rejects when the counters cannot be read. Never called twice at a time. */

@@ -9,7 +9,6 @@ const readTimeoutMs = 3000;
 export function builtinCounters(api: string): CounterSource {
   const url = `${api.replace(/\/+$/, "")}/minos/counters`;
   return {
-    kind: "builtin",
     sampleEveryMs: null,
     async sample<Node extends string>(view: MeshView<Node>): Promise<readonly LinkCounters<Node>[]> {
       const response = await fetch(url, { signal: AbortSignal.timeout(readTimeoutMs) });

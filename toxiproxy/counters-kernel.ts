@@ -20,8 +20,6 @@ export interface KernelCountersOptions {
    * container's namespace.
    */
   readonly runSs: () => Promise<SsReading>;
-  /** Only sockets of this process count; needs `-p` in the output. Not needed where nodes talk through the mesh only. */
-  readonly pid?: number;
   /** Pairing needs samples while connections live. Default 200. */
   readonly sampleEveryMs?: number;
 }
@@ -33,13 +31,10 @@ export interface KernelCountersOptions {
 export function kernelCounters(options: KernelCountersOptions): CounterSource {
   const ledger = new Ledger();
   return {
-    kind: "kernel",
     sampleEveryMs: options.sampleEveryMs ?? 200,
     async sample<Node extends string>(view: MeshView<Node>): Promise<readonly LinkCounters<Node>[]> {
       const { output, read } = await options.runSs();
-      const all = parseSs(output);
-      const own = options.pid === undefined ? all : all.filter(({ pid }) => pid === options.pid);
-      ledger.enter(view, sortSides(view, own));
+      ledger.enter(view, sortSides(view, parseSs(output)));
       return ledger.counters(view).map((counters) => ({ ...counters, read }));
     },
   };

@@ -3,7 +3,7 @@
 // turn "cut n1>n2" into toxics, driven only through toxiproxy-node-client, so that either server will do. Byte counts per
 // directed link come from a counter source: the built-in server's own endpoint, or the kernel's socket counters of a real
 // Toxiproxy. The room imports only types.
-export { buildProxyServer } from "./build.js";
+export { buildProxyServer, bundleProxyServer } from "./build.js";
 export type { CounterSource, MeshView } from "./counter-source.js";
 export { builtinCounters } from "./counters-builtin.js";
 export { kernelCounters, runSsLocally, type SsReading } from "./counters-kernel.js";

@@ -175,7 +175,7 @@ export class LinkMesh<Node extends string = string> {
   private async refresh(members: readonly Member<Node>[]): Promise<ReadonlyMap<string, string>> {
     const lost = new Map<string, string>();
     const seen = await this.server.list().catch((error: unknown) => {
-      if (isTimeout(error)) return null;
+      if (error instanceof ProxyServerError && error.timedOut) return null;
       throw error;
     });
     for (const { remote } of members) {
@@ -277,11 +277,7 @@ export class LinkMesh<Node extends string = string> {
   }
 }
 
-interface PlannedProxy<Node extends string> {
-  readonly name: string;
-  readonly role: ProxyRole<Node>;
-  readonly upstream: Address;
-}
+type PlannedProxy<Node extends string> = Omit<MeshProxy<Node>, "listen">;
 
 /** `link-<from>-<to>` for each ordered pair, `client-<node>` and, where wanted, `admin-<node>`. */
 function planProxies<Node extends string>(nodes: readonly MeshNode<Node>[]): readonly PlannedProxy<Node>[] {
@@ -323,10 +319,6 @@ async function createProxy(
       if (tries >= portTries || !(error instanceof ProxyServerError && error.status === 500)) throw error;
     }
   }
-}
-
-function isTimeout(error: unknown): boolean {
-  return error instanceof Error && "timedOut" in error && error.timedOut === true;
 }
 
 /** Runs over all with a bound on how many run at once; rejects with the first failure after all have ended. */

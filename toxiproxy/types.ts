@@ -20,21 +20,16 @@ export interface Link<Node extends string = string> {
 export type Certainty = "exact" | "conservation-bound";
 
 /** Bytes of one directed link since the mesh was made, over all connections whoever dialled; none of the sums ever falls. */
-export interface LinkCounters<Node extends string = string> extends Omit<LinkObservation, "link" | "read"> {
+export interface LinkCounters<Node extends string = string> extends Omit<LinkObservation, "link"> {
   readonly link: Link<Node>;
   readonly heldConnections: number;
   /** Always null: a disabled proxy does not listen, so nobody counts what the kernel refuses. Use `attempt`. */
   readonly refusedConnections: null;
   readonly certainty: Certainty;
-  /** Kernel counters: between when they were read, by the clock of whoever read them. */
-  readonly read?: ReadTime;
 }
 
 /** Milliseconds of one steady clock, which need not be anybody else's: good for differences between readings only. */
-export interface ReadTime {
-  readonly startedMs: number;
-  readonly endedMs: number;
-}
+export type ReadTime = NonNullable<LinkObservation["read"]>;
 
 /** Where the proxy reaches one node. */
 export interface MeshNode<Node extends string = string> {

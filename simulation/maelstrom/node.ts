@@ -76,7 +76,7 @@ export class MaelstromNode {
     for (const caller of this.#callers.values())
       if (caller.wakeAtMs <= nowMs) {
         caller.wakeAtMs = Number.POSITIVE_INFINITY;
-        this.#tell(caller, { type: "timer" });
+        this.#feed(caller, { type: "timer" });
       }
     this.#inputs.push({ type: "tick" });
     return this.#turn();
@@ -134,7 +134,7 @@ export class MaelstromNode {
   #invoke(asked: MaelstromMessage, invocation: ClientRequest): void {
     const caller = this.#idle.pop() ?? this.#newCaller();
     caller.asked = asked;
-    this.#tell(caller, { type: "invoke", invocation, timeoutMs: this.options.operationTimeoutMs ?? 10_000 });
+    this.#feed(caller, { type: "invoke", invocation, timeoutMs: this.options.operationTimeoutMs ?? 10_000 });
   }
 
   #newCaller(): Caller {
@@ -150,12 +150,12 @@ export class MaelstromNode {
     return caller;
   }
 
-  #tell(caller: Caller, event: DeterministicClientEvent): void {
+  #feed(caller: Caller, event: DeterministicClientEvent): void {
     for (const effect of caller.client.handle(event, this.#nowMs)) {
       switch (effect.type) {
         case "connect":
           // The node is in this process: there is nothing to wait for.
-          this.#tell(caller, { type: "connected" });
+          this.#feed(caller, { type: "connected" });
           break;
         case "send":
           this.#inputs.push({ type: "request", connection: caller.connection, request: effect.request });
@@ -224,7 +224,7 @@ export class MaelstromNode {
       if (write !== null) this.#inputs.push({ type: "persisted", write: write.number });
       for (const { connection, response } of answers) {
         const caller = this.#callers.get(connection);
-        if (caller !== undefined) this.#tell(caller, { type: "response", response });
+        if (caller !== undefined) this.#feed(caller, { type: "response", response });
       }
     }
     const out = this.#out;

@@ -107,26 +107,19 @@ function groupOfKey(client: ClientModule, key: JsonValue, groups: readonly Group
 
 /** Reads a JSON document from a node's admin port; rejects when it does not answer, or not with one. */
 async function getJson(admin: Address, path: string, signal: AbortSignal): Promise<unknown> {
-  const body = await new Promise<string>((resolve, reject) => {
-    const request = http.get({ host: admin.host, port: admin.port, path, signal, agent: false }, (response) => {
-      const chunks: Buffer[] = [];
-      let bytes = 0;
-      response.on("data", (chunk: Buffer) => {
-        bytes += chunk.length;
-        if (bytes > maximumAdminBytes)
-          request.destroy(new Error(`${path} answers with more than ${maximumAdminBytes} bytes`));
-        chunks.push(chunk);
-      });
-      response.once("error", reject);
-      response.once("end", () => {
-        const text = Buffer.concat(chunks).toString("utf8");
-        if (response.statusCode === 200) resolve(text);
-        else reject(new Error(`${path} answers ${response.statusCode}: ${text.slice(0, 200)}`));
-      });
-    });
-    request.once("error", reject);
+  const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
+    http.get({ host: admin.host, port: admin.port, path, signal, agent: false }, resolve).on("error", reject);
   });
-  return JSON.parse(body) as unknown;
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    bytes += chunk.length;
+    if (bytes > maximumAdminBytes) throw new Error(`${path} answers with more than ${maximumAdminBytes} bytes`);
+    chunks.push(chunk);
+  }
+  const text = Buffer.concat(chunks).toString("utf8");
+  if (response.statusCode !== 200) throw new Error(`${path} answers ${response.statusCode}: ${text.slice(0, 200)}`);
+  return JSON.parse(text) as unknown;
 }
 
 /** One operation for `minos kv`. */

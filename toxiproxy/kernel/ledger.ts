@@ -96,7 +96,7 @@ export class Ledger {
     enter(this.connections, sides.accepted, (side) => this.newConnection(side, proxies));
     enter(this.dialled, sides.dialled, (now) => ({ now, before: nothing, present: true, isNew: true }));
     this.ruleOut();
-    this.partStrangers(view);
+    this.unpairMismatches(view);
     for (const target of this.targets(view)) {
       this.pairByBirth(target, balancedBefore.get(target) === true);
       this.pairByEquality(view, target);
@@ -166,7 +166,7 @@ export class Ledger {
   }
 
   /** Parts mates whose bytes have long not agreed although nothing should keep them from it. */
-  private partStrangers(view: MeshView): void {
+  private unpairMismatches(view: MeshView): void {
     for (const connection of this.connections.values()) {
       const { mate, proxy, now, before } = connection;
       const [up, down] = [view.passes(proxy.name, "upstream"), view.passes(proxy.name, "downstream")];
@@ -203,12 +203,13 @@ export class Ledger {
     const waiting = this.unpaired(target);
     const loose = this.loose(target).filter(({ present }) => present);
     const fits = new Map(waiting.map((one) => [one, loose.filter((other) => couldBePair(view, one, other))]));
-    const wooers = (side: Seen<DialledSide>): number => waiting.filter((one) => fits.get(one)?.includes(side)).length;
+    const candidates = (side: Seen<DialledSide>): number =>
+      waiting.filter((one) => fits.get(one)?.includes(side)).length;
     for (const connection of waiting) {
       const { name } = connection.proxy;
       const [only, ...others] = fits.get(connection) ?? [];
       const passes = view.passes(name, "upstream") || view.passes(name, "downstream");
-      if (only === undefined || others.length > 0 || !passes || !connection.present || wooers(only) !== 1) {
+      if (only === undefined || others.length > 0 || !passes || !connection.present || candidates(only) !== 1) {
         connection.suspect = null;
         continue;
       }

@@ -5,7 +5,7 @@ import { parseSs } from "./ss.js";
 const established =
   'ESTAB 0      0      127.0.0.1:49756 127.0.0.1:32783 users:(("toxiproxy-serve",pid=22112,fd=9)) ino:85394 sk:1002 cgroup:/ <-> bbr wscale:10,10 rto:204 rtt:0.017/0.007 ato:40 mss:32768 cwnd:11 bytes_sent:5 bytes_acked:6 bytes_received:3 segs_out:4 segs_in:3 data_segs_out:1 send 169622588235bps lastsnd:32 delivered:2 app_limited minrtt:0.017 snd_wnd:65536';
 
-test("an established socket is read with its cookie, its process and its bytes", () => {
+test("an established socket is read with its cookie and its bytes", () => {
   expect(parseSs(`${established}\n`)).toEqual([
     {
       id: "sk:1002",
@@ -16,7 +16,6 @@ test("an established socket is read with its cookie, its process and its bytes",
       peerPort: 32783,
       receivedBytes: 3,
       sentBytes: 5,
-      pid: 22112,
     },
   ]);
 });
@@ -27,7 +26,6 @@ test("without -e the four-tuple is the identity, and words that are missing coun
     id: "10.77.1.2:7001-10.77.1.9:41000",
     receivedBytes: 0,
     sentBytes: 0,
-    pid: null,
   });
 });
 

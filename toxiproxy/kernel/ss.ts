@@ -15,7 +15,6 @@ export interface TcpSocket {
    * acknowledgement, 40 ms and more. (A kernel older than 4.19 tells only those; there a dialled socket's SYN counts as one.)
    */
   readonly sentBytes: number;
-  readonly pid: number | null;
 }
 
 /** States in which the peer's FIN has arrived; the kernel counts it as one received byte. */
@@ -46,7 +45,6 @@ function parseLine(line: string): TcpSocket | null {
   const cookie = word("sk");
   // Left out by ss when it is 0; then nothing but a SYN can have been acknowledged either.
   const sent = word("bytes_sent") ?? (count("bytes_acked") <= 1 ? "0" : null);
-  const pid = /pid=(\d+)/.exec(line)?.[1];
   return {
     id: cookie === null ? `${localText}-${peerText}` : `sk:${cookie}`,
     state,
@@ -56,7 +54,6 @@ function parseLine(line: string): TcpSocket | null {
     peerPort: peer.port,
     receivedBytes: Math.max(0, count("bytes_received") - (finReceived.has(state) ? 1 : 0)),
     sentBytes: sent === null ? count("bytes_acked") : Math.max(0, Number(sent) - count("bytes_retrans")),
-    pid: pid === undefined ? null : Number(pid),
   };
 }
 

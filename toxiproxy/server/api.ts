@@ -1,4 +1,5 @@
 // Toxiproxy's HTTP API over a collection of proxies. Status codes, bodies and content types are those of Toxiproxy 2.12.
+import { once } from "node:events";
 import { createServer } from "node:http";
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Address } from "../types.js";
@@ -23,8 +24,6 @@ export interface ProxyServerSettings {
   readonly port?: number;
   /** Adds `GET /minos/counters`. */
   readonly counters?: boolean;
-  /** What `/version` says. */
-  readonly version?: string;
   readonly limits?: Partial<ProxyServerLimits>;
 }
 
@@ -83,13 +82,8 @@ export class ProxyServer {
 
   /** Binds the API; rejects with the operating system's error. */
   async listen(): Promise<Address> {
-    await new Promise<void>((resolve, reject) => {
-      this.http.once("error", reject);
-      this.http.listen({ host: this.settings.host ?? "127.0.0.1", port: this.settings.port ?? 0 }, () => {
-        this.http.off("error", reject);
-        resolve();
-      });
-    });
+    const { host = "127.0.0.1", port = 0 } = this.settings;
+    await once(this.http.listen({ host, port }), "listening");
     const bound = this.http.address();
     if (bound === null || typeof bound === "string") throw new Error("an API without an address");
     return { host: bound.address, port: bound.port };
@@ -97,9 +91,7 @@ export class ProxyServer {
 
   /** Ends every connection and listener. */
   async close(): Promise<void> {
-    const closed = new Promise<void>((resolve) => {
-      this.http.close(() => resolve());
-    });
+    const closed = new Promise((resolve) => this.http.close(resolve));
     this.http.closeAllConnections();
     await this.collection.close();
     await closed;
@@ -142,7 +134,7 @@ export class ProxyServer {
     if (segments.includes("")) return null;
     switch (segments.map((segment, at) => (at % 2 === 0 ? segment : "*")).join("/")) {
       case "version": {
-        const body = `{"version": "${this.settings.version ?? "minos"}"}\n`;
+        const body = '{"version": "minos"}\n';
         return { GET: () => ({ status: 200, contentType: "application/json;charset=utf-8", body }) };
       }
       case "reset":

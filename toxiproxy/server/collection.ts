@@ -42,19 +42,19 @@ export class ProxyCollection {
     return this.counters.report();
   }
 
-  private make(input: ProxyInput): Proxy {
+  private async add(input: ProxyInput): Promise<Proxy> {
     if (this.proxies.size >= this.limits.proxies && !this.proxies.has(input.name))
       throw new ApiError(`more than ${this.limits.proxies} proxies`, 500);
-    return new Proxy(input.name, input.listen, input.upstream, this.counters.of(input.name), this.surroundings);
+    const proxy = new Proxy(input.name, input.listen, input.upstream, this.counters.of(input.name), this.surroundings);
+    if (input.enabled) await start(proxy);
+    this.proxies.set(proxy.name, proxy);
+    return proxy;
   }
 
   create(input: ProxyInput): Promise<Proxy> {
     return this.exclusively(async () => {
       if (this.proxies.has(input.name)) throw new ApiError("proxy already exists", 409);
-      const proxy = this.make(input);
-      if (input.enabled) await start(proxy);
-      this.proxies.set(proxy.name, proxy);
-      return proxy;
+      return this.add(input);
     });
   }
 
@@ -91,10 +91,7 @@ export class ProxyCollection {
           continue;
         }
         await existing?.stop();
-        const proxy = this.make(input);
-        if (input.enabled) await start(proxy);
-        this.proxies.set(proxy.name, proxy);
-        made.push(proxy);
+        made.push(await this.add(input));
       }
     });
   }

@@ -1,5 +1,6 @@
 // Request bodies, read the way Go's decoder reads them into Toxiproxy's structs: field names in any case, null leaves the default,
 // unknown fields are ignored, the first wrong type refuses the whole.
+import type { JsonValue } from "../../cluster/index.js";
 import { messageOf } from "../message-of.js";
 import type { Stream } from "../types.js";
 import { toxicTypes } from "./stages.js";
@@ -16,14 +17,12 @@ export class ApiError extends Error {
   }
 }
 
-type Json = null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json };
-
 const badBody = (detail: string): ApiError => new ApiError(`bad request body: ${detail}`, 400);
 
-export function parseBody(text: string): Json {
+export function parseBody(text: string): JsonValue {
   if (text.trim() === "") throw badBody("EOF");
   try {
-    return JSON.parse(text) as Json;
+    return JSON.parse(text) as JsonValue;
   } catch (error) {
     throw badBody(isCutShort(text) ? "unexpected EOF" : messageOf(error));
   }
@@ -45,7 +44,7 @@ function isCutShort(text: string): boolean {
   return inString || depth > 0;
 }
 
-function kindOf(value: Json): string {
+function kindOf(value: JsonValue): string {
   if (Array.isArray(value)) return "array";
   if (typeof value === "boolean") return "bool";
   return typeof value;
@@ -53,10 +52,10 @@ function kindOf(value: Json): string {
 
 /** One JSON object whose fields are asked for one by one. */
 class Fields {
-  private readonly byName = new Map<string, Json>();
+  private readonly byName = new Map<string, JsonValue>();
 
   constructor(
-    value: Json,
+    value: JsonValue,
     private readonly goName: string,
   ) {
     if (value === null) return;
@@ -67,12 +66,11 @@ class Fields {
     for (const [name, field] of Object.entries(value)) this.byName.set(name.toLowerCase(), field);
   }
 
-  raw(name: string): Json | undefined {
-    const value = this.byName.get(name.toLowerCase());
-    return value === null ? undefined : value;
+  raw(name: string): JsonValue {
+    return this.byName.get(name.toLowerCase()) ?? null;
   }
 
-  private wrong(name: string, value: Json, goType: string): ApiError {
+  private wrong(name: string, value: JsonValue, goType: string): ApiError {
     // Go names the number only when a number of another kind was wanted.
     const shown = typeof value === "number" && goType === "int64" ? `number ${value}` : kindOf(value);
     const field = `${this.goName.replace("toxics.", "")}.${name}`;
@@ -80,22 +78,19 @@ class Fields {
   }
 
   text(name: string, fallback: string): string {
-    const value = this.raw(name);
-    if (value === undefined) return fallback;
+    const value = this.raw(name) ?? fallback;
     if (typeof value !== "string") throw this.wrong(name, value, "string");
     return value;
   }
 
   flag(name: string, fallback: boolean): boolean {
-    const value = this.raw(name);
-    if (value === undefined) return fallback;
+    const value = this.raw(name) ?? fallback;
     if (typeof value !== "boolean") throw this.wrong(name, value, "bool");
     return value;
   }
 
   float(name: string, fallback: number): number {
-    const value = this.raw(name);
-    if (value === undefined) return fallback;
+    const value = this.raw(name) ?? fallback;
     if (typeof value !== "number") throw this.wrong(name, value, "float32");
     return value;
   }
@@ -103,7 +98,7 @@ class Fields {
   /** A 64-bit integer. Beyond 2^53 the low digits are lost; nothing that a toxic does could tell. */
   integer(name: string, fallback: number): number {
     const value = this.raw(name);
-    if (value === undefined) return fallback;
+    if (value === null) return fallback;
     if (typeof value !== "number" || !Number.isInteger(value) || Math.abs(value) >= 2 ** 63)
       throw this.wrong(name, value, "int64");
     return value;
@@ -117,7 +112,7 @@ export interface ProxyInput {
   readonly enabled: boolean;
 }
 
-export function decodeProxy(body: Json, defaults: ProxyInput): ProxyInput {
+export function decodeProxy(body: JsonValue, defaults: ProxyInput): ProxyInput {
   const fields = new Fields(body, "Proxy");
   return {
     name: fields.text("name", defaults.name),
@@ -145,7 +140,7 @@ export function decodePopulate(text: string): readonly ProxyInput[] {
   const body = parseBody(text);
   if (body === null) return [];
   if (!Array.isArray(body)) throw badBody(`json: cannot unmarshal ${kindOf(body)} into Go value of type []struct`);
-  const inputs = body.map((element: Json) => decodeProxy(element, noProxy));
+  const inputs = body.map((element: JsonValue) => decodeProxy(element, noProxy));
   for (const [index, input] of inputs.entries()) {
     if (input.name === "") throw missing(`name at proxy ${index + 1}`);
     if (input.upstream === "") throw missing(`upstream at proxy ${index + 1}`);
@@ -159,7 +154,11 @@ function parseStream(text: string): Stream {
   throw new ApiError("stream was invalid, can be either upstream or downstream", 400);
 }
 
-function decodeAttributes(type: string, body: Json, current: Readonly<Record<string, number>>): Record<string, number> {
+function decodeAttributes(
+  type: string,
+  body: JsonValue,
+  current: Readonly<Record<string, number>>,
+): Record<string, number> {
   const toxicType = toxicTypes.get(type);
   if (toxicType === undefined) throw new ApiError("invalid toxic type", 400);
   const fields = new Fields(body, `${toxicType.goName}.attributes`);
@@ -177,7 +176,7 @@ export function decodeNewToxic(text: string, isTaken: (name: string) => boolean)
   if (!toxicTypes.has(type)) throw new ApiError("invalid toxic type", 400);
   const fullName = name === "" ? `${type}_${streamText}` : name;
   if (isTaken(fullName)) throw new ApiError("toxic already exists", 409);
-  const attributes = decodeAttributes(type, fields.raw("attributes") ?? null, {});
+  const attributes = decodeAttributes(type, fields.raw("attributes"), {});
   return { name: fullName, type, streamText, stream, toxicity, attributes };
 }
 
@@ -185,7 +184,7 @@ export function decodeNewToxic(text: string, isTaken: (name: string) => boolean)
 export function decodeToxicUpdate(text: string, toxic: Toxic): Pick<Toxic, "attributes" | "toxicity"> {
   const fields = new Fields(parseBody(text), "toxics.ToxicWrapper");
   return {
-    attributes: decodeAttributes(toxic.type, fields.raw("attributes") ?? null, toxic.attributes),
+    attributes: decodeAttributes(toxic.type, fields.raw("attributes"), toxic.attributes),
     toxicity: fields.float("toxicity", toxic.toxicity),
   };
 }

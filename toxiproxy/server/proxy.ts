@@ -1,4 +1,5 @@
 // One proxy: a listener, its connections, its toxics.
+import { once } from "node:events";
 import { createServer, connect } from "node:net";
 import type { Server, Socket } from "node:net";
 import type { Stream } from "../types.js";
@@ -44,13 +45,7 @@ export class Proxy {
     const server = createServer({ allowHalfOpen: true, pauseOnConnect: true, noDelay: true }, (client) =>
       this.accept(client),
     );
-    await new Promise<void>((resolve, reject) => {
-      server.once("error", reject);
-      server.listen({ host: host === "" ? "127.0.0.1" : host, port }, () => {
-        server.off("error", reject);
-        resolve();
-      });
-    });
+    await once(server.listen({ host: host === "" ? "127.0.0.1" : host, port }), "listening");
     // A failed accept (too many open files) concerns one connection, not the proxy.
     server.on("error", () => undefined);
     const bound = server.address();
@@ -66,9 +61,7 @@ export class Proxy {
     if (server === null) return;
     this.server = null;
     this.enabled = false;
-    const closed = new Promise<void>((resolve) => {
-      server.close(() => resolve());
-    });
+    const closed = new Promise((resolve) => server.close(resolve));
     for (const { client, upstream } of this.connections) {
       client.destroy();
       upstream.destroy();

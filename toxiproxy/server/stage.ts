@@ -23,7 +23,8 @@ export interface StageHost {
 /** Swallows whatever comes; stands where a stage has not been linked yet. */
 const nowhere: Sink = { push: () => undefined, end: () => undefined };
 
-export abstract class Stage implements Sink {
+/** Passes everything on. Each toxic overrides what it changes. */
+export class Stage implements Sink {
   next: Sink = nowhere;
   /** The end was handed on, or the stage closed the stream itself. */
   protected finished = false;
@@ -50,8 +51,13 @@ export abstract class Stage implements Sink {
     this.takeEnd();
   }
 
-  protected abstract take(chunk: Chunk): void;
-  protected abstract takeEnd(): void;
+  protected take(chunk: Chunk): void {
+    this.next.push(chunk);
+  }
+
+  protected takeEnd(): void {
+    this.finish();
+  }
 
   update(attributes: Readonly<Record<string, number>>): void {
     this.attributes = attributes;
@@ -114,13 +120,13 @@ export abstract class DelayingStage extends Stage {
   /** Cuts up the chunk at the front. */
   protected abstract split(chunk: Chunk): readonly Chunk[];
 
-  protected take(chunk: Chunk): void {
+  protected override take(chunk: Chunk): void {
     this.queue.push(chunk);
     this.host.held(chunk.bytes.length);
     if (!this.timerIsSet) this.run();
   }
 
-  protected takeEnd(): void {
+  protected override takeEnd(): void {
     this.endHeld = true;
     if (this.queue.length === 0 && this.pieces.length === 0) this.finish();
   }

@@ -110,11 +110,7 @@ class SlicerStage extends DelayingStage {
 class SlowCloseStage extends Stage {
   private endHeldSinceMs: number | null = null;
 
-  protected take(chunk: Chunk): void {
-    this.next.push(chunk);
-  }
-
-  protected takeEnd(): void {
+  protected override takeEnd(): void {
     this.endHeldSinceMs ??= performance.now();
     const left = this.endHeldSinceMs + this.value("delay") - performance.now();
     if (left <= 0) this.finish();
@@ -142,12 +138,8 @@ class TimeoutStage extends Stage {
     if (this.value("timeout") > 0) this.setTimer(this.value("timeout"), () => this.finish());
   }
 
-  protected take(): void {
+  protected override take(): void {
     this.changed();
-  }
-
-  protected takeEnd(): void {
-    this.finish();
   }
 
   override release(): void {
@@ -159,11 +151,11 @@ class TimeoutStage extends Stage {
 class ResetPeerStage extends Stage {
   private triggered = false;
 
-  protected take(): void {
+  protected override take(): void {
     this.takeEnd();
   }
 
-  protected takeEnd(): void {
+  protected override takeEnd(): void {
     if (this.triggered) return;
     this.triggered = true;
     if (this.value("timeout") <= 0) this.finish();
@@ -180,27 +172,12 @@ class ResetPeerStage extends Stage {
 class LimitDataStage extends Stage {
   private passedBytes = 0;
 
-  protected take(chunk: Chunk): void {
+  protected override take(chunk: Chunk): void {
     const left = Math.max(0, this.value("bytes") - this.passedBytes);
     const bytes = left < chunk.bytes.length ? chunk.bytes.subarray(0, left) : chunk.bytes;
     this.passedBytes += bytes.length;
     if (bytes.length > 0) this.next.push({ bytes, at: chunk.at });
     if (this.passedBytes >= this.value("bytes")) this.finish();
-  }
-
-  protected takeEnd(): void {
-    this.finish();
-  }
-}
-
-/** Toxiproxy registers its own placeholder as a type, so a caller may ask for it. */
-class NoopStage extends Stage {
-  protected take(chunk: Chunk): void {
-    this.next.push(chunk);
-  }
-
-  protected takeEnd(): void {
-    this.finish();
   }
 }
 
@@ -221,5 +198,6 @@ export const toxicTypes: ReadonlyMap<string, ToxicType> = new Map<string, ToxicT
   ["reset_peer", { attributes: ["timeout"], goName: "ResetToxic", stage: ResetPeerStage }],
   ["slicer", { attributes: ["average_size", "size_variation", "delay"], goName: "SlicerToxic", stage: SlicerStage }],
   ["limit_data", { attributes: ["bytes"], goName: "LimitDataToxic", stage: LimitDataStage }],
-  ["noop", { attributes: [], goName: "NoopToxic", stage: NoopStage }],
+  // Toxiproxy registers its placeholder as a type, so a caller may ask for it.
+  ["noop", { attributes: [], goName: "NoopToxic", stage: Stage }],
 ]);

@@ -92,7 +92,7 @@ test("where a pause takes long all nodes are held still before any is paused, an
   const pauseMs = 60;
   const cluster: Cluster = {
     ...made.cluster,
-    async holdStill(node) {
+    async suspendNow(node) {
       made.calls.push(`hold ${node}`);
       return node !== n3;
     },
@@ -128,7 +128,7 @@ test(
   { timeout: 15_000 },
   async () => {
     const made = madeUp(running(), n2);
-    const cluster: Cluster = { ...made.cluster, holdStill: async () => true };
+    const cluster: Cluster = { ...made.cluster, suspendNow: async () => true };
     const { nodes, all_paused_after_ms: ms } = await freezeOf({ ...made, cluster }, 0).begin();
     expect(nodes.map(({ state, problem }) => [state, problem])).toEqual([
       ["paused", null],

@@ -59,7 +59,7 @@ const changing: ReadonlySet<string | symbol> = new Set<keyof Cluster>([
   "kill",
   "terminate",
   "pause",
-  "holdStill",
+  "suspendNow",
   "resume",
   "cut",
   "heal",
@@ -176,7 +176,7 @@ export class Freeze {
 
   /** When all processes of the node were seen stopped; null: its cluster pauses at once, or it could not be done. */
   async #holdStill(name: NodeName, detectedMs: number): Promise<number | null> {
-    const still = await this.options.cluster.holdStill?.(name).catch(() => false);
+    const still = await this.options.cluster.suspendNow?.(name).catch(() => false);
     return still === true ? sinceMs(detectedMs) : null;
   }
 

@@ -271,7 +271,7 @@ export class SwarmNemesis implements Nemesis {
     if ("links" in action) for (const link of action.links) world.heal(link);
     else
       for (const node of action.nodes) {
-        if (action.type === "disk") world.mendDisk(node);
+        if (action.type === "disk") world.healDisk(node);
         const { alive, state } = world.nodeNamed(node);
         if (state === "paused" && action.type === "pause") world.resume(node);
         // Whom the disk has ended is started again, on what the disk holds.
@@ -290,7 +290,7 @@ export class SwarmNemesis implements Nemesis {
     for (const { from, to } of world.network.links)
       world.heal({ from: world.node(from).name, to: world.node(to).name });
     for (const node of world.nodes) {
-      world.mendDisk(node.name);
+      world.healDisk(node.name);
       if (node.state === "paused") world.resume(node.name);
       else if (node.state === "exited" && node.lost === null) world.start(node.name);
     }

@@ -5,7 +5,7 @@
 // all its attempts carry, so that the store applies it once. An attempt is *open* until it is answered or its connection ends;
 // then it is *refused*, when the node that was asked says that it gave the request to nobody, or else *unknown*. The operation
 // failed only if every attempt was refused so, or none was made; with any other it is `info`.
-import type { ClientReply, ClientRequest as Invocation, JsonValue } from "../../../cluster/index.js";
+import type { ClientReply, ClientRequest as Invocation } from "../../../cluster/index.js";
 import type { ClientRequest, ClientResponse, GroupId, KvOperation, RefusalReason } from "../core/interface.js";
 import { groupOfKey } from "../core/partition-table.js";
 import { outputOf, toKvOperation } from "./operation-mapping.js";
@@ -344,6 +344,5 @@ export class ClientCore {
 }
 
 function failure(error: string, attempts: number): ClientReply {
-  const output: JsonValue = null;
-  return { outcome: "fail", output, error, attempts, systemIndex: null };
+  return { outcome: "fail", output: null, error, attempts, systemIndex: null };
 }

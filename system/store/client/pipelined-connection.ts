@@ -1,6 +1,7 @@
 // Many sequential sessions over one connection, their requests written together: what an application server with many users would
 // use, and what benchmarks load the store with. It neither retries nor times out: an answer comes, or the connection ends and
 // every open request is answered with an error.
+import { once } from "node:events";
 import * as net from "node:net";
 
 import type { Address } from "../../../cluster/index.js";
@@ -46,10 +47,7 @@ export class PipelinedConnection {
   /** Rejects when the node cannot be reached. */
   static async open(address: Address): Promise<PipelinedConnection> {
     const socket = net.connect({ host: address.host, port: address.port, noDelay: true });
-    await new Promise<void>((resolve, reject) => {
-      socket.once("connect", resolve);
-      socket.once("error", reject);
-    });
+    await once(socket, "connect");
     return new PipelinedConnection(socket);
   }
 

@@ -6,7 +6,7 @@ import type { ClientReply, RequestRepeat } from "../../../cluster/index.js";
 const mostRequests = 64;
 
 interface Copied {
-  readonly tell: (what: "sent" | "answered") => void;
+  readonly report: (what: "sent" | "answered") => void;
   /** The request itself and its copies. */
   sent: number;
   answers: number;
@@ -22,13 +22,18 @@ export class RequestRepeater {
   #own: Copied[] = [];
 
   /** The request `id` has just been written for the first time; `again` writes it once more. */
-  start(id: number, { copies, everyMs, untilAnswered }: RequestRepeat, again: () => void, tell: Copied["tell"]): void {
-    const request: Copied = { tell, sent: 1, answers: 0, timer: null, left: copies, untilAnswered };
+  start(
+    id: number,
+    { copies, everyMs, untilAnswered }: RequestRepeat,
+    again: () => void,
+    report: Copied["report"],
+  ): void {
+    const request: Copied = { report, sent: 1, answers: 0, timer: null, left: copies, untilAnswered };
     request.timer = setInterval(() => {
       if (request.left === 0) return this.#stop(request);
       request.left -= 1;
       request.sent += 1;
-      tell("sent");
+      report("sent");
       again();
     }, everyMs);
     this.#requests.set(id, request);
@@ -45,7 +50,7 @@ export class RequestRepeater {
     const request = this.#requests.get(id);
     if (request === undefined) return;
     request.answers += 1;
-    if (request.answers > 1) request.tell("answered");
+    if (request.answers > 1) request.report("answered");
     if (request.untilAnswered) this.#stop(request);
   }
 

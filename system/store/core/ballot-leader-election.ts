@@ -11,13 +11,7 @@ import type { HeartbeatReq, HeartbeatResp } from "./messages.js";
 import type { Outbox } from "./outbox.js";
 
 export class BallotLeaderElection {
-  readonly #self: NodeId;
   readonly #majority: number;
-  readonly #period: number;
-  readonly #outbox: Outbox;
-  readonly #broadcast: BestEffortBroadcast;
-  readonly #counters: Counters;
-  readonly #onLeader: (ballot: Ballot) => void;
   readonly #replies = new Map<NodeId, HeartbeatResp>();
   /** Number 0 until this incarnation takes over: a restarted node never resumes the leadership of its old ballot. */
   #ballot: Ballot;
@@ -32,21 +26,15 @@ export class BallotLeaderElection {
   #ballotWrite = 0;
 
   constructor(
-    self: NodeId,
+    private readonly self: NodeId,
     groupSize: number,
-    period: number,
-    outbox: Outbox,
-    broadcast: BestEffortBroadcast,
-    counters: Counters,
-    onLeader: (ballot: Ballot) => void,
+    private readonly period: number,
+    private readonly outbox: Outbox,
+    private readonly broadcast: BestEffortBroadcast,
+    private readonly counters: Counters,
+    private readonly onLeader: (ballot: Ballot) => void,
   ) {
-    this.#self = self;
     this.#majority = Math.floor(groupSize / 2) + 1;
-    this.#period = period;
-    this.#outbox = outbox;
-    this.#broadcast = broadcast;
-    this.#counters = counters;
-    this.#onLeader = onLeader;
     this.#ballot = { number: 0, priority: 0, node: self };
   }
 
@@ -85,8 +73,8 @@ export class BallotLeaderElection {
       happy: this.#happy,
     };
     // A ballot is told to nobody before it is durable as a promise: a node that crashed would otherwise take the same one again.
-    if (this.#outbox.persistedWrite >= this.#ballotWrite) this.#outbox.sendNow(from, reply);
-    else this.#outbox.sendAfterPersist(from, reply);
+    if (this.outbox.persistedWrite >= this.#ballotWrite) this.outbox.sendNow(from, reply);
+    else this.outbox.sendAfterPersist(from, reply);
   }
 
   onHeartbeatResp(from: NodeId, message: HeartbeatResp): void {
@@ -95,7 +83,7 @@ export class BallotLeaderElection {
 
   onTick(): void {
     this.#ticks += 1;
-    if (this.#ticks < this.#period) return;
+    if (this.#ticks < this.period) return;
     this.#updateLeader();
     this.#updateHappiness();
     this.#takeOverIfNeeded();
@@ -146,19 +134,19 @@ export class BallotLeaderElection {
     this.#ballot = {
       number: 1 + Math.max(this.#leader.number, this.#promise.number),
       priority: 0,
-      node: this.#self,
+      node: this.self,
     };
     this.#leader = this.#ballot;
     this.#happy = true;
-    this.#ballotWrite = this.#outbox.nextWrite;
-    this.#counters.count("takeovers");
-    this.#onLeader(this.#ballot);
+    this.#ballotWrite = this.outbox.nextWrite;
+    this.counters.count("takeovers");
+    this.onLeader(this.#ballot);
   }
 
   #newRound(): void {
     this.#ticks = 0;
     this.#round += 1;
     this.#replies.clear();
-    this.#broadcast.broadcast({ type: "HeartbeatReq", round: this.#round });
+    this.broadcast.broadcast({ type: "HeartbeatReq", round: this.#round });
   }
 }

@@ -10,10 +10,6 @@ import type { Outbox } from "./outbox.js";
 import { assignGroups, equalTables, refuseTable } from "./partition-table.js";
 
 export class Bootstrap {
-  readonly #configuration: CoreConfiguration;
-  readonly #outbox: Outbox;
-  readonly #counters: Counters;
-  readonly #onTable: (table: PartitionTable) => void;
   readonly #peers: readonly NodeId[];
   readonly #lowest: NodeId;
   #table: PartitionTable | null = null;
@@ -25,15 +21,11 @@ export class Bootstrap {
   #ticks = 0;
 
   constructor(
-    configuration: CoreConfiguration,
-    outbox: Outbox,
-    counters: Counters,
-    onTable: (table: PartitionTable) => void,
+    private readonly configuration: CoreConfiguration,
+    private readonly outbox: Outbox,
+    private readonly counters: Counters,
+    private readonly onTable: (table: PartitionTable) => void,
   ) {
-    this.#configuration = configuration;
-    this.#outbox = outbox;
-    this.#counters = counters;
-    this.#onTable = onTable;
     this.#peers = configuration.nodes.filter((node) => node !== configuration.node);
     this.#lowest = configuration.nodes.reduce((lowest, node) => (node < lowest ? node : lowest));
   }
@@ -45,19 +37,19 @@ export class Bootstrap {
   /** A table on disk is never assigned again. */
   restore(table: PartitionTable | null): void {
     if (table !== null) {
-      const refusal = refuseTable(table, this.#configuration);
+      const refusal = refuseTable(table, this.configuration);
       if (refusal !== null) throw new Error(`the partition table on this disk is refused: ${refusal}`);
       this.#take(table);
       return;
     }
-    this.#checkedIn.set(this.#configuration.node, this.#configuration.identity);
+    this.#checkedIn.set(this.configuration.node, this.configuration.identity);
     this.#checkIn(this.#peers);
     this.#assignWhenComplete();
   }
 
   onCheckIn(from: NodeId, message: CheckIn): void {
     if (!this.#sameConfiguration(message)) {
-      this.#counters.count("check_ins_refused");
+      this.counters.count("check_ins_refused");
       return;
     }
     if (this.#table === null) {
@@ -66,7 +58,7 @@ export class Bootstrap {
       return;
     }
     if (this.#table.identities.get(from) !== message.identity) {
-      this.#counters.count("check_ins_refused");
+      this.counters.count("check_ins_refused");
       return;
     }
     this.#boot(from, this.#table);
@@ -74,18 +66,18 @@ export class Bootstrap {
 
   onBoot(from: NodeId, table: PartitionTable): void {
     if (this.#table === null) {
-      if (refuseTable(table, this.#configuration) !== null) {
-        this.#counters.count("tables_refused");
+      if (refuseTable(table, this.configuration) !== null) {
+        this.counters.count("tables_refused");
         return;
       }
-      this.#outbox.store({ type: "table", table });
+      this.outbox.store({ type: "table", table });
       this.#take(table);
     } else if (!equalTables(this.#table, table)) {
-      this.#counters.count("tables_refused");
+      this.counters.count("tables_refused");
       return;
     }
     // Guarded: it says that the table is on this disk.
-    this.#outbox.sendAfterPersist(from, { type: "Ready" });
+    this.outbox.sendAfterPersist(from, { type: "Ready" });
   }
 
   onReady(from: NodeId): void {
@@ -98,14 +90,14 @@ export class Bootstrap {
 
   onTick(): void {
     this.#ticks += 1;
-    if (this.#ticks < this.#configuration.timing.resend) return;
+    if (this.#ticks < this.configuration.timing.resend) return;
     this.#ticks = 0;
     if (this.#table === null) this.#checkIn(this.#peers);
     else if (this.#assigned) for (const peer of this.#peers) if (!this.#ready.has(peer)) this.#boot(peer, this.#table);
   }
 
   #sameConfiguration(message: CheckIn): boolean {
-    const { clusterId, nodes, replication } = this.#configuration;
+    const { clusterId, nodes, replication } = this.configuration;
     return (
       message.clusterId === clusterId &&
       message.replication === replication &&
@@ -116,7 +108,7 @@ export class Bootstrap {
 
   /** The threshold is all configured nodes: a group must have exactly its members, and the table every node's identity. */
   #assignWhenComplete(): void {
-    const { node, nodes, replication, clusterId } = this.#configuration;
+    const { node, nodes, replication, clusterId } = this.configuration;
     if (node !== this.#lowest || this.#checkedIn.size < nodes.length) return;
     const table: PartitionTable = {
       clusterId,
@@ -124,7 +116,7 @@ export class Bootstrap {
       groups: assignGroups(nodes, replication),
       identities: new Map([...this.#checkedIn].sort(([left], [right]) => left - right)),
     };
-    this.#outbox.store({ type: "table", table });
+    this.outbox.store({ type: "table", table });
     this.#assigned = true;
     for (const peer of this.#peers) this.#boot(peer, table);
     this.#take(table);
@@ -132,17 +124,17 @@ export class Bootstrap {
 
   /** Guarded: the table is durable before the first Boot, or a restarted assigner could make another one. */
   #boot(to: NodeId, table: PartitionTable): void {
-    this.#outbox.sendAfterPersist(to, { type: "Boot", table });
+    this.outbox.sendAfterPersist(to, { type: "Boot", table });
   }
 
   #checkIn(to: readonly NodeId[]): void {
-    const { identity, clusterId, nodes, replication } = this.#configuration;
-    for (const peer of to) this.#outbox.sendNow(peer, { type: "CheckIn", identity, clusterId, nodes, replication });
+    const { identity, clusterId, nodes, replication } = this.configuration;
+    for (const peer of to) this.outbox.sendNow(peer, { type: "CheckIn", identity, clusterId, nodes, replication });
   }
 
   #take(table: PartitionTable): void {
     this.#table = table;
     this.#checkedIn.clear();
-    this.#onTable(table);
+    this.onTable(table);
   }
 }

@@ -5,15 +5,12 @@ import type { UnguardedMessage } from "./messages.js";
 import type { Outbox } from "./outbox.js";
 
 export class BestEffortBroadcast {
-  readonly #outbox: Outbox;
-  readonly #peers: readonly NodeId[];
-
-  constructor(outbox: Outbox, peers: readonly NodeId[]) {
-    this.#outbox = outbox;
-    this.#peers = peers;
-  }
+  constructor(
+    private readonly outbox: Outbox,
+    private readonly peers: readonly NodeId[],
+  ) {}
 
   broadcast(message: UnguardedMessage): void {
-    for (const peer of this.#peers) this.#outbox.sendNow(peer, message);
+    for (const peer of this.peers) this.outbox.sendNow(peer, message);
   }
 }

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { openSession, put } from "../testing/lone-core.js";
-import { CommandLog, nobody, splitIntoMessages } from "./command-log.js";
+import { CommandLog, noWaiter, splitIntoMessages } from "./command-log.js";
 import type { Command, KvOperation, Value } from "./interface.js";
 
 const value: fc.Arbitrary<Value> = fc.oneof(fc.constant(null), fc.boolean(), fc.double({ noNaN: true }), fc.string());
@@ -14,14 +14,14 @@ const operation: fc.Arbitrary<KvOperation> = fc.oneof(
 );
 const command: fc.Arbitrary<Command> = fc.oneof(
   fc.constant<Command>({ type: "noop" }),
-  fc.constant<Command>({ type: "open-session", waiter: nobody }),
+  fc.constant<Command>({ type: "open-session", waiter: noWaiter }),
   fc.record({
     type: fc.constant("operation" as const),
     session: fc.nat(),
     number: fc.nat(),
     acknowledgedBelow: fc.nat(),
     operation,
-    waiter: fc.constant(nobody),
+    waiter: fc.constant(noWaiter),
   }),
 );
 
@@ -53,7 +53,7 @@ test("a waiter is kept until its command is compacted, and nobody waits then", (
   log.append(put(7));
   expect(log.get(0)).toEqual(put(7));
   log.compact(1, (key) => key);
-  expect(log.get(0)).toEqual({ ...put(7), waiter: nobody });
+  expect(log.get(0)).toEqual({ ...put(7), waiter: noWaiter });
 });
 
 test("what is compacted is decided: it cannot be truncated", () => {

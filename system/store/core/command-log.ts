@@ -6,9 +6,9 @@ import { nodeId, type Command, type Value, type Waiter } from "./interface.js";
 const CHUNK_LENGTH = 1024;
 
 /** The waiter of a command from the columns: its leader applied it long ago and answered then. */
-export const nobody: Waiter = { origin: nodeId(0), incarnation: 0, connection: 0, id: 0 };
+export const noWaiter: Waiter = { origin: nodeId(0), incarnation: 0, connection: 0, id: 0 };
 const noop: Command = { type: "noop" };
-const openSession: Command = { type: "open-session", waiter: nobody };
+const openSession: Command = { type: "open-session", waiter: noWaiter };
 
 const kinds = { noop: 0, openSession: 1, get: 2, put: 3, cas: 4 } as const;
 
@@ -100,7 +100,7 @@ export class CommandLog {
       session: chunk.sessions[offset] ?? 0,
       number: chunk.numbers[offset] ?? 0,
       acknowledgedBelow: chunk.acknowledged[offset] ?? 0,
-      waiter: nobody,
+      waiter: noWaiter,
     } as const;
     if (typeof value === "object" && value !== null)
       return { ...common, operation: { function: "cas", key, expected: value[0], new: value[1] } };

@@ -10,9 +10,6 @@ import type { Outbox } from "./outbox.js";
 const PERIOD_GROWTH_MAX = 20;
 
 export class FailureDetector {
-  readonly #outbox: Outbox;
-  readonly #broadcast: BestEffortBroadcast;
-  readonly #counters: Counters;
   readonly #step: number;
   readonly #periodMax: number;
   /** Departure: only the own group is watched; the course watched everybody, n² messages for an output nobody read. */
@@ -26,13 +23,10 @@ export class FailureDetector {
   constructor(
     timing: CoreConfiguration["timing"],
     peers: readonly NodeId[],
-    outbox: Outbox,
-    broadcast: BestEffortBroadcast,
-    counters: Counters,
+    private readonly outbox: Outbox,
+    private readonly broadcast: BestEffortBroadcast,
+    private readonly counters: Counters,
   ) {
-    this.#outbox = outbox;
-    this.#broadcast = broadcast;
-    this.#counters = counters;
     this.#peers = peers;
     this.#period = timing.detector;
     this.#periodMax = timing.detector * PERIOD_GROWTH_MAX;
@@ -53,7 +47,7 @@ export class FailureDetector {
   }
 
   onHeartbeatRequest(from: NodeId, message: HeartbeatRequest): void {
-    this.#outbox.sendNow(from, { type: "HeartbeatReply", sequence: message.sequence });
+    this.outbox.sendNow(from, { type: "HeartbeatReply", sequence: message.sequence });
   }
 
   onHeartbeatReply(from: NodeId, message: HeartbeatReply): void {
@@ -73,16 +67,16 @@ export class FailureDetector {
     }
     this.#alive.clear();
     this.#sequence += 1;
-    this.#broadcast.broadcast({ type: "HeartbeatRequest", sequence: this.#sequence });
+    this.broadcast.broadcast({ type: "HeartbeatRequest", sequence: this.#sequence });
   }
 
   #suspect(peer: NodeId): void {
     if (this.#suspected.has(peer)) return;
     this.#suspected.add(peer);
-    this.#counters.count("suspicions");
+    this.counters.count("suspicions");
   }
 
   #restore(peer: NodeId): void {
-    if (this.#suspected.delete(peer)) this.#counters.count("restores");
+    if (this.#suspected.delete(peer)) this.counters.count("restores");
   }
 }

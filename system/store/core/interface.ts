@@ -60,17 +60,20 @@ export type ClientResponse =
   /** `definite`: this node has given the request to no log, buffer or other node. Everything else is `definite: false`. */
   | { readonly type: "refused"; readonly id: number; readonly definite: boolean; readonly reason: RefusalReason };
 
-export type RefusalReason =
-  | "not-ready"
-  | "no-leader"
-  | "overloaded"
-  | "wrong-group"
-  | "hop-limit"
-  | "lost-leadership"
-  | "unknown-session"
-  | "session-expired"
-  | "below-acknowledged"
-  | "malformed";
+/** The client protocol sends a reason as its index in this list. */
+export const refusalReasons = [
+  "not-ready",
+  "no-leader",
+  "overloaded",
+  "wrong-group",
+  "hop-limit",
+  "lost-leadership",
+  "unknown-session",
+  "session-expired",
+  "below-acknowledged",
+  "malformed",
+] as const;
+export type RefusalReason = (typeof refusalReasons)[number];
 
 /** A client's connection at the node that it talks to; given by the runtime, never reused within an incarnation. */
 export type ConnectionId = number;

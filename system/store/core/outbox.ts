@@ -3,8 +3,8 @@
 import type { ClientResponse, Command, ConnectionId, CoreEffects, NodeId, StorageOperation } from "./interface.js";
 import type { GuardedMessage, PeerMessage, RoutedAnswer, RoutedRequest, UnguardedMessage } from "./messages.js";
 
-type AfterPersist = { readonly after: number; readonly to: NodeId; readonly message: PeerMessage };
-type Reply = { readonly after: number; readonly connection: ConnectionId; readonly response: ClientResponse };
+type AfterPersist = CoreEffects["sendAfterPersist"][number];
+type Reply = CoreEffects["replies"][number];
 
 export class Outbox {
   #now: { to: NodeId; message: UnguardedMessage }[] = [];

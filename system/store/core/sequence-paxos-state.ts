@@ -19,12 +19,8 @@ export interface PaxosHooks {
 }
 
 export class PaxosState {
-  readonly self: NodeId;
   readonly peers: readonly NodeId[];
   readonly majority: number;
-  readonly outbox: Outbox;
-  readonly counters: Counters;
-  readonly hooks: PaxosHooks;
   readonly log = new CommandLog();
   role: Role = "follower";
   phase: Phase = "none";
@@ -34,13 +30,15 @@ export class PaxosState {
   /** The decided index of the last write. */
   #storedDecided = 0;
 
-  constructor(self: NodeId, members: readonly NodeId[], outbox: Outbox, counters: Counters, hooks: PaxosHooks) {
-    this.self = self;
+  constructor(
+    readonly self: NodeId,
+    members: readonly NodeId[],
+    readonly outbox: Outbox,
+    readonly counters: Counters,
+    readonly hooks: PaxosHooks,
+  ) {
     this.peers = members.filter((member) => member !== self);
     this.majority = Math.floor(members.length / 2) + 1;
-    this.outbox = outbox;
-    this.counters = counters;
-    this.hooks = hooks;
   }
 
   get promised(): Ballot {

@@ -16,13 +16,12 @@ export class SequencePaxos {
   readonly state: PaxosState;
   readonly #leader: LeaderRole;
   readonly #follower: FollowerRole;
-  readonly #resendPeriod: number;
   #ticks = 0;
 
   constructor(
     self: NodeId,
     members: readonly NodeId[],
-    resendPeriod: number,
+    private readonly resendPeriod: number,
     outbox: Outbox,
     counters: Counters,
     hooks: PaxosHooks,
@@ -30,7 +29,6 @@ export class SequencePaxos {
     this.state = new PaxosState(self, members, outbox, counters, hooks);
     this.#leader = new LeaderRole(this.state);
     this.#follower = new FollowerRole(this.state);
-    this.#resendPeriod = resendPeriod;
   }
 
   get isLeader(): boolean {
@@ -94,7 +92,7 @@ export class SequencePaxos {
 
   onTick(): void {
     this.#ticks += 1;
-    if (this.#ticks < this.#resendPeriod) return;
+    if (this.#ticks < this.resendPeriod) return;
     this.#ticks = 0;
     this.state.storeDecided();
     if (this.isLeader) this.#leader.onResendTimer();

@@ -2,10 +2,11 @@
 // stay cheap: every answer is bounded.
 import * as http from "node:http";
 
-import type { Command, Core } from "../core/interface.js";
-import type { DecidedCommand, NodeStatus } from "../../../cluster/index.js";
+import type { Core } from "../core/interface.js";
+import type { NodeStatus } from "../../../cluster/index.js";
 import { listening } from "./inbound-links.js";
 import type { SocketAddress } from "./options.js";
+import { decisionsOf } from "./status.js";
 
 const maximumConnections = 64;
 const requestTimeoutMs = 5_000;
@@ -72,25 +73,8 @@ function decisions(source: AdminSource, url: URL, response: http.ServerResponse)
   const { group } = source.core.status();
   const asked = url.searchParams.get("group");
   // A node knows the log of its own group only.
-  const list = group === null || (asked !== null && Number(asked) !== group) ? [] : source.core.decisions(from);
-  const body = list.map(({ index, hash, command }) => ({ group, index, hash, command: told(command) }));
+  const body = asked !== null && Number(asked) !== group ? [] : decisionsOf(source.core, from);
   reply(response, 200, "application/json", `${JSON.stringify(body)}\n`);
-}
-
-/** A client's operation as the suite reads it (`DecidedCommand`); null for what is none. */
-export function told(command: Command | null): DecidedCommand | null {
-  if (command?.type !== "operation") return null;
-  const { session, number, operation } = command;
-  const id = `${session}/${number}`;
-  const { function: name, key } = operation;
-  switch (operation.function) {
-    case "get":
-      return { id, function: name, key, input: null };
-    case "put":
-      return { id, function: name, key, input: operation.value };
-    case "cas":
-      return { id, function: name, key, input: { expected: operation.expected, new: operation.new } };
-  }
 }
 
 function prometheus(metrics: Readonly<Record<string, number>>): string {

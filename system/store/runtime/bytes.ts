@@ -106,7 +106,7 @@ export class BytesError extends Error {
  * Keys are few and come again and again: short texts that were read, each at a place that its bytes determine. The next one with
  * the same bytes is the same string, which costs nothing to make and is found in a map by its address.
  */
-const knownTexts: string[] = Array.from({ length: 4096 }, () => "");
+const knownStrings: string[] = Array.from({ length: 4096 }, () => "");
 const knownTextBytesMax = 32;
 
 /** Reads `bytes[at, end)`. */
@@ -174,11 +174,11 @@ export class ByteReader {
     let mixed = length;
     for (let at = start; at < this.#at; at++) mixed = Math.imul(mixed ^ (bytes[at] ?? 0), 0x0100_0193);
     const place = (mixed ^ (mixed >>> 15)) & 4095;
-    const known = knownTexts[place] ?? "";
+    const known = knownStrings[place] ?? "";
     if (known.length === length && isText(known, bytes, start)) return known;
     const text = bytes.toString("utf8", start, this.#at);
     // As many units as bytes: each byte is an ASCII character, or stands for none and reads as U+FFFD, which equals no byte.
-    if (text.length === length) knownTexts[place] = text;
+    if (text.length === length) knownStrings[place] = text;
     return text;
   }
 

@@ -1,6 +1,13 @@
 // What travels between clients and nodes: one request or response a frame, as bytes written by hand. A response has its kind and
 // id in front, so that a client can tell whether it answers the open call before it parses anything.
-import type { ClientRequest, ClientResponse, KvOperation, KvResult, RefusalReason, Value } from "../core/interface.js";
+import {
+  refusalReasons,
+  type ClientRequest,
+  type ClientResponse,
+  type KvOperation,
+  type KvResult,
+  type Value,
+} from "../core/interface.js";
 import { nodeId } from "../core/interface.js";
 import { ByteReader, BytesError, ByteWriter } from "./bytes.js";
 import { readOperation, readValue, writeOperation, writeValue } from "./command-codec.js";
@@ -13,18 +20,6 @@ const requestKinds = ["hello", "open-session", "operation"] as const;
 const responseKinds = ["welcome", "session-opened", "result", "refused"] as const;
 const functions = ["get", "put", "cas"] as const;
 const casStatuses = ["ok", "mismatch", "not-found"] as const;
-const refusalReasons: readonly RefusalReason[] = [
-  "not-ready",
-  "no-leader",
-  "overloaded",
-  "wrong-group",
-  "hop-limit",
-  "lost-leadership",
-  "unknown-session",
-  "session-expired",
-  "below-acknowledged",
-  "malformed",
-];
 
 export function encodeRequest(request: ClientRequest): Buffer {
   const writer = new ByteWriter(256);

@@ -7,6 +7,7 @@ import { ByteWriter } from "./bytes.js";
 import { decodeRequest, writeResponse } from "./client-codec.js";
 import { FrameReader } from "./frame.js";
 import { listening } from "./inbound-links.js";
+import type { SocketAddress } from "./options.js";
 
 const maximumConnections = 2_048;
 const maximumRequestBytes = 1024 * 1024;
@@ -18,18 +19,16 @@ export interface ClientServerListener {
 }
 
 export class ClientServer {
-  readonly #listener: ClientServerListener;
   readonly #server: net.Server;
   readonly #connections = new Map<ConnectionId, net.Socket>();
   #lastConnection = 0;
 
-  constructor(listener: ClientServerListener) {
-    this.#listener = listener;
+  constructor(private readonly listener: ClientServerListener) {
     this.#server = net.createServer({ noDelay: true }, (socket) => this.#accept(socket));
     this.#server.maxConnections = maximumConnections;
   }
 
-  async listen(address: { readonly host: string; readonly port: number }): Promise<void> {
+  async listen(address: SocketAddress): Promise<void> {
     await listening(this.#server, address);
   }
 
@@ -72,7 +71,7 @@ export class ClientServer {
     const take = (bytes: Buffer, start: number, end: number): void => {
       const request = decodeRequest(bytes, start, end);
       if (request === null) throw new Error("a malformed request");
-      this.#listener.request(connection, request);
+      this.listener.request(connection, request);
     };
     socket.on("data", (chunk: Buffer) => {
       try {

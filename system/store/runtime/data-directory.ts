@@ -5,7 +5,7 @@ import * as fs from "node:fs";
 import { join } from "node:path";
 
 import { crc32c } from "./crc32c.js";
-import { syncDirectory, WriteAheadLog } from "./wal.js";
+import { replaceDurably, WriteAheadLog } from "./wal.js";
 import type { DiskCalls, OpenedLog } from "./wal.js";
 
 export interface Owner {
@@ -75,13 +75,7 @@ function readRecord(directory: string): NodeRecord | null {
 
 function writeRecord(directory: string, record: NodeRecord): void {
   const body = JSON.stringify(record);
-  const path = join(directory, "node.json");
-  const file = fs.openSync(`${path}.tmp`, "w");
-  fs.writeSync(file, `${body}\n${checksumOf(body)}\n`);
-  fs.fsyncSync(file);
-  fs.closeSync(file);
-  fs.renameSync(`${path}.tmp`, path);
-  syncDirectory(directory);
+  replaceDurably(directory, "node.json", `${body}\n${checksumOf(body)}\n`);
 }
 
 function checksumOf(body: string): string {

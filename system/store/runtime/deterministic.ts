@@ -26,12 +26,11 @@ import {
   type StorageOperation,
 } from "../core/interface.js";
 import type { PeerMessage } from "../core/messages.js";
-import { told } from "./admin-server.js";
 import { Engine } from "./engine.js";
 import { frameHeaderBytes } from "./frame.js";
-import { groupStatus } from "./group-status.js";
 import { applyOperations, decodeOperations, emptyLog, encodeOperations, type LoggedState } from "./replay.js";
-import { ballotText, teller } from "./tell.js";
+import { decisionsOf, statusOf } from "./status.js";
+import { ballotText, describer } from "./describe.js";
 import { electionTimeoutMs, limits, tickMs, timing } from "./timing.js";
 import { MessageDecoder, MessageEncoder } from "./wire.js";
 import { encodeBatch, scanLog, segmentHeader, segmentHeaderBytes } from "./wal-format.js";
@@ -173,30 +172,12 @@ class SimulableNode implements DeterministicNode {
   }
 
   status(): NodeStatus {
-    const core = this.#engine.core.status();
-    const name = (id: number): NodeName => this.#options.nodes[id - 1] ?? ("none" as NodeName);
-    const group = groupStatus(core, nodeId(this.#options.node), this.#engine.bindingPromise, name);
-    const extra = {
-      log_length: core.logLength,
-      state_hash: core.stateHash,
-      sessions: core.sessions,
-      keys: core.keys,
-    };
-    return {
-      node: name(this.#options.node),
-      ready: core.ready,
-      incarnation: this.#options.incarnation,
-      groups: group === null ? [] : [group],
-      suspected: core.suspected.map(name),
-      extra,
-    };
+    const { node, nodes, incarnation } = this.#options;
+    return statusOf(this.#engine, nodeId(node), incarnation, (id) => nodes[id - 1] ?? ("none" as NodeName));
   }
 
   decisions(from: number): readonly Decision[] {
-    const { core } = this.#engine;
-    const { group } = core.status();
-    if (group === null) return [];
-    return core.decisions(from).map(({ index, hash, command }) => ({ group, index, hash, command: told(command) }));
+    return decisionsOf(this.#engine.core, from);
   }
 
   inspect(): NodeInspection | null {
@@ -305,5 +286,5 @@ export const deterministicSystem: DeterministicSystem = {
       .subarray(frameHeaderBytes)
       .toString("base64"),
   decode: (text) => new MessageDecoder().decode(Buffer.from(text, "base64")),
-  tell: teller,
+  describe: describer,
 };

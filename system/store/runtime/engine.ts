@@ -5,7 +5,6 @@ import { bottomBallot, greaterBallot } from "../core/ballot.js";
 import type {
   Ballot,
   ClientRequest,
-  ClientResponse,
   ConnectionId,
   Core,
   CoreEffects,
@@ -32,21 +31,11 @@ export interface EnginePorts {
   atEndOfTurn(work: () => void): void;
 }
 
-/** As the core gives it. */
-interface Answer {
-  readonly after: number;
-  readonly connection: ConnectionId;
-  readonly response: ClientResponse;
-}
+type Answer = CoreEffects["replies"][number];
+type Guarded = CoreEffects["sendAfterPersist"][number];
 
-interface Guarded {
-  readonly after: number;
-  readonly to: NodeId;
-  readonly message: PeerMessage;
-}
-
-/** First in, first out; taking is amortised constant time. */
-class Queue<T> {
+/** A FIFO queue of items that wait for a write. Taking one costs amortised constant time. */
+class Queue<T extends { readonly after: number }> {
   #items: T[] = [];
   #head = 0;
 
@@ -58,12 +47,14 @@ class Queue<T> {
     this.#items.push(item);
   }
 
-  first(): T | undefined {
-    return this.#items[this.#head];
-  }
-
-  drop(): void {
-    this.#head++;
+  /** Takes items from the front as long as their write is durable. */
+  release(durable: number, take: (item: T) => void): void {
+    for (;;) {
+      const next = this.#items[this.#head];
+      if (next === undefined || next.after > durable) break;
+      this.#head++;
+      take(next);
+    }
     if (this.#head > 1024 && this.#head * 2 > this.#items.length) {
       this.#items = this.#items.slice(this.#head);
       this.#head = 0;
@@ -72,8 +63,6 @@ class Queue<T> {
 }
 
 export class Engine {
-  readonly #core: Core;
-  readonly #ports: EnginePorts;
   #inbox: CoreEvent[] = [];
   #tickDue = false;
   #scheduled = false;
@@ -83,26 +72,22 @@ export class Engine {
   #operations: StorageOperation[] = [];
   /** The greatest promise on the disk, and those in writes that are not durable yet. */
   #durablePromise: Ballot = bottomBallot;
-  #toldPromise: Ballot = bottomBallot;
-  readonly #promises = new Queue<{ readonly write: number; readonly ballot: Ballot }>();
+  #sentPromise: Ballot = bottomBallot;
+  readonly #promises = new Queue<{ readonly after: number; readonly ballot: Ballot }>();
   readonly #guarded = new Queue<Guarded>();
   readonly #answers = new Queue<Answer>();
   // Gathered during one flush.
   readonly #outgoing = new Map<NodeId, PeerMessage[]>();
   #ready: Answer[] = [];
 
-  constructor(core: Core, ports: EnginePorts) {
-    this.#core = core;
-    this.#ports = ports;
-  }
-
-  get core(): Core {
-    return this.#core;
-  }
+  constructor(
+    readonly core: Core,
+    private readonly ports: EnginePorts,
+  ) {}
 
   /** What no crash may take back: the greatest promise on the disk or told to a peer. It is told only when it is on the disk. */
   get bindingPromise(): Ballot {
-    return greaterBallot(this.#durablePromise, this.#toldPromise);
+    return greaterBallot(this.#durablePromise, this.#sentPromise);
   }
 
   /** Takes an event; it is handled at the end of this turn of the event loop, together with all others. */
@@ -141,7 +126,7 @@ export class Engine {
   #schedule(): void {
     if (this.#scheduled) return;
     this.#scheduled = true;
-    this.#ports.atEndOfTurn(() => this.#flush());
+    this.ports.atEndOfTurn(() => this.#flush());
   }
 
   #flush(): void {
@@ -153,9 +138,9 @@ export class Engine {
     if (ticked) events.push({ type: "tick" });
     this.#tickDue = false;
     for (const event of events) if (event.type === "persisted") this.#durable = Math.max(this.#durable, event.write);
-    this.#promisesKept();
+    this.#promises.release(this.#durable, ({ ballot }) => (this.#durablePromise = ballot));
     this.#release();
-    this.#take(this.#core.handleBatch(events));
+    this.#take(this.core.handleBatch(events));
     if (this.#stopped) return;
     this.#send(ticked);
     this.#commit();
@@ -167,8 +152,8 @@ export class Engine {
       if (effects.persist.write <= this.#lastWrite) throw new Error("the core's write numbers do not grow");
       this.#lastWrite = effects.persist.write;
       for (const operation of effects.persist.operations) {
-        if (!this.#ports.inspect(operation)) return;
-        if (operation.type === "promised") this.#promises.push({ write: this.#lastWrite, ballot: operation.ballot });
+        if (!this.ports.inspect(operation)) return;
+        if (operation.type === "promised") this.#promises.push({ after: this.#lastWrite, ballot: operation.ballot });
         this.#operations.push(operation);
       }
     }
@@ -186,39 +171,14 @@ export class Engine {
     if (this.#guarded.length + this.#answers.length > maximumWaiting) throw new Error("too much waits for the disk");
   }
 
-  #promisesKept(): void {
-    for (
-      let next = this.#promises.first();
-      next !== undefined && next.write <= this.#durable;
-      next = this.#promises.first()
-    ) {
-      this.#promises.drop();
-      this.#durablePromise = next.ballot;
-    }
-  }
-
   /** Strictly in order: what waits for a write never overtakes what was given before it and waits as well. */
   #release(): void {
-    for (
-      let next = this.#guarded.first();
-      next !== undefined && next.after <= this.#durable;
-      next = this.#guarded.first()
-    ) {
-      this.#guarded.drop();
-      this.#sendTo(next.to, next.message);
-    }
-    for (
-      let next = this.#answers.first();
-      next !== undefined && next.after <= this.#durable;
-      next = this.#answers.first()
-    ) {
-      this.#answers.drop();
-      this.#ready.push(next);
-    }
+    this.#guarded.release(this.#durable, ({ to, message }) => this.#sendTo(to, message));
+    this.#answers.release(this.#durable, (answer) => this.#ready.push(answer));
   }
 
   #sendTo(to: NodeId, message: PeerMessage): void {
-    if (message.type === "Promise") this.#toldPromise = greaterBallot(this.#toldPromise, message.ballot);
+    if (message.type === "Promise") this.#sentPromise = greaterBallot(this.#sentPromise, message.ballot);
     const list = this.#outgoing.get(to);
     if (list === undefined) this.#outgoing.set(to, [message]);
     else list.push(message);
@@ -232,20 +192,20 @@ export class Engine {
     for (const [peer, messages] of this.#outgoing) {
       if (!ticked && messages.every((message) => message.type === "Decide")) continue;
       this.#outgoing.delete(peer);
-      this.#ports.send(peer, messages);
+      this.ports.send(peer, messages);
     }
     if (this.#ready.length > 0) {
       const ready = this.#ready;
       this.#ready = [];
-      this.#ports.answer(ready);
+      this.ports.answer(ready);
     }
   }
 
   /** Group commit: all that was asked for since the last fdatasync began is one batch. */
   #commit(): void {
-    if (this.#lastWrite === this.#durable || this.#operations.length === 0 || this.#ports.logBusy()) return;
+    if (this.#lastWrite === this.#durable || this.#operations.length === 0 || this.ports.logBusy()) return;
     const operations = this.#operations;
     this.#operations = [];
-    this.#ports.commit(this.#lastWrite, operations);
+    this.ports.commit(this.#lastWrite, operations);
   }
 }

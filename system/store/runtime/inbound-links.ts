@@ -1,23 +1,21 @@
 // The connections on which peers send to this node: at most one counts for each peer, the one that `core/link.ts` ranks
 // greatest. Bytes of every other are discarded unread.
+import { once } from "node:events";
 import * as net from "node:net";
 
 import type { NodeId } from "../core/interface.js";
-import { judgeHello } from "../core/link.js";
+import { judgeHello, type HelloExpectation } from "../core/link.js";
 import type { ConnectionRank, Hello } from "../core/link.js";
 import type { PeerMessage } from "../core/messages.js";
 import { FrameReader } from "./frame.js";
+import type { SocketAddress } from "./options.js";
 import { decodeGreeting, encodeGreeting, MessageDecoder } from "./wire.js";
 
 /** Connections that have not said Hello. */
 const maximumStrangers = 256;
 const helloTimeoutMs = 10_000;
 
-export interface InboundExpectation {
-  readonly cluster: string;
-  readonly configuration: string;
-  readonly self: NodeId;
-  readonly nodes: readonly NodeId[];
+export interface InboundExpectation extends Omit<HelloExpectation, "identity" | "greatest"> {
   readonly incarnation: number;
 }
 
@@ -49,7 +47,7 @@ export class InboundLinks {
     this.#server = net.createServer({ noDelay: true }, (socket) => this.#accept(socket));
   }
 
-  async listen(address: { readonly host: string; readonly port: number }): Promise<void> {
+  async listen(address: SocketAddress): Promise<void> {
     await listening(this.#server, address);
   }
 
@@ -132,11 +130,9 @@ export class InboundLinks {
   }
 }
 
-interface ConnectionListener {
+interface ConnectionListener extends Pick<InboundListener, "messages" | "log"> {
   hello(hello: Hello): NodeId | null;
   counts(peer: NodeId): boolean;
-  messages(peer: NodeId, messages: readonly PeerMessage[]): void;
-  log(event: string, detail: Readonly<Record<string, unknown>>): void;
 }
 
 /** One accepted connection: a Hello, then messages for as long as it is the one that counts. */
@@ -177,15 +173,6 @@ class InboundConnection {
 }
 
 /** Resolves once the server listens; rejects when it cannot (a port taken). */
-export async function listening(
-  server: net.Server,
-  address: { readonly host: string; readonly port: number },
-): Promise<void> {
-  await new Promise<void>((resolve, reject) => {
-    server.once("error", reject);
-    server.listen(address.port, address.host, () => {
-      server.off("error", reject);
-      resolve();
-    });
-  });
+export async function listening(server: net.Server, { host, port }: SocketAddress): Promise<void> {
+  await once(server.listen(port, host), "listening");
 }

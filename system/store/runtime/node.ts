@@ -7,11 +7,11 @@ import { AdminServer } from "./admin-server.js";
 import { ClientServer } from "./client-server.js";
 import { openDataDirectory } from "./data-directory.js";
 import { Engine } from "./engine.js";
-import { groupStatus } from "./group-status.js";
 import { InboundLinks } from "./inbound-links.js";
 import type { NodeOptions } from "./options.js";
 import { OutboundLink } from "./outbound-link.js";
 import { encodeOperations, replay } from "./replay.js";
+import { statusOf } from "./status.js";
 import { limits, tickMs, timing } from "./timing.js";
 import type { WriteAheadLog } from "./wal.js";
 
@@ -96,25 +96,10 @@ export class StoreNode {
   }
 
   status(): NodeStatus {
-    const core = this.#engine.core.status();
-    const name = (id: NodeId): NodeName => this.#nameOf(id) as NodeName;
-    const group = groupStatus(core, this.#configuration.node, this.#engine.bindingPromise, name);
-    return {
-      node: this.#options.node as NodeName,
-      ready: core.ready && !this.#expelled,
-      incarnation: this.#configuration.incarnation,
-      groups: group === null ? [] : [group],
-      suspected: core.suspected.map(name),
-      extra: {
-        identity: this.#configuration.identity,
-        expelled: this.#expelled,
-        pid: process.pid,
-        log_length: core.logLength,
-        state_hash: core.stateHash,
-        sessions: core.sessions,
-        keys: core.keys,
-      },
-    };
+    const { node, identity, incarnation } = this.#configuration;
+    const status = statusOf(this.#engine, node, incarnation, (id) => this.#nameOf(id) as NodeName);
+    const extra = { identity, expelled: this.#expelled, pid: process.pid, ...status.extra };
+    return { ...status, ready: status.ready && !this.#expelled, extra };
   }
 
   metrics(): Readonly<Record<string, number>> {

@@ -6,6 +6,7 @@ import * as net from "node:net";
 import type { Hello } from "../core/link.js";
 import type { PeerMessage } from "../core/messages.js";
 import { FrameReader } from "./frame.js";
+import type { SocketAddress } from "./options.js";
 import { decodeGreeting, encodeGreeting, MessageEncoder } from "./wire.js";
 
 const firstPauseMs = 20;
@@ -21,20 +22,8 @@ export interface OutboundListener {
   log(event: string, detail: Readonly<Record<string, unknown>>): void;
 }
 
-export interface OutboundCounters {
-  connections: number;
-  frames: number;
-  messages: number;
-  bytes: number;
-  dropped: number;
-  overflows: number;
-}
-
 export class OutboundLink {
-  readonly counters: OutboundCounters = { connections: 0, frames: 0, messages: 0, bytes: 0, dropped: 0, overflows: 0 };
-  readonly #address: { readonly host: string; readonly port: number };
-  readonly #hello: Omit<Hello, "connection">;
-  readonly #listener: OutboundListener;
+  readonly counters = { connections: 0, frames: 0, messages: 0, bytes: 0, dropped: 0, overflows: 0 };
   #connection = 0;
   #socket: net.Socket | null = null;
   #encoder: MessageEncoder | null = null;
@@ -46,14 +35,10 @@ export class OutboundLink {
   #timer: NodeJS.Timeout | null = null;
 
   constructor(
-    address: { readonly host: string; readonly port: number },
-    hello: Omit<Hello, "connection">,
-    listener: OutboundListener,
-  ) {
-    this.#address = address;
-    this.#hello = hello;
-    this.#listener = listener;
-  }
+    private readonly address: SocketAddress,
+    private readonly hello: Omit<Hello, "connection">,
+    private readonly listener: OutboundListener,
+  ) {}
 
   get up(): boolean {
     return this.#welcomed;
@@ -86,7 +71,7 @@ export class OutboundLink {
       // The peer reads too slowly to catch up frame by frame: end the connection and let the protocol resynchronise.
       this.counters.overflows++;
       this.counters.dropped += messages.length;
-      this.#listener.log("send-queue-overflow", { queued_bytes: socket.writableLength });
+      this.listener.log("send-queue-overflow", { queued_bytes: socket.writableLength });
       this.#lost(socket);
       return;
     }
@@ -99,7 +84,7 @@ export class OutboundLink {
   #dial(): void {
     this.#timer = null;
     if (this.#stopped || this.#refused) return;
-    const socket = net.connect({ host: this.#address.host, port: this.#address.port, noDelay: true });
+    const socket = net.connect({ host: this.address.host, port: this.address.port, noDelay: true });
     this.#socket = socket;
     const reader = new FrameReader(greetingBytes);
     socket.setTimeout(connectTimeoutMs, () => this.#lost(socket));
@@ -117,7 +102,7 @@ export class OutboundLink {
     this.counters.connections++;
     this.#longestFrame = 0;
     this.#encoder = new MessageEncoder();
-    socket.write(encodeGreeting({ type: "Hello", hello: { ...this.#hello, connection: this.#connection } }));
+    socket.write(encodeGreeting({ type: "Hello", hello: { ...this.hello, connection: this.#connection } }));
   }
 
   #receive(socket: net.Socket, reader: FrameReader, chunk: Buffer): void {
@@ -128,10 +113,10 @@ export class OutboundLink {
         if (greeting?.type === "Welcome" && !this.#welcomed) {
           this.#welcomed = true;
           this.#pauseMs = firstPauseMs;
-          this.#listener.link(true);
+          this.listener.link(true);
         } else if (greeting?.type === "Refused") {
           this.#refused = greeting.final;
-          this.#listener.log(greeting.final ? "refused-for-good" : "refused", { reason: greeting.reason });
+          this.listener.log(greeting.final ? "refused-for-good" : "refused", { reason: greeting.reason });
           this.#lost(socket);
           return;
         }
@@ -148,7 +133,7 @@ export class OutboundLink {
     socket.destroy();
     if (this.#welcomed) {
       this.#welcomed = false;
-      this.#listener.link(false);
+      this.listener.link(false);
     }
     if (this.#stopped || this.#refused) return;
     this.#timer = setTimeout(() => this.#dial(), this.#pauseMs);

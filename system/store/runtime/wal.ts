@@ -24,22 +24,11 @@ export interface DiskCalls {
   fdatasync(file: number, done: (error: Error | null) => void): void;
 }
 
-const realDisk: DiskCalls = {
-  writeSync: (file, bytes, offset, length, position) => fs.writeSync(file, bytes, offset, length, position),
-  fdatasync: (file, done) => fs.fdatasync(file, done),
-};
-
 export interface LogListener {
   /** Every append up to and including this number is durable. */
   durable(write: number): void;
   /** The disk failed; the log takes nothing more. */
   failed(error: Error): void;
-}
-
-export interface LogCounters {
-  batches: number;
-  fdatasyncs: number;
-  bytes: number;
 }
 
 export interface OpenedLog {
@@ -63,10 +52,7 @@ export class CorruptLogError extends Error {
 }
 
 export class WriteAheadLog {
-  readonly counters: LogCounters = { batches: 0, fdatasyncs: 0, bytes: 0 };
-  readonly #directory: string;
-  readonly #salt: number;
-  readonly #disk: DiskCalls;
+  readonly counters = { batches: 0, fdatasyncs: 0, bytes: 0 };
   readonly #space = Buffer.allocUnsafe(sharedBatchBytes);
   #current: Open;
   #next: Open | null = null;
@@ -79,23 +65,20 @@ export class WriteAheadLog {
   #closed = false;
 
   private constructor(
-    directory: string,
-    salt: number,
-    disk: DiskCalls,
+    private readonly directory: string,
+    private readonly salt: number,
+    private readonly disk: DiskCalls,
     current: Open,
     next: Open | null,
     sequence: number,
   ) {
-    this.#directory = directory;
-    this.#salt = salt;
-    this.#disk = disk;
     this.#current = current;
     this.#next = next;
     this.#sequence = sequence;
   }
 
   /** Reads the log, cuts a torn tail, and makes it ready for writing. Throws CorruptLogError. */
-  static open(directory: string, salt: number, disk: DiskCalls = realDisk): OpenedLog {
+  static open(directory: string, salt: number, disk: DiskCalls = fs): OpenedLog {
     fs.mkdirSync(directory, { recursive: true });
     const names = fs.readdirSync(directory);
     for (const name of names) if (name.endsWith(".tmp")) fs.unlinkSync(join(directory, name));
@@ -136,7 +119,7 @@ export class WriteAheadLog {
     if (this.busy) throw new Error("a batch was committed before the last one was durable");
     if (payload.length > maximumPendingBytes) throw new Error(`a batch of ${payload.length} bytes is above the limit`);
     this.#inFlightWrite = write;
-    this.#place(encodeBatch(this.#sequence, payload, this.#salt, this.#space));
+    this.#place(encodeBatch(this.#sequence, payload, this.salt, this.#space));
   }
 
   /** Closes the files. A batch in flight is abandoned: nobody has been told of it. */
@@ -167,7 +150,7 @@ export class WriteAheadLog {
     const target = this.#current;
     try {
       for (let done = 0; done < batch.length;)
-        done += this.#disk.writeSync(target.file, batch, done, batch.length - done, target.offset + done);
+        done += this.disk.writeSync(target.file, batch, done, batch.length - done, target.offset + done);
     } catch (error) {
       this.#fail("write", error);
       return;
@@ -177,7 +160,7 @@ export class WriteAheadLog {
     this.counters.batches++;
     this.counters.bytes += batch.length;
     this.counters.fdatasyncs++;
-    this.#disk.fdatasync(target.file, (error) => this.#synced(error));
+    this.disk.fdatasync(target.file, (error) => this.#synced(error));
     if (this.#next === null && target.offset * 2 > target.size) this.#prepareNext();
   }
 
@@ -196,7 +179,7 @@ export class WriteAheadLog {
     if (this.#preparing) return;
     this.#preparing = true;
     const number = this.#current.number + 1;
-    createSegment(this.#directory, number, this.#salt, segmentBytes).then(
+    createSegment(this.directory, number, this.salt, segmentBytes).then(
       () => this.#prepared(number),
       (error: unknown) => this.#fail("making a segment", error),
     );
@@ -205,7 +188,7 @@ export class WriteAheadLog {
   #prepared(number: number): void {
     this.#preparing = false;
     if (this.#closed || this.#failed) return;
-    const file = fs.openSync(join(this.#directory, segmentName(number)), "r+");
+    const file = fs.openSync(join(this.directory, segmentName(number)), "r+");
     this.#next = { number, file, size: segmentBytes, offset: segmentHeaderBytes };
     const waiting = this.#waitingForSegment;
     this.#waitingForSegment = null;
@@ -248,14 +231,9 @@ function refuseShortened(segments: readonly Segment[]): void {
 
 /** A segment appears under its name only whole: written, synced, renamed, directory synced. */
 function createSegmentSync(directory: string, number: number, salt: number, size: number): void {
-  const path = join(directory, segmentName(number));
-  const file = fs.openSync(`${path}.tmp`, "w");
-  for (let at = 0; at < size; at += zeroChunk.length) fs.writeSync(file, zeroChunk, 0, zeroChunk.length, at);
-  fs.writeSync(file, segmentHeader(number, salt), 0, segmentHeaderBytes, 0);
-  fs.fsyncSync(file);
-  fs.closeSync(file);
-  fs.renameSync(`${path}.tmp`, path);
-  syncDirectory(directory);
+  const bytes = Buffer.alloc(size);
+  segmentHeader(number, salt).copy(bytes);
+  replaceDurably(directory, segmentName(number), bytes);
 }
 
 async function createSegment(directory: string, number: number, salt: number, size: number): Promise<void> {
@@ -290,7 +268,14 @@ function zeroFrom(path: string, from: number): void {
   fs.closeSync(file);
 }
 
-export function syncDirectory(directory: string): void {
+/** Replaces a file atomically: writes a copy, syncs it, renames it and syncs the directory. */
+export function replaceDurably(directory: string, name: string, content: Buffer | string): void {
+  const path = join(directory, name);
+  const file = fs.openSync(`${path}.tmp`, "w");
+  fs.writeFileSync(file, content);
+  fs.fsyncSync(file);
+  fs.closeSync(file);
+  fs.renameSync(`${path}.tmp`, path);
   const opened = fs.openSync(directory, "r");
   fs.fsyncSync(opened);
   fs.closeSync(opened);

@@ -30,8 +30,8 @@ export function decodeGreeting(payload: Buffer): Greeting | null {
     const hello = value["hello"];
     if (!isObject(hello)) return null;
     const { cluster, configuration, node, identity, incarnation, connection } = hello;
-    const texts = [cluster, configuration, identity].every((field) => typeof field === "string");
-    return texts && [node, incarnation, connection].every(isCount) ? (value as unknown as Greeting) : null;
+    const hasStrings = [cluster, configuration, identity].every((field) => typeof field === "string");
+    return hasStrings && [node, incarnation, connection].every(isCount) ? (value as unknown as Greeting) : null;
   }
   if (value["type"] === "Welcome") return isCount(value["node"]) ? (value as unknown as Greeting) : null;
   if (value["type"] === "Refused") return value as unknown as Greeting;

@@ -4,7 +4,7 @@ import type {
   TracedCommand,
   TracedConnection,
   TracedMessage,
-  TraceTeller,
+  TraceDescriber,
 } from "../../../cluster/index.js";
 import type {
   Ballot,
@@ -18,7 +18,7 @@ import type {
 import type { PeerMessage } from "../core/messages.js";
 
 /** Of a long list of commands the last so many are told. */
-const toldMax = 64;
+const tracedMax = 64;
 
 /** `3.n2`; priorities are left out while all are equal. */
 export function ballotText({ number, priority, node }: Ballot): string {
@@ -41,52 +41,52 @@ function operationText(operation: KvOperation): string {
 const attempt = ({ origin, incarnation, connection, id }: Waiter): string | null =>
   connection === 0 ? null : `n${origin}/${incarnation}/${connection}/${id}`;
 
-function tellCommand(command: Command): TracedCommand {
+function describeCommand(command: Command): TracedCommand {
   if (command.type === "noop") return { id: null, request: null, key: null, text: "noop" };
   const id = attempt(command.waiter);
   if (command.type === "open-session") return { id, request: null, key: null, text: "open session" };
-  return tellOperation(command, id);
+  return describeOperation(command, id);
 }
 
-function tellOperation(
+function describeOperation(
   { session, number, operation }: Pick<Extract<Command, { type: "operation" }>, "session" | "number" | "operation">,
   id: string | null,
 ): TracedCommand {
-  const told = { id, request: `${session}/${number}`, key: operation.key, text: operationText(operation) };
-  return operation.function === "get" ? { ...told, kind: "read" } : told;
+  const traced = { id, request: `${session}/${number}`, key: operation.key, text: operationText(operation) };
+  return operation.function === "get" ? { ...traced, kind: "read" } : traced;
 }
 
-const tellCommands = (
+const describeCommands = (
   commands: readonly Command[],
 ): { readonly count: number; readonly commands: readonly TracedCommand[] } => ({
   count: commands.length,
-  commands: commands.slice(-toldMax).map(tellCommand),
+  commands: commands.slice(-tracedMax).map(describeCommand),
 });
 
-function tellRequest(request: ClientRequest, id: string | null): TracedCommand | null {
+function describeRequest(request: ClientRequest, id: string | null): TracedCommand | null {
   if (request.type === "hello") return null;
   if (request.type === "open-session") return { id, request: null, key: null, text: "open session" };
-  return tellOperation(request, id);
+  return describeOperation(request, id);
 }
 
-function tellResponse(response: ClientResponse, id: string | null): TracedCommand | null {
-  const told = (text: string): TracedCommand => ({ id, request: null, key: null, text });
+function describeResponse(response: ClientResponse, id: string | null): TracedCommand | null {
+  const traced = (text: string): TracedCommand => ({ id, request: null, key: null, text });
   switch (response.type) {
     case "welcome":
       return null;
     case "session-opened":
-      return told(`session ${response.session}`);
+      return traced(`session ${response.session}`);
     case "refused":
       return {
-        ...told(`refused: ${response.reason}${response.definite ? "" : " (perhaps done)"}`),
+        ...traced(`refused: ${response.reason}${response.definite ? "" : " (perhaps done)"}`),
         kind: "refusal",
       };
     case "result": {
       const { result } = response;
       if (result.function === "get")
-        return told(result.found ? `read ${JSON.stringify(result.value)}` : "read nothing");
-      if (result.function === "put") return told("done");
-      return told(result.status === "mismatch" ? `mismatch, saw ${JSON.stringify(result.observed)}` : result.status);
+        return traced(result.found ? `read ${JSON.stringify(result.value)}` : "read nothing");
+      if (result.function === "put") return traced("done");
+      return traced(result.status === "mismatch" ? `mismatch, saw ${JSON.stringify(result.observed)}` : result.status);
     }
   }
 }
@@ -94,7 +94,7 @@ function tellResponse(response: ClientResponse, id: string | null): TracedComman
 const agreement = "agreement";
 
 /** Their texts tell what a reader cannot see from kind, ballot and commands alone. */
-function tellMessage(message: PeerMessage): TracedMessage {
+function describeMessage(message: PeerMessage): TracedMessage {
   const { type: kind } = message;
   switch (message.type) {
     case "CheckIn":
@@ -111,25 +111,29 @@ function tellMessage(message: PeerMessage): TracedMessage {
       return { kind, topic: "election", text };
     }
     case "Route": {
-      const commands = message.requests.flatMap(({ waiter, request }) => tellRequest(request, attempt(waiter)) ?? []);
+      const commands = message.requests.flatMap(
+        ({ waiter, request }) => describeRequest(request, attempt(waiter)) ?? [],
+      );
       const text = `Route ${listed(commands)}`;
-      return { kind, topic: "requests", text, count: commands.length, commands: commands.slice(-toldMax) };
+      return { kind, topic: "requests", text, count: commands.length, commands: commands.slice(-tracedMax) };
     }
     case "RoutedReply": {
-      const commands = message.answers.flatMap(({ waiter, response }) => tellResponse(response, attempt(waiter)) ?? []);
+      const commands = message.answers.flatMap(
+        ({ waiter, response }) => describeResponse(response, attempt(waiter)) ?? [],
+      );
       const text = `RoutedReply ${listed(commands)}`;
-      return { kind, topic: "requests", text, count: commands.length, commands: commands.slice(-toldMax) };
+      return { kind, topic: "requests", text, count: commands.length, commands: commands.slice(-tracedMax) };
     }
     case "PrepareReq":
       return { kind, topic: agreement, text: kind };
     default:
-      return tellAgreement(message);
+      return describeAgreement(message);
   }
 }
 
 type Agreement = Extract<PeerMessage, { readonly ballot: Ballot }>;
 
-function tellAgreement(message: Exclude<Agreement, { readonly type: "HeartbeatResp" }>): TracedMessage {
+function describeAgreement(message: Exclude<Agreement, { readonly type: "HeartbeatResp" }>): TracedMessage {
   const { type: kind } = message;
   const ballot = ballotText(message.ballot);
   const head = { kind, topic: agreement, ballot };
@@ -145,20 +149,20 @@ function tellAgreement(message: Exclude<Agreement, { readonly type: "HeartbeatRe
     case "Promise": {
       const { length, decided, base, suffix } = message;
       const text = `Promise ${ballot}: mine is ${length} long, accepted ${ballotText(message.accepted)}, decided ${decided}, ${suffix.length} from ${base}`;
-      return { ...head, text, decided, base, ...tellCommands(suffix) };
+      return { ...head, text, decided, base, ...describeCommands(suffix) };
     }
     case "AcceptSync": {
       const { session, base, suffix, decided } = message;
-      const text = `AcceptSync ${ballot} session ${session}: from ${base} ${listed(suffix.map(tellCommand))}; decided ${decided}`;
-      return { ...head, text, decided, base, ...tellCommands(suffix) };
+      const text = `AcceptSync ${ballot} session ${session}: from ${base} ${listed(suffix.map(describeCommand))}; decided ${decided}`;
+      return { ...head, text, decided, base, ...describeCommands(suffix) };
     }
     case "Accept": {
       const { session, counter, commands } = message;
-      const told = tellCommands(commands);
+      const traced = describeCommands(commands);
       return {
         ...head,
-        text: `Accept ${ballot} session ${session} counter ${counter}: ${listed(told.commands)}`,
-        ...told,
+        text: `Accept ${ballot} session ${session} counter ${counter}: ${listed(traced.commands)}`,
+        ...traced,
       };
     }
     case "Accepted":
@@ -180,7 +184,7 @@ function listed(commands: readonly TracedCommand[]): string {
   return commands.length > 3 ? `${shown.join("; ")}; and ${commands.length - 3} more` : shown.join("; ");
 }
 
-function tellChange(operation: StorageOperation): TracedChange {
+function describeChange(operation: StorageOperation): TracedChange {
   switch (operation.type) {
     case "promised":
     case "accepted":
@@ -189,7 +193,7 @@ function tellChange(operation: StorageOperation): TracedChange {
     case "decided":
       return { type: operation.type, length: operation.length };
     case "append":
-      return { type: "append", index: operation.index, ...tellCommands(operation.commands) };
+      return { type: "append", index: operation.index, ...describeCommands(operation.commands) };
     case "table":
       return { type: "other", text: "partition table" };
   }
@@ -198,9 +202,9 @@ function tellChange(operation: StorageOperation): TracedChange {
 const place = ({ node, incarnation, connection }: TracedConnection, id: number): string =>
   `${node}/${incarnation}/${connection}/${id}`;
 
-export const teller: TraceTeller = {
-  message: (message) => tellMessage(message as PeerMessage),
-  changes: (batch) => (batch as readonly StorageOperation[]).map(tellChange),
-  request: (request, at) => tellRequest(request as ClientRequest, place(at, (request as ClientRequest).id)),
-  answer: (response, at) => tellResponse(response as ClientResponse, place(at, (response as ClientResponse).id)),
+export const describer: TraceDescriber = {
+  message: (message) => describeMessage(message as PeerMessage),
+  changes: (batch) => (batch as readonly StorageOperation[]).map(describeChange),
+  request: (request, at) => describeRequest(request as ClientRequest, place(at, (request as ClientRequest).id)),
+  answer: (response, at) => describeResponse(response as ClientResponse, place(at, (response as ClientResponse).id)),
 };

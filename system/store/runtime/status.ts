@@ -1,0 +1,64 @@
+// What a node tells of its group. What a crash may still take back is told to nobody, not even on the admin port: a promise before it is
+// durable, and a leadership that rests on it. What it has told its peers, on the other hand, binds it here too.
+import type { DecidedCommand, Decision, GroupStatus, NodeName } from "../../../cluster/index.js";
+import { compareBallots } from "../core/ballot.js";
+import type { Ballot, Command, Core, CoreStatus, NodeId } from "../core/interface.js";
+import type { Engine } from "./engine.js";
+
+/** Null before the node belongs to a group. */
+function groupStatus(
+  core: CoreStatus,
+  self: NodeId,
+  bindingPromise: Ballot,
+  nameOf: (node: NodeId) => NodeName,
+): GroupStatus | null {
+  if (core.group === null) return null;
+  const ahead = compareBallots(core.ballot, bindingPromise) > 0;
+  const ballot = ahead ? bindingPromise : core.ballot;
+  return {
+    group: core.group,
+    members: core.members.map(nameOf),
+    leader: core.leader === null || (ahead && core.leader === self) ? null : nameOf(core.leader),
+    leads: core.role === "leader" && core.phase === "accept" && !ahead,
+    ballot: `${ballot.number}.${ballot.priority}.${ballot.node === 0 ? "none" : nameOf(ballot.node)}`,
+    phase: `${core.role} ${core.phase}`,
+    decidedIndex: core.decided,
+    logHash: core.logHash,
+  };
+}
+
+/** The parts of a status that real and simulated nodes share. */
+export function statusOf(engine: Engine, self: NodeId, incarnation: number, nameOf: (node: NodeId) => NodeName) {
+  const core = engine.core.status();
+  const group = groupStatus(core, self, engine.bindingPromise, nameOf);
+  return {
+    node: nameOf(self),
+    ready: core.ready,
+    incarnation,
+    groups: group === null ? [] : [group],
+    suspected: core.suspected.map(nameOf),
+    extra: { log_length: core.logLength, state_hash: core.stateHash, sessions: core.sessions, keys: core.keys },
+  };
+}
+
+export function decisionsOf(core: Core, from: number): readonly Decision[] {
+  const { group } = core.status();
+  if (group === null) return [];
+  return core.decisions(from).map(({ index, hash, command }) => ({ group, index, hash, command: decided(command) }));
+}
+
+/** Null for a command that is not a client's operation. */
+function decided(command: Command | null): DecidedCommand | null {
+  if (command?.type !== "operation") return null;
+  const { session, number, operation } = command;
+  const id = `${session}/${number}`;
+  const { function: name, key } = operation;
+  switch (operation.function) {
+    case "get":
+      return { id, function: name, key, input: null };
+    case "put":
+      return { id, function: name, key, input: operation.value };
+    case "cas":
+      return { id, function: name, key, input: { expected: operation.expected, new: operation.new } };
+  }
+}
