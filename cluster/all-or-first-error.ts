@@ -1,4 +1,4 @@
-/** Waits for all, so that nothing goes on when the caller cleans up, then throws the first error. */
+/** Waits for all promises, then throws the first error. So nothing runs during a clean-up. */
 export async function allOrFirstError<const T extends readonly unknown[]>(
   promises: T,
 ): Promise<{ -readonly [Index in keyof T]: Awaited<T[Index]> }> {

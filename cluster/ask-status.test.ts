@@ -1,4 +1,4 @@
-// Shows that what a description throws or returns by mistake is told in words, and that one that never answers holds nobody up.
+// Shows that errors and invalid answers of `status()` are reported, and that it cannot hang.
 import { describe, expect, test } from "vitest";
 import { askStatus, errorText, Readiness } from "./ask-status.js";
 import { DescriptionError } from "./cluster.js";
@@ -44,20 +44,20 @@ describe("askStatus", () => {
     [undefined, "status() returned undefined in place of a status"],
     [{ ...good, node: "etcd-2" }, 'status() returned `node: "etcd-2"` when n2 was asked'],
     [{ node: n2, groups: [] }, "status() returned `ready: undefined`, which is neither true nor false"],
-    [{ node: n2, ready: true }, "status() returned `groups: undefined`, which is no list"],
+    [{ node: n2, ready: true }, "status() returned `groups: undefined`, which is not a list"],
     [
       { ...good, groups: [{ group: 0, members: ["a", "b"] }] },
       'status() returned `members: ["a","b"]`, which are not all nodes of this cluster (n1, n2, n3)',
     ],
     [
       { ...good, groups: [{ group: 0, members: nodes, leader: "" }] },
-      'status() returned `leader: ""`, which is no node of this cluster (n1, n2, n3)',
+      'status() returned `leader: ""`, which is not a node of this cluster (n1, n2, n3)',
     ],
-  ])("an answer that nobody could use is refused: %j", async (answer, sentence) => {
+  ])("an invalid answer is refused: %j", async (answer, sentence) => {
     expect(await returned(answer)).toBe(sentence);
   });
 
-  test("a description that does not listen to its signal holds nobody up", async () => {
+  test("a description that ignores its signal does not block the caller", async () => {
     const never = () => new Promise<never>(() => undefined);
     expect(await withLimit(new AbortController().signal, 5, (signal) => asked(never, signal))).toBe(
       "status() gave no answer: not within 5 ms",
@@ -65,7 +65,7 @@ describe("askStatus", () => {
   });
 });
 
-test("a node that never gets ready is told with the reason, counted; the end of the wait is none", async () => {
+test("the reasons why a node is not ready are counted, without the final abort", async () => {
   const readiness = new Readiness();
   const failing = Promise.reject<NodeStatus>(new Error("status() threw `field start is missing`"));
   const stop = new AbortController();
@@ -80,7 +80,7 @@ test("a node that never gets ready is told with the reason, counted; the end of 
   expect(await readiness.isReady(Promise.resolve(good))).toBe(true);
 });
 
-test("an error without words of its own is told by what is inside", () => {
+test("an error without a message is described by its cause", () => {
   expect(errorText(new AggregateError([new Error("connect ECONNREFUSED ::1:1"), new Error("b")]))).toBe(
     "connect ECONNREFUSED ::1:1",
   );
@@ -89,7 +89,7 @@ test("an error without words of its own is told by what is inside", () => {
   expect(errorText(new RangeError(""))).toBe("RangeError");
 });
 
-test("a boot that fails is the description's doing where it throws or returns nonsense, and not where no node can be reached", async () => {
+test("a failed boot blames the description for errors and invalid answers, but not for unreachable nodes", async () => {
   const kindOf = async (status: () => Promise<unknown>): Promise<boolean> => {
     const readiness = new Readiness();
     const system = { status: status as SystemUnderTest["status"] };

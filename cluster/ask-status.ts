@@ -1,5 +1,5 @@
-// Asks a node for its status by its system's description, which somebody wrote: what it throws is kept in words, what it returns is looked at
-// before anything is concluded from it, and it cannot keep anybody waiting.
+// Asks a node for its status. A system's description is user code, so this catches its errors,
+// validates its answer and limits the wait.
 import { ReasonTally } from "../history/index.js";
 import { ClusterError, DescriptionError } from "./cluster.js";
 import { unlessAborted } from "./limit.js";
@@ -8,11 +8,11 @@ import type { NodeStatus, SystemUnderTest } from "./system.js";
 
 export interface StatusQuestion {
   readonly system: Pick<SystemUnderTest, "status">;
-  /** Who is asked, of whom. */
+  /** The node to ask. */
   readonly node: NodeName;
   readonly nodes: readonly NodeName[];
   readonly admin: Address;
-  /** Ends the wait, also for a description that does not listen to it. */
+  /** Ends the wait, even if the description ignores the signal. */
   readonly signal: AbortSignal;
 }
 
@@ -21,7 +21,7 @@ export class StatusError extends Error {
   override readonly name = "StatusError";
   constructor(
     message: string,
-    /** The description's own doing: neither the node nor the way to it is to blame. */
+    /** The mistake is in the description, not in the node or the network. */
     readonly blamesDescription: boolean,
     options?: ErrorOptions,
   ) {
@@ -29,7 +29,7 @@ export class StatusError extends Error {
   }
 }
 
-/** Rejects with a StatusError, a sentence about `status()`: what it threw, what its answer lacks, or that none came. */
+/** Calls `status()`. Rejects with a StatusError if it throws, answers wrongly or times out. */
 export async function askStatus({ system, node, nodes, admin, signal }: StatusQuestion): Promise<NodeStatus> {
   let answer: NodeStatus;
   try {
@@ -43,17 +43,17 @@ export async function askStatus({ system, node, nodes, admin, signal }: StatusQu
   return answer;
 }
 
-/** Why a node cannot be taken for ready; null: it is. */
+/** Returns why a node is not ready, or null if it is. */
 export function whyNotReady(asked: Promise<NodeStatus>): Promise<string | null> {
   return asked.then(({ ready }) => (ready ? null : "status() returned `ready: false`"), errorText);
 }
 
-/** The wait until a node is ready, which remembers why it was not. */
+/** Collects the reasons why a node was not ready while Minos waited for it. */
 export class Readiness {
   readonly #reasons = new ReasonTally();
   #blamesDescription = false;
 
-  /** What the end of the whole wait cuts short (`until`) tells nothing where something is known already. */
+  /** Records why the node is not ready. An abort by `until` counts only as the first reason. */
   async isReady(asked: Promise<NodeStatus>, until?: AbortSignal): Promise<boolean> {
     const why = await whyNotReady(asked);
     if (why !== null && (until?.aborted !== true || this.#reasons.rows.length === 0)) {
@@ -66,7 +66,7 @@ export class Readiness {
     return why === null;
   }
 
-  /** For a boot that ends so. */
+  /** The error for a boot that timed out. */
   error(node: NodeName, withinMs: number, hint: string, logTail: readonly string[]): ClusterError {
     const Kind = this.#blamesDescription ? DescriptionError : ClusterError;
     return new Kind(this.sentence(node, withinMs), hint, logTail);
@@ -78,7 +78,7 @@ export class Readiness {
   }
 }
 
-/** As Node.js marks errors of sockets, of `fetch` and of time-outs, here or further down. */
+/** Whether the error or its cause comes from a socket, `fetch` or a time-out. */
 function isNetworkError(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   const code = "code" in error ? String(error.code) : "";
@@ -86,7 +86,7 @@ function isNetworkError(error: unknown): boolean {
   return isNetworkError(error instanceof AggregateError ? error.errors[0] : error.cause);
 }
 
-/** The message, with that of its cause: of `fetch` the message alone is always "fetch failed". */
+/** An error's message together with its cause. `fetch` alone only says "fetch failed". */
 export function errorText(error: unknown): string {
   if (!(error instanceof Error)) return typeof error === "string" ? error : (JSON.stringify(error) ?? String(error));
   const [inner] = error instanceof AggregateError ? (error.errors as readonly unknown[]) : [error.cause];
@@ -96,21 +96,21 @@ export function errorText(error: unknown): string {
   return own.includes(why) ? own : error instanceof AggregateError ? why : `${own}: ${why}`;
 }
 
-/** What no reader of a status could make sense of. */
+/** Describes what is wrong with a status; null if it is valid. */
 function problemOf(answer: unknown, node: NodeName, nodes: readonly NodeName[]): string | null {
   if (typeof answer !== "object" || answer === null) return `${shown(answer)} in place of a status`;
   const { node: reported, ready, groups } = answer as Readonly<Record<string, unknown>>;
   if (reported !== node) return `\`node: ${shown(reported)}\` when ${node} was asked`;
   if (typeof ready !== "boolean") return `\`ready: ${shown(ready)}\`, which is neither true nor false`;
-  if (!Array.isArray(groups)) return `\`groups: ${shown(groups)}\`, which is no list`;
+  if (!Array.isArray(groups)) return `\`groups: ${shown(groups)}\`, which is not a list`;
   const isNode = (name: unknown): boolean => nodes.some((one) => one === name);
   for (const entry of groups as readonly unknown[]) {
     const { group, members, leader = null } = (entry ?? {}) as Readonly<Record<string, unknown>>;
-    if (typeof group !== "number") return `a group with \`group: ${shown(group)}\`, which is no number`;
+    if (typeof group !== "number") return `a group with \`group: ${shown(group)}\`, which is not a number`;
     if (!Array.isArray(members) || !members.every(isNode))
       return `\`members: ${shown(members)}\`, which are not all nodes of this cluster (${nodes.join(", ")})`;
     if (leader !== null && !isNode(leader))
-      return `\`leader: ${shown(leader)}\`, which is no node of this cluster (${nodes.join(", ")})`;
+      return `\`leader: ${shown(leader)}\`, which is not a node of this cluster (${nodes.join(", ")})`;
   }
   return null;
 }

@@ -1,8 +1,7 @@
-// What can be done to the clients of a run is the same wherever the system runs: it depends on its clients alone.
+// Client faults depend only on the system's clients, so all clusters share these capabilities.
 import type { Capability } from "./cluster.js";
 import type { SystemUnderTest } from "./system.js";
 
-/** For a cluster's `capabilities`. */
 export function clientCapabilities(
   system: SystemUnderTest,
 ): Readonly<Record<"client-death" | "repeat-requests", Capability>> {

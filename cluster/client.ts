@@ -8,60 +8,64 @@ export interface ClientRequest {
 }
 
 /**
- * The outcome over all attempts. `fail` only when no byte was handed to the socket, or the system documents the refusal
- * as definite and no earlier attempt is of unknown outcome.
+ * The outcome of an operation over all its attempts.
+ * It is `fail` only if no byte reached the socket, or if the system documents the refusal as
+ * definite and no earlier attempt has an unknown outcome.
  */
 export interface ClientReply {
   readonly outcome: Outcome;
-  /** `get`: the value, or null where there is none; other functions: docs/workloads.md. */
+  /** For `get`, the value or null. See docs/workloads.md for other functions. */
   readonly output: JsonValue;
-  /** Why it failed, or why nobody knows. Runs count them. */
+  /** Why the operation failed or has an unknown outcome. A run counts these reasons. */
   readonly error: string | null;
   /** How often the request was sent. */
   readonly attempts: number;
-  /** The place in the system's own order, where it tells one. */
+  /** The operation's position in the system's own order, if the system reports it. */
   readonly systemIndex: number | null;
 }
 
-/** What a client may leave out is null, or one attempt. */
+/** A reply with optional fields. `attempts` defaults to 1, the others to null. */
 export type ClientAnswer = Pick<ClientReply, "outcome"> & Partial<ClientReply>;
 
-/** Stamps for the recorder, called synchronously by the client. */
+/** The client calls these synchronously, so that the recorder can take timestamps. */
 export interface ClientHooks {
-  /** Immediately before the request's first byte is handed to the socket; at most once for an invocation. */
+  /** Call this just before the first byte goes to the socket, at most once per invocation. */
   called(): void;
-  /** In the data handler, before parsing, of the reply that completes the invocation; at most once. */
+  /** Call this in the data handler of the final reply, before parsing it, at most once. */
   returned(): void;
-  /** A copy of a request was handed to the socket, or a request was answered a further time; also after the invocation has ended. */
+  /** Reports a sent copy of a request or an extra answer, even after the invocation has ended. */
   repeated?(what: "sent" | "answered"): void;
 }
 
 /**
- * How a fault has a client send each request of an operation more than once. An operation that ended with `fail` is sent no more, and `fail`
- * is said only when every copy that was sent was refused as well.
+ * Asks a client to send each request of an operation several times.
+ * After `fail`, the client sends no more copies. It may report `fail` only if every copy was
+ * refused too.
  */
 export interface RequestRepeat {
-  /** At most so many further times. */
+  /** The maximum number of extra copies. */
   readonly copies: number;
-  /** So long after the one before. */
+  /** The interval between copies. */
   readonly everyMs: number;
-  /** Only until the operation has ended; otherwise the copies go out all the same. */
+  /** Stop sending copies when the operation ends. */
   readonly untilAnswered: boolean;
 }
 
 export interface ClientInvocation extends ClientRequest {
   readonly timeoutMs: number;
-  /** A fault asks for copies; only of clients whose system says that they can (`repeatsRequests`). */
+  /** Set by a fault, and only if the system declares `repeatsRequests`. */
   readonly repeat?: RequestRepeat | null;
 }
 
 export interface Client {
   /**
-   * Never rejects for trouble of the system or the network: that is an outcome. Rejects only on misuse (a second
-   * invocation while one is open). Ends within `timeoutMs`, with an `info` where a request was sent and not answered.
+   * Runs one operation and ends within `timeoutMs`. An unanswered request gives `info`.
    *
-   * After `ok` and `fail` the same client is asked again: if its connection is broken it has to make a new one. After `info` it is closed and
-   * another one speaks, for it is unknown when the operation takes effect.
+   * A failure of the system or the network is an outcome. Only misuse rejects, such as a second
+   * invocation while one is open.
+   *
+   * After `ok` and `fail`, Minos uses the client again, so it must reconnect if necessary. After
+   * `info`, Minos replaces the client, because the operation may take effect at any time.
    */
   invoke(invocation: ClientInvocation, hooks: ClientHooks): Promise<ClientAnswer>;
   /** Destroys the connection at once. Safe to call twice. */

@@ -5,7 +5,7 @@ import type { NodeStatus, SystemUnderTest } from "./system.js";
 
 export type ClusterKind = "simulation" | "local" | "docker";
 
-/** What a fault may need. A cluster says for each whether it can do it, and if not, why. */
+/** The abilities that faults need. A cluster has each one, or gives a reason why not. */
 export const capabilityNames = [
   "kill",
   "terminate",
@@ -19,7 +19,7 @@ export const capabilityNames = [
   "shape-limit-data",
   "shape-reset",
   "shape-slow-close",
-  /** Byte counts that tell what was lost with a connection from what is late. */
+  /** Byte counts that distinguish lost bytes from late ones. */
   "count-lost-bytes",
   "wipe-disk",
   "bit-flip",
@@ -40,61 +40,64 @@ export type Capability = { readonly able: true } | { readonly able: false; reado
 export type Capabilities = Readonly<Record<CapabilityName, Capability>>;
 
 /**
- * How a directed link is cut. `reset`: connections end (FIN), new ones are refused. `drop`: bytes are discarded and the
- * connection dies at heal. `stall`: bytes are kept and delivered late at heal. ACKs still flow below the proxy.
+ * How a directed link is cut. ACKs still flow below the proxy.
+ * - `reset`: connections end (FIN), and new ones are refused.
+ * - `drop`: bytes are discarded, and the connection ends when the link heals.
+ * - `stall`: bytes are held, and delivered when the link heals.
  */
 export type CutMode = "reset" | "drop" | "stall";
 
-/** What a node's process looks like from outside, read from the operating system or the engine, never from our own memory. */
+/** The state of a node's process, freshly read from the operating system or the engine. */
 export interface ProcessObservation {
   readonly node: NodeName;
   readonly state: "running" | "paused" | "exited" | "never-started";
   readonly pid: number | null;
-  /** Tells two processes with one pid apart (start time, container start). Changes at every start. */
+  /** Changes at every start, even if the pid is reused. */
   readonly incarnation: string | null;
   readonly cpuTimeMs: number | null;
-  /** Memory in use, where it costs nothing to read. */
+  /** Memory in use, if it is cheap to read. */
   readonly residentBytes?: number | null;
   readonly exitCode: number | null;
   readonly exitSignal: string | null;
-  /** Of one that has exited: whether the kernel ended it for want of memory. Absent where that cannot be read. */
+  /** Whether the kernel killed the process for lack of memory. Absent if unknown. */
   readonly outOfMemory?: boolean;
-  /** How long the kernel held it back for want of CPU quota, in ms since its control group was made; null where that cannot be read. */
+  /** Total time for which the CPU quota throttled its control group; null if unknown. */
   readonly throttledMs?: number | null;
 }
 
 /**
- * Bytes of one directed link (whoever dialled), summed over all connections since boot: `offered` were read by the proxy
- * from the sender's socket, `delivered` were written by it to the receiver's.
+ * Byte counts of one directed link, over all connections of both sides since boot.
+ * The proxy has read the offered bytes from the sender, and written the delivered bytes to the
+ * receiver.
  */
 export interface LinkObservation {
   readonly link: DirectedLink;
   readonly offeredBytes: number;
   readonly deliveredBytes: number;
-  /** Of those offered: known never to come, as their connection has ended or discards them. Absent where nobody can know. */
+  /** Offered bytes that were discarded or lost with their connection. Absent if unknown. */
   readonly lostBytes?: number;
   /** Connections from `link.from` to `link.to` open now, and accepted since boot. */
   readonly openConnections: number;
   readonly acceptedConnections: number;
-  /** Open, or ended by one side while the other was not told. Absent where such cannot be. */
+  /** Connections that are open, or closed on one side only. Absent if that cannot happen. */
   readonly heldConnections?: number;
-  /** Attempts by `link.from` refused since boot, where the proxy can count them; null where it cannot (use `attempt`). */
+  /** Refused attempts by `link.from` since boot. If this is null, use `attempt`. */
   readonly refusedConnections: number | null;
   /**
-   * Between when the counts were read, by the clock of whoever read them, in ms: narrower than what a caller can measure around
-   * its question, and good for differences between readings only.
+   * When the counts were read, by the reader's clock. Only differences are meaningful.
+   * This interval is narrower than one that the caller can measure.
    */
   readonly read?: { readonly startedMs: number; readonly endedMs: number };
 }
 
-/** Packets of one directed link since the rule that drops some of them was made. */
+/** Packet counts of one directed link since its drop rule was added. */
 export interface PacketCounts {
   readonly link: DirectedLink;
   readonly offeredPackets: number;
   readonly droppedPackets: number;
 }
 
-/** What it took to write so much into a node's data directory, and to make it durable. */
+/** How long it took to write and sync some bytes in a node's data directory. */
 export interface WriteProbe {
   readonly bytes: number;
   readonly tookMs: number;
@@ -109,13 +112,13 @@ export interface LinkShape {
   readonly latencyMs?: number;
   readonly jitterMs?: number;
   readonly bandwidthKbPerS?: number;
-  /** Bytes go on in pieces of so many at the most, `pauseMs` after one another. */
+  /** Forwards bytes in pieces of at most `pieceBytes`, with `pauseMs` between them. */
   readonly slicing?: { readonly pieceBytes: number; readonly pauseMs: number };
-  /** Each connection ends after so many bytes each way. */
+  /** Each connection ends after this many bytes each way. */
   readonly limitBytes?: number;
-  /** Each connection is reset so many milliseconds after data arrived on it; none comes through. */
+  /** Resets each connection this long after data arrives. No data gets through. */
   readonly resetAfterMs?: number;
-  /** The end of each connection reaches the other side so many milliseconds late. */
+  /** Delays the close of each connection by this time. */
   readonly closeAfterMs?: number;
 }
 
@@ -135,10 +138,7 @@ export const neededForShape = (shape: LinkShape): readonly CapabilityName[] =>
     shape[part as keyof LinkShape] === undefined ? [] : name,
   );
 
-/**
- * What a node is told of the time of day, against the machine's: ahead by so much, running away by so many milliseconds a second, or
- * ahead and not in turn.
- */
+/** How a node's wall clock is wrong: by a fixed, a growing or an alternating offset. */
 export type ClockTrouble =
   | { readonly how: "jump"; readonly offsetMs: number }
   | { readonly how: "drift"; readonly msPerS: number }
@@ -158,9 +158,9 @@ export type ClusterEvent =
     }
   | { readonly type: "panic"; readonly node: NodeName; readonly line: string }
   | { readonly type: "proxy-died"; readonly detail: string }
-  /** `endsRun`: the machine is no longer fit, and what comes after it shows nothing of the system. */
+  /** `endsRun`: the machine has failed, so later events say nothing about the system. */
   | { readonly type: "error"; readonly detail: string; readonly endsRun?: true }
-  /** Worth keeping in the run's record, no reason to doubt it (e.g. a proxy that had to be made again). */
+  /** A harmless event for the run's record, such as a recreated proxy. */
   | { readonly type: "notice"; readonly detail: string };
 
 export interface BootReport {
@@ -175,7 +175,7 @@ export interface TeardownReport {
   readonly leftBehind: readonly string[];
 }
 
-/** Raised by clusters when the machine is not fit (no engine, port taken, node died at boot). Exit code 255, not a verdict. */
+/** A problem of the machine: no engine, a taken port, a node that died at boot. Exit code 255. */
 export class ClusterError extends Error {
   constructor(
     message: string,
@@ -188,26 +188,30 @@ export class ClusterError extends Error {
   }
 }
 
-/** The cluster did not boot because of its system's description: what that says of a node makes no sense. */
+/** The boot failed because the system's description gave an invalid status. */
 export class DescriptionError extends ClusterError {}
 
 /**
- * One running cluster. Methods that change something resolve once the request was carried out as far as its API says; whether
- * it took effect is read from `observeProcess`, `observeLinks` and `attempt`. All honour `signal` where they have one, and
- * none waits longer than ten seconds.
+ * One running cluster.
+ * A method that changes something resolves when the underlying API reports success. Use
+ * `observeProcess`, `observeLinks` and `attempt` to confirm the effect. Methods honour their
+ * `signal` and wait at most ten seconds.
  */
 export interface Cluster {
   readonly kind: ClusterKind;
   readonly nodes: readonly NodeName[];
   readonly capabilities: Capabilities;
 
-  /** Starts proxies and nodes and waits until every node is ready. Rejects with ClusterError and cleans up behind itself. */
+  /**
+   * Starts proxies and nodes, and waits until every node is ready.
+   * On failure it cleans up and rejects with ClusterError.
+   */
   boot(signal: AbortSignal): Promise<BootReport>;
   onEvent(listener: (event: ClusterEvent) => void): void;
 
-  /** Through the client proxy; stable over restarts. */
+  /** The address of the node's client proxy. It stays the same across restarts. */
   clientAddress(node: NodeName): Address;
-  /** The path that no fault touches. */
+  /** The address of the node's admin port. Faults do not affect it. */
   adminAddress(node: NodeName): Address;
   status(node: NodeName, signal: AbortSignal): Promise<NodeStatus>;
 
@@ -218,78 +222,75 @@ export interface Cluster {
   terminate(node: NodeName): Promise<void>;
   pause(node: NodeName): Promise<void>;
   /**
-   * Where `pause` takes long: stops the node's processes at once, and is followed by `pause`, whose end ends it. True when the kernel says that none of them
-   * runs any more; false where that cannot be brought about.
+   * Stops the node's processes at once, on clusters where `pause` is slow. Call `pause` next.
+   * `resume` undoes both. Returns whether the kernel confirmed that all processes have stopped.
    */
   suspendNow?(node: NodeName): Promise<boolean>;
   resume(node: NodeName): Promise<void>;
   observeProcess(node: NodeName): Promise<ProcessObservation>;
 
-  /** Cuts are about bytes, not about who dialled: n1>n2 covers both proxies between the two. Cutting a cut link is an error. */
+  /**
+   * Cuts directed links. Cutting a link twice is an error.
+   * The cut n1>n2 stops all bytes from n1 to n2, also on connections that n2 opened.
+   */
   cut(links: readonly DirectedLink[], mode: CutMode): Promise<void>;
   /** Undoes `cut` and `shape` on these links. */
   heal(links: readonly DirectedLink[]): Promise<void>;
   shape(links: readonly DirectedLink[], shape: LinkShape): Promise<void>;
   /** All n(n-1) links. */
   observeLinks(): Promise<readonly LinkObservation[]>;
-  /** A fresh connection attempt on the way that `link.from` uses to `link.to`: was it refused? */
+  /** Tries a new connection on the path from `link.from` to `link.to`. */
   attempt(link: DirectedLink): Promise<"accepted" | "refused">;
-  /** Disables every link proxy at once; for conformance: afterwards no two nodes exchange a byte. */
+  /** Disables all link proxies. Conformance tests then check that no nodes exchange bytes. */
   disableAllLinks(): Promise<void>;
-  /** Enables every proxy, removes every toxic, resumes and starts whatever is down. The nemesis's last word. */
+  /** Enables all proxies, removes all toxics, and resumes or starts all nodes. */
   healEverything(): Promise<void>;
 
   /** Makes the next start of a stopped node begin on an empty disk. */
   wipe?(node: NodeName): Promise<void>;
-  /**
-   * Of a stopped node: turns over so many bits of what is durable, never of the last batch, cuts a file amid what is durable, or makes a
-   * sector unreadable.
-   */
+  /** Damages durable data of a stopped node, but never the last batch. */
   damageDisk?(node: NodeName, how: "bit-flip" | "truncate" | "latent-error", bits: number): Promise<void>;
 
   /**
-   * Keeps a copy of what the node has on its disk now, in place of the copy before, and says what is in it. The node must be paused, so that
-   * the copy is one that a crash could have left, or stopped.
+   * Replaces the saved copy of the node's disk, and returns a summary of it.
+   * The node must be paused or stopped, so that the copy is a state that a crash could leave.
    */
   keepDisk?(node: NodeName): Promise<DiskContents>;
 
-  /** Sets the disk of a stopped node back to what was kept last, which then is kept no more. */
+  /** Replaces the disk of a stopped node with the saved copy, which is then used up. */
   rollBackDisk?(node: NodeName): Promise<void>;
 
-  /** What a stopped node has on its disk, read from there. */
+  /** Reads the disk of a stopped node and returns a summary. */
   observeFiles?(node: NodeName): Promise<DiskContents>;
 
-  /** Lets the node's processes have no more than so many cores, a fraction allowed; null: as many as before any fault. */
+  /** Limits the node to this many cores, which may be a fraction. Null restores the limit. */
   limitCpu?(node: NodeName, cores: number | null): Promise<void>;
 
-  /**
-   * Lowers the limit of the node's memory until the kernel ends its process for it, which is then an expected end; null: the limit that it
-   * had before any fault.
-   */
+  /** Lowers the memory limit until an expected OOM kill. Null restores it. */
   limitMemory?(node: NodeName, how: "until-killed" | null): Promise<void>;
 
-  /** Drops so many percent of the links' packets below TCP; null: none any more. To be prepared. */
+  /** Drops a percentage of the links' packets below TCP. Null stops that. Needs `prepare`. */
   dropPackets?(links: readonly DirectedLink[], percent: number | null): Promise<void>;
 
-  /** Of the links of which packets are dropped now, by the kernel's own counters. To be prepared. */
+  /** Reads the kernel's counters for the links that drop packets now. Needs `prepare`. */
   observePackets?(): Promise<readonly PacketCounts[]>;
 
-  /** Lets the node's processes write so many bytes a second to its disk; null: as many as it takes. */
+  /** Limits the rate of the node's disk writes. Null removes the limit. */
   slowDisk?(node: NodeName, bytesPerS: number | null): Promise<void>;
 
-  /** Tries the disk as the node's own processes would. */
+  /** Measures a disk write under the same limits as the node's processes. */
   probeWrites?(node: NodeName, bytes: number): Promise<WriteProbe>;
 
-  /** Fills the node's disk to its last byte, or takes away again what filled it. To be prepared. */
+  /** Fills the node's disk completely, or frees that space again. Needs `prepare`. */
   fillDisk?(node: NodeName, full: boolean): Promise<void>;
 
-  /** As the file system of the node's data directory says. To be prepared. */
+  /** Reads the space of the file system that holds the node's data. Needs `prepare`. */
   observeDisk?(node: NodeName): Promise<DiskSpace>;
 
-  /** Changes the time of day that the node's processes read, never the machine's; null: the machine's. To be prepared. */
+  /** Changes the node's wall clock, never the machine's. Null restores it. Needs `prepare`. */
   setClock?(node: NodeName, trouble: ClockTrouble | null): Promise<void>;
 
-  /** How a person gets at a node that is paused, and its files. */
+  /** Lets a user examine a paused node and its files. */
   readonly inspection?: Inspection;
 
   /** Stops and removes everything. Safe to call twice, and after a failed boot. */
@@ -299,19 +300,19 @@ export interface Cluster {
 export interface Inspection {
   /** A command, or where to look, on one line. */
   attachLine(node: NodeName): Promise<string>;
-  /** Copies the node's data directory, running or paused, to a directory of this machine that need not exist. */
+  /** Copies the data of a running or paused node to a local directory, which need not exist. */
   copyData(node: NodeName, directory: string): Promise<void>;
 }
 
-/** What every cluster is made from. */
+/** The options that all clusters take. */
 export interface ClusterOptions {
   readonly system: SystemUnderTest;
   readonly nodes: readonly NodeName[];
   readonly replication: number;
-  /** The run's id: labels, directory names and process titles carry it. Lower-case letters, digits, "-". */
+  /** Appears in labels, directory names and process titles. Lower-case letters, digits and "-". */
   readonly runId: string;
   /** Where data directories and node logs go: `<directory>/nodes/<n>/{data,log.txt}`. */
   readonly directory: string;
-  /** What faults of the run will need. Some of it takes preparation (a library, a disk, a sidecar), which is made only then. */
+  /** What the run's faults need. A cluster sets up libraries, disks and sidecars only for these. */
   readonly prepare?: readonly CapabilityName[];
 }

@@ -1,6 +1,8 @@
-// The contract of a system that can be simulated: its nodes and clients as values without input or output. Whoever drives them
-// decides what arrives when, what the disk keeps and how time passes. What is `unknown` here (messages, requests, batches,
-// disks) belongs to the system; a simulation only carries it. A value that was handed over is never changed afterwards.
+// The contract of a system that can be simulated: nodes and clients without I/O. The simulation
+// decides what arrives when, what the disk keeps and how time passes.
+//
+// Values of type `unknown` (messages, requests, batches, disks) belong to the system; the
+// simulation only carries them. Neither side changes a value after handing it over.
 import type { ClientReply, ClientRequest } from "./client.js";
 import type { NodeName } from "./names.js";
 import type { Decision, NodeStatus } from "./system.js";
@@ -12,7 +14,7 @@ export interface DeterministicNodeOptions {
   readonly nodes: readonly NodeName[];
   readonly replication: number;
   readonly clusterId: string;
-  /** The data directory's own, drawn at its first start. */
+  /** Identifies the data directory. It is drawn at the first start. */
   readonly identity: string;
   /** Grows at each start. */
   readonly incarnation: number;
@@ -28,28 +30,28 @@ export type NodeInput =
   /** `out`: this node's connection to the peer; `in`: the peer's to this node. */
   | { readonly type: "link"; readonly peer: number; readonly direction: "in" | "out"; readonly up: boolean };
 
-/** What a node wants done after one turn. It holds back by itself whatever must wait for a write. */
+/** The effects of one turn. The node itself holds back those that must wait for a write. */
 export interface NodeOutput {
   readonly sends: readonly { readonly to: number; readonly messages: readonly unknown[] }[];
-  /** Written atomically. A node asks for the next write only after `persisted` told of the last one. */
+  /** Written atomically. A node must wait for `persisted` before it asks for the next write. */
   readonly write: { readonly number: number; readonly batch: unknown } | null;
   readonly answers: readonly { readonly connection: number; readonly response: unknown }[];
 }
 
-/** What a node says of its protocol, for the invariants that are checked while a simulation runs. */
+/** A node's protocol state, for the invariants that a simulation checks. */
 export interface NodeInspection {
   readonly group: number;
   /** The greatest ballot that it has promised, compared number by number from the left. */
   readonly ballot: readonly number[];
-  /** It proposes under that ballot. */
+  /** Whether it proposes under that ballot. */
   readonly leads: boolean;
   readonly decided: number;
-  /** Over the decided log and over the state after it. */
+  /** Hashes of the decided log and of the resulting state. */
   readonly logHash: string;
   readonly stateHash: string;
 }
 
-/** What a disk holds, in the same terms. */
+/** The protocol state on a disk. */
 export interface DiskInspection {
   readonly promised: readonly number[];
   readonly accepted: readonly number[];
@@ -60,19 +62,19 @@ export interface DiskInspection {
 export interface MessageClaim {
   readonly type: "promised" | "accepted";
   readonly ballot: readonly number[];
-  /** For `accepted`: how much of the log. */
+  /** For `accepted`: the accepted length of the log. */
   readonly length: number;
-  /** For `promised`, where the message tells of it: the sender's log, by the ballot under which it was accepted and its length. */
+  /** For `promised`: the accepted ballot and length of the sender's log, if sent. */
   readonly log?: { readonly accepted: readonly number[]; readonly length: number };
 }
 
-/** Durable bytes that a disk gives back otherwise than they were written. */
+/** Corruption of durable bytes on a disk. */
 export interface DiskDamage {
-  /** Which of the batches on the disk, from 0. */
+  /** The index of the batch on the disk, from 0. */
   readonly batch: number;
-  /** Where in its bytes, 0 … 1. */
+  /** The relative position in the batch, 0 … 1. */
   readonly at: number;
-  /** Bits turned over from there on; as far as they go beyond the batch, they do not count. */
+  /** The number of flipped bits from there. Bits beyond the batch are ignored. */
   readonly bits: number;
 }
 
@@ -85,9 +87,9 @@ export interface DeterministicNode {
   inspect(): NodeInspection | null;
   /** For a trace. */
   traceState?(): TracedState | null;
-  /** As whom it makes itself known to its peers; the disk's identity where it does not say. */
+  /** The identity that it presents to its peers. Default: the disk's identity. */
   readonly identity?: string;
-  /** It takes no connection of a peer that makes itself known so, ever: the peer's disk is not the one that it knew. */
+  /** Whether it permanently refuses a peer with this identity, because the peer's disk changed. */
   refusesPeer?(peer: number, identity: string): boolean;
 }
 
@@ -121,38 +123,38 @@ export interface DeterministicSystem {
   /** Makes a batch durable: changes `disk`. */
   applyBatch(disk: unknown, batch: unknown): void;
   /**
-   * Recovers from a crash in which of the batch under way only the first `share` (0 … 1) of its bytes reached the disk. Changes
-   * `disk` as far as the system's own reader believes what is there; throws when it refuses to start.
+   * Recovers from a crash in which only the first `share` (0 … 1) of a batch reached the disk.
+   * Changes `disk` to what the system's reader accepts. Throws if the system refuses to start.
    */
   recoverTorn(disk: unknown, batch: unknown, share: number): void;
   /** How many batches `disk` holds. */
   batchesOn?(disk: unknown): number;
   /**
-   * A start on a disk of which some bytes have changed. Changes `disk` to what the system's own reader believes; throws when it refuses
-   * to start. Where it is missing, bits are never turned over.
+   * Recovers from corrupted bytes. Without this method, a simulation flips no bits.
+   * Changes `disk` to what the system's reader accepts. Throws if the system refuses to start.
    */
   recoverDamaged?(disk: unknown, damage: readonly DiskDamage[]): void;
   /**
-   * A group goes on when a minority of its disks is lost for good, and a node on an emptied disk is refused by the others: then a
-   * simulation may damage and wipe disks.
+   * Allows a simulation to damage and wipe disks.
+   * A group must survive the loss of a minority of its disks, and refuse a node with a wiped disk.
    */
   readonly survivesLostDisks?: boolean;
   /** Starts a node on what `disk` holds, which it copies. */
   createNode(options: DeterministicNodeOptions, disk: unknown): DeterministicNode;
   createClient(): DeterministicClient;
-  /** Of a request that a fault may have sent again: what tells it from every other one of its client; null for others. */
+  /** An id, unique per client, for a request that a fault may repeat; null for other requests. */
   repeatableRequest?(request: unknown): string | null;
-  /** The same of the request that a response answers. */
+  /** The id of the repeatable request that a response answers. */
   repeatedAnswer?(response: unknown): string | null;
   inspectDisk?(disk: unknown): DiskInspection;
   claimOf?(message: unknown): MessageClaim | null;
   /** The name of a message's kind, for faults that wait for one. */
   nameOf?(message: unknown): string;
-  /** Kinds of messages by which nodes come to agree; those sent once an election first, those of every request last. */
+  /** The kinds of consensus messages: first those sent per election, then those per request. */
   readonly messageNames?: readonly string[];
-  /** Messages for one peer as text, for a wire that carries text (Maelstrom's). Without it, they are JSON themselves. */
+  /** Encodes messages for a text protocol, such as Maelstrom's. Default: JSON. */
   encode?(messages: readonly unknown[]): string;
   decode?(text: string): readonly unknown[];
-  /** For a trace. Without it, messages are told as JSON. */
+  /** Makes traces readable. Without it, a trace shows messages as JSON. */
   readonly describe?: TraceDescriber;
 }

@@ -1,5 +1,5 @@
-// Shows that two states of a disk are told apart by any change of a path, a size or a byte and by nothing else, and that no disk is set
-// back under a system that does not say that it survives it. Pure.
+// Shows that a disk's summary depends exactly on its paths, sizes and bytes, and that a rollback
+// needs the system's consent.
 import { expect, test } from "vitest";
 import { tinySystem } from "../test/tiny-system/description.js";
 import { contentsOf, rollBackCapability, sameContents } from "./disk-contents.js";

@@ -1,4 +1,4 @@
-// What a node has on its disk, told so that two states of it can be compared without keeping either. Pure; clusters do the I/O.
+// Summarizes a node's disk, so that two states can be compared without keeping them.
 import { createHash } from "node:crypto";
 import type { Capability } from "./cluster.js";
 import type { DiskFile, SystemUnderTest } from "./system.js";
@@ -6,7 +6,7 @@ import type { DiskFile, SystemUnderTest } from "./system.js";
 export interface DiskContents {
   readonly files: number;
   readonly bytes: number;
-  /** Over paths, sizes and contents of all files: equal for equal files, in whatever order they were read. */
+  /** Covers the paths, sizes and contents of all files. Their order does not matter. */
   readonly sha256: string;
 }
 
@@ -22,8 +22,9 @@ export const sameContents = (one: DiskContents, other: DiskContents): boolean =>
   one.files === other.files && one.bytes === other.bytes && one.sha256 === other.sha256;
 
 /**
- * Whether a disk may be set back. A node cannot notice that by itself: one of a consensus protocol that forgets what it promised or accepted
- * helps to decide twice, and what is found then says nothing of a bug. So the system has to say that it survives.
+ * Whether a disk may be rolled back. The system must declare that it survives this.
+ * A node cannot notice a rollback. If a consensus node forgets what it promised or accepted, its
+ * group may decide twice without any bug.
  */
 export function rollBackCapability({ name, survivesRollBack }: SystemUnderTest): Capability {
   if (survivesRollBack === true) return { able: true };

@@ -1,13 +1,14 @@
-// A node's time of day, changed through libfaketime: the library reads an offset from a file at each reading of the clock, and the
-// file is replaced while the node runs. Only the time of day is faked: the monotonic clock, by which timers go, stays the machine's, as
-// it does when a machine's time is set. The machine's own clock is never touched. Clusters whose nodes are processes of this machine's
-// kernel use it, in containers or not.
+// Changes a node's wall clock through libfaketime, in processes and containers. The library reads
+// an offset from a file whenever the node reads the clock, and Minos replaces that file.
+//
+// The monotonic clock and timers are unaffected, as when a real machine's time is set. The
+// machine's own clock never changes.
 import { existsSync } from "node:fs";
 import { chmod, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { ClockTrouble } from "./cluster.js";
 
-/** From one step of a drifting clock to the next. */
+/** The interval between updates of a drifting clock. */
 const driftStepMs = 50;
 
 const places = ["x86_64-linux-gnu/faketime", "aarch64-linux-gnu/faketime", "faketime"].flatMap((place) =>
@@ -29,7 +30,7 @@ export class NodeClock {
   #written: Promise<void> = Promise.resolve();
   #waiting = 0;
 
-  /** `inside`: where the node finds the library and the directory, if that is not where this process does. */
+  /** `inside`: the paths of the library and the directory as the node sees them. */
   constructor(
     readonly library: string,
     readonly directory: string,
@@ -48,7 +49,7 @@ export class NodeClock {
     };
   }
 
-  /** Before the node's first start, or the library finds no file. */
+  /** Creates the offset file. Call this before the node's first start. */
   prepare(): Promise<void> {
     return this.#write(0);
   }
@@ -76,7 +77,7 @@ export class NodeClock {
     }
   }
 
-  /** Removes what the library shares between processes and leaves behind when one is killed. */
+  /** Removes the shared memory that the library leaves behind when a process is killed. */
   async forget(pid: number): Promise<void> {
     await Promise.all(
       [`faketime_shm_${pid}`, `sem.faketime_sem_${pid}`].map((name) => rm(join("/dev/shm", name), { force: true })),
@@ -90,7 +91,8 @@ export class NodeClock {
 
   #every(ms: number, offsetMs: () => number): void {
     this.#timer = setInterval(() => {
-      // A disk that is slower than the steps: the next one makes up for those left out. A write that failed shows in the confirmation.
+      // On a slow disk, skip steps; the next one catches up. A failed write shows when the fault is
+      // confirmed.
       if (this.#waiting === 0) void this.#write(offsetMs()).catch(() => undefined);
     }, ms).unref();
   }

@@ -1,4 +1,4 @@
-// Shows what damage to a stopped node's files changes and what it leaves alone, and that only a node damaged so is excused for its end.
+// Shows which bytes damage changes, and that only a damaged node may exit.
 import { describe, expect, test } from "vitest";
 import type { ClusterEvent } from "./cluster.js";
 import { cutFile, flipBits, excuseDamaged } from "./flip-bits.js";
@@ -20,8 +20,8 @@ function differing(before: Buffer, after: Buffer): readonly number[] {
   );
 }
 
-describe("bits turned over", () => {
-  test.each([1, 2, 7, 256])("%i bits are as many different ones, all within the range", (bits) => {
+describe("flipped bits", () => {
+  test.each([1, 2, 7, 256])("%i different bits are flipped, all within the range", (bits) => {
     for (let seed = 0; seed < 50; seed += 1) {
       const { path, before, after } = flipBits(files, [range], bits, `stream ${seed}`);
       expect(path).toBe("wal/1");
@@ -32,7 +32,7 @@ describe("bits turned over", () => {
     expect(files[0]?.bytes.every((byte) => byte === 0x5a)).toBe(true);
   });
 
-  test("more bits than there are turn over all of them", () => {
+  test("asking for too many bits flips all of them", () => {
     const { before, after } = flipBits(files, [range], 10_000, "stream");
     expect(differing(before, after).length).toBe(32 * 8);
   });
@@ -56,7 +56,7 @@ describe("bits turned over", () => {
 });
 
 describe("a file cut", () => {
-  test("ends amid a range, with what stood before it, and the stream's name decides where", () => {
+  test("ends inside a range, keeps the earlier bytes, and the stream's name decides where", () => {
     const ends = Array.from({ length: 200 }, (_, seed) => {
       const { path, before, after } = cutFile(files, [range], `stream ${seed}`);
       expect(cutFile(files, [range], `stream ${seed}`).after.equals(after)).toBe(true);
@@ -69,7 +69,7 @@ describe("a file cut", () => {
   });
 });
 
-describe("what is told of a damaged node", () => {
+describe("the events of a damaged node", () => {
   const [n1, n2] = ["n1", "n2"] as unknown as readonly [NodeName, NodeName];
   const damaged = new Set([n1]);
   const exit = (node: NodeName, code: number | null, signal: string | null): ClusterEvent => ({
@@ -81,7 +81,7 @@ describe("what is told of a damaged node", () => {
     logTail: [],
   });
 
-  test("its refusal to start is no crash, nor is what it says of it", () => {
+  test("its refusal to start and its error message are not crashes", () => {
     expect(excuseDamaged(exit(n1, 1, null), damaged)).toMatchObject({ type: "exited", expected: true });
     const panic = { type: "panic", node: n1, line: "FATAL the log is damaged" } as const;
     expect(excuseDamaged(panic, damaged)).toEqual({
@@ -90,7 +90,7 @@ describe("what is told of a damaged node", () => {
     });
   });
 
-  test("an end by a signal, an end without an error, and whatever another node does is told as ever", () => {
+  test("signals, clean exits and other nodes' events are reported unchanged", () => {
     for (const event of [exit(n1, null, "SIGSEGV"), exit(n1, 0, null), exit(n2, 1, null)])
       expect(excuseDamaged(event, damaged)).toBe(event);
     const panic = { type: "panic", node: n2, line: "FATAL" } as const;

@@ -1,4 +1,4 @@
-// Damage to what a stopped node has on its disk: bits of durable bytes turned over, or a file cut amid them, drawn by a seed. Pure; clusters do the I/O.
+// Draws damage to a stopped node's durable bytes: flipped bits or a truncated file.
 import { createRandom } from "../history/index.js";
 import type { ClusterEvent } from "./cluster.js";
 import type { NodeName } from "./names.js";
@@ -7,7 +7,7 @@ import type { DiskFile, DiskRange } from "./system.js";
 export interface DamagedFile {
   /** Below the data directory, with "/". */
   readonly path: string;
-  /** The whole file as it was, and as it is to be. */
+  /** The whole file before and after the damage. */
   readonly before: Buffer;
   readonly after: Buffer;
 }
@@ -22,14 +22,14 @@ function drawRange(files: readonly DiskFile[], ranges: readonly DiskRange[], str
   return { random, range, file };
 }
 
-/** Cuts a file amid one of the ranges, drawn by the stream's name: what stood behind is gone. Throws when nothing is durable yet. */
+/** Truncates a file inside one range. `stream` seeds the choice. Throws without ranges. */
 export function cutFile(files: readonly DiskFile[], ranges: readonly DiskRange[], stream: string): DamagedFile {
   const { random, range, file } = drawRange(files, ranges, stream);
   const after = file.bytes.subarray(0, random.integer(range.from, range.to - 1));
   return { path: file.path, before: file.bytes, after };
 }
 
-/** Turns over up to `bits` different bits of one of the ranges, drawn by the stream's name. Throws when nothing is durable yet. */
+/** Flips up to `bits` bits of one range. `stream` seeds the choice. Throws without ranges. */
 export function flipBits(
   files: readonly DiskFile[],
   ranges: readonly DiskRange[],
@@ -48,7 +48,7 @@ export function flipBits(
   return { path: file.path, before: file.bytes, after };
 }
 
-/** A node that refuses to start on a damaged disk does what it should: its exit is no crash, nor is what it says of it. */
+/** Marks the exit or panic of a damaged node as expected: it is right to refuse to start. */
 export function excuseDamaged(event: ClusterEvent, damaged: ReadonlySet<NodeName>): ClusterEvent {
   if (event.type === "panic" && damaged.has(event.node))
     return { type: "notice", detail: `${event.node} on its damaged disk: ${event.line}` };

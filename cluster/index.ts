@@ -1,8 +1,8 @@
-// The contracts between the suite and whatever it tests: a system under test says what it is (`SystemUnderTest`, `Client`),
-// a cluster says where it runs and what can be done to it there (`Cluster` and its capabilities). The
-// implementations are the rooms simulation, local and docker, and every one of them passes the conformance suites in
-// `cluster/testing`. Beside the contracts stand helpers that need nothing else: who owns a run (`ownership.ts`), the
-// sampler of the nodes' statuses, and the clock of a node that can be changed (`fake-clock.ts`).
+// The contracts between Minos and what it tests. `SystemUnderTest` and `Client` describe a system.
+// `Cluster` says where it runs and which faults are possible there.
+//
+// simulation/, local/ and docker/ implement `Cluster` and pass the suites in `cluster/testing`.
+// This folder also holds the helpers that they share.
 export * from "./all-or-first-error.js";
 export * from "./ask-status.js";
 export * from "./client-capabilities.js";

@@ -1,4 +1,4 @@
-// Shows that a client which throws, answers nonsense, forgets fields or never answers leaves an outcome that is true.
+// Shows that the outcome is honest if a client throws, hangs or gives an invalid answer.
 import { afterEach, expect, test, vi } from "vitest";
 import type { Client, ClientHooks, ClientReply } from "./client.js";
 import { invokeClient } from "./invoke-client.js";
@@ -29,7 +29,7 @@ test("an answer passes as it is, and what was left out is null", async () => {
   });
 });
 
-test("a client that throws has failed if it had called nothing; else nobody knows", async () => {
+test("a client that throws gives fail before the call, and info after it", async () => {
   const thrown = (): never => {
     throw new Error("no such field");
   };
@@ -44,10 +44,10 @@ test("a client that throws has failed if it had called nothing; else nobody know
   expect(afterCall.reply).toMatchObject({ outcome: "info", error: "the client threw `no such field`" });
 });
 
-test("an outcome that does not exist says nothing of the operation", async () => {
+test("an invalid outcome becomes info", async () => {
   expect((await outcomeOf(() => ({ outcome: "success" }))).reply).toMatchObject({
     outcome: "info",
-    error: 'the client answered `outcome: "success"`, which is none of ok, fail and info',
+    error: 'the client answered `outcome: "success"`, which is not ok, fail or info',
   });
   expect((await outcomeOf(() => undefined)).reply.outcome).toBe("info");
 });

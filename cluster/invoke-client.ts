@@ -1,16 +1,19 @@
-// Has a client carry out one operation. A client is somebody's own code: whatever it throws, answers by mistake or forgets becomes an outcome
-// that is true, and one that never answers holds nobody up.
+// Runs one operation through a client. A client is user code: if it throws, hangs or gives an
+// invalid answer, the operation still gets an honest outcome.
 import { errorText } from "./ask-status.js";
 import type { Client, ClientAnswer, ClientHooks, ClientInvocation, ClientReply } from "./client.js";
 
-/** Without the moment of its call an answer cannot be judged. */
+/** The error for an answer without a call time, which the checker cannot judge. */
 export const neverCalled =
   "a client answered `ok` and never called `hooks.called()`: call it just before the request is sent, or no verdict can be given";
 
-/** A client that keeps to its time-out has answered by then, on a busy machine too. */
+/** Extra time beyond a client's time-out, for busy machines. */
 const graceMs = 1_000;
 
-/** Never rejects. `connect` gives the client, made before or now; `closed` aborts when the client is closed before it has answered. */
+/**
+ * Runs one operation and never rejects.
+ * `connect` returns a new or existing client. `closed` aborts if the client is closed early.
+ */
 export async function invokeClient(
   connect: () => Promise<Client>,
   invocation: ClientInvocation,
@@ -21,7 +24,7 @@ export async function invokeClient(
   let isOver = false;
   const guarded: ClientHooks = {
     called() {
-      // What is sent from now on is part of no operation.
+      // A request sent now would belong to no operation.
       if (isOver) throw new Error("this operation is over: nothing may be sent for it any more");
       isCalled = true;
       hooks.called();
@@ -29,7 +32,7 @@ export async function invokeClient(
     returned() {
       if (!isOver) hooks.returned();
     },
-    // Copies are answered when they are.
+    // Answers to copies may come at any time.
     repeated: (what) => hooks.repeated?.(what),
   };
   const { timeoutMs } = invocation;
@@ -51,7 +54,7 @@ export async function invokeClient(
       const client = await connect();
       return checked(await client.invoke(invocation, guarded));
     } catch (error) {
-      // Nothing is known of an operation that was handed over.
+      // If the request was sent, its outcome is unknown.
       return reply(isCalled ? "info" : "fail", `${brokenContract.threw} \`${errorText(error)}\``);
     }
   };
@@ -63,7 +66,7 @@ export async function invokeClient(
   }
 }
 
-/** How the error of an operation begins whose client did not keep its contract. Histories keep errors as text. */
+/** Prefixes of the errors for clients that broke their contract. Histories store only the text. */
 const brokenContract = {
   late: "the client gave no answer",
   threw: "the client threw",
@@ -71,7 +74,7 @@ const brokenContract = {
 } as const;
 export type BrokenContract = keyof typeof brokenContract;
 
-/** Null: the client kept its contract, and the error is its own. */
+/** Returns how a client broke its contract, or null if the error is the client's own. */
 export function brokenContractIn(error: string): BrokenContract | null {
   const kinds = Object.keys(brokenContract) as BrokenContract[];
   return kinds.find((kind) => error.startsWith(brokenContract[kind])) ?? null;
@@ -87,13 +90,13 @@ const reply = (outcome: ClientReply["outcome"], error: string | null): ClientRep
 
 const outcomes: readonly unknown[] = ["ok", "fail", "info"];
 
-/** A description need not be TypeScript. What is left out is null; what makes no sense says nothing of the operation. */
+/** Validates an answer, which may come from plain JavaScript. An invalid one becomes `info`. */
 function checked(answer: Partial<ClientAnswer> | undefined): ClientReply {
   const { outcome, output = null, error = null, attempts = 1, systemIndex = null } = answer ?? {};
   if (outcome === undefined || !outcomes.includes(outcome))
     return reply(
       "info",
-      `${brokenContract.answered} \`outcome: ${JSON.stringify(outcome)}\`, which is none of ok, fail and info`,
+      `${brokenContract.answered} \`outcome: ${JSON.stringify(outcome)}\`, which is not ok, fail or info`,
     );
   return { outcome, output, error: error === null ? null : errorText(error), attempts, systemIndex };
 }

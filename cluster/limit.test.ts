@@ -34,7 +34,7 @@ test("a task that ends in time gives its value and is not aborted later", async 
   expect([value, (seen as AbortSignal | null)?.aborted]).toEqual([7, false]);
 });
 
-test("more tasks than ten may share a signal, without a warning of a leak and without one", async () => {
+test("more than ten tasks may share a signal without a leak or a warning", async () => {
   const { signal } = new AbortController();
   const warnings: string[] = [];
   const onWarning = ({ name }: Error): void => void warnings.push(name);

@@ -1,9 +1,10 @@
 import { setMaxListeners } from "node:events";
 
 /**
- * Runs `task` with a signal that aborts when `signal` does or after `ms`. `AbortSignal.any` over `AbortSignal.timeout` would say the
- * same in one line, but in Node.js 20 such a signal can be collected as garbage before it fires, and the wait never ends.
- * Any number of tasks may share `signal`: each stops listening when it ends, so Node's warning of a leak beyond ten would be false.
+ * Runs `task` with a signal that aborts when `signal` does, or after `ms`.
+ * Node.js 20 can garbage-collect `AbortSignal.any` over `AbortSignal.timeout` before it fires, so
+ * this avoids them. Many tasks may share `signal`. Each removes its listener, so the leak warning
+ * is turned off.
  */
 export async function withLimit<T>(
   signal: AbortSignal,
@@ -24,7 +25,7 @@ export async function withLimit<T>(
   }
 }
 
-/** The promise, or a rejection with the signal's reason as soon as that aborts: for those who do not listen to it. */
+/** Waits for a promise that ignores the signal, and rejects as soon as the signal aborts. */
 export async function unlessAborted<T>(signal: AbortSignal, promise: Promise<T>): Promise<T> {
   let stop = (): void => undefined;
   const aborted = new Promise<never>((_, reject) => {

@@ -28,8 +28,8 @@ test("a line cut in two by two writes is seen once and whole, with a pattern tha
   expect(seen).toEqual(["panic: one", "panic: two", "panic: three, not ended yet"]);
 });
 
-test("however many ask while the log is read, it is read once more", async () => {
-  // A directory cannot be read: each read is told of as trouble.
+test("all calls during a read share one further read", async () => {
+  // A directory cannot be read, so each read reports an error.
   let reads = 0;
   const follower = new LogFollower(directory, [], untroubled, () => (reads += 1));
   await Promise.all(Array.from({ length: 50 }, () => follower.catchUp()));

@@ -1,13 +1,13 @@
-// A node's log is a file, so that neither a busy nor a dead Minos ever holds the node up; this reads the file behind it.
+// Follows a node's log. The log is a file, so that a busy or dead Minos never blocks the node.
 import { open, type FileHandle } from "node:fs/promises";
 import { steadyUnixMs, type LogTimes } from "./log-times.js";
 
 const pollEveryMs = 100;
-/** Each chunk waits for its turn on a busy runner: in small ones a large log was read seconds late. */
+/** Large, because each read waits on a busy runner. Small chunks fell seconds behind. */
 const chunkBytes = 1024 * 1024;
 /** A longer line is judged by its beginning. */
 const maxLineLength = 16 * 1024;
-/** One panic prints many lines; more than this of one node tell nothing new. */
+/** The limit per node, because one panic prints many lines. */
 const maxReports = 20;
 
 export const tailLines = 40;
@@ -19,9 +19,9 @@ export class LogFollower {
   #rest = "";
   #reports = 0;
   #reading: Promise<void> | null = null;
-  /** Begins when the present read has ended; all who ask meanwhile share it. */
+  /** The read after the current one. All callers in the meantime share it. */
   #next: Promise<void> | null = null;
-  /** Before the file was last looked at: what is new by the next look was written since. */
+  /** The time just before the last poll. New bytes were written after it. */
   #lookedAtMs = steadyUnixMs();
 
   constructor(
@@ -50,7 +50,7 @@ export class LogFollower {
     return this.#reading;
   }
 
-  /** To be called when the writer has ended: what it wrote last is a line, ended or not. */
+  /** Treats the unterminated rest as a line. Call this when the writer has ended. */
   async finishLine(): Promise<void> {
     await this.catchUp();
     if (this.#rest !== "") this.#judge(this.#rest);

@@ -1,6 +1,8 @@
-// When the lines of a node's log came, by the runner's clock: kept beside the log, as the log itself is the node's own bytes and what it says of the
-// time may be missing, or wrong under a fault of clocks. `nodes/<n>/log-times.jsonl`, one line `[endByte, sinceMs, seenMs]` for each time that
-// something new was seen: the bytes up to `endByte` (from where the line before ended) were written after `sinceMs` and seen at `seenMs`.
+// Records when the lines of a node's log arrived, by the runner's clock. The log's own timestamps
+// may be missing, or wrong under a clock fault.
+//
+// Each line of `nodes/<n>/log-times.jsonl` is `[endByte, sinceMs, seenMs]`. The new bytes up to
+// `endByte` were written after `sinceMs` and seen at `seenMs`.
 import { closeSync, openSync, writeSync } from "node:fs";
 import { messageOf } from "../history/index.js";
 
@@ -10,12 +12,12 @@ export const logTimesFile = "log-times.jsonl";
 /** `[endByte, sinceMs, seenMs]`; Unix time of the runner's monotonic clock. */
 export type LogMark = readonly [endByte: number, sinceMs: number, seenMs: number];
 
-/** Unix time in milliseconds that never jumps: the machine's time of day at the process's start, counted on by its monotonic clock. */
+/** Unix time that never jumps: the process's start time plus its monotonic clock. */
 export function steadyUnixMs(): number {
   return performance.timeOrigin + performance.now();
 }
 
-/** Marks closer together than this are one: a node may write in thousands of pieces a second. */
+/** Closer marks are merged, because a node may write thousands of times a second. */
 const togetherMs = 10;
 
 export class LogTimes {
@@ -24,13 +26,13 @@ export class LogTimes {
   #endByte = 0;
   #pending: { readonly sinceMs: number; seenMs: number } | null = null;
 
-  /** `trouble` is told once, when the file cannot be written; the log goes on without times. */
+  /** `trouble` is called once if the file cannot be written. The log continues without times. */
   constructor(
     private readonly path: string,
     private readonly trouble: (detail: string) => void,
   ) {}
 
-  /** The log has grown up to `endByte`; what is new was written after `sinceMs` and seen at `seenMs`. */
+  /** Records that the log grew to `endByte` between `sinceMs` and `seenMs`. */
   grown(endByte: number, sinceMs: number, seenMs: number): void {
     if (this.#pending !== null && seenMs - this.#pending.sinceMs > togetherMs) this.#write();
     this.#pending ??= { sinceMs, seenMs };

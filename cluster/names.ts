@@ -1,4 +1,4 @@
-// Branded names, so that a node's name cannot stand where a link's belongs.
+// Branded names, so that the compiler rejects other strings as node names.
 declare const nodeBrand: unique symbol;
 
 /** A node's name as plan, history and report write it: `n1`, `n2`, … */
@@ -6,7 +6,7 @@ export type NodeName = string & { readonly [nodeBrand]: true };
 
 export function nodeName(name: string): NodeName {
   if (!/^[a-z][a-z0-9-]{0,30}$/.test(name))
-    throw new Error(`"${name}" is no node name: lower-case letters, digits and "-"`);
+    throw new Error(`"${name}" is not a node name: use lower-case letters, digits and "-"`);
   return name as NodeName;
 }
 
@@ -20,7 +20,7 @@ export interface Address {
   readonly port: number;
 }
 
-/** Bytes that `from` sends to `to`, whoever dialled. */
+/** The bytes that `from` sends to `to`, on connections opened by either. */
 export interface DirectedLink {
   readonly from: NodeName;
   readonly to: NodeName;

@@ -1,4 +1,4 @@
-// Shows that an owner is told alive or dead by pid, start time and boot together, never by the pid alone.
+// Shows that pid, start time and boot id together decide whether an owner is alive.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { expect, test } from "vitest";
@@ -25,7 +25,7 @@ test("a process that ended does not live", async () => {
   expect(ownerLives(owner)).toBe(false);
 });
 
-test("an owner survives being written and read, and other text is no owner", () => {
+test("an owner survives being written and read, and other text is not an owner", () => {
   const owner = currentOwner();
   expect(parseOwner(formatOwner(owner))).toEqual(owner);
   for (const text of ["", "null", "{}", '{"pid":"1","startTime":"2","bootId":"3"}', "[1]"])

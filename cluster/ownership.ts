@@ -1,5 +1,5 @@
-// Who owns a run, told so that another process can find out later whether the owner still lives. A pid alone cannot: it is
-// reused. A pid with its start time can, until the machine boots again; the boot id covers that.
+// Identifies the owner of a run, so that another process can check whether it is alive. Pids are
+// reused, so an owner also has a start time and a boot id.
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import * as v from "valibot";
@@ -14,16 +14,16 @@ export const ownerSchema = v.object({
 });
 export type Owner = Readonly<v.InferOutput<typeof ownerSchema>>;
 
-/** What a clean-up did, in sentences a user can read. Each list is empty when there was nothing of its kind. */
+/** What a clean-up did, in sentences for the user. */
 export interface CleanReport {
   readonly removed: readonly string[];
   /** Runs that were left alone, because their owner lives. */
   readonly kept: readonly string[];
-  /** What should have gone and did not. */
+  /** What could not be removed. */
   readonly failed: readonly string[];
 }
 
-/** Start time of a process as the system tells it, or null when there is no such process. */
+/** The start time of a process, or null if there is no such process. */
 export function startTimeOf(pid: number): string | null {
   if (process.platform !== "linux") return fromCommand("ps", ["-o", "lstart=", "-p", String(pid)]);
   const facts = readProcess(pid);
@@ -38,7 +38,6 @@ export function bootId(): string {
   return id ?? "unknown";
 }
 
-/** This process. */
 export function currentOwner(): Owner {
   const startTime = startTimeOf(process.pid);
   if (startTime === null) throw new Error("the start time of this process cannot be read");
@@ -52,7 +51,7 @@ export function ownerLives(owner: Owner): boolean {
 /** For files; the inverse of `parseOwner`. */
 export const formatOwner = (owner: Owner): string => JSON.stringify(owner);
 
-/** Null when the text is not an owner: whatever carries it is then not ours to remove. */
+/** Returns null for an invalid owner. Minos must not remove anything that has one. */
 export function parseOwner(text: string): Owner | null {
   const { success, output } = v.safeParse(v.pipe(v.string(), v.parseJson(), ownerSchema), text);
   return success ? output : null;

@@ -1,4 +1,4 @@
-// Shows that a process is read rightly from the kernel's line, whatever the program calls itself, and from a real one.
+// Shows that /proc is parsed correctly, for any program name and for a real process.
 import { expect, test } from "vitest";
 import { parseStat, readProcess } from "./proc.js";
 
@@ -27,7 +27,7 @@ test("a line that ends too early is an error, never a zero", () => {
   expect(() => parseStat("42 (node) S 1 7")).toThrow(/no field/);
 });
 
-test("this process runs and uses memory; a pid that cannot be is no process", () => {
+test("this process runs and uses memory; an impossible pid gives null", () => {
   const facts = readProcess(process.pid);
   expect(facts).toMatchObject({ pid: process.pid, state: "running" });
   expect(facts?.residentBytes).toBeGreaterThan(1_000_000);

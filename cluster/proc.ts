@@ -1,5 +1,4 @@
-// What the kernel says of processes, and the few things that are asked of it. Linux's /proc only: the local cluster observes, it does
-// not remember.
+// Reads the state of processes from Linux's /proc, and sends them signals.
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 
 /** /proc counts CPU time in hundredths of a second on every Linux (USER_HZ). */
@@ -10,7 +9,7 @@ export interface ProcessFacts {
   readonly pid: number;
   readonly parent: number;
   readonly state: "running" | "paused" | "exited";
-  /** Clock ticks since boot; tells two processes with one pid apart. */
+  /** Clock ticks since boot; distinguishes processes with the same pid. */
   readonly startTime: string;
   readonly cpuTimeMs: number;
   readonly residentBytes: number;
@@ -21,7 +20,8 @@ export function readProcess(pid: number): ProcessFacts | null {
   const text = readText(`/proc/${pid}/stat`);
   if (text === null) return null;
   const { threads, ...facts } = parseStat(text);
-  // A first thread that has ended looks like a dead process, but the others still hold its ports and files.
+  // If the main thread has ended, the process looks dead. But other threads still hold its ports
+  // and files.
   return facts.state === "exited" && threads > 1 ? { ...facts, state: stateOfThreads(pid) } : facts;
 }
 
@@ -58,19 +58,19 @@ function stateOfThreads(pid: number): ProcessFacts["state"] {
   return states.find((state) => state === "running") ?? states.find((state) => state === "paused") ?? "exited";
 }
 
-/** Pids of everybody's processes. */
+/** The pids of all users' processes. */
 export function listPids(): readonly number[] {
   return namesIn("/proc")
     .filter((name) => /^\d+$/.test(name))
     .map(Number);
 }
 
-/** `NAME=value` as the process was given them; empty where that is gone or somebody else's. */
+/** A process's initial `NAME=value` entries; empty if it is gone or another user's. */
 export function environmentOf(pid: number): readonly string[] {
   return readText(`/proc/${pid}/environ`)?.split("\0") ?? [];
 }
 
-/** The process's hard limit of resident memory, which no kernel since 2.4.30 heeds; null when there is none. */
+/** A process's hard limit of resident memory, or null. Kernels ignore it since 2.4.30. */
 export function residentLimitOf(pid: number): bigint | null {
   const limit = /^Max resident set +\S+ +(\d+) /m.exec(readText(`/proc/${pid}/limits`) ?? "")?.[1];
   return limit === undefined ? null : BigInt(limit);
@@ -98,7 +98,7 @@ export interface TcpSocket {
   readonly inode: string;
 }
 
-/** TCP sockets of everybody in this process's network. */
+/** All TCP sockets in this process's network namespace. */
 export function allTcpSockets(): readonly TcpSocket[] {
   return ["/proc/net/tcp", "/proc/net/tcp6"].flatMap((path) => {
     const rows = (readText(path) ?? "").trim().split("\n").slice(1);
@@ -117,7 +117,7 @@ export function allTcpSockets(): readonly TcpSocket[] {
   });
 }
 
-/** Of the sockets that a process has open, as `TcpSocket.inode`; empty where the process is gone or somebody else's. */
+/** The inodes of a process's open sockets; empty if it is gone or another user's. */
 export function socketInodes(pid: number): ReadonlySet<string> {
   const inodes = new Set<string>();
   for (const entry of namesIn(`/proc/${pid}/fd`)) {

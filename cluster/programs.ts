@@ -13,7 +13,7 @@ export function isProgram(path: string): boolean {
   }
 }
 
-/** Of a program on PATH or in the system's own folders, which a user's PATH may leave out; null: there is none. */
+/** Finds a program on PATH or in the system folders, which PATH may lack. */
 export function findProgram(name: string): string | null {
   const folders = [...(process.env["PATH"] ?? "").split(delimiter).filter(Boolean), ...systemFolders];
   return folders.map((folder) => join(folder, name)).find(isProgram) ?? null;

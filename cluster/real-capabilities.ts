@@ -1,4 +1,4 @@
-// What every cluster of real processes can do with a system, whatever the processes run in: it depends on what the system says of itself.
+// The capabilities that all real clusters share. They depend on what the system declares.
 import type { Capability } from "./cluster.js";
 import { clientCapabilities } from "./client-capabilities.js";
 import { rollBackCapability } from "./disk-contents.js";
@@ -8,9 +8,9 @@ import type { RealClusterOptions } from "./real-cluster.js";
 export const able: Capability = { able: true };
 export const unable = (reason: string): Capability => ({ able: false, reason });
 
-/** Where a real Toxiproxy stands between the nodes. */
+/** Why a cluster with a real Toxiproxy cannot count lost bytes. */
 export const kernelCountsOnly = unable(
-  "the kernel counts the bytes of Toxiproxy's sockets and does not tell those that were lost with a connection from late ones",
+  "the kernel's counters of Toxiproxy's sockets do not distinguish lost bytes from late ones",
 );
 
 /** `links`: whether a link can be cut and shaped in one direction. */

@@ -1,5 +1,4 @@
-// What clusters of real nodes have in common, whether a node is a process or a container: the way from boot to teardown, the links,
-// and which ends of nodes are expected.
+// What clusters of processes and of containers share: boot, teardown, links and expected exits.
 import { chmodSync, mkdirSync, realpathSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { messageOf } from "../history/index.js";
@@ -30,12 +29,12 @@ import { logFile, LogTimes, logTimesFile } from "./log-times.js";
 import type { Address, DirectedLink, NodeName } from "./names.js";
 import type { DiskFile, NodeStatus } from "./system.js";
 
-/** No method waits longer for anything but boot. */
+/** The time limit of every method except `boot`. */
 const callLimitMs = 10_000;
 const readyPollMs = 20;
 
 export interface RealClusterOptions extends ClusterOptions {
-  /** This machine's library for faults of clocks; null: none. Default: the one that is installed. */
+  /** The path of libfaketime, or null for none. Default: the installed library. */
   readonly faketime?: string | null;
 }
 
@@ -51,23 +50,23 @@ export interface RealNode {
   pause(): Promise<void>;
   resume(): void | Promise<void>;
   observe(): ProcessObservation | Promise<ProcessObservation>;
-  /** Makes it run, whatever state it is in, without any fault of its own. */
+  /** Ends the node's own faults and makes it run, from any state. */
   restore(): Promise<void>;
   /** Empties the disk of a stopped node. */
   wipe(): Promise<void>;
-  /** Of a stopped node. */
+  /** Reads the files of a stopped node. */
   readDisk(): Promise<readonly DiskFile[]>;
-  /** Of a stopped node. Rejects when the bytes read back are not the ones to be written, or the file was not another one before. */
+  /** Damages a file of a stopped node. Rejects unless the change can be read back. */
   writeDamage(damage: DamagedFile): Promise<void>;
-  /** Keeps a copy of the disk of a paused or stopped node, in place of the copy before, and returns what is in it. */
+  /** Replaces the saved copy of a paused or stopped node's disk, and returns its files. */
   keepDisk(): Promise<readonly DiskFile[]>;
-  /** Puts the copy in the place of a stopped node's disk. */
+  /** Replaces a stopped node's disk with the saved copy. */
   rollBackDisk(): Promise<void>;
-  /** How it ended last, in words. */
+  /** Describes the node's last exit. */
   ending(): Promise<string>;
 }
 
-/** Proxies that a call had to make again, and why. */
+/** Proxies that a call had to recreate, and why. */
 interface Recreated {
   readonly recreated: readonly { readonly proxy: string; readonly reason: string }[];
 }
@@ -88,9 +87,9 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   readonly nodes: readonly NodeName[];
   protected readonly members = new Map<NodeName, Node>();
   protected proxies: Proxies | null = null;
-  /** Nodes whose disks were damaged: that one ends at its start is what it should do. */
+  /** Nodes with damaged disks. They are expected to exit when they start. */
   protected readonly damaged = new Set<NodeName>();
-  /** A node that starts and has not answered by then is asked anew. */
+  /** The time-out of each status request during boot. */
   protected readonly readyAnswerMs: number = callLimitMs;
   protected stage: "new" | "booting" | "running" | "torn-down" = "new";
   readonly #listeners: ((event: ClusterEvent) => void)[] = [];
@@ -200,7 +199,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
 
   async healEverything(): Promise<void> {
     this.#demandRunning();
-    // Nodes come back even when the proxies are gone, and the first trouble is told afterwards.
+    // Restore the nodes even if the proxies are gone, and throw the first error afterwards.
     const restored = [...this.members.values()].map(async (member) => {
       await member.clock?.set(null);
       await member.restore();
@@ -211,7 +210,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
 
   async wipe(node: NodeName): Promise<void> {
     await (await this.#stopped(node)).wipe();
-    // One that may not come back may also end when it finds that out.
+    // A node that may not rejoin is allowed to exit when it notices the wipe.
     if (!this.shared.system.wipedNodeMayRejoin) this.damaged.add(node);
   }
 
@@ -223,7 +222,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     const ranges = system.durableRanges?.(files) ?? [];
     const stream = `${runId} ${node}`;
     const damage = how === "truncate" ? cutFile(files, ranges, stream) : flipBits(files, ranges, bits, stream);
-    // From the first byte on: what a write that fails leaves behind is damage as well.
+    // Mark the node first, because a failed write may leave damage too.
     this.damaged.add(node);
     await member.writeDamage(damage);
   }
@@ -252,12 +251,12 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     await clock.set(trouble);
   }
 
-  /** Holds the node's log and whatever else is kept of it. */
+  /** The directory for the node's log and other files. */
   protected directoryOf(node: NodeName): string {
     return join(resolve(this.shared.directory), "nodes", node);
   }
 
-  /** Watches a node's log for lines that mean a crash, and keeps when lines came. */
+  /** Watches a node's log for lines that mean a crash, and records when lines arrive. */
   protected followLog(node: NodeName): LogFollower {
     const directory = this.directoryOf(node);
     return new LogFollower(
@@ -271,13 +270,13 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     );
   }
 
-  /** Null where no fault of clocks was announced. `inside`: where the node finds the clock's files, if not where this process does. */
+  /** The node's clock; null unless it was prepared. `inside`: the paths as the node sees them. */
   protected clockFor(node: NodeName, inside?: { readonly library: string; readonly directory: string }) {
     const { prepare = [], faketime = findFaketime() } = this.shared;
     if (!prepare.includes("clock") || faketime === null || !this.capabilities.clock.able) return null;
     const directory = join(this.directoryOf(node), "clock");
     mkdirSync(directory, { recursive: true });
-    // A container's user is another one.
+    // A container runs as another user.
     chmodSync(directory, 0o755);
     return new NodeClock(realpathSync(faketime), directory, inside);
   }
@@ -344,7 +343,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
 
   #reportRecreated({ recreated }: Recreated): void {
     for (const { proxy, reason } of recreated)
-      this.emit({ type: "notice", detail: `the proxy ${proxy} had to be made again: ${reason}` });
+      this.emit({ type: "notice", detail: `the proxy ${proxy} had to be recreated: ${reason}` });
   }
 
   #demandRunning(): void {

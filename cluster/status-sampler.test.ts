@@ -1,5 +1,5 @@
-// Shows that the sampler keeps a line for every answer and every silence, follows leaders by majority, and ends when told. The
-// cluster is a stand-in that answers what the test says.
+// Shows that the sampler keeps a line for every answer and every silence, follows leaders by
+// majority, and ends on abort. The cluster is a stand-in that answers what the test says.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync, mkdirSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -78,7 +78,7 @@ test("a sample names the process that answered only where it ran before and afte
   let starts = 1;
   let asked = 0;
   const cluster = clusterThat(async (node) => {
-    // Started anew while the fourth answer is under way: who gave it is not known.
+    // The node restarts during the fourth answer, so the process is unknown.
     if (++asked === 4) starts += 1;
     return statusOf(node, n1);
   });
@@ -100,7 +100,7 @@ test("a sample names the process that answered only where it ran before and afte
   expect(samples.slice(0, 6).map(({ process }) => process)).toEqual([null, "1", "1", null, "2", "2"]);
 });
 
-test("a node that never answers delays no other, is recorded as silent, and holds up no ending", async () => {
+test("a node that never answers delays no other, is recorded as silent, and does not block the end", async () => {
   const stop = new AbortController();
   const counts = new Map<NodeName, number>();
   const never = (signal: AbortSignal) =>
@@ -120,7 +120,7 @@ test("a node that never answers delays no other, is recorded as silent, and hold
   expect(linesOf(n2)[0]).toMatchObject({ status: null, error: expect.stringContaining("1000 ms") as unknown });
 });
 
-test("a file that cannot be written is told once and stops nothing", async () => {
+test("a file that cannot be written is reported once and stops nothing", async () => {
   mkdirSync(join(directory, "nodes", n1), { recursive: true });
   mkdirSync(join(directory, "nodes", n1, "status.jsonl"));
   writeFileSync(join(directory, "other"), "");
@@ -143,7 +143,7 @@ test("a file that cannot be written is told once and stops nothing", async () =>
   expect(linesOf(n2).length).toBeGreaterThan(0);
 });
 
-test("a leader is believed when a majority of the group says so under one ballot, and a change is told once", () => {
+test("a leader is believed when a majority of the group says so under one ballot, and a change is reported once", () => {
   const changes: LeaderChange[] = [];
   const watch = new LeaderWatch((change) => changes.push(change));
   const latest = new Map<NodeName, StatusSample>();
@@ -170,7 +170,7 @@ test("a leader is believed when a majority of the group says so under one ballot
   expect([...watch.current()]).toEqual([[0, "n2"]]);
 });
 
-test("where nodes tell no ballot, a change of leader is seen by the name alone", () => {
+test("if nodes report no ballot, a change of leader is seen by the name alone", () => {
   const changes: LeaderChange[] = [];
   const watch = new LeaderWatch((change) => changes.push(change));
   const rest = { error: null, cpu_time_ms: null, resident_bytes: null };

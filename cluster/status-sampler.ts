@@ -1,5 +1,5 @@
-// Asks every node for its status at a steady pace, keeps the answers in `nodes/<n>/status.jsonl`, and tells when a group's
-// leader changes. It knows nothing of the kind of cluster.
+// Polls the status of every node, writes it to `nodes/<n>/status.jsonl`, and reports leader
+// changes.
 import { createWriteStream, mkdirSync, type WriteStream } from "node:fs";
 import { join } from "node:path";
 import { finished } from "node:stream/promises";
@@ -17,7 +17,7 @@ export interface StatusSample {
   /** Null when the node did not answer; then `error` says why. */
   readonly status: NodeStatus | null;
   readonly error: string | null;
-  /** Which process answered, as the operating system or the engine tells; null or absent where that was not looked at or is not certain. */
+  /** The incarnation of the process that answered; null or absent if unknown. */
   readonly process?: string | null;
   readonly cpu_time_ms: number | null;
   readonly resident_bytes: number | null;
@@ -27,7 +27,7 @@ export interface LeaderChange {
   readonly timeNs: number;
   readonly group: number;
   readonly leader: NodeName;
-  /** Absent where the nodes tell none. */
+  /** Absent if the nodes report no ballot. */
   readonly ballot?: string | undefined;
   readonly previous: Omit<LeaderChange, "timeNs" | "group" | "previous"> | null;
 }
@@ -44,15 +44,15 @@ export interface StatusSamplerOptions {
   readonly nowNs: () => number;
   readonly onSample?: (sample: StatusSample) => void;
   readonly onLeaderChange?: (change: LeaderChange) => void;
-  /** A file that cannot be written. Told once for each node; sampling goes on. */
+  /** Called once per node if its file cannot be written. Sampling continues. */
   readonly onTrouble?: (detail: string) => void;
 }
 
 export interface StatusSampler {
   latest(node: NodeName): StatusSample | null;
-  /** The leader on whom a majority of a group's members agreed last; groups without one are absent. */
+  /** For each group, the last leader that a majority agreed on, if there was one. */
   leaders(): ReadonlyMap<number, NodeName>;
-  /** Resolves when the signal has ended the sampling and every line is in its file. Never rejects. */
+  /** Resolves when sampling has ended and all lines are written. Never rejects. */
   readonly done: Promise<void>;
 }
 
@@ -68,7 +68,7 @@ export function sampleStatus(options: StatusSamplerOptions): StatusSampler {
 
   async function sampleNode(node: NodeName): Promise<void> {
     const { observed, ...taken } = await takeSample(node, options);
-    // It answered between two looks at its process: only if both saw the same one is it known who answered.
+    // We know which process answered only if we saw the same one before and after.
     const sample = { ...taken, process: processes.get(node) === observed ? observed : null };
     processes.set(node, observed);
     if (signal.aborted) return;
@@ -86,7 +86,7 @@ export function sampleStatus(options: StatusSamplerOptions): StatusSampler {
       await elapse(leftMs, undefined, { signal }).catch(() => undefined);
     }
     const file = files.get(node);
-    // Its trouble was told when it happened.
+    // The error was already reported.
     if (file !== undefined) await finished(file.end()).catch(() => undefined);
   }
 
@@ -127,11 +127,11 @@ async function takeSample(
   };
 }
 
-/** Whether a leader led before its restart can then be told by its process alone. */
+/** Whether the node leads but reports no incarnation. Only its process then shows a restart. */
 const leadsUncounted = (status: NodeStatus | null): boolean =>
   status !== null && status.incarnation === undefined && status.groups.some(({ leads }) => leads === true);
 
-/** Follows who leads each group. A view is believed when a majority of the group's members share it: a deposed leader may not know. */
+/** Tracks each group's leader by majority, because a deposed leader may not know its state. */
 export class LeaderWatch {
   readonly #believed = new Map<number, NonNullable<LeaderChange["previous"]>>();
 

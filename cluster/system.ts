@@ -1,13 +1,13 @@
-// The contract of a system under test: everything the suite needs to know of it, as data and pure functions.
+// The contract of a system under test: what Minos must know, as data and pure functions.
 import type { JsonValue } from "../history/index.js";
 import type { Client } from "./client.js";
 import type { DeterministicSystem } from "./deterministic.js";
 import type { Address, NodeName } from "./names.js";
 
-/** How a node learns where its peers are. `shared`: all nodes use one address per peer, so directed link faults are refused. */
+/** How nodes address their peers. `shared` (one address per peer) rules out link faults. */
 export type PeerAddressing = "per-observer" | "hostname-per-observer" | "shared";
 
-/** What a node is told when it is launched. */
+/** The settings with which a node is launched. */
 export interface NodeContext {
   readonly node: NodeName;
   /** All nodes of the cluster, in order; a node's numeric id is its position + 1. */
@@ -17,8 +17,8 @@ export interface NodeContext {
   /** Each peer's peer port as *this* node must dial it (a link proxy). */
   readonly peers: ReadonlyMap<NodeName, Address>;
   /**
-   * How all other nodes dial this one, where that is one text for all of them (a name that resolves differently for each
-   * observer); absent where each of them has an address of its own.
+   * The address by which all peers dial this node, if they share one.
+   * Its host name resolves differently for each peer.
    */
   readonly advertisedPeer?: Address;
   /** Survives kill and restart. */
@@ -30,8 +30,10 @@ export interface NodeContext {
 }
 
 /**
- * What to run. `node` is a directory with a JavaScript entry, run by Node.js on the host or in an image made of it;
- * `image` a ready container image; `executable` a program of the host.
+ * The program of a node.
+ * - `node`: a directory with a JavaScript entry, which runs on the host or in an image.
+ * - `executable`: a program of the host.
+ * - `image`: an existing container image.
  */
 export type Program =
   | { readonly kind: "node"; readonly directory: string; readonly entry: string }
@@ -47,28 +49,29 @@ export interface Launch {
 }
 
 /**
- * One replication group as a node sees it. Each optional field is a promise that the system is held to: leave out what it does not have or
- * does not tell, and nothing is concluded from it.
+ * One replication group as a node sees it.
+ * Minos checks the rule of each optional field that is present. Leave out what the system lacks.
  */
 export interface GroupStatus {
   readonly group: number;
   readonly members: readonly NodeName[];
-  /** Whom faults that aim at leaders hit; null while the node knows of none. Absent where the system has no leaders. */
+  /** The target of leader faults. Null while unknown; absent if the system has no leaders. */
   readonly leader?: NodeName | null | undefined;
   /**
-   * Whether this node itself proposes under `ballot` now. Where it is told, a node that was restarted may not lead on under the ballot
-   * that it led under before: it cannot know what it had proposed.
+   * Whether this node proposes under `ballot` now.
+   * A restarted node must not lead under its old ballot, because it cannot know what it proposed.
    */
   readonly leads?: boolean | undefined;
   /**
-   * The term, epoch or view that the node promised, e.g. `3.0.n2`. At most one node of a group leads under one ballot, and no node comes
-   * back to a ballot that it has left; where the text begins with a number, that number never falls at one node.
+   * The term, epoch or view that the node promised, such as `3.0.n2`.
+   * At most one node of a group leads under a ballot, and a node never returns to a ballot that it
+   * has left. If the text begins with a number, that number never falls on one node.
    */
   readonly ballot?: string | undefined;
   readonly phase?: string | undefined;
-  /** Once all faults are healed, each member reaches within the recovery bound what another had: who stays behind is a violation. */
+  /** After all faults end, each member must catch up with the others within the recovery bound. */
   readonly decidedIndex?: number | undefined;
-  /** Hash over the decided log up to `decidedIndex`: equal index ⇒ equal hash, or the replicas diverged. */
+  /** A hash of the log up to `decidedIndex`. Replicas with equal indexes must have equal hashes. */
   readonly logHash?: string | undefined;
 }
 
@@ -77,18 +80,18 @@ export interface NodeStatus {
   readonly node: NodeName;
   /** It can serve clients, or could if its group were complete. */
   readonly ready: boolean;
-  /** Changes with every start. Absent: Minos sees by itself whether a process is a new one. */
+  /** Changes with every start. Without it, Minos detects restarts from the process. */
   readonly incarnation?: number | undefined;
   readonly groups: readonly GroupStatus[];
-  /** Peers that the node takes for dead. */
+  /** Peers that the node suspects to be dead. */
   readonly suspected?: readonly NodeName[] | undefined;
-  /** The node's time of day (ms since 1970) and the machine's monotonic clock, read one after the other; clock faults need it. */
+  /** The node's wall clock (Unix ms) and monotonic clock, read together. Clock faults need it. */
   readonly clock?: { readonly wallMs: number; readonly monotonicMs: number };
   /** Anything else the system wants kept. */
   readonly extra?: JsonValue;
 }
 
-/** A replication group: who is in it and which keys it serves. */
+/** A replication group and its members. */
 export interface GroupLayout {
   readonly group: number;
   readonly members: readonly NodeName[];
@@ -99,11 +102,11 @@ export interface Decision {
   readonly group: number;
   readonly index: number;
   readonly hash: string;
-  /** What was decided, where the system tells; null for what is no client's operation. */
+  /** The decided command, if the system reports it; null if it is not a client's operation. */
   readonly command?: DecidedCommand | null;
 }
 
-/** A client's operation as it stands in a log. */
+/** A client's operation in a log. */
 export interface DecidedCommand {
   /** Equal for repetitions of one request, different for different requests. */
   readonly id: string;
@@ -119,7 +122,7 @@ export interface DiskFile {
   readonly bytes: Buffer;
 }
 
-/** Bytes of such a file from `from` up to but not including `to`. */
+/** Bytes of a file from `from` up to but not including `to`. */
 export interface DiskRange {
   readonly path: string;
   readonly from: number;
@@ -127,15 +130,19 @@ export interface DiskRange {
 }
 
 export interface SystemTiming {
-  /** A leader that is gone is replaced within about this time; gaps between faults are at least four of these. */
+  /** About how long it takes to replace a leader. Faults are at least four times this apart. */
   readonly electionTimeoutMs: number;
-  /** Longest time from launch to ready on a healthy machine, at the first start and after each fault that restarts a node. */
+  /** The longest time from any start or restart until ready, on a healthy machine. */
   readonly bootTimeoutMs: number;
-  /** Longest time from the stop signal to the end of the process. Default: 10 s; Redis takes 10.1 s where a replica does not answer. */
+  /**
+   * The longest time from the stop signal to the exit. Default: 10 s.
+   * For example, Redis takes 10.1 s if a replica does not answer.
+   */
   readonly stopTimeoutMs?: number;
   /**
-   * Clients go on for at least so long after the last return of a node from a fault, for after a return is when systems lie: a deposed leader
-   * serves old values, and loses what it acknowledged when it is told. Default: 10,000. Less where the system must be through with that sooner.
+   * How long the load continues after the last node returns from a fault. Default: 10,000.
+   * Bugs often show then: a deposed leader serves stale values or loses acknowledged writes. Use
+   * less if the system recovers sooner.
    */
   readonly loadAfterReturnMs?: number;
 }
@@ -161,30 +168,28 @@ export interface SystemUnderTest {
   readonly filesToCollect: readonly string[];
   readonly wipedNodeMayRejoin: boolean;
   /**
-   * Its nodes refuse one of them that comes back on an emptied disk, for good: then a fault may empty a disk, and the node has to be refused.
-   * Default: false, and where it may not rejoin either, no disk is emptied.
+   * The other nodes permanently refuse a node that returns with a wiped disk. Default: false.
+   * Faults wipe disks only if this or `wipedNodeMayRejoin` is set.
    */
   readonly refusesWipedNodes?: boolean;
-  /**
-   * Which bytes of a stopped node's files were durable and are noticed when they change. Absent where a system does not say: then no bits
-   * are turned over on its disks.
-   */
+  /** The durable bytes in which a node detects corruption. Without this, faults flip no bits. */
   readonly durableRanges?: (files: readonly DiskFile[]) => readonly DiskRange[];
-  /** A node notices when a file with such bytes has lost its end, wherever it was cut. Default: false, and no file is cut. */
+  /** A node detects any truncation of a file with durable bytes. Default: false (no truncation). */
   readonly noticesTruncation?: boolean;
   /**
-   * A node may come back on its disk as it was earlier, as from a backup, and what the system acknowledged stands all the same, as long as that
-   * befalls a minority of a group at a time; the node gets ready by itself. Default: false, and no disk is set back.
+   * The system survives a node whose disk returns to an earlier state. Default: false.
+   * Acknowledged writes must remain if only a minority of a group is affected at a time, and the
+   * node must become ready by itself. Without this, faults roll back no disk.
    */
   readonly survivesRollBack?: boolean;
-  /** Its clients send a request again, byte for byte, when a fault asks for it. Default: false, and such faults are refused. */
+  /** Its clients can resend a request byte for byte. Default: false (such faults are refused). */
   readonly repeatsRequests?: boolean;
-  /** Its groups elect leaders and `status` names them: a run must then have seen some change. Default: false. */
+  /** Its `status` names elected leaders. A run must then see a leader change. Default: false. */
   readonly electsLeaders?: boolean;
-  /** The sizes it can run in: a sentence that says what is wrong, or null. */
+  /** Returns why the system cannot run in this size, or null if it can. */
   refuses(nodes: number, replication: number): string | null;
   launch(context: NodeContext): Launch;
-  /** Once after boot, e.g. to join nodes; most systems need none. */
+  /** Runs once after boot, for example to join nodes. */
   setUp?(clients: ReadonlyMap<NodeName, Address>, signal: AbortSignal): Promise<void>;
   /** Reads the admin port. Rejects when the node does not answer. */
   status(admin: Address, signal: AbortSignal): Promise<NodeStatus>;
@@ -192,8 +197,8 @@ export interface SystemUnderTest {
   groupOfKey(key: JsonValue, groups: readonly GroupLayout[]): number;
   /** The decided log of one group from an index on, where the system has one. */
   decisions?(admin: Address, group: number, from: number, signal: AbortSignal): Promise<readonly Decision[]>;
-  /** A client pinned to the node behind `address`. Connects lazily: never rejects because the node is away. */
+  /** Creates a client for one node. It connects lazily, so this succeeds if the node is down. */
   connect(address: Address, signal: AbortSignal): Promise<Client>;
-  /** Its nodes and clients without input or output, for simulation; absent where a system has none. */
+  /** Its nodes and clients without I/O, if the system can be simulated. */
   deterministic?(): Promise<DeterministicSystem>;
 }

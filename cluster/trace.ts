@@ -1,11 +1,12 @@
-// A trace: what happened inside of a simulated run, event by event, in the system's own words where it tells them. Plain values, one
-// JSON object a line in `trace.jsonl`; times are nanoseconds of virtual time since the run began, negative before. Ballots are written
-// `3.n2` (number, node) or, with a priority, `3.1.n2`; `none` is none.
+// A trace lists the events of a simulated run, one JSON object per line in `trace.jsonl`. Times are
+// virtual nanoseconds since the run began, and negative before that.
+//
+// A ballot is written as `3.n2` (number, node), `3.1.n2` (with a priority) or `none`.
 import type { JsonValue } from "../history/index.js";
 
 /** A command of a log, or a request that may become one. */
 export interface TracedCommand {
-  /** Equal wherever this attempt of a client's request goes; null for what no client asked for. */
+  /** Identifies one attempt of a client's request; null if no client sent the command. */
   readonly id: string | null;
   /** Equal for all attempts of one request; null where there is none. */
   readonly request: string | null;
@@ -17,19 +18,19 @@ export interface TracedCommand {
 }
 
 export interface TracedMessage {
-  /** As the system names its kind. */
+  /** The system's name for the kind of message. */
   readonly kind: string;
   /** What it serves: `agreement`, `election`, `liveness`, `requests`, `boot`. */
   readonly topic: string;
   readonly text: string;
-  /** Of its sender's present ballot, where it carries one. */
+  /** The sender's current ballot, if the message carries one. */
   readonly ballot?: string;
   /** Log index (from 0) of the first of its commands, where it says so. */
   readonly base?: number;
-  /** Commands carried, and the last of them. */
+  /** The number of commands. `commands` may hold only the last ones. */
   readonly count?: number;
   readonly commands?: readonly TracedCommand[];
-  /** So much of the sender's log is accepted under `ballot`. */
+  /** The length of the sender's log that is accepted under `ballot`. */
   readonly accepted?: number;
   readonly decided?: number;
 }
@@ -42,12 +43,12 @@ export type TracedChange =
       readonly type: "append";
       readonly index: number;
       readonly count: number;
-      /** The last of them. */
+      /** May hold only the last commands. */
       readonly commands: readonly TracedCommand[];
     }
   | { readonly type: "other"; readonly text: string };
 
-/** What a node believes, as far as it changes what it does. */
+/** The part of a node's state that decides its behaviour. */
 export interface TracedState {
   readonly group: number;
   readonly role: string;
@@ -66,11 +67,11 @@ export interface TracedConnection {
   readonly connection: number;
 }
 
-/** How a system tells of its messages and writes for a trace. */
+/** Describes a system's messages and writes for a trace. */
 export interface TraceDescriber {
   message(message: unknown): TracedMessage;
   changes(batch: unknown): readonly TracedChange[];
-  /** Null: nothing that a reader wants to see. */
+  /** Null leaves the request out of the trace. */
   request(request: unknown, at: TracedConnection): TracedCommand | null;
   answer(response: unknown, at: TracedConnection): TracedCommand | null;
 }
@@ -80,7 +81,7 @@ export type SendFate = "sent" | "no connection" | "discarded by a cut" | "held b
 
 interface At {
   readonly time_ns: number;
-  /** Where it happened; null: to the world. */
+  /** Where it happened; null if it concerns the whole cluster. */
   readonly node: string | null;
 }
 
@@ -92,9 +93,9 @@ export type TraceEvent =
       readonly fate: SendFate;
       readonly message: TracedMessage;
     })
-  /** `node` received what `from` sent as `id`; commands and the like stand at the sending. */
+  /** `node` received message `id`. The `send` event has the details. */
   | (At & { readonly what: "receive"; readonly id: number; readonly from: string; readonly message: TracedMessage })
-  /** A client's request leaves the client, reaches its node; the answer leaves the node, reaches the client. */
+  /** In this order: a request leaves the client and arrives; the answer leaves and arrives. */
   | (At & {
       readonly what: "ask" | "asked" | "answer" | "answered";
       /** The client's thread. */
@@ -105,13 +106,13 @@ export type TraceEvent =
   | (At & { readonly what: "write"; readonly write: number; readonly changes: readonly TracedChange[] })
   | (At & { readonly what: "durable"; readonly write: number })
   | (At & { readonly what: "state"; readonly state: TracedState })
-  /** Something was done to a node or link. `lost`: the batch under way at a crash was lost, or torn. */
+  /** Something was done to a node or a link. */
   | (At & {
       readonly what: "start" | "crash" | "pause" | "resume" | "cut" | "heal" | "shape" | "disk";
       readonly text: string;
-      /** Of links. */
+      /** For a link: its receiver. */
       readonly to?: string;
-      /** Of a crash: the write under way and what became of it. */
+      /** For a crash: the pending write and what became of it. */
       readonly write?: number;
       readonly batch?: "kept" | "torn" | "lost";
     })
@@ -121,7 +122,7 @@ export type TraceEvent =
 export interface TraceHeader {
   readonly format: "minos-trace";
   readonly version: 1;
-  /** Events that were left out at the beginning, for room. */
+  /** The number of early events that were dropped to save space. */
   readonly dropped: number;
 }
 

@@ -1,4 +1,4 @@
-// Tar archives: what the engine takes as an image or as files for a container, and gives back as files of a container.
+// Tar archives, in which the engine exchanges images and the files of containers.
 import { createHash } from "node:crypto";
 import { mkdir, readFile, readdir, stat, writeFile } from "node:fs/promises";
 import { dirname, join, posix, sep } from "node:path";
@@ -18,12 +18,12 @@ export interface ArchiveEntry {
   readonly gid?: number;
 }
 
-/** A program is read into memory whole; more than this is no program of a node. */
+/** Limits, because a program is read into memory whole. */
 const maxProgramBytes = 512 * 1024 * 1024;
 const maxProgramFiles = 20_000;
 const maxCollectedBytes = 1024 * 1024 * 1024;
 
-/** Times are the epoch: equal entries make equal archives. */
+/** Packs entries with time 0, so that equal entries give equal archives. */
 export async function packArchive(entries: readonly ArchiveEntry[]): Promise<Buffer> {
   const archive = pack();
   const whole = buffer(archive);
@@ -36,7 +36,7 @@ export async function packArchive(entries: readonly ArchiveEntry[]): Promise<Buf
   return whole;
 }
 
-/** All files below a directory, sorted by path, links followed; under `prefix` in the archive. */
+/** Reads all files below a directory into entries under `prefix`. Sorts them and follows links. */
 export async function readTree(directory: string, prefix: string): Promise<readonly ArchiveEntry[]> {
   const entries: ArchiveEntry[] = [];
   let bytes = 0;
@@ -63,7 +63,7 @@ export async function readTree(directory: string, prefix: string): Promise<reado
   return entries;
 }
 
-/** A file of this machine. Readable by everyone, as the node's user is not the files' owner; the bits that say "program" stay. */
+/** Reads a local file. It keeps its execute bits and becomes readable for the node's user. */
 export async function entryOf(source: string, path: string): Promise<ArchiveEntry> {
   const { mode } = await stat(source);
   return { path, content: await readFile(source), mode: (mode & 0o111) === 0 ? 0o644 : 0o755 };
@@ -102,14 +102,14 @@ async function* filesIn(archive: Readable): AsyncGenerator<FileEntry> {
   await piped;
 }
 
-/** The regular files of an archive that comes out of a container, with their owners; links and devices are passed over. */
+/** Reads the regular files of an archive, with their owners. Skips links and devices. */
 export async function readArchive(archive: Readable): Promise<readonly FileEntry[]> {
   const files: FileEntry[] = [];
   for await (const file of filesIn(archive)) files.push(file);
   return files;
 }
 
-/** An archive as it comes out of a container, whole. */
+/** Reads a whole archive into memory. */
 export async function gather(archive: Readable): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let bytes = 0;
@@ -122,9 +122,8 @@ export async function gather(archive: Readable): Promise<Buffer> {
 }
 
 /**
- * Writes the regular files of an archive below `directory`. An archive comes out of a container and may say anything:
- * names that lead outside are refused, links and devices passed over.
- * @returns the paths written, relative to `directory`
+ * Writes the regular files of an archive below `directory`, and returns their relative paths.
+ * The archive is untrusted, so this skips links, devices and paths that lead outside.
  */
 export async function unpackArchive(archive: Readable, directory: string): Promise<readonly string[]> {
   const written: string[] = [];

@@ -1,5 +1,5 @@
-// Removes what interrupted runs left in the engine. Only what carries our labels is looked at, and only what belongs to an
-// owner who is dead by pid, start time and boot id is touched.
+// Removes what interrupted runs left in the engine. It touches only objects with our labels and a
+// dead owner.
 import type Docker from "dockerode";
 import { ownerLives, type CleanReport, type Owner } from "../cluster/index.js";
 import { ask, connectEngine, EngineError, messageOf, readEngine } from "./engine.js";
@@ -55,7 +55,7 @@ async function findClusters(docker: Docker): Promise<readonly Found[]> {
   return [...found.values()];
 }
 
-/** Images are shared by runs that have the same program; the engine refuses to remove one that a container uses. */
+/** Removes dead owners' images. Runs share images, but the engine protects those in use. */
 async function removeImages(docker: Docker, removed: string[], failed: string[]): Promise<void> {
   const filters = { label: [`${label.role}=image`] };
   const images = await ask("list the images", (abortSignal) => docker.listImages({ filters, abortSignal }));
@@ -63,9 +63,9 @@ async function removeImages(docker: Docker, removed: string[], failed: string[])
     const owner = ownerOf(image.Labels);
     return owner !== null && !ownerLives(owner);
   });
-  // Those made last stand on those made first.
+  // Newer images build on older ones.
   for (const image of dead.sort((a, b) => b.Created - a.Created || (b.ParentId === a.Id ? -1 : 1))) {
-    // An image that lost its name to a newer one is listed as `<none>:<none>` by some engines, and as nothing by others.
+    // Some engines list an untagged image as `<none>:<none>`, others without a name.
     const names = (image.RepoTags ?? []).filter((name) => name !== "<none>:<none>");
     for (const name of names.length > 0 ? names : [image.Id]) {
       try {

@@ -1,4 +1,4 @@
-// The Docker cluster: one container a node, each in a network of its own that only Toxiproxy shares.
+// The Docker cluster: one container per node, each in a network that only Toxiproxy shares.
 import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type Docker from "dockerode";
@@ -36,10 +36,10 @@ import { removeCluster } from "./remove.js";
 import { probeWrites } from "./slow-disk.js";
 
 const enginePollMs = 25;
-/** An engine that is stopped tells all its containers to end within this time. */
+/** A stopping engine signals all its containers within this time. */
 const engineStopMs = 1_000;
 
-/** Containers without which a run cannot go on, by role: rules for packets would stay, and a killed node would lose its disk. */
+/** The containers that a run cannot continue without, by role. */
 const helpers: ReadonlyMap<string | null, string> = new Map([
   ["toxiproxy", "Toxiproxy"],
   ["sampler", "the container that counts Toxiproxy's bytes"],
@@ -62,9 +62,9 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
   #proxy: ProxyContainer | null = null;
   #disks: LimitedDisks | null = null;
   #packets: PacketRules | null = null;
-  /** Nodes whose own image cannot make a connection attempt. */
+  /** Set if the nodes' image cannot make a connection attempt. */
   #attemptsFromProxy = false;
-  /** Minos itself does not end Toxiproxy before the teardown. */
+  /** Set when Toxiproxy is signalled, which Minos does only at teardown. */
   #engineStops = false;
 
   constructor(private readonly options: DockerClusterOptions) {
@@ -85,7 +85,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
       docker,
       identity.cluster,
       (event) => void this.#take(event),
-      // Without it the crash of a node would go unnoticed.
+      // Without the event stream, the crash of a node would go unnoticed.
       (detail) => this.emit({ type: "error", detail, endsRun: true }),
     );
     this.#events = events;
@@ -216,7 +216,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     });
   }
 
-  /** From inside the dialling node where it can be done, as a fault may lie on the way to Toxiproxy too. */
+  /** Dials from inside the node if possible, because a fault may affect its path to Toxiproxy. */
   async #attempt(layout: ClusterLayout, link: DirectedLink, listen: Address): Promise<"accepted" | "refused"> {
     if (!this.#attemptsFromProxy) {
       const { host, port } = linkTarget(layout, link.to);
@@ -269,7 +269,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
   }
 
   async fillDisk(node: NodeName, full: boolean): Promise<void> {
-    // A node may end on a full disk, and may end when it is started on one: it must not acknowledge what it cannot keep.
+    // A node may exit on a full disk, because it must not acknowledge what it cannot store.
     this.damaged.add(node);
     await this.#disksOrThrow().fill(node, full);
     if (!full) this.damaged.delete(node);
@@ -329,7 +329,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     if (this.stage === "torn-down") return;
     if (event.role === "toxiproxy" && endsContainer(event)) {
       this.#engineStops = true;
-      const detail = "Toxiproxy was told to end, as every container is by an engine that is being stopped";
+      const detail = "Toxiproxy got a stop signal: the engine is probably shutting down";
       this.emit({ type: "error", detail, endsRun: true });
     }
     const helper = event.action === "die" ? helpers.get(event.role) : undefined;
@@ -341,7 +341,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     for (const container of this.members.values()) if (container.node === event.node) await container.take(event);
   }
 
-  /** Toxiproxy and nodes are told to end at the same time, and one may have ended before another is told. */
+  /** Waits briefly for Toxiproxy's signal, because a node may exit before that arrives. */
   async #isEngineStopping(): Promise<boolean> {
     const giveUpMs = performance.now() + engineStopMs;
     while (!this.#engineStops && performance.now() < giveUpMs)

@@ -1,4 +1,4 @@
-// The parts that read what others say of containers, on texts as they come: ldd, /proc, the engine's port table, labels, logs.
+// Tests the parsers for ldd, /proc, the engine's port table, labels and logs.
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// Shows what a user reads when no engine answers, without one: sockets that do not exist, refuse, or never say a word.
+// Shows the errors for an engine whose socket is missing, refuses or stays silent.
 import { mkdtempSync, rmSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
@@ -42,7 +42,7 @@ test("where DOCKER_HOST leads nowhere, the error names it, the reason and what t
   expect(error.hint).toContain("--on local");
 });
 
-test("a DOCKER_HOST that is no address is an error of the same kind", async () => {
+test("an invalid DOCKER_HOST gives the same kind of error", async () => {
   vi.stubEnv("DOCKER_HOST", "tcp://:not a port");
   expect((await bootError()).message).toMatch(/^no Docker engine answers at tcp:\/\/:not a port: /);
 });
@@ -79,13 +79,13 @@ test("a failed boot can be torn down, and cleaning and probing say the same", as
   expect(probe.internalNetworks).toEqual({ works: false, reason: "not tried: no engine answers" });
 });
 
-test("what cannot fit is refused before the engine is asked for anything", async () => {
+test("invalid options are refused before any call to the engine", async () => {
   const nowhere = new Docker({ socketPath: join(directory, "nowhere.sock") });
   const error = await bootError(nowhere, { ...tinySystem(), refuses: () => "too shy" });
   expect(error.message).toBe("too shy");
 });
 
-test("a call has a time limit, and an answer of the engine is told in its own words", async () => {
+test("a call has a time limit, and an error quotes the engine", async () => {
   const late = ask("wait", () => new Promise(() => undefined), { timeoutMs: 20 });
   await expect(late).rejects.toThrow(new EngineError("wait", "no answer within 20 ms", null));
   const answer = Object.assign(new Error("(HTTP code 409) conflict - name is taken "), { statusCode: 409 });

@@ -1,23 +1,23 @@
-// The way to the Docker engine: every call has a time limit, and every failure becomes a ClusterError that says what was
-// asked, what came back and what the user can do.
+// Calls to the Docker engine. Each has a time limit. A failure becomes a ClusterError with the
+// request, the answer and a hint.
 import Docker from "dockerode";
 import { ClusterError, unlessAborted, withLimit } from "../cluster/index.js";
 
-/** No call that awaits the engine waits longer. */
+/** The default time limit of a call. */
 export const engineTimeoutMs = 10_000;
 
-/** Where docker-modem will look, in words. It reads DOCKER_HOST and knows nothing of docker contexts. */
+/** Describes the engine's address. docker-modem reads DOCKER_HOST and ignores Docker contexts. */
 function engineAddress(): string {
   return process.env["DOCKER_HOST"] ?? "the local Docker socket";
 }
 
-/** The engine that DOCKER_HOST or the local socket leads to; nothing is asked of it yet. */
+/** Creates a client for DOCKER_HOST or the local socket, without sending a request. */
 export function connectEngine(): Docker {
   const elsewhere = remoteHost(process.env["DOCKER_HOST"] ?? "");
   if (elsewhere !== null)
     throw new ClusterError(
       `the Docker engine at ${elsewhere} is on another machine`,
-      // Whose owners cannot be told alive or dead from here, either.
+      // We also could not check whether the owners of its containers are alive.
       "Minos reaches its containers by ports on 127.0.0.1, so it needs an engine on this machine: unset DOCKER_HOST, or run Minos there",
     );
   try {
@@ -27,7 +27,7 @@ export function connectEngine(): Docker {
   }
 }
 
-/** The host of another machine in a DOCKER_HOST; null when it leads to a socket or to this machine. */
+/** The remote host in a DOCKER_HOST; null for a socket or this machine. */
 export function remoteHost(dockerHost: string): string | null {
   const match = /^(?:tcp|https?|ssh):\/\/(?:[^@/]*@)?(\[[^\]]*\]|[^:/]*)/.exec(dockerHost);
   const host = match?.[1] ?? "";
@@ -70,8 +70,8 @@ export class EngineError extends ClusterError {
 }
 
 /**
- * One call of the engine. `call` gets a signal that ends the request at the time limit or when `signal` fires.
- * @param what what is being done, to complete "Docker could not …"
+ * Calls the engine. `call` gets a signal that aborts at the time limit or with `signal`.
+ * `what` completes the message "Docker could not …".
  */
 export async function ask<T>(
   what: string,
@@ -110,12 +110,12 @@ export interface EngineFacts {
   readonly cpuLimit: boolean;
 }
 
-/** What answers at the other end. Rejects with "no Docker engine answers …" when nothing does. */
+/** Reads the engine's version and abilities. Rejects if no engine answers. */
 export async function readEngine(docker: Docker, signal?: AbortSignal): Promise<EngineFacts> {
   const options = { timeoutMs: 5_000, ...(signal === undefined ? {} : { signal }) };
   try {
     const [version, info] = await Promise.all([
-      ask("tell its version", () => docker.version(), options),
+      ask("report its version", () => docker.version(), options),
       ask("describe itself", () => docker.info() as Promise<Record<string, unknown>>, options),
     ]);
     return {

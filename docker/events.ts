@@ -1,4 +1,4 @@
-// The engine's own account of what happened to this cluster's containers: ground truth for exits, asked for or not.
+// The engine's events for this cluster's containers. They show all exits, requested or not.
 import { constants } from "node:os";
 import type { Readable } from "node:stream";
 import type Docker from "dockerode";
@@ -13,7 +13,7 @@ export interface ContainerEvent {
   readonly node: string | null;
   readonly role: string | null;
   readonly exitCode: number | null;
-  /** Of a `kill`. */
+  /** The signal of a `kill`. */
   readonly signal: number | null;
 }
 
@@ -24,7 +24,7 @@ const endingSignals: ReadonlySet<number | null> = new Set([
   constants.signals.SIGQUIT,
 ]);
 
-/** Somebody tells the container to end, through the engine. */
+/** Whether the engine sent the container a signal that ends it. */
 export const endsContainer = ({ action, signal }: ContainerEvent): boolean =>
   action === "kill" && endingSignals.has(signal);
 
@@ -41,7 +41,7 @@ export class EngineEvents {
   #closed = false;
   #reopens = 0;
   #rest = "";
-  /** Where to go on after the stream was lost, as the engine wants it: seconds since 1970. */
+  /** Where to resume a lost stream, in Unix seconds. */
   #since: string | null = null;
 
   constructor(
@@ -88,7 +88,7 @@ export class EngineEvents {
 
   #take(event: RawEvent): void {
     const attributes = event.Actor?.Attributes ?? {};
-    // JSON's number has lost the last digits of the nanoseconds; a microsecond on, the same event does not come again.
+    // JSON loses the last digits. Add a microsecond, so that the event does not come again.
     if (event.timeNano !== undefined) this.#since = ((event.timeNano + 1_000) / 1e9).toFixed(6);
     const { exitCode: code, signal } = attributes;
     this.onEvent({

@@ -1,11 +1,11 @@
-// Containers of Minos beside those of the nodes: each waits, with Node.js inside, for programs that are run in it.
+// Helper containers. Each has Node.js and waits for programs to run in it.
 import type Docker from "dockerode";
 import { ask, type EngineFacts } from "./engine.js";
 import { containerUser } from "./host-files.js";
 import { labelsOf, nameOf, type Role, type RunIdentity } from "./labels.js";
 import { hostConfig } from "./limits.js";
 
-/** What everything needs that a run makes in the engine. */
+/** The context for creating a run's objects in the engine. */
 export interface RunInEngine {
   readonly docker: Docker;
   readonly engine: EngineFacts;
@@ -14,7 +14,7 @@ export interface RunInEngine {
 
 export interface HelperOptions {
   readonly role: Role;
-  /** Has Node.js. */
+  /** An image with Node.js. */
   readonly image: string;
   /** `none`, or another container's, as `container:ID`. */
   readonly network: string;

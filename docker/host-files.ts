@@ -1,5 +1,5 @@
-// A root file system made of this machine's own programs, for images where no registry can be reached: a program and the
-// shared libraries that the loader would give it, at the paths where the loader looks.
+// Builds a root file system from this machine's programs and their shared libraries, so that images
+// need no registry.
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { realpath } from "node:fs/promises";
@@ -10,11 +10,11 @@ import { entryOf, type ArchiveEntry } from "./archive.js";
 
 const run = promisify(execFile);
 
-/** Nobody in particular, and not root. */
+/** An arbitrary user other than root. */
 export const containerUser = 65_532;
 export const dataDirectory = "/data";
 
-/** The paths in `ldd`'s answer. A missing library is an error here: the container would fail with less to go by. */
+/** Parses the paths that `ldd` prints. Throws for a missing library, to give a clear error. */
 export function parseLdd(text: string, program: string): readonly string[] {
   const paths: string[] = [];
   for (const line of text.split("\n")) {
@@ -39,7 +39,7 @@ async function librariesOf(program: string): Promise<readonly string[]> {
     },
   );
   const libraries = parseLdd(text, program);
-  // The C library loads its name services by name at run time, so ldd does not show them. Since glibc 2.34 they are built in.
+  // glibc before 2.34 loads name services at run time, so ldd does not show them.
   const libc = libraries.find((path) => basename(path) === "libc.so.6");
   if (libc === undefined) return libraries;
   const services = ["libnss_files.so.2", "libnss_dns.so.2", "libresolv.so.2"].map((name) => join(dirname(libc), name));
@@ -53,7 +53,7 @@ export interface HostProgram {
   readonly target: string;
 }
 
-/** Programs of this machine with their libraries, and the few files that a name lookup and a user need. */
+/** Local programs with their libraries, plus the files for users and name lookups. */
 export async function hostRoot(programs: readonly HostProgram[]): Promise<readonly ArchiveEntry[]> {
   const files = new Map<string, string>();
   for (const { path, target } of programs) {
@@ -69,7 +69,7 @@ export async function hostRoot(programs: readonly HostProgram[]): Promise<readon
   return [...skeleton(), ...contents];
 }
 
-/** Programs to be copied over a base image, below `root`: what the base has already is left out. */
+/** Local programs below `root`, to copy over a base image. Omits the files that the base has. */
 export async function hostPrograms(programs: readonly HostProgram[]): Promise<readonly ArchiveEntry[]> {
   const entries = await hostRoot(programs);
   return entries

@@ -1,10 +1,9 @@
-// The images of a run. Every image is named after the hash of what is in it, so that it is made once and used by all later
-// runs; nothing is downloaded unless an image was named or the official Toxiproxy can be had.
-//
-//   base        this machine's Node.js and `ss` with their libraries, or the image that the user names
-//   node        base + the program of the system under test
-//   packets     base + this machine's packet filter, for faults of packets and `minos doctor`
-//   toxiproxy   the official image | base + this machine's toxiproxy-server | base + our own server
+// The images of a run. Each is named after its content hash, so later runs reuse it. Minos
+// downloads only images that the user names, and the official Toxiproxy.
+// - base: this machine's Node.js and `ss` with their libraries, or the user's image
+// - node: base + the program of the system under test
+// - packets: base + this machine's packet filter
+// - toxiproxy: the official image, or base + the local toxiproxy-server or the built-in server
 import type { Readable } from "node:stream";
 import type Docker from "dockerode";
 import { findProgram, ClusterError, type Program } from "../cluster/index.js";
@@ -13,13 +12,13 @@ import { hashEntries, packArchive, readTree, type ArchiveEntry } from "./archive
 import { ask, EngineError, messageOf, type EngineFacts } from "./engine.js";
 import { hostPrograms, hostRoot, type HostProgram } from "./host-files.js";
 
-/** Looks like a registry that does not exist: no engine will find an image of this name anywhere but at home. */
+/** Names a registry that does not exist, so an engine finds these images only locally. */
 const repository = "minos.local";
-/** A registry that is there answers at once; one behind a firewall may never, and every boot would wait for it. */
+/** Short, because a registry behind a firewall may never answer, and every boot would wait. */
 const registryAnswerMs = 2_500;
 export const officialToxiproxy = "ghcr.io/shopify/toxiproxy:2.12.0";
 
-/** Which server stands between the nodes. `auto`: the official image, else this machine's binary, else our own. */
+/** The proxy server. `auto` tries the official image, the local binary, then the built-in one. */
 export type ToxiproxyChoice =
   | { readonly kind: "auto" }
   | { readonly kind: "official"; readonly reference?: string }
@@ -165,7 +164,7 @@ export class Images {
     };
   }
 
-  /** Its id; null: it is not there. */
+  /** Returns the id of a local image, or null. */
   async #find(reference: string): Promise<string | null> {
     try {
       return (await this.#ask(`look for the image ${reference}`, () => this.docker.getImage(reference).inspect())).Id;
@@ -175,7 +174,7 @@ export class Images {
     }
   }
 
-  /** Makes an image be there. The registry is asked first, since a pull from one that is away is slow to say so. */
+  /** Pulls a missing image. Asks the registry first, because a pull is slow to fail. */
   async pull(reference: string): Promise<void> {
     if ((await this.#find(reference)) !== null) return;
     try {
@@ -192,7 +191,7 @@ export class Images {
         "load it with `docker load`, or leave it out to use this machine's own Node.js",
       );
     }
-    // The request ends when the pull begins; from there on a pull may take its time, as long as it moves.
+    // Once the pull has begun, it may take any time as long as it makes progress.
     const progress = await this.#ask(`pull ${reference}`, () => this.docker.pull(reference));
     await this.#follow(progress);
   }
@@ -206,7 +205,7 @@ export class Images {
   ): Promise<string> {
     for (let attempt = 1; ; attempt++) {
       const base = await findBase();
-      // Our own base is named after its content; another's name may mean another image tomorrow.
+      // Our base is named after its content. The user's tag may move to another image.
       const salt = (base === this.named ? await this.#find(base) : null) ?? base;
       const tag = hashEntries(files, salt).slice(0, 16);
       const reference = `${repository}/${name}:${tag}`;
@@ -233,7 +232,7 @@ export class Images {
     await this.#follow(progress);
   }
 
-  /** Reads a stream of progress messages to its end; ten seconds without a message are too many. */
+  /** Reads progress messages to the end. Fails after ten seconds without one. */
   async #follow(stream: NodeJS.ReadableStream): Promise<void> {
     const readable = stream as Readable;
     let idle: NodeJS.Timeout | undefined;
@@ -270,15 +269,15 @@ function asFile(archive: Buffer): NodeJS.ReadableStream {
   return archive as unknown as NodeJS.ReadableStream;
 }
 
-/** Why it is not one of those that come first. */
+/** Adds the reasons why the preferred images were not used. */
 function withReasons(image: ToxiproxyImage, reasons: readonly string[]): ToxiproxyImage {
   if (reasons.length === 0) return image;
   return { ...image, description: `${image.description} (${reasons.join("; ")})` };
 }
 
 /**
- * Runs `use`, and once more if an image is gone that was there a moment ago: a clean-up elsewhere may have taken it, as nothing
- * used it yet. `use` is told then to make the image anew.
+ * Runs `use`, and retries once with `anew` set if an image has disappeared.
+ * A concurrent clean-up may remove an image that no container uses yet.
  */
 export async function unlessImageGone<T>(use: (anew: boolean) => Promise<T>): Promise<T> {
   try {

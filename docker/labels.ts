@@ -1,13 +1,13 @@
-// The labels on everything that a run makes in the engine, by which an interrupted run is found, and its owner judged dead.
+// The labels on a run's objects in the engine. A clean-up finds runs and their owners by them.
 import { randomBytes } from "node:crypto";
 import { currentOwner, type Owner } from "../cluster/index.js";
 
 export const label = {
   run: "minos.run",
-  /** Tells two clusters of one run apart. */
+  /** Distinguishes the clusters of one run. */
   cluster: "minos.cluster",
   node: "minos.node",
-  /** `node`, `toxiproxy`, `sampler`, `disks`, `packets`, `network` or `image`. */
+  /** A `Role`. */
   role: "minos.role",
   ownerPid: "minos.owner-pid",
   ownerStart: "minos.owner-start",
@@ -28,7 +28,7 @@ export function newIdentity(runId: string): RunIdentity {
   return { runId, cluster: randomBytes(3).toString("hex"), owner: currentOwner() };
 }
 
-/** What a thing of this cluster is called in the engine. */
+/** The name of one of this cluster's objects in the engine. */
 export const nameOf = ({ runId, cluster }: RunIdentity, what: string): string => `minos-${runId}-${cluster}-${what}`;
 
 export function labelsOf({ runId, cluster, owner }: RunIdentity, role: Role): Record<string, string> {
@@ -43,15 +43,15 @@ export function labelsOf({ runId, cluster, owner }: RunIdentity, role: Role): Re
 }
 
 /**
- * A container inherits its image's labels. So an image says who made it, but not of which cluster it is: it is of none, and a
- * container that somebody makes of it by hand must not look like ours.
+ * The labels of an image, which name its owner but no cluster.
+ * Containers inherit them, and a container that a user creates must not look like ours.
  */
 export function imageLabelsOf(identity: RunIdentity): Record<string, string> {
   const { [label.cluster]: _cluster, ...rest } = labelsOf(identity, "image");
   return rest;
 }
 
-/** Null when the labels are not those of a run of ours: then it is not ours to remove. */
+/** Reads the owner from labels. Null means that the object is not ours to remove. */
 export function ownerOf(labels: Labels | null | undefined): Owner | null {
   const pid = Number(labels?.[label.ownerPid]);
   const startTime = labels?.[label.ownerStart];

@@ -1,7 +1,6 @@
-// Which address and port everything has. Pure: a block of addresses and the nodes' names decide it all.
-//
-//   front network   .1 the host   .2 Toxiproxy: API, client and admin proxies
-//   node network    .1 the host   .2 Toxiproxy: this node's link proxies   .3 the node
+// Computes all addresses and ports from a block of addresses and the nodes' names.
+// - front network: .1 the host, .2 Toxiproxy (API, client and admin proxies)
+// - node network: .1 the host, .2 Toxiproxy (this node's link proxies), .3 the node
 import { ClusterError, type Address, type NodeName } from "../cluster/index.js";
 import { formatAddress, formatSubnet, subnetOf, subnetsPerBlock, type Subnet } from "./subnets.js";
 
@@ -22,7 +21,7 @@ export interface NetworkLayout {
 export interface NodeLayout extends NetworkLayout {
   readonly name: NodeName;
   readonly nodeAddress: string;
-  /** The port of Toxiproxy by which every other node dials this one; the same for all observers, the address is not. */
+  /** The Toxiproxy port that leads to this node. Peers share the port but not the address. */
   readonly linkPort: number;
   readonly clientPort: number;
   readonly adminPort: number;

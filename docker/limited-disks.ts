@@ -1,6 +1,6 @@
-// Disks with an end: for each node a volume in memory of a fixed size, which is its data directory. So a disk can be filled to its last byte
-// without touching the machine's own. A container beside the nodes has all of them mounted: what is in a volume in memory lives only as
-// long as somebody holds it, and a node that is killed must find its files again.
+// Size-limited disks: each node's data directory is a tmpfs volume, so filling it does not affect
+// the machine's disk. A tmpfs volume keeps its files only while mounted. So a helper container
+// mounts all of them, and a killed node finds its files again.
 import type Docker from "dockerode";
 import { ClusterError, type DiskSpace, type NodeName } from "../cluster/index.js";
 import { ask } from "./engine.js";
@@ -8,12 +8,12 @@ import { startHelper, type RunInEngine } from "./helper-container.js";
 import { label, labelsOf, nameOf } from "./labels.js";
 import { runInside } from "./run-inside.js";
 
-/** What a store writes in minutes, and little enough that a machine can hold those of all nodes, full. */
+/** Enough for minutes of writes, and small enough that all full disks fit in memory. */
 const diskMb = 32;
 /** For the program that fills disks. */
 const holderMb = 96;
 
-/** For `node -e`: "fill", "empty" or "look", and a directory. Writes smaller and smaller pieces, until not one byte more fits. */
+/** A script that takes "fill", "empty" or "look", and a directory. */
 const program = `
 const fs = require("node:fs");
 const [what, directory] = process.argv.slice(1);
@@ -50,7 +50,7 @@ export class LimitedDisks {
     return nameOf(this.options.identity, `${node}-disk`);
   }
 
-  /** Before the nodes' containers, which mount the volumes. */
+  /** Creates the volumes. Call this before creating the nodes' containers. */
   async create(): Promise<void> {
     const { docker, identity, nodes, image } = this.options;
     const labels = labelsOf(identity, "disks");
@@ -71,7 +71,7 @@ export class LimitedDisks {
       role: "disks",
       image: await image(),
       network: "none",
-      // What it fills a disk with counts as its memory.
+      // The filler counts as this container's memory.
       memoryMb: holderMb + nodes.length * diskMb,
       mounts: nodes.map((node) => ({ Type: "volume", Source: this.volumeOf(node), Target: `/disks/${node}` })),
     });
@@ -81,7 +81,7 @@ export class LimitedDisks {
     await this.#run(full ? "fill" : "empty", node);
   }
 
-  /** As the file system itself says. */
+  /** Reads the space from the file system. */
   look(node: NodeName): Promise<DiskSpace> {
     return this.#run("look", node);
   }

@@ -12,7 +12,7 @@ export interface ContainerLimits {
 }
 
 export const defaultNodeLimits: ContainerLimits = { memoryMb: 1024, pids: 256, cpus: 2 };
-/** Toxiproxy holds a thread's stack for each of many connections, and what a stalled link has not delivered. */
+/** Toxiproxy needs memory for a stack per connection and for the bytes of stalled links. */
 export const proxyLimits: ContainerLimits = { memoryMb: 1024, pids: 512, cpus: 2 };
 
 /** The engine's own copy of a container's output; ours goes to the store as it comes. */
@@ -27,10 +27,10 @@ export function hostConfig(limits: ContainerLimits, engine: EngineFacts): Docker
     SecurityOpt: ["no-new-privileges"],
     LogConfig: engineLog,
     RestartPolicy: { Name: "no" },
-    // An engine that cannot limit something would refuse the container, or warn; the run's details say which limits hold.
+    // The engine may refuse a limit that it cannot enforce. The run's details list those in force.
     ...(engine.memoryLimit ? { Memory: memory, MemorySwap: memory } : {}),
     ...(engine.pidsLimit ? { PidsLimit: limits.pids } : {}),
-    // More cores than there are is an error.
+    // The engine refuses more cores than it has.
     ...(engine.cpuLimit ? { NanoCpus: Math.round(Math.min(limits.cpus, engine.cpus) * 1e9) } : {}),
   };
 }

@@ -6,19 +6,19 @@ import type Docker from "dockerode";
 import { messageOf, readTail } from "../cluster/index.js";
 
 const maxFileBytes = 256 * 1024 * 1024;
-/** The last lines come later than the end of the container, but not much. */
+/** How long to wait for the last lines after a container has ended. */
 const lastLinesMs = 500;
 
 export class ContainerLog {
   #file: number | null;
   #bytes = 0;
-  /** Until the end of the attached stream has been read. */
+  /** Resolves when the attached stream has ended. */
   #open: Promise<void> = Promise.resolve();
   #stream: Readable | null = null;
 
   constructor(
     readonly path: string,
-    /** Told once, when the file cannot be written, or is full. */
+    /** Called once if the file cannot be written or is full. */
     private readonly trouble: (detail: string) => void,
   ) {
     this.#file = openSync(path, "a");
@@ -44,7 +44,7 @@ export class ContainerLog {
     return readTail(this.path);
   }
 
-  /** A line of our own among the container's. */
+  /** Adds a line from Minos to the log. */
   note(line: string): void {
     this.#write(Buffer.from(`${line}\n`));
   }

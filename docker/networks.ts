@@ -1,4 +1,4 @@
-// The networks of a run: one for the way to the host, and an internal one for each node, which only Toxiproxy shares.
+// A run's networks: one to the host, and an internal one per node that only Toxiproxy shares.
 import { randomInt } from "node:crypto";
 import type Docker from "dockerode";
 import { allOrFirstError, ClusterError, type NodeName } from "../cluster/index.js";
@@ -17,7 +17,7 @@ export interface Networks {
   readonly ofNode: ReadonlyMap<NodeName, string>;
 }
 
-/** Makes them all, in the first block of addresses that nobody else has. */
+/** Creates the networks in the first free block of addresses. */
 export async function createNetworks(
   docker: Docker,
   identity: RunIdentity,
@@ -34,7 +34,7 @@ export async function createNetworks(
       return await createIn(docker, identity, layout, signal);
     } catch (error) {
       await removeCluster(docker, identity.cluster);
-      // Another run was faster, or a route that we cannot see is in the way. The engine says so in words only.
+      // Another run or an unseen route has taken the block. The engine has no code for this.
       if (!(error instanceof EngineError) || !/overlap|Pool/i.test(error.reason)) throw error;
       refusal = error.reason;
     }

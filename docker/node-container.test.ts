@@ -1,4 +1,4 @@
-// Shows how a node's ends are told apart, on a stand-in for the engine whose events come as late as the test likes.
+// Shows how exits are classified, with a fake engine whose events can be delayed.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -102,7 +102,7 @@ const about = { containerId: "c0ffee", node: "n1", role: "node", exitCode: null,
 const died = (exitCode: number) => ({ ...about, action: "die", exitCode });
 const exits = (events: readonly ClusterEvent[]) => events.filter((event) => event.type === "exited");
 
-test("a start waits until the end before it was told, so that a late event is not taken for a crash of the new life", async () => {
+test("a start waits for the previous exit event, so that it is not mistaken for a crash", async () => {
   const engine = new Engine();
   const { node, events } = await makeNode(engine);
   await node.end("SIGKILL");
@@ -132,8 +132,8 @@ test("an end is expected only when it was asked for and looks like it", async ()
     ["kill", 3, false],
     ["terminate", 0, true],
     ["terminate", 143, true],
-    ["nobody", 0, false],
-    ["nobody", 137, false],
+    ["nothing", 0, false],
+    ["nothing", 137, false],
   ] as const) {
     const engine = new Engine();
     const { node, events } = await makeNode(engine);
@@ -146,26 +146,26 @@ test("an end is expected only when it was asked for and looks like it", async ()
   }
 });
 
-test("a node that an engine ends because it is stopped itself has not crashed; one that ended by itself has, and one that others ended alone", async () => {
-  for (const [stops, told, expected] of [
+test("an exit is expected when the stopping engine caused it, and is a crash otherwise", async () => {
+  for (const [stops, signals, expected] of [
     [true, [15], true],
     [true, [], false],
     [false, [15], false],
-    // SIGHUP ends nobody for whom it has a meaning.
+    // SIGHUP does not end a program that handles it.
     [true, [1], false],
   ] as const) {
     const engine = new Engine();
     engine.stops = stops;
     const { node, events } = await makeNode(engine);
-    for (const signal of told) await node.take({ ...about, action: "kill", signal });
+    for (const signal of signals) await node.take({ ...about, action: "kill", signal });
     engine.end();
     await node.take(died(0));
-    expect([stops, told, exits(events)[0]?.expected]).toEqual([stops, told, expected]);
+    expect([stops, signals, exits(events)[0]?.expected]).toEqual([stops, signals, expected]);
     await node.close();
   }
 });
 
-test("a kill that found nothing to kill was nobody's wish", async () => {
+test("a kill of a dead node does not make its exit expected", async () => {
   const engine = new Engine();
   const { node, events } = await makeNode(engine);
   engine.end();
@@ -174,7 +174,7 @@ test("a kill that found nothing to kill was nobody's wish", async () => {
   expect(exits(events)).toMatchObject([{ expected: false }]);
 });
 
-test("an end for want of memory says so at the end of the log", async () => {
+test("an out-of-memory kill is noted at the end of the log", async () => {
   const engine = new Engine();
   engine.outOfMemory = true;
   const { node, events } = await makeNode(engine);
@@ -185,7 +185,7 @@ test("an end for want of memory says so at the end of the log", async () => {
   ]);
 });
 
-test("events of another container, and those after the cluster's own end, are not told", async () => {
+test("events of another container, and those after the cluster's own end, are not reported", async () => {
   const engine = new Engine();
   const { node, events } = await makeNode(engine);
   await node.take({ ...died(1), containerId: "another" });
@@ -194,7 +194,7 @@ test("events of another container, and those after the cluster's own end, are no
   expect(exits(events)).toEqual([]);
 });
 
-test("a pause that the kernel could not do is asked for again, any other refusal is told", async () => {
+test("a failed freeze is retried, and other errors of a pause are reported", async () => {
   const engine = new Engine();
   const { node } = await makeNode(engine);
   engine.pauseRefusals.push(...Array(3).fill("OCI runtime pause failed: unable to freeze: unknown"));

@@ -1,4 +1,4 @@
-// One node: its container, its log, and what the engine says of both.
+// One node: its container, its log and its state in the engine.
 import { constants } from "node:os";
 import type { Readable } from "node:stream";
 import { setTimeout as elapse } from "node:timers/promises";
@@ -32,26 +32,26 @@ export interface NodeContainerOptions {
   readonly launch: Launch;
   readonly create: (image: string) => Docker.ContainerCreateOptions;
   readonly follower: LogFollower;
-  /** What it has when no fault takes some away. */
+  /** The limits when no fault is active. */
   readonly limits: ContainerLimits;
   readonly clock: NodeClock | null;
   /** Its data directory is a volume, not a part of the container. */
   readonly hasVolume: boolean;
   readonly emit: (event: ClusterEvent) => void;
-  /** Whether somebody ends the whole cluster, as an engine does that is stopped. Asked of a node that was told to end by others. */
+  /** Whether the engine is shutting down. Asked when a node got a signal from outside Minos. */
   readonly isEngineStopping: () => Promise<boolean>;
 }
 
 type StopSignal = Parameters<RealNode["end"]>[0];
 
-/** From one start to the end that follows it. */
+/** The state of a container from one start to its exit. */
 class Life {
-  /** A stop that this cluster asked for: an exit that fits it is no crash. */
+  /** The stop that this cluster requested. A matching exit is not a crash. */
   asked: StopSignal | "out-of-memory" | null = null;
   outOfMemory = false;
-  /** Through the engine, by whomever. */
+  /** The engine sent an ending signal, for Minos or another client. */
   signalled = false;
-  /** Resolved when the engine's account of the end has been passed on. */
+  /** Resolves when the exit event has been emitted. */
   readonly reported: Promise<void>;
   readonly markReported: () => void;
 
@@ -62,12 +62,12 @@ class Life {
   }
 }
 
-/** The event of an end comes within 50 ms; without it for so long the event stream is lost, which is told elsewhere. */
+/** An exit event takes about 50 ms. After this time the event stream must be lost. */
 const reportWithinMs = 2_000;
 
 const pauseAttempts = 5;
 const pauseRetryMs = 100;
-/** After a cut is confirmed nobody asks for a while. */
+/** The tools are rarely needed once a cut is confirmed. */
 const toolsIdleMs = 20_000;
 
 export class NodeContainer implements RealNode {
@@ -79,13 +79,13 @@ export class NodeContainer implements RealNode {
   #life: Life | null = null;
   #tools: NamespaceTools | null = null;
   #closed = false;
-  /** What was on its disk once, to be put back. */
+  /** The saved copy of the disk. */
   #kept: Buffer | null = null;
-  /** Made anew, and its disk not put back yet: started so it would have lost all, which nobody asked for. */
+  /** The container is new and its disk not yet restored. A start now would be an unwanted wipe. */
   #withoutDisk = false;
-  /** Of the latest start; null: the host cannot see them. */
+  /** The control groups since the last start; null if the host cannot see them. */
   #cgroups: Cgroups | null = null;
-  /** Processes were told to stop, and not yet to go on. */
+  /** The processes got SIGSTOP and no SIGCONT yet. */
   #held = false;
 
   constructor(readonly options: NodeContainerOptions) {
@@ -96,10 +96,10 @@ export class NodeContainer implements RealNode {
     this.log = new ContainerLog(follower.path, (detail) => emit({ type: "error", detail: `${node}: ${detail}` }));
   }
 
-  /** With an empty data directory and the system's configuration files in it. */
+  /** Creates the container. Its data directory holds only the configuration files. */
   async create(image: string): Promise<void> {
     const { docker, launch, create, node } = this.options;
-    // Before the container, whose mount it is; an engine that does not find the directory would make one that only root can write.
+    // This comes first: the engine would create a missing mount directory that only root can write.
     await this.clock?.prepare();
     const container = await ask(`create the container of ${node}`, (abortSignal) =>
       docker.createContainer({ ...create(image), abortSignal }),
@@ -116,7 +116,7 @@ export class NodeContainer implements RealNode {
     const { State } = await this.#inspect();
     if (State.Running) throw new ClusterError(`${node} runs already`);
     if (this.#withoutDisk) throw new ClusterError(`the disk of ${node} could not be put back, so it is not started`);
-    // Else the end of the life before could be taken for one of the new life, which nobody asked for.
+    // Otherwise the previous exit could look like a crash after this start.
     if (this.#life !== null) await Promise.race([this.#life.reported, elapse(reportWithinMs)]);
     // Attached before the start, so that not one line is missed.
     const output = await ask(`read the output of ${node}`, () =>
@@ -144,7 +144,7 @@ export class NodeContainer implements RealNode {
     }
   }
 
-  /** Ahead of a pause, which ends it: stops all processes by signals. False where that cannot be done from here. */
+  /** Stops all processes by signals, before `pause`. Returns false if that is not possible. */
   async suspendNow(): Promise<boolean> {
     const cgroups = this.#cgroups;
     if (cgroups === null) return false;
@@ -162,7 +162,7 @@ export class NodeContainer implements RealNode {
     }
   }
 
-  /** On a busy machine the kernel cannot always freeze all threads at once; the engine gives up soon, so it is asked again. */
+  /** Retries, because a busy kernel cannot always freeze all threads before the engine gives up. */
   async #pause(): Promise<void> {
     for (let attempt = 1; ; attempt++) {
       try {
@@ -179,7 +179,7 @@ export class NodeContainer implements RealNode {
     await ask(`resume ${this.node}`, () => this.container().unpause());
   }
 
-  /** Lowers the limit of its memory until the kernel ends it; null: the limit that it had before. */
+  /** Lowers the memory limit until the kernel kills the node. Null restores the limit. */
   async limitMemory(how: "until-killed" | null): Promise<void> {
     if (how === null) return this.limits.restoreMemory();
     if (this.#life === null) throw new ClusterError(`${this.node} has not been started`);
@@ -187,21 +187,21 @@ export class NodeContainer implements RealNode {
     await this.limits.exhaustMemory();
   }
 
-  /** Resumed if it is paused, started if it is down or on its way there. */
+  /** Resumes a paused node, or starts one that has exited or is exiting. */
   async restore(): Promise<void> {
     const { state } = await this.observe();
     if (state === "paused") await this.resume();
     await this.limits.restore();
     const asked = this.#life?.asked === "out-of-memory" ? null : (this.#life?.asked ?? null);
     if (asked !== null) {
-      // A signal may have been sent that has not had its effect yet, or just now.
+      // The signal may not have had its effect yet.
       await ask(`wait for the end of ${this.node}`, () => this.container().wait()).catch((error: unknown) => {
         if (!(error instanceof EngineError) || error.status !== null) throw error;
       });
     }
     const now = await this.observe();
     if (now.state !== "running") await this.start();
-    else if (asked !== null) throw new ClusterError(`${this.node} did not end though it was told to`);
+    else if (asked !== null) throw new ClusterError(`${this.node} did not end after its stop signal`);
   }
 
   async observe(): Promise<ProcessObservation> {
@@ -210,7 +210,7 @@ export class NodeContainer implements RealNode {
     const ended = !State.Running;
     const pid = State.Pid > 0 ? State.Pid : null;
     const cgroups = pid === null ? null : readCgroups(pid, Id);
-    // Both must say so: the engine that it was paused, the kernel, where it can be seen, that nothing runs.
+    // The kernel must confirm the engine's state, if we can see its control groups.
     const paused = State.Paused && (cgroups === null || isFrozen(cgroups) !== false);
     const signal = State.ExitCode > 128 ? signalName(State.ExitCode - 128) : null;
     const engineStats = pid !== null && cgroups === null ? await this.#stats() : null;
@@ -227,7 +227,7 @@ export class NodeContainer implements RealNode {
     };
   }
 
-  /** As the engine tells it, for a host whose own kernel does not run the container. */
+  /** Asks the engine for CPU times, for hosts whose own kernel does not run the container. */
   async #stats(): Promise<{ readonly cpuTimeMs: number; readonly throttledMs: number } | null> {
     const options = { stream: false as const, "one-shot": true };
     const stats = await ask(`measure ${this.node}`, () => this.container().stats(options)).catch(() => null);
@@ -236,10 +236,7 @@ export class NodeContainer implements RealNode {
     return { cpuTimeMs: usage.total_usage / 1e6, throttledMs: throttling.throttled_time / 1e6 };
   }
 
-  /**
-   * One connection attempt from inside the node's container.
-   * @returns null when none can be made there, as the node is down or paused
-   */
+  /** Tries a connection from inside the container. Returns null if the node is down or paused. */
   async dial(host: string, port: number): Promise<"accepted" | "refused" | null> {
     const able = async () => (await this.observe()).state === "running";
     this.#tools ??= new NamespaceTools(this.options.docker, this.container(), toolsIdleMs);
@@ -247,14 +244,14 @@ export class NodeContainer implements RealNode {
       try {
         return await this.#tools.dial(host, port);
       } catch (error) {
-        // The program may have ended with an earlier life of the container, and nobody had heard.
+        // The tools may have ended unnoticed when the container restarted.
         if (attempt === 2 && (await able())) throw error;
       }
     }
     return null;
   }
 
-  /** What the engine tells of this node's container. */
+  /** Handles an engine event for this container. */
   async take(event: ContainerEvent): Promise<void> {
     const life = this.#life;
     if (life === null || this.#closed || event.containerId !== this.#container?.id) return;
@@ -270,7 +267,7 @@ export class NodeContainer implements RealNode {
 
   async #reportEnd(life: Life, code: number | null): Promise<void> {
     const { node, emit, limits } = this.options;
-    // The kernel's own kill for want of memory has the same exit code as ours.
+    // The kernel's OOM kill has the same exit code as our SIGKILL.
     const state = await this.#inspect().then(
       ({ State }) => State,
       () => null,
@@ -293,7 +290,7 @@ export class NodeContainer implements RealNode {
     void this.options.follower.finishLine();
   }
 
-  /** The next start begins on an empty disk: the container is made anew. */
+  /** Recreates the container with an empty disk. */
   async wipe(): Promise<void> {
     this.#demandOwnDisk();
     const { Config } = await this.#inspect();
@@ -307,7 +304,7 @@ export class NodeContainer implements RealNode {
     return diskFiles(this.#kept);
   }
 
-  /** The next start begins on the disk that was kept: the container is made anew. */
+  /** Recreates the container with the saved disk. */
   async rollBackDisk(): Promise<void> {
     this.#demandOwnDisk();
     const kept = this.#kept;
@@ -327,12 +324,12 @@ export class NodeContainer implements RealNode {
     return this.#disk().writeDamage(damage);
   }
 
-  /** Copies files of the data directory to the host. Those that do not exist are passed over. */
+  /** Copies files of the data directory to the host. Skips missing ones. */
   async collect(paths: readonly string[], directory: string): Promise<void> {
     if (this.#container !== null) await this.#disk().collect(paths, directory);
   }
 
-  /** The engine lets nobody into a paused container, but beside it: into its namespaces, from where its files are seen too. */
+  /** A command that joins the container's namespaces, because `docker exec` fails while paused. */
   async attachLine(): Promise<string> {
     const { Name, Config } = await this.#inspect();
     const name = Name.replace(/^\//, "");
@@ -354,7 +351,7 @@ export class NodeContainer implements RealNode {
     return this.#container;
   }
 
-  /** From here on its end is nobody's business. */
+  /** Stops reporting this container's exit. */
   expectEnd(): void {
     this.#closed = true;
   }
@@ -367,7 +364,7 @@ export class NodeContainer implements RealNode {
     await this.options.follower.stop();
   }
 
-  /** A container that is made anew would find a volume as it was. */
+  /** Throws if the disk is a volume, which would survive the recreation of the container. */
   #demandOwnDisk(): void {
     if (this.options.hasVolume)
       throw new ClusterError("a disk of a limited size cannot be emptied or set back in the same run");

@@ -1,4 +1,4 @@
-// What is done to the data directory of a node's container: by archives that the engine takes and gives, whether the node runs or not.
+// Reads and writes a container's data directory through archives, even while the node is down.
 import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import type Docker from "dockerode";
@@ -13,19 +13,19 @@ export class NodeDisk {
     private readonly container: Docker.Container,
   ) {}
 
-  /** Makes the directory, with the system's configuration files in it. `anyUser`: everybody may write there. */
+  /** Creates the directory with the configuration files. `anyUser` makes it world-writable. */
   async create(files: Launch["files"], anyUser: boolean): Promise<void> {
     await this.#put(`write the files of ${this.node}`, await packArchive(dataEntries(files, anyUser)), "/");
   }
 
-  /** As the engine packs it, owners and empty directories included. */
+  /** Returns the directory as an archive, with owners and empty directories. */
   async pack(): Promise<Buffer> {
     const what = `read the disk of ${this.node}`;
     const archive = await ask(what, () => this.container.getArchive({ path: dataDirectory }));
     return ask(what, () => gather(archive as Readable));
   }
 
-  /** What `pack` gave, into an empty directory. */
+  /** Unpacks the result of `pack` into an empty directory. */
   async unpack(packed: Buffer): Promise<void> {
     await this.#put(`set back the disk of ${this.node}`, packed, dirname(dataDirectory));
   }
@@ -43,7 +43,7 @@ export class NodeDisk {
     if (content.equals(before) || !content.equals(after)) throw new ClusterError(`${path} could not be damaged`);
   }
 
-  /** Copies files to the host. Those that do not exist are passed over. */
+  /** Copies files to the host. Skips missing ones. */
   async collect(paths: readonly string[], directory: string): Promise<void> {
     for (const path of paths) {
       try {
@@ -62,18 +62,18 @@ export class NodeDisk {
   }
 }
 
-/** What is in the files that `pack` gave. */
+/** Reads the files from the result of `pack`. */
 export async function diskFiles(packed: Buffer): Promise<readonly DiskFile[]> {
   return (await filesOf(packed)).map(({ path, content }) => ({ path, bytes: content }));
 }
 
-/** The files in what `pack` gave. Their paths begin with the packed directory's own name there. */
+/** Reads the entries, and strips the directory's own name from their paths. */
 async function filesOf(packed: Buffer): Promise<readonly FileEntry[]> {
   const files = await readArchive(Readable.from([packed]));
   return files.map((file) => ({ ...file, path: file.path.split("/").slice(1).join("/") }));
 }
 
-/** An image of others runs as a user that we do not know, so everyone may write there. */
+/** `anyUser` is for third-party images, whose user is unknown. */
 function dataEntries(files: Launch["files"], anyUser: boolean): readonly ArchiveEntry[] {
   const owner = { uid: containerUser, gid: containerUser };
   const root = dataDirectory.slice(1);

@@ -1,4 +1,4 @@
-// What a fault takes from a node by the limits of its container's control group: memory, CPU time, writes to the disk.
+// Limits a node's memory, CPU time and disk writes through its control group.
 import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
 import { ClusterError, type NodeName } from "../cluster/index.js";
@@ -7,7 +7,7 @@ import type { ContainerLimits } from "./limits.js";
 import { readCgroups } from "./process.js";
 import { limitWrites } from "./slow-disk.js";
 
-/** The engine's own least limit, shares of what is in use that are tried as limits, and for how long. */
+/** The lowest limit that the engine accepts. */
 const leastMemoryBytes = 6 * 1024 * 1024;
 const memoryShares = [0.7, 0.85, 1] as const;
 const exhaustWithinMs = 8_000;
@@ -17,7 +17,7 @@ export interface NodeLimitsOptions {
   readonly docker: Docker;
   readonly node: NodeName;
   readonly container: () => Docker.Container;
-  /** What it has when no fault takes some away. */
+  /** The limits when no fault is active. */
   readonly limits: ContainerLimits;
 }
 
@@ -31,7 +31,7 @@ export class NodeLimits {
     for (const undo of this.#undo.values()) await undo();
   }
 
-  /** `cores`: null for what it had before. */
+  /** Null restores the limit. */
   async limitCpu(cores: number | null): Promise<void> {
     const { limits, node } = this.options;
     this.#undo.set("cpu", () => this.limitCpu(null));
@@ -55,8 +55,9 @@ export class NodeLimits {
   }
 
   /**
-   * Lowers the limit of memory until the kernel ends the node. The kernel may refuse a limit below what is in use and cannot be given back,
-   * and it ends nobody before some more is asked for: so the limit follows what is in use down.
+   * Lowers the memory limit until the kernel kills the node.
+   * The kernel may refuse a limit below the current usage, and kills only on a new allocation. So
+   * the limit follows the usage down.
    */
   async exhaustMemory(): Promise<void> {
     this.#undo.set("memory", () => this.restoreMemory());
@@ -77,7 +78,7 @@ export class NodeLimits {
   async #tightenMemory(): Promise<void> {
     const { container, node } = this.options;
     const stats = await ask(`measure ${node}`, () => container().stats({ stream: false, "one-shot": true }));
-    // It may have ended meanwhile, and then uses nothing that is told.
+    // If the node has ended, the engine reports no usage.
     const inUse = (stats.memory_stats as { readonly usage?: number } | undefined)?.usage ?? 0;
     for (const share of memoryShares) {
       try {

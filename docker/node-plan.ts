@@ -1,4 +1,4 @@
-// What each node is told and what the engine is asked to create for it: pure.
+// Computes each node's launch and container options, without I/O.
 import type Docker from "dockerode";
 import {
   ClusterError,
@@ -15,7 +15,7 @@ import { linkTarget, nodeLayout, type ClusterLayout } from "./layout.js";
 import { hostConfig, type ContainerLimits } from "./limits.js";
 import type { Networks } from "./networks.js";
 
-/** What each node is told. A program of the host is refused. */
+/** Returns each node's launch. Refuses programs of the host. */
 export function planLaunches(options: ClusterOptions, layout: ClusterLayout): ReadonlyMap<NodeName, Launch> {
   const { system, nodes, replication, runId } = options;
   const { client, peer, admin } = system.ports;
@@ -57,7 +57,7 @@ export interface NodePlan {
   readonly disk: string | null;
 }
 
-/** Where a container finds the library for faults of clocks, and the directory whose file tells it the time. */
+/** The paths of libfaketime and of its offset directory inside a container. */
 export const clockInside = { library: "/clock/lib/libfaketime.so", directory: "/clock/now" };
 
 /** What the engine is asked to create for a node. */
@@ -87,8 +87,7 @@ export function containerOptions(plan: NodePlan, image: string): Docker.Containe
         ? {}
         : { Binds: [`${clock.library}:${clockInside.library}:ro`, `${clock.directory}:${clockInside.directory}:ro`] }),
       ...(disk === null ? {} : { Mounts: [{ Type: "volume" as const, Source: disk, Target: dataDirectory }] }),
-      // Toxiproxy has these names as aliases too; but asking the engine's name server for one blocks for seconds once
-      // Toxiproxy is gone, and a file never does.
+      // Toxiproxy also has these aliases, but the engine's DNS blocks for seconds once it is gone.
       ExtraHosts: names.filter((other) => other !== node).map((other) => `${other}:${proxyAddress}`),
     },
     NetworkingConfig: { EndpointsConfig: { [network]: { IPAMConfig: { IPv4Address: nodeAddress } } } },

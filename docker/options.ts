@@ -1,4 +1,4 @@
-// What a Docker cluster is made from, and what it can do.
+// The options and capabilities of a Docker cluster.
 import type Docker from "dockerode";
 import {
   able,
@@ -15,12 +15,12 @@ import type { ContainerLimits } from "./limits.js";
 export interface DockerClusterOptions extends RealClusterOptions {
   /** Default: what DOCKER_HOST says, else the local socket. */
   readonly engine?: Docker;
-  /** An image with `node` on its PATH, for systems that are a Node.js program. Default: made of this machine's Node.js. */
+  /** An image with `node` on its PATH, for Node.js systems. Default: the local Node.js. */
   readonly baseImage?: string;
   /** Default: the official image, else this machine's `toxiproxy-server`, else the built-in proxy. */
   readonly toxiproxy?: ToxiproxyChoice;
   readonly nodeLimits?: Partial<ContainerLimits>;
-  /** Why no container's disk can be slowed; null: it can be. Default: as this machine has it. */
+  /** Why disks cannot be slowed, or null if they can. Default: detected on this machine. */
   readonly noSlowDisks?: string | null;
   /** IPv4 network from which a run takes a /24. Default 10.208.0.0/12. */
   readonly addressPool?: string;

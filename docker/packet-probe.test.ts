@@ -21,7 +21,7 @@ test.each([
   expect(judgePackets({ ...good, ...numbers }).works).toBe(false);
 });
 
-test("a refusal is told in the kernel's own words, on one line", () => {
+test("a refusal quotes the kernel on one line", () => {
   const refused = judgePackets({ ...good, ruleRefused: "RULE_APPEND failed\n(No such file)" });
   expect(refused).toMatchObject({ reason: expect.stringMatching(/: RULE_APPEND failed \(No such file\)$/) });
 });

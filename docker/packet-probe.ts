@@ -1,6 +1,5 @@
-// Whether the engine's kernel drops packets, measured: in a throw-away container that has a network
-// namespace of its own and nothing else in it, a rule drops a share of datagrams. No other
-// namespace is touched.
+// Measures whether the engine's kernel can drop packets. A rule drops datagrams in a temporary
+// container with its own network namespace.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type Docker from "dockerode";
@@ -15,12 +14,12 @@ import type { Finding } from "./probe.js";
 import { removeCluster } from "./remove.js";
 
 /**
- * A packet that is dropped on its way out is refused to its sender, who sends it again at once as
- * if nothing had been lost. One for a queue that nobody reads is lost, and nobody is told.
+ * The target that loses packets silently: a queue without a reader.
+ * With DROP, the sender of an outgoing packet gets an error and resends at once.
  */
 export const losing = ["NFQUEUE", "--queue-num", "65535"] as const;
 
-/** So many that a rule which drops half of them practically never drops none, or all. */
+/** Enough that a 50 % rule practically never drops none or all. */
 const datagrams = 200;
 const answerMs = 15_000;
 const matches = ["standard", "tcp", "udp", "statistic", "NFQUEUE"].map((name) => `libxt_${name}.so`);
@@ -28,7 +27,7 @@ const matchFolders = ["/usr/lib/x86_64-linux-gnu/xtables", "/usr/lib/aarch64-lin
 
 /** What the program inside found, as it prints it. */
 export interface PacketReading {
-  /** Null when the kernel took the rule, else its words. */
+  /** The kernel's error message, or null if it took the rule. */
   readonly ruleRefused: string | null;
   readonly sent: number;
   readonly received: number;
@@ -61,7 +60,7 @@ socket.bind(0, "127.0.0.1", async () => {
 });
 `;
 
-/** Whatever it makes carries the labels of a run and is removed. */
+/** Tests packet loss in a labelled container, which it removes afterwards. */
 export async function probePackets(): Promise<Finding> {
   const identity = newIdentity("doctor");
   try {
@@ -77,7 +76,7 @@ export async function probePackets(): Promise<Finding> {
   }
 }
 
-/** A rule works when what it dropped and what arrived add up to what was sent, and neither is zero. */
+/** A rule works if it dropped some packets and all others, at least one, arrived. */
 export function judgePackets({ ruleRefused, sent, received, dropped }: PacketReading): Finding {
   const counted = `of ${sent} packets ${dropped} were dropped by the rule's counter and ${received} arrived`;
   if (ruleRefused !== null)
@@ -105,7 +104,7 @@ async function measure(docker: Docker, engine: EngineFacts, identity: RunIdentit
   return parseReading(log.toString("utf8"), ended.StatusCode);
 }
 
-/** The answer amid the frames of the engine's log. */
+/** Finds the reading among the frames of the engine's log. */
 export function parseReading(log: string, exitCode: number): PacketReading {
   const found = /\{"ruleRefused".*\}/.exec(log)?.[0];
   if (found === undefined)
@@ -122,7 +121,7 @@ export async function packetToolFiles(): Promise<readonly ArchiveEntry[]> {
   return [...(await hostPrograms([{ path, target: `/usr/local/bin/${name}` }])), ...plugins];
 }
 
-/** What the packet filter loads by name, so that `ldd` does not show it. */
+/** The plugins that the packet filter loads at run time. `ldd` does not show them. */
 function matchPaths(): readonly string[] {
   for (const folder of matchFolders) {
     const paths = matches.map((name) => join(folder, name));

@@ -1,10 +1,8 @@
-// Packets of directed links that are lost below TCP: rules of the packet filter in Toxiproxy's
-// network namespace, where each link's packets can be told apart by address and port, put there by
-// a sidecar that alone may do so. No other namespace is touched.
+// Drops packets of directed links below TCP. A privileged sidecar adds filter rules in Toxiproxy's
+// network namespace only. There, address and port identify each link.
 //
-// What a sends to b passes here twice over: as what comes in from a for the port that leads to b,
-// and, on connections that b made, as what goes out to b from the port that leads to a.
-// Acknowledgements are lost as data is.
+// The link a>b needs two rules. One matches packets from a to b's port. The other matches packets
+// to b from a's port, on connections that b opened. Both also drop acknowledgements.
 import type Docker from "dockerode";
 import { ClusterError, linkName, type DirectedLink, type PacketCounts } from "../cluster/index.js";
 import { messageOf } from "./engine.js";
@@ -23,7 +21,7 @@ const filter = ["iptables-nft", "-w", "5", "-t", "mangle"];
 const must = (...words: readonly string[]): Change => ({ words: [...filter, ...words], must: true });
 const may = (...words: readonly string[]): Change => ({ words: [...filter, ...words], must: false });
 
-/** For `node -e`: one start of a program in a container costs more than all of them. */
+/** A script that runs many commands, because each exec in a container is expensive. */
 const program = `
 const { spawnSync } = require("node:child_process");
 let last = "";
@@ -41,12 +39,12 @@ process.stdout.write(last);
 export interface PacketRulesOptions extends RunInEngine {
   readonly layout: ClusterLayout;
   readonly images: Images;
-  /** Whose network namespace. */
+  /** The container whose network namespace gets the rules. */
   readonly proxy: Docker.Container;
 }
 
 export class PacketRules {
-  /** Links of which packets are dropped. */
+  /** The links that drop packets. */
   readonly #on = new Map<string, DirectedLink>();
   #sidecar: Docker.Container | null = null;
   /** One change of the tables at a time. */
@@ -54,7 +52,7 @@ export class PacketRules {
 
   constructor(private readonly options: PacketRulesOptions) {}
 
-  /** Rejects with the kernel's own words where it cannot do what will be asked of it. */
+  /** Starts the sidecar. Rejects with the kernel's message if it refuses a trial rule. */
   async start(): Promise<void> {
     const { images, proxy } = this.options;
     this.#sidecar = await startHelper(this.options, {
@@ -97,7 +95,7 @@ export class PacketRules {
     return this.drop([...this.#on.values()], null);
   }
 
-  /** Of the links that have rules now, by the rules' own counters. */
+  /** Reads the rules' counters for the links that have rules. */
   counts(): Promise<readonly PacketCounts[]> {
     return this.#inTurn(async () => {
       if (this.#on.size === 0) return [];
@@ -113,14 +111,14 @@ export class PacketRules {
     const chain = chainOf(link);
     return [
       must("-N", chain),
-      // Counts, and lets pass.
+      // This rule only counts.
       must("-A", chain),
       must(...dropping(chain, percent)),
       ...this.#rules(link).map(([where, ...rule]) => must("-I", where, ...rule, "-j", chain)),
     ];
   }
 
-  /** Half a rule may be all there is where putting it there failed. */
+  /** These commands may fail, because a failed change may have added only some rules. */
   #removing(link: DirectedLink): readonly Change[] {
     const chain = chainOf(link);
     return [
@@ -140,7 +138,7 @@ export class PacketRules {
     ];
   }
 
-  /** One after the other, up to the first that had to succeed and did not. Returns what the last one printed. */
+  /** Runs commands in order until a required one fails. Returns the output of the last. */
   async #change(changes: readonly Change[]): Promise<string> {
     if (this.#sidecar === null) throw new ClusterError("the container for packets was not started");
     const command = ["node", "-e", program, JSON.stringify(changes)];
@@ -161,16 +159,13 @@ const chainOf = ({ from, to }: DirectedLink): string => `minos-${from}-${to}`;
 
 const dropping = (chain: string, percent: number): readonly string[] => {
   const share = (percent / 100).toFixed(6);
-  // Where nothing passes the sender may know: after a silent loss TCP waits as long again as it
-  // lasted, and the link would look cut when it is whole.
+  // At 100 %, let the sender know. After silent loss, TCP backs off as long as the loss lasted, and
+  // the healed link would look cut.
   const target = percent >= 100 ? ["DROP"] : losing;
   return ["-A", chain, "-m", "statistic", "--mode", "random", "--probability", share, "-j", ...target];
 };
 
-/**
- * From the listing of all chains: the first rule of a link's chain counts what came, the second
- * what it dropped.
- */
+/** Parses a link's chain: its first rule counts offered packets, its second dropped ones. */
 export function countsOf(
   listed: string,
   link: DirectedLink,

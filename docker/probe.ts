@@ -1,4 +1,4 @@
-// What this machine's engine can do for a run, found out by asking and by trying, for `minos doctor` and for messages.
+// Finds out what this machine's engine can do, for `minos doctor` and for messages.
 import type Docker from "dockerode";
 import { findProgram, ClusterError, nodeNames } from "../cluster/index.js";
 import { ask, connectEngine, EngineError, messageOf, readEngine } from "./engine.js";
@@ -66,7 +66,7 @@ export async function probeDocker(engine?: Docker): Promise<DockerProbe> {
   }
 }
 
-/** Makes those of a cluster with one node, and removes them. */
+/** Creates and removes the networks of a one-node cluster. */
 async function probeNetworks(docker: Docker): Promise<Finding> {
   const identity = newIdentity("doctor");
   try {

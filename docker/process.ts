@@ -1,5 +1,5 @@
-// What the host's kernel says of a container's processes, where the host can see them: not when the engine runs in a virtual
-// machine. Everything here answers null rather than guess. Files of the kernel are read synchronously: each takes microseconds.
+// Reads a container's processes from the host's kernel. The answers are null if the host cannot see
+// them, as with an engine in a virtual machine. Reads take microseconds and are synchronous.
 import { namesIn, readProcess, readText } from "../cluster/index.js";
 
 const root = "/sys/fs/cgroup";
@@ -8,10 +8,10 @@ const maxProcesses = 1_000;
 /** Paths of control groups by controller; "" for version 2. */
 export type Cgroups = ReadonlyMap<string, string>;
 
-/** Of a process; null when it is no process of this container. */
+/** The control groups of a process; null if it does not belong to this container. */
 export function readCgroups(pid: number, containerId: string): Cgroups | null {
   const text = readText(`/proc/${pid}/cgroup`);
-  // A process of that number on a host that is not the engine's would not carry the container's id.
+  // If the engine runs on another kernel, this pid is an unrelated process.
   return text === null || !text.includes(containerId) ? null : parseCgroups(text);
 }
 
@@ -24,7 +24,7 @@ export function parseCgroups(text: string): Cgroups {
   return paths;
 }
 
-/** Where the kernel may show the control group: as a group of this controller in version 1, or as one of version 2. */
+/** The possible folders of a control group, in versions 1 and 2. */
 export function foldersOf(cgroups: Cgroups, controller: string): readonly string[] {
   const [own, unified] = [cgroups.get(controller), cgroups.get("")];
   return [
@@ -44,7 +44,7 @@ export function isFrozen(cgroups: Cgroups): boolean | null {
   return null;
 }
 
-/** How long the container's processes were held back for want of CPU quota, in ms. */
+/** How long the CPU quota has throttled the container, in ms. */
 export function throttledTime(cgroups: Cgroups): number | null {
   for (const folder of foldersOf(cgroups, "cpu")) {
     // Version 1 counts nanoseconds, version 2 microseconds.
@@ -54,7 +54,7 @@ export function throttledTime(cgroups: Cgroups): number | null {
   return null;
 }
 
-/** User and system time of a process and all that descend from it. The container's first process is only its init. */
+/** User and system time of a process and its descendants. The first process is only an init. */
 export function cpuTimeOfTree(pid: number): number | null {
   const first = readProcess(pid);
   if (first === null) return null;

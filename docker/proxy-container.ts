@@ -1,5 +1,5 @@
-// Toxiproxy's container: created on the network that leads to the host, then joined to every node's network before its start,
-// under the names of the other nodes. Beside it, where its own image has no tools, a sidecar in the same network namespace.
+// Toxiproxy's container. It is on the host's network, and joins each node's network under the names
+// of the other nodes. If its image lacks our tools, a sidecar shares its network namespace.
 import { join } from "node:path";
 import type { Readable } from "node:stream";
 import type Docker from "dockerode";
@@ -40,7 +40,7 @@ export class ProxyContainer {
     this.#log = new ContainerLog(join(options.directory, "toxiproxy.log"), options.trouble);
   }
 
-  /** Everything but the start. */
+  /** Creates the container and joins the networks, but does not start it. */
   async create(image: ToxiproxyImage): Promise<void> {
     const { docker, engine, identity, networks } = this.options;
     const { front, nodes } = networks.layout;
@@ -167,7 +167,7 @@ export class ProxyContainer {
   }
 }
 
-/** Host ports by container port. Whatever is not bound to loopback alone is an error: nobody else may reach a node. */
+/** Maps container ports to host ports. Throws if a port is reachable beyond loopback. */
 export function publishedPorts(
   ports: Readonly<Record<string, readonly { readonly HostIp: string; readonly HostPort: string }[] | null>>,
 ): ReadonlyMap<number, number> {

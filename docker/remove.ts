@@ -1,14 +1,11 @@
-// Removing everything of one cluster: containers, networks, volumes. What cannot be removed is told, not thrown.
+// Removes a cluster's containers, networks and volumes. Failures are returned, not thrown.
 import type Docker from "dockerode";
 import { ask, EngineError, messageOf } from "./engine.js";
 import { label } from "./labels.js";
 
 const maxRounds = 3;
 
-/**
- * Kills the containers, lets `whenStopped` read what they left, removes everything, and looks again whether it is gone.
- * @returns what is left
- */
+/** Kills the containers, calls `whenStopped`, removes everything, and returns what is left. */
 export async function removeCluster(
   docker: Docker,
   cluster: string,
@@ -20,7 +17,7 @@ export async function removeCluster(
     try {
       await ask(what, call);
     } catch (error) {
-      // Gone already, being removed by another, or not running: as wished.
+      // It is already gone, stopped or being removed.
       if (error instanceof EngineError && (error.status === 404 || error.status === 409)) return;
       troubles.add(messageOf(error));
     }

@@ -1,4 +1,4 @@
-// One program run to its end inside a container, and what it said.
+// Runs a program inside a container and collects its output.
 import { PassThrough } from "node:stream";
 import type Docker from "dockerode";
 import { ClusterError } from "../cluster/index.js";
@@ -13,7 +13,7 @@ export interface ExecResult {
   readonly exitCode: number | null;
 }
 
-/** Rejects with ClusterError when it cannot be started or does not end in eight seconds; an exit code is no rejection. */
+/** Returns any exit code. Rejects if the program cannot start or takes over eight seconds. */
 export async function runInside(
   docker: Docker,
   container: Docker.Container,

@@ -1,29 +1,29 @@
-// Stops a container's processes by signals, and lets them go on: within milliseconds, where the engine starts programs to pause each container.
-// Only where this machine's kernel runs the container and this user may signal its processes.
+// Stops and continues a container's processes by signals, which is much faster than the engine's
+// pause. This works only if the local kernel runs them and this user may signal them.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { foldersOf, isFrozen, numbersIn, type Cgroups } from "./process.js";
 
-/** Groups within a container's group that are looked through at most. */
+/** The limit of nested control groups to search. */
 const groupsMax = 1_000;
 const stopWithinMs = 1_000;
 const lookAgainMs = 1;
 
 /**
- * Resolves to true when no thread of the container runs any more, to false where that cannot be brought about from here. `cgroups`: as `readCgroups` tells them.
- * Nothing else is to come in between, so nothing here is asynchronous but the wait.
+ * Stops all threads of a container. Returns false if that is not possible from here.
+ * Only the wait is asynchronous, so that no other work delays the signals.
  */
 export async function stopProcesses(cgroups: Cgroups): Promise<boolean> {
   const giveUpMs = performance.now() + stopWithinMs;
   while (performance.now() < giveUpMs) {
-    // Before anything else: whoever is told already loses nothing by it.
+    // Signal first. A repeated SIGSTOP is harmless.
     const processes = processesOf(cgroups);
     if (processes === null || !signal(processes, "SIGSTOP")) return false;
     await new Promise((resolve) => setTimeout(resolve, lookAgainMs));
-    // Whoever stands still starts no other: the list is complete when all on it do.
+    // A stopped process cannot fork, so the list is complete when all are stopped.
     if (processesOf(cgroups)?.every(isStopped) === true) return true;
     if (isFrozen(cgroups) === true) {
-      // Paused before: whoever resumes it does not know of the signal, which would take effect then.
+      // It was already paused. Undo the signal, which would otherwise act after the resume.
       continueProcesses(cgroups);
       return true;
     }
@@ -31,7 +31,7 @@ export async function stopProcesses(cgroups: Cgroups): Promise<boolean> {
   return false;
 }
 
-/** Of a container that is paused the processes go on when it is resumed. */
+/** Sends SIGCONT. In a paused container, the processes continue only after the resume. */
 export function continueProcesses(cgroups: Cgroups): void {
   signal(processesOf(cgroups) ?? [], "SIGCONT");
 }
@@ -42,18 +42,18 @@ function signal(processes: readonly number[], name: "SIGSTOP" | "SIGCONT"): bool
     try {
       process.kill(pid, name);
     } catch (error) {
-      // One that has ended needs no signal.
+      // A process that has ended needs no signal.
       if ((error as NodeJS.ErrnoException).code !== "ESRCH") allowed = false;
     }
   }
   return allowed;
 }
 
-/** All processes of the control group and the groups within it; null: there are none, or they cannot be seen from here. */
+/** The processes of a control group and its subgroups; null if none are visible. */
 function processesOf(cgroups: Cgroups): readonly number[] | null {
   for (const root of foldersOf(cgroups, "freezer")) {
     const processes = listProcesses(root);
-    // To a process of another namespace the kernel tells 0, which as a target of signals means ourselves.
+    // The kernel lists processes of other namespaces as 0, and signalling 0 would hit us.
     if (processes.length > 0) return processes.includes(0) ? null : processes;
   }
   return null;
@@ -84,7 +84,7 @@ function isStopped(pid: number): boolean {
       return "TtZX".includes(stat.charAt(stat.lastIndexOf(")") + 2));
     });
   } catch {
-    // It, or one of its threads, ended just now: the next look tells.
+    // The process or a thread has just ended. The next check decides.
     return false;
   }
 }

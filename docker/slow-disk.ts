@@ -1,5 +1,5 @@
-// A disk that takes little a second: a limit in the control group of one container, which the kernel holds its writes back by. The engine sets
-// such limits only when a container is made, so they are written where the kernel reads them; that takes root on the engine's own machine.
+// Throttles a container's disk writes through its control group. The engine sets such limits only
+// at creation, so Minos writes them itself. That needs root on the engine's machine.
 import { accessSync, constants, existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import type Docker from "dockerode";
 import { ClusterError, readText, type WriteProbe } from "../cluster/index.js";
@@ -10,7 +10,7 @@ import { runInside } from "./run-inside.js";
 
 const root = "/sys/fs/cgroup";
 
-/** Why this machine's kernel would take no such limit from us; null: it would. Version 1 has a controller of its own, version 2 one file for all. */
+/** Returns why we cannot throttle disks with control groups of version 1 or 2; null if we can. */
 export function whyNoSlowDisks(): string | null {
   try {
     const second = readText(`${root}/cgroup.controllers`);
@@ -23,7 +23,7 @@ export function whyNoSlowDisks(): string | null {
   }
 }
 
-/** Bytes a second that the container's processes may write; null: as many as the disk takes. */
+/** Limits the rate of a container's writes. Null removes the limit. */
 export async function limitWrites(docker: Docker, cgroups: Cgroups, bytesPerS: number | null): Promise<void> {
   const device = await deviceOf(docker);
   for (const folder of foldersOf(cgroups, "blkio"))
@@ -35,19 +35,19 @@ export async function limitWrites(docker: Docker, cgroups: Cgroups, bytesPerS: n
   throw new ClusterError("the container's control group has no limit for a disk on this machine");
 }
 
-/** The whole disk, "major:minor", on which the engine keeps its containers: the kernel takes no limit for a part of one. */
+/** The "major:minor" of the engine's whole disk. The kernel cannot throttle a partition. */
 async function deviceOf(docker: Docker): Promise<string> {
   const { DockerRootDir } = (await ask("ask where containers lie", () => docker.info())) as {
     readonly DockerRootDir: string;
   };
   const { dev } = statSync(DockerRootDir);
-  // As the C library takes a device's number apart.
+  // Like major() and minor() of the C library.
   const number = `${(dev >>> 8) & 0xfff}:${(dev & 0xff) | ((dev >>> 12) & 0xfff00)}`;
   const isPart = existsSync(`/sys/dev/block/${number}/partition`);
   return isPart ? readFileSync(`/sys/dev/block/${number}/../dev`, "utf8").trim() : number;
 }
 
-/** For `node -e`, as the node's own user, in its own container: so much written and made durable, and what it took. */
+/** A script that times a write and its sync. It runs in the node's container. */
 const program = `
 const fs = require("node:fs");
 const [path, bytes] = process.argv.slice(1);
@@ -61,7 +61,7 @@ fs.rmSync(path);
 console.log(JSON.stringify({ tookMs }));
 `;
 
-/** Rejects where the container's image has no Node.js, or it does not run. */
+/** Measures a write. Rejects if the container is down or has no Node.js. */
 export async function probeWrites(docker: Docker, container: Docker.Container, bytes: number): Promise<WriteProbe> {
   const command = ["node", "-e", program, `${dataDirectory}/.minos-probe`, String(bytes)];
   const { output, errors } = await runInside(docker, container, command, "try the disk");

@@ -1,4 +1,4 @@
-// Shows that a run takes addresses nobody else has, and that everything in it has an address of its own.
+// Shows that a run takes free addresses, and that all its addresses differ.
 import { expect, test } from "vitest";
 import { nodeNames } from "../cluster/index.js";
 import { layOut, linkListen, linkTarget, maxNodes } from "./layout.js";
@@ -6,11 +6,11 @@ import { formatSubnet, freeBlocks, overlap, parseRoutes, parseSubnet, subnetOf, 
 
 function subnet(text: string): Subnet {
   const parsed = parseSubnet(text);
-  if (parsed === null) throw new Error(`${text} is no subnet`);
+  if (parsed === null) throw new Error(`${text} is not a subnet`);
   return parsed;
 }
 
-test("a subnet is read with the bits below its prefix cut off, and other text is none", () => {
+test("a subnet is read with the bits below its prefix cut off, and other text is refused", () => {
   expect(formatSubnet(subnet("10.208.7.9/24"))).toBe("10.208.7.0/24");
   expect(formatSubnet(subnet("255.255.255.255/32"))).toBe("255.255.255.255/32");
   expect(formatSubnet(subnet("0.0.0.0/0"))).toBe("0.0.0.0/0");
@@ -23,7 +23,7 @@ test("two subnets overlap exactly when one holds the other", () => {
   expect(overlap(subnet("10.208.3.0/24"), subnet("10.208.4.0/24"))).toBe(false);
 });
 
-test("blocks that anything taken touches are passed over, and the search goes around the end of the pool", () => {
+test("blocks that overlap a taken subnet are skipped, and the search goes around the end of the pool", () => {
   const pool = subnet("10.208.0.0/22");
   const taken = [subnet("10.208.1.128/30"), subnet("192.168.0.0/16")];
   expect(freeBlocks(pool, taken, 3, 9).map(formatSubnet)).toEqual(["10.208.3.0/24", "10.208.0.0/24", "10.208.2.0/24"]);

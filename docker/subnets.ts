@@ -1,6 +1,5 @@
-// Which addresses a run takes: one block of 256, cut into subnets of 8, that no network of the engine and no route of this
-// machine overlaps. Two runs that choose at the same time may choose the same block: the engine refuses the second one, who then
-// tries the next.
+// Chooses a run's addresses: a block of 256, in subnets of 8, that overlaps no network or route. If
+// two runs choose the same block, the engine refuses the second, which then tries the next.
 import { networkInterfaces } from "node:os";
 import { readText } from "../cluster/index.js";
 
@@ -41,7 +40,7 @@ export function overlap(a: Subnet, b: Subnet): boolean {
   return a.base < b.base + sizeOf(b) && b.base < a.base + sizeOf(a);
 }
 
-/** Up to `limit` free blocks of the pool, beginning at a place given by `start` (any non-negative integer). */
+/** Up to `limit` free blocks of the pool, searched from `start` (any non-negative integer). */
 export function freeBlocks(pool: Subnet, taken: readonly Subnet[], start: number, limit: number): readonly Subnet[] {
   if (pool.prefix > blockPrefix) throw new Error(`the pool ${formatSubnet(pool)} is smaller than one /${blockPrefix}`);
   const count = 2 ** (blockPrefix - pool.prefix);

@@ -15,4 +15,4 @@ test.each([
   '"text"',
   '{"output":"accepted"}',
   '{"id":"3"}',
-])("%j is no answer", (line) => expect(parseAnswer(line)).toBeNull());
+])("%j is not an answer", (line) => expect(parseAnswer(line)).toBeNull());

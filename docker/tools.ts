@@ -1,5 +1,5 @@
-// A program of ours inside a container's network namespace: it reads the kernel's socket counters there and tries connections
-// from there. It stays, since a new exec for every question would cost a tenth of a second, and seconds on a busy machine.
+// A helper program that reads socket counters and tries connections in a container's network
+// namespace. It keeps running, because each exec costs 0.1 s, or seconds on a busy machine.
 import type { Duplex } from "node:stream";
 import { createInterface } from "node:readline";
 import { PassThrough } from "node:stream";
@@ -14,9 +14,8 @@ const maxAnswerBytes = 32 * 1024 * 1024;
 const maxQuotedCharacters = 200;
 
 /**
- * The program, as text for `node -e`. Requests and answers are lines of JSON: {id, run: "ss"} and {id, run: "dial", host,
- * port}. An answer is {id, output, read} or {id, error}; `read` says between when, by the kernel's steady clock, which a new
- * life of the program goes on with. It ends with its input.
+ * The helper script. It exchanges JSON lines (`Request`, `Answer`) until its input ends.
+ * `read` uses the kernel's monotonic clock, which continues across restarts of the script.
  */
 const program = `
 const { execFile } = require("node:child_process");
@@ -58,7 +57,7 @@ interface Answer {
   readonly error?: string;
 }
 
-/** The program living in one container. Started at the first call, and again when it was lost. */
+/** The helper program in one container. It starts on demand. */
 export class NamespaceTools {
   #session: Promise<Session> | null = null;
   #idle: NodeJS.Timeout | undefined;
@@ -66,7 +65,7 @@ export class NamespaceTools {
   constructor(
     private readonly docker: Docker,
     readonly container: Docker.Container,
-    /** How long the program stays without a question; it takes some memory of the container's share. */
+    /** The program ends after this idle time, because it uses the container's memory. */
     private readonly idleMs: number,
   ) {}
 
@@ -92,7 +91,7 @@ export class NamespaceTools {
   async #call(request: Request): Promise<Answer> {
     clearTimeout(this.#idle);
     this.#idle = setTimeout(() => this.close(), this.idleMs).unref();
-    // The program of an earlier life of the container ended with it.
+    // The program ends when its container restarts.
     const before = await this.#session?.catch(() => null);
     if (before?.ended === true) this.#session = null;
     this.#session ??= Session.open(this.docker, this.container);
@@ -101,7 +100,7 @@ export class NamespaceTools {
       const session = await opening;
       return await session.call(request);
     } catch (error) {
-      // An answer that is an error says nothing against the program.
+      // An error answer does not mean that the program has ended.
       const session = await opening.catch(() => null);
       if (session?.ended !== false && this.#session === opening) this.#session = null;
       throw error;
@@ -158,7 +157,7 @@ class Session {
 
   #read(line: string): void {
     const answer = parseAnswer(line);
-    // Docker itself writes here why it could not start the program, as in a container that has just stopped.
+    // If Docker cannot start the program, it writes the reason here.
     if (answer === null) return this.close(`instead of an answer came "${line.slice(0, maxQuotedCharacters)}"`);
     const waiting = this.#waiting.get(answer.id);
     if (answer.output !== undefined) waiting?.resolve(answer);
@@ -166,7 +165,7 @@ class Session {
   }
 }
 
-/** An answer of the program, or null where the line is none. */
+/** Parses an answer of the program; null for any other line. */
 export function parseAnswer(line: string): Answer | null {
   try {
     const value = JSON.parse(line) as Partial<Answer> | null;

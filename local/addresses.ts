@@ -1,5 +1,4 @@
-// Who listens where: every port of a cluster, drawn before anything starts, because a proxy must know its node's port and a node
-// its proxies' ports.
+// Draws all ports of a cluster in advance, because proxies and nodes must know each other's.
 import type { Address, NodeName } from "../cluster/index.js";
 import type { ProxyRole } from "../toxiproxy/index.js";
 import { leasePorts } from "./ports.js";

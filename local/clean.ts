@@ -1,4 +1,4 @@
-// Removing what runs left behind whose owner is dead: killed with -9, or gone with the machine's power.
+// Removes the leftovers of runs whose owner died, for example by kill -9 or a power loss.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { ownerLives, sendSignal, type CleanReport } from "../cluster/index.js";
@@ -8,8 +8,8 @@ const goneWithinMs = 5_000;
 const pollMs = 20;
 
 /**
- * Kills the processes of dead owners' runs and removes their records and port claims. Histories, logs and data directories stay:
- * they are results. A run whose owner lives (pid, start time and boot id) is not touched.
+ * Kills the processes of dead owners' runs, and removes their records and port claims.
+ * It keeps histories, logs and data directories, and does not touch runs with a living owner.
  */
 export async function cleanLocal(): Promise<CleanReport> {
   const removed: string[] = [];

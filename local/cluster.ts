@@ -1,4 +1,4 @@
-// The local cluster: one operating-system process a node, on 127.0.0.1 only, every link and client behind a proxy.
+// The local cluster: one process per node on 127.0.0.1, with all links and clients behind proxies.
 import { cp } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import {
@@ -73,7 +73,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
 
   protected async remove(): Promise<readonly string[]> {
     await Promise.all([...this.members.values()].map((process) => process.destroy()));
-    // The nodes are gone, so nobody misses the proxies: the server takes them along.
+    // The nodes are gone, so the proxies can end with their server.
     const proxyServer = this.#proxyServer;
     this.#proxyServer = null;
     await proxyServer?.stop();
@@ -155,7 +155,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
     return server;
   }
 
-  /** For the last moment of this process, when nothing can be awaited any more. */
+  /** Kills all children synchronously, for the exit handler. */
   #killNow(): void {
     for (const child of this.#registration?.survivors() ?? []) process.kill(child.pid, "SIGKILL");
   }

@@ -1,9 +1,9 @@
-// What is done to the files of a stopped node: its configuration, damage, written through to the disk and read back, and an earlier state in their place.
+// Writes, damages, saves and restores the files of a stopped node.
 import { cp, mkdir, open, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { ClusterError, type DamagedFile, type DiskFile, type Launch } from "../cluster/index.js";
 
-/** As a node's description asks for them before each start. */
+/** Writes the node's configuration files. This happens before each start. */
 export async function writeConfiguration(directory: string, files: Launch["files"]): Promise<void> {
   for (const { path, content } of files) {
     const target = resolve(directory, path);
@@ -26,7 +26,7 @@ export async function readFiles(directory: string): Promise<readonly DiskFile[]>
   );
 }
 
-/** Rejects when the bytes read back are not the ones to be written, or the file was not another one before. */
+/** Damages a file. Rejects unless the change can be read back. */
 export async function writeDamage(directory: string, { path, before, after }: DamagedFile): Promise<void> {
   const target = join(directory, path);
   const file = await open(target, "r+");
@@ -41,10 +41,10 @@ export async function writeDamage(directory: string, { path, before, after }: Da
   if (read.equals(before) || !read.equals(after)) throw new ClusterError(`${path} could not be damaged`);
 }
 
-/** Beside the data directory: what it once was. */
+/** The path of the saved copy. */
 const keptBeside = (dataDirectory: string): string => `${dataDirectory}.kept`;
 
-/** Copies the directory, in place of the copy before, and returns what is in the copy. */
+/** Replaces the saved copy of the directory, and returns its files. */
 export async function keepFiles(dataDirectory: string): Promise<readonly DiskFile[]> {
   const kept = keptBeside(dataDirectory);
   await rm(kept, { recursive: true, force: true });
@@ -52,10 +52,10 @@ export async function keepFiles(dataDirectory: string): Promise<readonly DiskFil
   return readFiles(kept);
 }
 
-/** The copy becomes the directory. */
+/** Replaces the directory with its saved copy. */
 export async function putBack(dataDirectory: string): Promise<void> {
   const forgotten = `${dataDirectory}.forgotten`;
-  // By names alone: whatever fails, one of the two states is there and never a mixture.
+  // Only rename, so that a failure leaves one of the two states and never a mixture.
   await rename(dataDirectory, forgotten);
   await rename(keptBeside(dataDirectory), dataDirectory).catch(async (error: unknown) => {
     await rename(forgotten, dataDirectory);

@@ -1,5 +1,4 @@
-// Shows that a process's marks name its run and node and are taken for nobody else's, that a program keeps them without its environment, and that
-// descendants count whatever the order of the list.
+// Shows that marks identify a run and a node, survive an empty environment, and cover descendants.
 import { type ProcessFacts } from "../cluster/index.js";
 import { execFileSync } from "node:child_process";
 import { expect, test } from "vitest";
@@ -15,7 +14,7 @@ import {
 
 const tokens = ["0".repeat(24), "f".repeat(24), "0123456789abcdef01234567"];
 
-test("limit and environment tell which run and which of its nodes", () => {
+test("the limit and the environment identify the run and the node", () => {
   for (const token of tokens)
     for (const node of [0, 1, 255, 4095]) {
       const mark = markOf(token, node);
@@ -25,7 +24,7 @@ test("limit and environment tell which run and which of its nodes", () => {
     }
 });
 
-test("usual limits and environments are no marks", () => {
+test("usual limits and environments are not marks", () => {
   for (const limit of [null, 0n, 8_388_608n, 2n ** 40n, 2n ** 62n - 1n, 2n ** 63n, 2n ** 64n - 1n])
     expect(markOfLimit(limit)).toBeNull();
   expect(markOfEnvironment(["PATH=/bin", "MINOS_NODE=1"])).toBeNull();
@@ -38,7 +37,7 @@ test("a program that is started with an empty environment by a marked one still 
   expect(limits).toMatch(new RegExp(`^Max resident set +${limitOf(mark) * 1024n} `, "m"));
 });
 
-test("all who descend from a process are found, and nobody else", () => {
+test("exactly the descendants of a process are found", () => {
   const facts = (pid: number, parent: number): ProcessFacts => ({
     pid,
     parent,

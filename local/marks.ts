@@ -1,13 +1,14 @@
-// How all processes of a run are found, also those that left the tree of the one that was started, in a session of their own and with an
-// environment of their own. Every process inherits two marks: variables of the environment, which a program may clear or write over
-// (PostgreSQL and nginx do, to show a title), and a limit of resident memory that no kernel heeds and hardly a program sets: so high that it
-// limits nothing, and another one for each node.
+// Finds all processes of a run, even daemons with their own session and environment. Every process
+// inherits two marks:
+// - Environment variables. Some programs overwrite them to show a title (PostgreSQL, nginx).
+// - A huge limit of resident memory, different for each node. Kernels ignore this limit, and
+//   programs rarely set it.
 import { environmentOf, listPids, readProcess, residentLimitOf, type ProcessFacts } from "../cluster/index.js";
 
 export interface Mark {
   /** The beginning of the run's token. */
   readonly run: string;
-  /** The node's place in its cluster, from 1; 0: of no node. */
+  /** The node's position in its cluster, from 1; 0 for other processes. */
   readonly node: number;
 }
 
@@ -26,7 +27,7 @@ export function markedEnvironment(token: string, node = 0): Readonly<Record<stri
   return { [tokenVariable]: token, ...(node === 0 ? {} : { [nodeVariable]: String(node) }) };
 }
 
-/** The same program, with the limit. Where a lower one is set already, it runs without. */
+/** Wraps a command so that it runs with the limit, unless a lower limit is already set. */
 export function markedCommand(mark: Mark, file: string, args: readonly string[]): readonly [string, readonly string[]] {
   const script = 'ulimit -m "$0" 2>/dev/null; exec "$@"';
   return ["/bin/sh", ["-c", script, String(limitOf(mark)), file, ...args]];
@@ -56,7 +57,7 @@ export interface MarkedProcess extends ProcessFacts {
 
 export interface Census {
   readonly processes: readonly MarkedProcess[];
-  /** One ended between being listed and being read, and nobody knows whose it was. */
+  /** A listed process ended before it was read, so its mark is unknown. */
   readonly hasMissed: boolean;
 }
 
@@ -65,18 +66,18 @@ interface Known {
   readonly readAtMs: number;
 }
 
-/** A pid is given to another process only when all others had their turn: what was nobody's of ours stays so for this long. */
+/** How long an unmarked process stays cached. A pid is reused only after all others. */
 const othersForMs = 5_000;
 let known: ReadonlyMap<number, Known> = new Map();
 
-/** Everybody's processes. Those without a mark are read every few seconds only: on a machine with many that takes longest. */
+/** Lists all processes. To save time, it rereads unmarked ones only every few seconds. */
 export function takeCensus(): Census {
   const nowMs = performance.now();
   const next = new Map<number, Known>();
   let hasMissed = false;
   for (const pid of listPids()) {
     const earlier = known.get(pid);
-    // A child of our own may not have got as far as its program, and then has our environment.
+    // Our own child still has our environment until it executes its program.
     const isOther = earlier?.process.mark === null && earlier.process.parent !== process.pid;
     if (isOther && nowMs - earlier.readAtMs < othersForMs) {
       next.set(pid, earlier);
@@ -97,7 +98,7 @@ export function takeCensus(): Census {
   return { processes: [...next.values()].map((one) => one.process), hasMissed };
 }
 
-/** Those of whom it holds, and all who descend from them. */
+/** The processes that satisfy `isOurs`, and all their descendants. */
 export function withDescendants<T extends ProcessFacts>(all: readonly T[], isOurs: (one: T) => boolean): readonly T[] {
   const children = new Map<number, T[]>();
   for (const one of all) children.set(one.parent, [...(children.get(one.parent) ?? []), one]);

@@ -1,4 +1,4 @@
-// One node over its whole life: many processes, one after the other and at the same time, one data directory, one log.
+// One node across its restarts: many processes, one data directory and one log.
 import type { ChildProcess } from "node:child_process";
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -23,9 +23,9 @@ import { spawnNode } from "./spawn.js";
 
 export interface NodeProcessOptions {
   readonly node: NodeName;
-  /** In the cluster, from 1. */
+  /** The node's position in the cluster, from 1. */
   readonly place: number;
-  /** On which the node alone listens. */
+  /** The ports on which only this node listens. */
   readonly ports: readonly number[];
   readonly launch: Launch;
   /** `<run>/nodes/<n>`: holds `data` and `log.txt`. */
@@ -39,13 +39,13 @@ export interface NodeProcessOptions {
   readonly emit: (event: ClusterEvent) => void;
 }
 
-/** What was killed or stopped by the kernel's own signals may take so long before that is an error. */
+/** How long SIGKILL or SIGSTOP may take to have an effect. */
 const signalGraceMs = 5_000;
-/** Between two looks at a node that is to end or to stand still, and at one that lives on without the process that was started. */
+/** Poll intervals: fast while a node ends or pauses, slow while it runs as a daemon. */
 const fastPollMs = 10;
 const slowPollMs = 100;
 
-/** Who ended so much later than the process that was started did not end with it. */
+/** Processes that outlive the spawned one by this time count as a daemon. */
 const togetherMs = 1_000;
 
 interface Exit {
@@ -58,11 +58,11 @@ interface Incarnation {
   readonly record: ChildRecord;
   /** Set before a signal is sent that asks the node to end. */
   endRequested: NodeJS.Signals | null;
-  /** Processes that were sent it. */
+  /** The processes that have received this signal. */
   readonly signalled: Set<string>;
-  /** Of the process that was started. */
+  /** The exit of the spawned process. */
   exit: Exit | null;
-  /** A program went on in the background: how the process that was started ended says nothing of the node. */
+  /** The node became a daemon, so the exit of the spawned process says nothing about it. */
   isOutlived: boolean;
   isAwaited: boolean;
   /** Resolves when all processes are gone and that has been reported. */
@@ -94,12 +94,12 @@ export class NodeProcess {
     });
   }
 
-  /** Of the process that was started last, dead or alive. */
+  /** The pid of the last spawned process, dead or alive. */
   get pid(): number | null {
     return this.#current?.record.pid ?? null;
   }
 
-  /** Spawns a process and records it; does not wait until it is ready. Of a node that was told to end it waits for that. */
+  /** Waits for a requested exit, then spawns and records a process. Does not wait until ready. */
   async start(): Promise<void> {
     if (this.#destroyed) throw new ClusterError(`${this.node} has been torn down`);
     if (this.#starting) throw new ClusterError(`${this.node} runs already`);
@@ -124,7 +124,7 @@ export class NodeProcess {
     const graceMs = Math.max(signalGraceMs, current.endRequested === "SIGKILL" ? 0 : this.options.stopTimeoutMs);
     if (!(await endsWithin(current, graceMs)))
       throw new ClusterError(
-        `${this.node} was told to end (${current.endRequested}) and has not in ${graceMs} ms`,
+        `${this.node} got ${current.endRequested} but did not end within ${graceMs} ms`,
         `processes ${this.#processes
           .look()
           .living.map(({ pid }) => pid)
@@ -152,10 +152,7 @@ export class NodeProcess {
     emit({ type: "started", node, pid, incarnation: incarnationOf(record) });
   }
 
-  /**
-   * Makes the node run whatever state it is in: resumed when paused, started when down, and when it was told to end a moment ago,
-   * started again after it did.
-   */
+  /** Makes the node run: resumes it, or starts it once any requested exit has happened. */
   async restore(): Promise<void> {
     const current = this.#current;
     const { state, living } = this.#processes.look();
@@ -167,8 +164,8 @@ export class NodeProcess {
   }
 
   /**
-   * Asks the node to end. SIGKILL goes to all of its processes until none is left. A stop signal goes to those at the top, which know how to
-   * end the others; whom they leave behind is at the top then.
+   * Asks the node to end. SIGKILL goes to all its processes until none is left.
+   * A stop signal goes only to the topmost processes, and later to their orphans.
    */
   end(signal: NodeJS.Signals): void {
     const current = this.#running();
@@ -190,12 +187,12 @@ export class NodeProcess {
     for (const one of due) signalled.add(incarnationOf(one));
   }
 
-  /** Resolves when all of the node's processes stand still, or after a while; which it is `observe` tells. */
+  /** Resolves when all processes have stopped or the time is up. Check with `observe`. */
   async pause(): Promise<void> {
     this.#running();
     const giveUpMs = performance.now() + signalGraceMs;
     for (;;) {
-      // One may have started another before it was stopped itself.
+      // A process may have started another before it stopped.
       const { state, living } = this.#processes.search();
       if (state !== "running" || performance.now() > giveUpMs) return;
       this.#processes.signal(
@@ -206,7 +203,7 @@ export class NodeProcess {
     }
   }
 
-  /** The youngest first: who watches over others finds them awake. */
+  /** Resumes the youngest process first, so that a supervisor finds its children running. */
   resume(): void {
     this.#running();
     this.#processes.signal("SIGCONT", this.#processes.look().living.toReversed());
@@ -223,7 +220,7 @@ export class NodeProcess {
     return {
       node,
       state,
-      // Of a program that went on in the background only others are left.
+      // A daemon runs under another pid.
       pid: isGone || living.some(({ pid }) => pid === record.pid) ? record.pid : (living[0]?.pid ?? record.pid),
       incarnation: incarnationOf(record),
       cpuTimeMs: isGone ? null : cpuTimeMs,
@@ -233,7 +230,7 @@ export class NodeProcess {
     };
   }
 
-  /** How the node ended last, in words; waits until the end has been seen. */
+  /** Waits for the node's exit and describes it. */
   async ending(): Promise<string> {
     await this.#current?.ended;
     const exit = this.#current?.exit ?? null;
@@ -247,7 +244,7 @@ export class NodeProcess {
   readonly keepDisk = (): Promise<readonly DiskFile[]> => keepFiles(this.dataDirectory);
   readonly rollBackDisk = (): Promise<void> => putBack(this.dataDirectory);
 
-  /** Kills what there is of the node, paused or not, and waits until it is gone, but not for ever: the kernel may hold it. */
+  /** Kills the node, even if paused. The wait is limited, because the kernel may hold a process. */
   async destroy(): Promise<void> {
     this.#destroyed = true;
     this.clock?.stop();
@@ -300,7 +297,7 @@ export class NodeProcess {
     return incarnation;
   }
 
-  /** From the end of the process that was started, or from when the node was told to end, until nothing of it is left. */
+  /** Waits until all processes are gone, after the spawned one exits or an end is requested. */
   async #awaitEnd(incarnation: Incarnation): Promise<void> {
     if (incarnation.isAwaited) return;
     incarnation.isAwaited = true;
@@ -320,7 +317,7 @@ export class NodeProcess {
     await this.#reportExit(incarnation).finally(incarnation.reported);
   }
 
-  /** Whoever bears no mark is found by others only if it is on record. */
+  /** Records an unmarked process, because a clean-up cannot find it otherwise. */
   #record(pid: number): void {
     try {
       this.options.registration.add(`${this.node}, unmarked`, pid);
@@ -337,7 +334,7 @@ export class NodeProcess {
     try {
       this.options.registration.remove(pid);
     } catch (error) {
-      // A record that names a process too many harms nobody: its start time tells that it is gone.
+      // A stale entry is harmless: its start time shows that the process is gone.
       this.options.emit({ type: "error", detail: `the end of ${this.node} could not be recorded: ${String(error)}` });
     }
   }
@@ -346,7 +343,7 @@ export class NodeProcess {
     await this.clock?.forget(incarnation.record.pid);
     const logTail = await this.log.tail();
     this.options.emit({ type: "exited", node: this.node, ...howItEnded(incarnation), logTail });
-    // A long log is read for long, and nobody has to wait for that.
+    // Do not wait, because a long log takes long to read.
     void this.log.finishLine();
   }
 }
@@ -354,14 +351,14 @@ export class NodeProcess {
 const endsWithin = ({ ended }: Incarnation, ms: number): Promise<boolean> =>
   Promise.race([ended.then(() => true), elapse(ms, false, { ref: false })]);
 
-/** Asked while others of the node live. One that failed takes them along, if a moment later. */
+/** Whether the remaining processes are a daemon. After a failure they get a moment to exit. */
 function isOutlived({ exit }: Incarnation): boolean {
   return exit !== null && (exit.code === 0 || performance.now() - exit.atMs > togetherMs);
 }
 
 /**
- * A process that crashed a moment before SIGKILL reached it shows its own code or signal. After the stop signal a program ends in
- * whatever way it likes.
+ * Classifies an exit. After the stop signal, any exit is expected.
+ * A process that crashed just before SIGKILL shows its own code or signal.
  */
 function howItEnded({
   endRequested,
@@ -374,5 +371,5 @@ function howItEnded({
   return { code, signal, expected: endRequested === "SIGKILL" ? signal === "SIGKILL" : endRequested !== null };
 }
 
-/** The start time alone is counted in hundredths of a second; a kill and a start may both happen within one. */
+/** Includes the pid, because start times have a resolution of only 10 ms. */
 const incarnationOf = ({ pid, startTime }: ChildRecord | ProcessFacts): string => `${pid}.${startTime}`;

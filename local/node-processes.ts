@@ -1,30 +1,30 @@
-// All processes of one node together: the one that was started, and whatever came of it. That one of them runs is seen at a glance; that none
-// does, or that there is none any more, is said only after everybody's processes were looked through.
+// Tracks the spawned process of a node and all its descendants. One running process shows that the
+// node runs. To show that it is paused or gone takes a scan of all processes.
 import { allTcpSockets, listPids, readProcess, sendSignal, socketInodes, type ProcessFacts } from "../cluster/index.js";
 import { takeCensus, withDescendants, type Census, type Mark, type MarkedProcess } from "./marks.js";
 
-/** New processes of a node that runs are looked for so often, for its CPU time and memory; all nodes share one look. */
+/** How often to scan for new processes, to count their CPU time and memory. Nodes share a scan. */
 const refreshMs = 5_000;
-/** On a machine where processes come and go all the time no look is complete: so many are enough. */
+/** The limit of scans. On a busy machine, no scan may be complete. */
 const mostLooks = 10;
 /** 127.0.0.1, ::1, and all addresses, as the kernel writes them. */
 const ownAddresses = /^(?:0100007F|0+|0{16}FFFF00000100007F|0{24}01000000)$/;
 
 export interface NodeSight {
-  /** `paused`: all stand still. `exited`: all are gone. */
+  /** `paused`: all are stopped. `exited`: all are gone. */
   readonly state: ProcessFacts["state"];
   /** The oldest first. */
   readonly living: readonly ProcessFacts[];
-  /** Of all since the node was started, those that have ended included. */
+  /** The total since the node's start, including processes that have ended. */
   readonly cpuTimeMs: number;
   readonly residentBytes: number;
 }
 
 export interface NodeProcessesOptions {
   readonly mark: Mark;
-  /** Of the node alone: whoever began to listen there since it was started is of the node. */
+  /** The node's own ports. A newer process that listens on one belongs to the node. */
   readonly ports: readonly number[];
-  /** One that bears no mark, so that nobody else would find it. */
+  /** Reports a process without a mark, which a clean-up would not find. */
   readonly onUnmarked: (pid: number) => void;
 }
 
@@ -39,19 +39,19 @@ function recentCensus(): Census {
 const nameOf = ({ pid, startTime, state }: ProcessFacts): string => `${pid}.${startTime} ${state}`;
 
 export class NodeProcesses {
-  /** Those that lived when they were last looked at. */
+  /** The processes that were alive at the last check. */
   readonly #known = new Map<number, ProcessFacts>();
   #firstStartTime = 0;
   #endedCpuMs = 0;
-  /** Since everybody's processes were looked through none has run, so none can have been started. */
+  /** No process has run since the last full scan, so there can be no new ones. */
   #isWhole = false;
-  /** Somebody listens on the node's ports whom we may not look at. */
+  /** A process that we may not inspect listens on the node's ports. */
   #hasStranger = false;
   #refreshedAtMs = 0;
 
   constructor(private readonly options: NodeProcessesOptions) {}
 
-  /** A process was started, from which all others will come. */
+  /** Starts tracking a newly spawned process. */
   begin(pid: number): void {
     const first = readProcess(pid);
     this.#known.clear();
@@ -76,8 +76,8 @@ export class NodeProcesses {
   }
 
   /**
-   * Looks until nothing changes any more: a process may start another one and end while the list is read. Where one runs, one look is enough,
-   * for then nothing is claimed of all.
+   * Scans until nothing changes, because a process may fork and exit during a scan.
+   * One scan is enough if it finds a running process.
    */
   search(): NodeSight {
     let before: string | null = null;
@@ -96,7 +96,7 @@ export class NodeProcesses {
     }
   }
 
-  /** The oldest first: who watches over others must not see them go. */
+  /** Signals in the given order. Put the oldest first, so that a supervisor sees no child die. */
   signal(signal: NodeJS.Signals, to: readonly ProcessFacts[]): void {
     this.#isWhole = false;
     for (const process of to) sendSignal(process, signal);
@@ -113,7 +113,7 @@ export class NodeProcesses {
     }
   }
 
-  /** All of the node in a list, the dead among them. */
+  /** Tracks and returns the node's processes in the list. The result includes dead ones. */
   #add(processes: readonly MarkedProcess[]): readonly ProcessFacts[] {
     const { mark, onUnmarked } = this.options;
     const isKnown = (one: ProcessFacts): boolean => this.#known.get(one.pid)?.startTime === one.startTime;
@@ -129,7 +129,7 @@ export class NodeProcesses {
     return ours;
   }
 
-  /** Whoever was started for the node by somebody else, such as a service manager. True when there was one. */
+  /** Tracks processes that a service manager or the like started. Returns whether it found any. */
   #addListeners(): boolean {
     const { ports, onUnmarked } = this.options;
     const held = new Set([...this.#known.keys()].flatMap((pid) => [...socketInodes(pid)]));

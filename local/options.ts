@@ -1,4 +1,4 @@
-// What a local cluster is made from, and what it can do.
+// The options and capabilities of a local cluster.
 import {
   able,
   kernelCountsOnly,
@@ -20,20 +20,17 @@ export function capabilitiesOf(options: LocalClusterOptions): Capabilities {
   const links =
     system.peerAddressing === "per-observer"
       ? able
-      : unable(
-          `${system.name} addresses a peer in one way from every node, and on loopback only separate ports tell the links apart`,
-        );
-  const withoutGroup = (what: string) =>
-    unable(`a process on loopback is in no control group of its own, by which ${what}`);
+      : unable(`${system.name} uses one port per peer, but on loopback each link needs its own port`);
+  const withoutGroup = (what: string) => unable(`a process on loopback has no control group of its own, so ${what}`);
   return {
     ...realCapabilities(options, links),
     "count-lost-bytes": proxy === "builtin" ? able : kernelCountsOnly,
-    "packet-loss": unable("processes on loopback share one network, whose packets are everybody's"),
-    "memory-limit": withoutGroup("memory could be limited"),
-    "cpu-quota": withoutGroup("CPU time could be limited"),
+    "packet-loss": unable("processes on loopback share one network with the whole machine"),
+    "memory-limit": withoutGroup("its memory cannot be limited"),
+    "cpu-quota": withoutGroup("its CPU time cannot be limited"),
     "disk-full": unable(
       "processes on loopback share the machine's disk, and only root can mount a limited one for each",
     ),
-    "disk-slow": withoutGroup("its disk could be slowed"),
+    "disk-slow": withoutGroup("its disk cannot be slowed"),
   };
 }

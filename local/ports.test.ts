@@ -1,5 +1,6 @@
-// Shows that ports are drawn where the kernel does not hand them out by itself, that two leases never share one, and that a
-// port somebody listens on is passed over. The registry lies in a directory of its own here.
+// Shows that ports are drawn where the kernel does not hand them out by itself, that two leases
+// never share one, and that a port in use is skipped. The registry lies in a directory of its own
+// here.
 import { mkdtempSync, rmSync, readdirSync } from "node:fs";
 import { createServer } from "node:net";
 import { once } from "node:events";
@@ -35,7 +36,7 @@ test("two leases share no port, and what is released leaves no claim", async () 
   expect(readdirSync(join(registryDirectory(), "ports"))).toEqual([]);
 });
 
-test("a port that somebody listens on is not free", async () => {
+test("a port with a listener is not free", async () => {
   const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
   const address = server.address();

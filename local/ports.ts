@@ -1,8 +1,9 @@
-// Ports on loopback for one cluster. Port 0 would not do: a node's ports and its proxies' must stay theirs while nothing listens
-// on them (a killed node, a disabled proxy), and the kernel hands ports of its ephemeral range to any outgoing connection
-// meanwhile. Worse, a dial to a silent port of that range can be given the very same port as its source and connect to itself.
-// So ports are drawn outside of the ephemeral range, in blocks that are claimed on disk against other runs of this user and
-// tried by binding against everybody else.
+// Loopback ports for one cluster. They must stay reserved while a node is killed or a proxy is
+// disabled, so port 0 does not work. The kernel gives ephemeral ports to any outgoing connection,
+// and a dial to an unused one can even connect to itself.
+//
+// So ports come from outside the ephemeral range, in blocks. A claim on disk keeps out this user's
+// other runs, and a trial bind detects other programs.
 import { randomInt } from "node:crypto";
 import { createServer } from "node:net";
 import { ClusterError, readText } from "../cluster/index.js";
@@ -11,7 +12,7 @@ import { claimPortBlock, releasePortBlock } from "./registry.js";
 const blockSize = 64;
 /** Fewer blocks than this outside of the ephemeral range are not worth the trouble. */
 const minBlocks = 32;
-/** Below it a proxy server that runs without a cluster draws its ports. */
+/** Lower ports are for proxy servers that run without a cluster. */
 const lowestPort = 12_288;
 const highestPort = 65_535;
 
@@ -26,7 +27,7 @@ export interface PortLease {
   readonly release: () => void;
 }
 
-/** The larger stretch of unprivileged ports below or above the ephemeral range; all of them where neither is large enough. */
+/** The larger range below or above the ephemeral one; all ports if neither is large enough. */
 export function rangeOutside(ephemeral: PortRange): PortRange {
   const below = { from: lowestPort, to: Math.min(ephemeral.from - 1, highestPort) };
   const above = { from: Math.max(ephemeral.to + 1, lowestPort), to: highestPort };
@@ -41,7 +42,7 @@ function ephemeralRange(): PortRange {
   return from !== undefined && to !== undefined && from <= to ? { from, to } : { from: 32_768, to: 60_999 };
 }
 
-/** `count` ports of 127.0.0.1 that were free a moment ago and are claimed against other runs of this user. */
+/** Claims `count` currently free ports of 127.0.0.1 against this user's other runs. */
 export async function leasePorts(count: number): Promise<PortLease> {
   const range = rangeOutside(ephemeralRange());
   const length = Math.floor((range.to - range.from + 1) / blockSize);
@@ -68,7 +69,7 @@ export async function leasePorts(count: number): Promise<PortLease> {
   return { ports: ports.slice(0, count), release };
 }
 
-/** Binding to the wildcard address would miss nothing either, but would open a port to the network for a moment. */
+/** Tries to bind a port on loopback only, so that it is never open to the network. */
 export function isFree(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const server = createServer();

@@ -1,5 +1,5 @@
-// Shows that records and claims tell the dead from the living, that a claim has one holder, and that what is no record is never
-// taken for one. The registry lies in a directory of its own here.
+// Shows that records and claims distinguish dead owners from living ones, that a claim has one
+// holder, and that invalid records are rejected. The tests use their own registry.
 import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -54,19 +54,19 @@ test("a run is on disk in two places while it lasts, with every child, and in ne
   expect(readdirSync(directory)).not.toContain("owner.json");
 });
 
-test("cleaning leaves a living owner's run, even when a child's pid is somebody else's by now", async () => {
+test("cleaning leaves a living owner's run, even when a child's pid was reused", async () => {
   const token = "0".repeat(24);
   const children = [{ what: "n1", pid: process.pid, startTime: "1" }];
   const run = { version: 1, runId: "run-2", token, directory, children };
   store("living", { ...run, owner: currentOwner() });
   expect(await cleanLocal()).toMatchObject({ removed: [], kept: [expect.stringContaining("run run-2")], failed: [] });
   store("dead", { ...run, owner: deadOwner });
-  // This process bears the child's pid but not its start time. Had it been killed, nobody would read the answer.
+  // This process has the child's pid but not its start time. A kill would end the test.
   expect((await cleanLocal()).removed).toEqual(["run run-2: its record"]);
   expect(storedRuns()).toHaveLength(1);
 });
 
-test("what is no record is reported, not followed", async () => {
+test("an invalid record is reported and not used", async () => {
   const path = store("strange", { version: 1, owner: deadOwner, children: [{ pid: process.pid }], token: "../.." });
   expect(await cleanLocal()).toEqual({ removed: [], kept: [], failed: [`${path} is not a run's record`] });
 });

@@ -1,8 +1,6 @@
-// Which runs are under way for this user on this machine, on disk, so that whatever an owner killed with -9 leaves behind can be
-// found: a file for each run with its owner and every process it started, and a file for each block of ports it holds.
-//
-//   <tmp>/minos-<uid>/runs/<token>.json     RunRecord
-//   <tmp>/minos-<uid>/ports/<first port>    Owner
+// Records this user's active runs on disk, so that a clean-up finds the leftovers of kill -9.
+// - `<tmp>/minos-<uid>/runs/<token>.json`: a run's owner and processes (RunRecord)
+// - `<tmp>/minos-<uid>/ports/<first port>`: the owner of a block of ports (Owner)
 import { randomBytes } from "node:crypto";
 import { linkSync, lstatSync, mkdirSync, readdirSync, renameSync, rmSync, unlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -20,7 +18,7 @@ import {
 } from "../cluster/index.js";
 import { markedEnvironment, markOf, takeCensus, withDescendants } from "./marks.js";
 
-/** For people who look at a process and wonder. */
+/** Shows a user which run a process belongs to. */
 export const runIdVariable = "MINOS_RUN_ID";
 
 const childSchema = v.object({
@@ -41,7 +39,7 @@ const recordSchema = v.object({
 });
 export type RunRecord = Readonly<v.InferOutput<typeof recordSchema>>;
 
-/** `<tmp>/minos-<uid>`, checked to be ours alone: others may write in the folder for temporary files. */
+/** Returns `<tmp>/minos-<uid>`. Checks that it is private, because all users can write to tmp. */
 export function registryDirectory(): string {
   const uid = process.getuid?.() ?? 0;
   const directory = join(tmpdir(), `minos-${uid}`);
@@ -61,7 +59,7 @@ function subdirectory(name: "runs" | "ports"): string {
   return directory;
 }
 
-/** A file appears whole or not at all: a reader may come at any time. */
+/** Writes a file atomically, because a reader may come at any time. */
 function writeWhole(path: string, text: string): void {
   const draft = `${path}.${process.pid}.new`;
   writeFileSync(draft, text, { mode: 0o600 });
@@ -83,7 +81,7 @@ export class RunRegistration {
     this.#write();
   }
 
-  /** What every child carries in its environment; `node`: its node's place in the cluster, from 1. */
+  /** The environment for a child. `node` is its node's position in the cluster, from 1. */
   environment(node = 0): Readonly<Record<string, string>> {
     return { ...markedEnvironment(this.token, node), [runIdVariable]: this.runId };
   }
@@ -121,7 +119,7 @@ export class RunRegistration {
   }
 }
 
-/** Processes of a run that live now: those on record, those that bear its mark, and all that came of either. */
+/** The living processes of a run: recorded ones, marked ones, and their descendants. */
 export function survivorsOf(record: RunRecord): readonly ChildRecord[] {
   const known = record.children.filter((child) => lives(child));
   const { run } = markOf(record.token);
@@ -167,8 +165,8 @@ function parseRecord(text: string): RunRecord | null {
 }
 
 /**
- * Takes a block of ports for this process if nobody who lives holds it. Blocks are named by their first port; the claim is a
- * link that must not exist yet, so of two processes exactly one gets it.
+ * Claims a block of ports, unless a living process holds it.
+ * The claim is a new hard link, so exactly one of two racing processes gets it.
  */
 export function claimPortBlock(firstPort: number): boolean {
   const path = join(subdirectory("ports"), String(firstPort));
@@ -181,7 +179,7 @@ export function claimPortBlock(firstPort: number): boolean {
   }
 }
 
-/** A link appears with its content and only if nothing has its name; creating and then writing a file can be seen half done. */
+/** Creates a file with its content atomically, unless the name exists. */
 function linkExclusively(draft: string, path: string): boolean {
   try {
     linkSync(draft, path);
@@ -195,15 +193,16 @@ export function releasePortBlock(firstPort: number): void {
   rmSync(join(subdirectory("ports"), String(firstPort)), { force: true });
 }
 
-/** Removes the claims of dead owners; tells how many. */
+/** Removes the claims of dead owners and returns their number. */
 export function removeDeadClaims(): number {
   const directory = subdirectory("ports");
   return readdirSync(directory).filter((name) => /^\d+$/.test(name) && removeDeadClaim(join(directory, name))).length;
 }
 
 /**
- * Of several who find the same dead claim only one may remove it, else the second would remove the first one's new claim: whoever
- * wins the rename to a name of its own has it.
+ * Removes a claim if its owner is dead.
+ * A rename picks one winner among racing processes. Otherwise the second could remove the first
+ * one's new claim.
  */
 function removeDeadClaim(path: string): boolean {
   const owner = parseOwner(readText(path) ?? "");
@@ -216,7 +215,7 @@ function removeDeadClaim(path: string): boolean {
   }
   const buried = parseOwner(readText(grave) ?? "");
   if (buried !== null && ownerLives(buried)) {
-    // Between our look and our rename another process had taken the block over. Give it back.
+    // Another process took the block between our read and our rename. Give it back.
     renameSync(grave, path);
     return false;
   }

@@ -1,4 +1,4 @@
-// Starting a node's program: with its marks, its log as output, and nothing of our own environment but what every program needs.
+// Starts a node's program with its marks, its log as output, and a minimal environment.
 import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { delimiter, join, resolve } from "node:path";
@@ -9,17 +9,17 @@ export interface SpawnOptions {
   readonly node: NodeName;
   readonly launch: Launch;
   readonly mark: Mark;
-  /** Added to the launch's own. */
+  /** Added to `launch.environment`. */
   readonly environment: Readonly<Record<string, string>>;
-  /** Where it starts. */
+  /** The working directory. */
   readonly directory: string;
   readonly logPath: string;
 }
 
-/** The child inherits these and nothing else of our environment: NODE_OPTIONS and the like must not change what is tested. */
+/** The only inherited variables. NODE_OPTIONS and the like must not change the tested system. */
 const inherited = ["PATH", "HOME", "LANG", "TZ", "TMPDIR"];
 
-/** Resolves when the process runs; whether the system starts is another question. */
+/** Resolves when the process runs. The system may still fail to start. */
 export async function spawnNode(options: SpawnOptions): Promise<ChildProcess> {
   const { launch, node, directory, logPath, mark } = options;
   const { program } = launch;
@@ -34,7 +34,7 @@ export async function spawnNode(options: SpawnOptions): Promise<ChildProcess> {
   try {
     mustBeProgram(file, directory, environment["PATH"] ?? "");
     const [command, words] = markedCommand(mark, file, args);
-    // A session of its own: Ctrl-C at the terminal must reach Minos alone, which heals and saves before it ends its nodes.
+    // Detached, so that Ctrl-C reaches only Minos, which heals and saves before it ends nodes.
     const child = spawn(command, words, {
       cwd: directory,
       detached: true,
@@ -43,7 +43,7 @@ export async function spawnNode(options: SpawnOptions): Promise<ChildProcess> {
     });
     await new Promise<void>((resolve, reject) => {
       child.once("spawn", resolve);
-      // Stays: a signal that cannot be sent is an "error" of the child as well, and unheard it would end this process.
+      // Keep listening: a failed signal also emits "error", which would end this process.
       child.on("error", reject);
     });
     return child;
@@ -54,7 +54,7 @@ export async function spawnNode(options: SpawnOptions): Promise<ChildProcess> {
   }
 }
 
-/** The shell that sets the marks would say so in the node's log only. */
+/** Throws if the program is missing. The wrapping shell would report that only in the log. */
 function mustBeProgram(file: string, directory: string, path: string): void {
   const places = file.includes("/") ? [resolve(directory, file)] : path.split(delimiter).map((one) => join(one, file));
   if (!places.some(isProgram)) throw new Error("no such program, or it may not be run");

@@ -1,5 +1,5 @@
-// Builds a mutant: copies the system's sources into a temporary tree, applies the patch there and builds that. The sources in
-// place are never touched, and the shipped system carries no hook.
+// Builds a mutant from a patched temporary copy of the sources. So the shipped system needs no
+// hooks.
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { applyPatch, PatchError, type Mutant } from "./mutant.js";
@@ -8,7 +8,7 @@ export interface MutantBuildOptions<Build> {
   readonly mutant: Pick<Mutant, "patch">;
   /** The system's sources, in place. */
   readonly sourceDirectory: string;
-  /** Where the build goes; its parent also holds the patched tree, so that packages are found from there. */
+  /** The output directory. The patched copy goes beside it, where packages can be resolved. */
   readonly outDirectory: string;
   /** The system's own build. */
   readonly build: (sourceDirectory: string, outDirectory: string) => Promise<Build>;

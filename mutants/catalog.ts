@@ -1,4 +1,4 @@
-// The planted bugs and the controls, by id, and the bugs that cannot be planted yet. Each is one place of the store's sources.
+// The planted bugs and controls by id, and the bugs that cannot be planted yet.
 import { clientBugs } from "./bugs/clients.js";
 import { controls } from "./bugs/controls.js";
 import { durabilityBugs } from "./bugs/durability.js";

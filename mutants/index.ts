@@ -1,5 +1,5 @@
-// Planted bugs. Each mutant is a one-place source patch of the store, applied to a copy of its sources and built apart, so that
-// the suite can be shown to catch it. A check that never saw a bug proves nothing. Two controls look like bugs and are none.
+// Planted bugs, which show that Minos catches real ones. Each mutant patches one place in a copy of
+// the store. Two controls look like bugs but are harmless.
 export { buildMutant } from "./build-mutant.js";
 export { missingMutants, mutants } from "./catalog.js";
 export { applyPatch, PatchError, type Mutant, type Patch } from "./mutant.js";

@@ -1,6 +1,6 @@
 // A planted bug, as data.
 
-/** A one-place patch: `find` stands exactly once in `file`, and is replaced by `replace`. */
+/** A one-place patch: `find` occurs exactly once in `file`, and is replaced by `replace`. */
 export interface Patch {
   /** Relative to the system's source directory, with `/`. */
   readonly file: string;
@@ -8,31 +8,28 @@ export interface Patch {
   readonly replace: string;
 }
 
-/**
- * `must` and `should` say how hard a suite has to try; a `control` looks like a bug and is none, so that whoever convicts it judges
- * wrongly.
- */
+/** `must` and `should` say how important it is to find a bug. A `control` is harmless. */
 export type MutantKind = "must" | "should" | "control";
 
-/** Whether processes on a real machine can show the bug at all, as reasoned from the code; how often, only runs can tell. */
+/** Whether real processes can show the bug, judging by the code. Only runs show how often. */
 export interface RealCluster {
-  /** `rarely`: what has to coincide lies within one round trip or one fsync. `no`: only a disk that loses or tears writes can. */
+  /** `rarely`: within one round trip or fsync only. `no`: only if a disk loses or tears writes. */
   readonly shows: "yes" | "rarely" | "no" | "never";
   readonly why: string;
 }
 
 export interface Mutant {
-  /** `M13`; of two bugs in one patch `M30+M31`; of a control `C1`. */
+  /** For example `M13`, `M30+M31` (two bugs in one patch) or `C1` (a control). */
   readonly id: string;
   readonly kind: MutantKind;
   readonly title: string;
-  /** What the bug is and how a client can come to see it; of a control, why it is none. */
+  /** Explains the bug and how a client sees it, or why a control is harmless. */
   readonly story: string;
-  /** What has to happen, in order, for it to show: events of the protocol and of the machine. */
+  /** The sequence of events that exposes the bug. */
   readonly schedule: string;
-  /** Checkers whose verdict convicts it, as `Violation.checker` names them. */
+  /** The checkers that find it, as in `Violation.checker`. */
   readonly checkers: readonly string[];
-  /** Classes of violation that convict it: a verdict whose first violation is of another class explains it wrongly. */
+  /** The expected classes of the first violation. Any other class is a wrong diagnosis. */
   readonly classes: readonly string[];
   readonly realCluster: RealCluster;
   readonly patch: Patch;
@@ -43,16 +40,16 @@ export interface MissingMutant {
   readonly id: string;
   readonly kind: Exclude<MutantKind, "control">;
   readonly title: string;
-  /** What the store would have to have first. */
+  /** The missing feature. */
   readonly needs: string;
 }
 
-/** Raised when a patch does not fit the sources any more: the mutant would be no mutant. */
+/** Raised when a patch no longer fits the sources. */
 export class PatchError extends Error {
   override readonly name = "PatchError";
 }
 
-/** The patched text. Throws PatchError unless `find` stands there exactly once and the patch changes something. */
+/** Applies a patch. Throws PatchError unless `find` occurs exactly once and the text changes. */
 export function applyPatch(source: string, patch: Patch): string {
   const first = source.indexOf(patch.find);
   if (first === -1) throw new PatchError(`${patch.file} does not hold the text that the patch replaces`);

@@ -1,5 +1,6 @@
-// Shows that M22 plants its bug, which no core sees: the patched write-ahead log reads back a batch of which only some sectors reached
-// the disk. A node that starts from it serves a value that nobody wrote; the shipped one starts from what was durable.
+// Shows that M22 plants its bug, which no core sees: the patched write-ahead log reads back a batch
+// of which only some sectors reached the disk. A node that starts from it serves a value that no
+// client wrote; the shipped one starts from what was durable.
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -123,7 +124,7 @@ test("the shipped store cuts the torn batch and reads what was durable", () => {
   expect(verdictOf(null).valid).toBe(true);
 });
 
-test("M22 serves a value that nobody wrote, and is convicted of it", async () => {
+test("M22 serves a value that no client wrote, and is caught", async () => {
   const { result } = readAfterRestart(await patchedStorage(), tornDirectory("patched"));
   if (result.function !== "get") throw new Error("not the answer to a read");
   expect(result.value).toHaveLength(written.length);

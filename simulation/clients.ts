@@ -1,5 +1,5 @@
-// The clients of a world: each thread's client core on a connection to the node that it is pinned to. No fault touches these ways
-// but a node's death, as on a real cluster.
+// The simulated clients. Each thread connects to one node. As on a real cluster, only that node's
+// death breaks the connection.
 import type {
   ClientHooks,
   ClientReply,
@@ -52,7 +52,7 @@ export class ClientConnections {
     this.#open.delete(connection.id);
   }
 
-  /** A node answers: the answer is under way, if anybody still listens. */
+  /** Sends a node's answer, if the connection is still open. */
   answer(connectionId: number, response: unknown): void {
     const open = this.#open.get(connectionId);
     if (open === undefined) return;
@@ -93,7 +93,7 @@ export class ClientConnections {
   }
 }
 
-/** A request of which copies are sent. */
+/** A request that is sent several times. */
 interface Copied {
   readonly hooks: InvocationHooks;
   /** The request itself and its copies. */
@@ -101,22 +101,22 @@ interface Copied {
   answers: number;
 }
 
-/** Requests whose further answers are waited for, at most. */
+/** The limit of requests whose extra answers are tracked. */
 const mostCopied = 64;
 
 export class SimulatedClient {
   readonly #core: DeterministicClient;
   #connection: Connection | null = null;
-  /** Grows with each connection asked for, so that an answer to an earlier attempt is told apart. */
+  /** Counts connection attempts, so that the result of an earlier one is ignored. */
   #dials = 0;
   #hooks: InvocationHooks | null = null;
   #wakeNs = Number.POSITIVE_INFINITY;
   #timerNs = Number.POSITIVE_INFINITY;
   #closed = false;
   #repeat: RequestRepeat | null = null;
-  /** Of the operation that failed last. */
+  /** The hooks of the last failed operation. */
   #failed: InvocationHooks | null = null;
-  /** Answers so far to requests that were copied, by what tells a request and its answer apart; the latest ones. */
+  /** The latest repeated requests, by id. */
   readonly #copied = new Map<string, Copied>();
 
   constructor(
@@ -179,7 +179,7 @@ export class SimulatedClient {
         if (this.#repeat !== null) this.#copy(this.#connection, effect.request, this.#repeat);
         return;
       case "wake":
-        // At least a nanosecond on: a time that rounding puts just before its due must not be planned for ever.
+        // Advance at least 1 ns. Otherwise rounding could reschedule the same timer for ever.
         this.#wake(Math.max(Math.ceil(effect.atMs * 1e6), this.connections.queue.nowNs + 1));
         return;
       case "complete": {
@@ -192,7 +192,7 @@ export class SimulatedClient {
     }
   }
 
-  /** As a fault asks for, on the same connection; where the system says which requests may be sent twice. */
+  /** Sends copies of a request on the same connection, if the system allows that. */
   #copy(connection: Connection, request: unknown, { copies, everyMs, untilAnswered }: RequestRepeat): void {
     const id = this.system.repeatableRequest?.(request) ?? null;
     const hooks = this.#hooks;
@@ -215,10 +215,7 @@ export class SimulatedClient {
     again(copies);
   }
 
-  /**
-   * What certainly did not happen may not happen later: a failed operation is sent no more, and it is of unknown outcome while a copy is
-   * without an answer.
-   */
+  /** Stops repeating a failed operation, and turns it into `info` if a copy is unanswered. */
   #withCopies(reply: ClientReply, hooks: InvocationHooks): ClientReply {
     if (reply.outcome !== "fail") return reply;
     this.#failed = hooks;
@@ -254,7 +251,7 @@ export class SimulatedClient {
     this.#connection = null;
   }
 
-  /** One timer at a time is planned; where it comes too early it is planned again. */
+  /** Keeps one timer, and reschedules it if it fires too early. */
   #wake(atNs: number): void {
     this.#wakeNs = atNs;
     if (this.#timerNs <= atNs) return;

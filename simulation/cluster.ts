@@ -1,5 +1,5 @@
-// The `Cluster` contract over a world: every method does its work at once in virtual time, so its promise is already settled. What
-// it reports is read from the world, never from what was asked for.
+// Implements `Cluster` on a world. Methods act at once in virtual time, and observations read the
+// world's actual state.
 import {
   able,
   ClusterError,
@@ -25,17 +25,16 @@ import type { World } from "./world.js";
 
 const refusals: Partial<Record<CapabilityName, string>> = {
   "shape-slicing": "a simulated connection carries whole messages, never pieces of them",
-  "shape-limit-data": "a simulated connection counts no bytes; partitions by reset end it",
-  "shape-reset": "a simulated connection ends in one way only, which partitions by reset show",
-  "shape-slow-close":
-    "a simulated connection ends on both sides at once; a node that is killed is missed by its silence alone",
+  "shape-limit-data": "a simulated connection counts no bytes; use a partition by reset to end it",
+  "shape-reset": "a simulated connection ends in one way only; use a partition by reset",
+  "shape-slow-close": "a simulated connection ends on both sides at once, so its close cannot be delayed",
   clock: "a simulated node has ticks and no clock to set; each world draws their drift from its seed",
-  "packet-loss": "a simulated connection is what TCP makes of packets; lost and late ones show as latency and stalls",
-  "memory-limit": "a simulated node has no memory of its own to run out of; kills show one that the kernel ended",
-  "cpu-quota": "a simulated node takes no CPU time; pauses show one that stands still",
+  "packet-loss": "a simulated connection has no packets; use latency or stalls",
+  "memory-limit": "a simulated node has no memory of its own to run out of; use kills",
+  "cpu-quota": "a simulated node takes no CPU time; use pauses",
   "disk-full": "a simulated disk has no size; hunts let writes fail by themselves",
   "disk-slow": "a schedule cannot ask for it; hunts draw slow disks by themselves",
-  truncate: "a simulated disk holds batches and no files that could be cut; torn tails are its own doing",
+  truncate: "a simulated disk has no files to truncate; it simulates torn tails by itself",
 };
 
 const linkCapabilities: readonly CapabilityName[] = [
@@ -50,7 +49,7 @@ export function simulationCapabilities(system: SystemUnderTest): Capabilities {
   const capability = (name: CapabilityName) => {
     const reason =
       system.peerAddressing === "shared" && linkCapabilities.includes(name)
-        ? `${system.name} gives all nodes one address for a peer, so directed links cannot be told apart`
+        ? `${system.name} gives all nodes one address for a peer, so its links have no direction`
         : (refusals[name] ?? null);
     return reason === null ? able : unable(reason);
   };
@@ -65,9 +64,9 @@ export function simulationCapabilities(system: SystemUnderTest): Capabilities {
 export interface SimulatedClusterOptions {
   readonly system: SystemUnderTest;
   readonly nodes: readonly NodeName[];
-  /** Null: it is made at the boot. */
+  /** Null if the world is created at boot. */
   readonly world: World | null;
-  /** Of every address that it gives; no such host exists. */
+  /** The made-up host name in all addresses. */
   readonly host?: string;
 }
 

@@ -1,5 +1,5 @@
-// A node's disk with the semantics of fsync: one batch is under way at a time, and it is durable only when its fsync returned.
-// Of a batch under way at a crash the disk holds all, nothing, or some of its bytes, and the system's own reader finds out.
+// A node's disk. One batch is pending at a time, and becomes durable when its fsync returns. A
+// crash keeps all, some or none of its bytes, and the system's own reader must deal with that.
 import type { DeterministicSystem, DiskDamage, NodeOutput } from "../cluster/index.js";
 import { messageOf, type Random } from "../history/index.js";
 import type { EventQueue } from "./queue.js";
@@ -8,25 +8,25 @@ import type { WorldSettings } from "./settings.js";
 type Write = NonNullable<NodeOutput["write"]>;
 
 /**
- * What may go wrong with a disk within the fault model: the next fsync fails, no write fits any more, or every fsync takes long. The first
- * two end the process, as the store does: what the page cache holds after a failed fsync is anybody's guess, so nobody tries again.
+ * Disk faults: the next fsync fails, the disk is full, or fsyncs are slow.
+ * The first two end the process, because the page cache is undefined after a failed fsync.
  */
 export const diskTroubles = ["fail-fsync", "fill-disk", "slow-disk"] as const;
 export type DiskTrouble = (typeof diskTroubles)[number];
 
 export type CrashOutcome = "nothing under way" | "kept" | "torn" | "lost";
 
-/** The disk refused; whoever asked has to stop. */
+/** A disk operation failed, so the node must stop. */
 export class DiskFailed extends Error {
   override readonly name = "DiskFailed";
 }
 
-/** The system cannot or will not start on what the disk gives back; so it must be after damage. */
+/** The system refuses to start on this disk, as it should after damage. */
 export class DiskRefused extends Error {
   override readonly name = "DiskRefused";
 }
 
-/** Bits turned over in one place at most: a sector. */
+/** The limit of flipped bits in one place: a sector. */
 const sectorBits = 512 * 8;
 
 export class SimulatedDisk {
@@ -40,11 +40,11 @@ export class SimulatedDisk {
   image: unknown;
   /** How often it was emptied. */
   wipes = 0;
-  /** Done to durable bytes and not read yet. */
+  /** Damage that no start has read yet. */
   #damage: DiskDamage[] = [];
   #unreadableSector = false;
   #refusal: DiskRefused | null = null;
-  /** What the system's reader says of a log that it cannot believe: it starts from this disk no more. */
+  /** The error of a log that contradicts itself. The node cannot start from this disk again. */
   unreadable: Error | null = null;
   writes = 0;
 
@@ -63,14 +63,14 @@ export class SimulatedDisk {
     return this.#underWay !== null;
   }
 
-  /** Why nobody starts on it again; null: as far as is known, one can. */
+  /** Why the system refused this disk; null if it has not. */
   get refusal(): string | null {
     return this.#refusal?.message ?? null;
   }
 
   /**
-   * Turns bits over in one of the batches that are durable, but not in the last: a change there cannot be told from a torn tail. Whoever has
-   * read the disk already does not see it. Null when there are too few batches, or the system's disks have none.
+   * Flips bits in a durable batch, which the node sees at its next start. Null if impossible.
+   * It spares the last batch, where damage would look like a torn tail.
    */
   flipBits(random: Random, bits: number): DiskDamage | null {
     const count = this.system.batchesOn?.(this.image) ?? 0;
@@ -85,7 +85,7 @@ export class SimulatedDisk {
     this.#unreadableSector = true;
   }
 
-  /** Between two processes. */
+  /** Empties the disk. The node must be down. */
   wipe(): void {
     this.image = this.system.emptyDisk();
     this.wipes += 1;
@@ -95,7 +95,7 @@ export class SimulatedDisk {
     this.unreadable = null;
   }
 
-  /** What a start reads. Throws DiskRefused after damage, and what the log's own contradictions are otherwise. */
+  /** Reads the disk at a start. Throws DiskRefused after damage, or the error of an invalid log. */
   open(): unknown {
     if (this.#refusal !== null) throw this.#refusal;
     if (this.unreadable !== null) throw this.unreadable;
@@ -110,7 +110,7 @@ export class SimulatedDisk {
     return this.image;
   }
 
-  /** From now on, until `mend`. */
+  /** Starts a fault, which lasts until `heal`. */
   trouble(how: DiskTrouble): void {
     this.#trouble = how;
   }
@@ -139,7 +139,7 @@ export class SimulatedDisk {
         this.#held = synced;
         return;
       }
-      // The batch stays under way: the end of the process decides what of it is on the disk, as at any crash.
+      // The batch stays pending, so the crash decides how much of it is on the disk.
       if (this.#trouble === "fail-fsync") return this.failed(new DiskFailed("fdatasync: input/output error"));
       this.#underWay = null;
       if (this.#apply(() => this.system.applyBatch(this.image, write.batch))) this.durable(write.number);

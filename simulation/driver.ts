@@ -1,4 +1,4 @@
-// What the run loop needs of a world: its time, and clients that act in it. The shape is that of `campaign/run/driver.ts`.
+// Gives the run loop a world's time and clients, in the shape of `campaign/run/driver.ts`.
 import type { ClientInvocation, NodeName } from "../cluster/index.js";
 import type { InvocationHooks, SimulatedClient } from "./clients.js";
 import type { World } from "./world.js";
@@ -15,7 +15,7 @@ export interface SimulatedDriver {
   retire(thread: number): void;
 }
 
-/** Time counts from now. One client a thread, made at its first operation and again after each `retire`. */
+/** Creates a driver whose time starts now. Each thread gets a client on demand, until `retire`. */
 export function createSimulatedDriver(world: World): SimulatedDriver {
   const originNs = world.queue.nowNs;
   const clients = new Map<number, SimulatedClient>();
@@ -34,7 +34,7 @@ export function createSimulatedDriver(world: World): SimulatedDriver {
       client.invoke({ function: name, key, input }, timeoutMs, hooks, repeat);
     },
     retire(thread) {
-      // A client with an operation under way says so at once, and whoever hears it may retire the thread again.
+      // Delete first: closing completes an open operation, whose hook may retire the thread again.
       const client = clients.get(thread);
       clients.delete(thread);
       client?.close();

@@ -1,5 +1,5 @@
-// A cluster in one process: virtual time, seeded network, disks and clocks, and invariants that are checked while it runs. The
-// system arrives as a value (`DeterministicSystem`); everything that happens follows from the seed, so a seed is a whole bug report.
+// A cluster in one process, with virtual time, a seeded network, disks, clocks and invariants. It
+// runs any `DeterministicSystem`. The seed decides everything, so it reproduces a bug.
 export * from "./cluster.js";
 export { SimulatedClient, type InvocationHooks } from "./clients.js";
 export * from "./driver.js";

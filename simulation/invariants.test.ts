@@ -76,7 +76,7 @@ test("a promise that a crash forgets is seen at the start, and one that is broke
   ]);
 });
 
-test("an acceptance may leave after a promise that told of it, and of no other log", () => {
+test("an acceptance may follow a greater promise only if that promise reported it", () => {
   const promise: MessageClaim = {
     type: "promised",
     ballot: [5, 0, 1],
@@ -96,7 +96,7 @@ test("an acceptance may leave after a promise that told of it, and of no other l
   expect(afterPromise([3, 0, 2], 1)).toEqual(broken("3.0.2"));
 });
 
-test("different logs of one length are seen, whoever decides second", () => {
+test("different logs of equal length are detected in either order", () => {
   const seen = watch((invariants) => {
     invariants.saw(nodeAt(0), calm);
     invariants.saw(nodeAt(1), { ...calm, logHash: "other" });
@@ -129,7 +129,7 @@ test("decided commands that a running node forgets are seen; a restart begins an
   expect(seen).toEqual([["nothing decided is forgotten", "n1 had decided 3 commands and now says 2"]]);
 });
 
-test("a promise or an acceptance that is told of before it is durable is seen", () => {
+test("a promise or an acceptance that is sent before it is durable is seen", () => {
   const behind: DiskInspection = { promised: [4, 0, 2], accepted: [5, 0, 1], length: 9 };
   const seen = watch((invariants) => {
     invariants.sending(nodeAt(0, 1, behind), [
@@ -138,7 +138,7 @@ test("a promise or an acceptance that is told of before it is durable is seen", 
     ]);
   });
   expect(seen).toEqual([
-    ["claims are durable", "n1 told of its promise of 5.0.1 before it was durable"],
+    ["claims are durable", "n1 sent its promise of 5.0.1 before it was durable"],
     [
       "claims are durable",
       "n1 said that 10 commands were accepted under 5.0.1 before that was durable (on disk: 9 under 5.0.1)",
@@ -146,7 +146,7 @@ test("a promise or an acceptance that is told of before it is durable is seen", 
   ]);
 });
 
-test("every invariant counts its checks, so that one that never looked is known", () => {
+test("every invariant counts its checks, so that an unchecked one is visible", () => {
   const invariants = new Invariants(3, system, () => 0);
   invariants.started(nodeAt(0));
   invariants.saw(nodeAt(0), { ...calm, leads: true });

@@ -1,9 +1,10 @@
-// What must hold while a run goes, judged from outside after every turn that writes: from what nodes say of themselves, what their
-// messages claim and what their disks hold. The fault model that these rely on: any number of crashes, pauses, cuts and resets; a
-// batch whose fsync has not returned may be lost or torn; a batch whose fsync has returned is never lost.
+// Invariants, checked after every turn that writes. They compare nodes' states, messages and disks.
+//
+// They assume this fault model: any number of crashes, pauses, cuts and resets may happen. A batch
+// may be lost or torn before its fsync returns, but never afterwards.
 import type { DeterministicSystem, MessageClaim, NodeInspection, NodeName } from "../cluster/index.js";
 
-/** What is looked at of a node; `SimulatedNode` is one. */
+/** The part of a `SimulatedNode` that the invariants read. */
 export interface WatchedNode {
   readonly at: number;
   readonly name: NodeName;
@@ -16,7 +17,7 @@ export interface InvariantViolation {
   readonly invariant: InvariantName;
   readonly sentence: string;
   readonly timeNs: number;
-  /** Whose words, disk or log broke it. */
+  /** The node that broke the invariant. */
   readonly node: string;
 }
 
@@ -36,24 +37,24 @@ interface NodeRecord {
   incarnation: number;
   decided: number;
   ballot: readonly number[];
-  /** The greatest ballot of a promise that has left. */
+  /** The greatest ballot of a promise that it has sent. */
   sentPromise: readonly number[];
-  /** What that promise told of the log: under which ballot it was accepted, and its length. */
+  /** The log's accepted ballot and length in that promise. */
   sentLog: { readonly accepted: readonly number[]; readonly length: number } | null;
-  /** Under which it was seen to lead last, since its start. */
+  /** The last ballot that it led since its start. */
   led: readonly number[] | null;
   /** Its disk was emptied: it knows nothing of what it promised and accepted before. */
   wiped: boolean;
 }
 
 interface GroupRecord {
-  /** Chain hash and state hash by how much is decided. */
+  /** Log hashes and state hashes, by decided length. */
   readonly logHashes: Map<number, string>;
   readonly stateHashes: Map<number, string>;
 }
 
 const none: readonly number[] = [];
-/** The first few say all; a broken run would fill memory. */
+/** A limit, because a broken run would fill the memory. */
 const violationsMax = 20;
 const keptHashes = 200_000;
 
@@ -67,8 +68,9 @@ export function compareNumbers(left: readonly number[], right: readonly number[]
 }
 
 /**
- * An acceptance may leave after a promise of a greater ballot if that promise told of it: whoever got the promise knows as much as if the
- * two had come the other way round. So it is with all that a node takes in one turn and tells when it is durable.
+ * Whether a sent promise already reported this acceptance.
+ * The acceptance may then leave after the greater promise, because the order makes no difference to
+ * the receiver. This happens when a node handles both in one turn.
  */
 function covers(sent: NodeRecord["sentLog"], { ballot, length }: MessageClaim): boolean {
   return sent !== null && compareNumbers(sent.accepted, ballot) === 0 && sent.length >= length;
@@ -79,7 +81,7 @@ export class Invariants {
   readonly #groups = new Map<number, GroupRecord>();
   readonly #leaders = new Map<string, string>();
   readonly violations: InvariantViolation[] = [];
-  /** Checks made of each invariant: one that was never checked has shown nothing. */
+  /** How often each invariant was checked. An unchecked one proves nothing. */
   readonly checks: { [Name in InvariantName]: number };
 
   constructor(
@@ -100,12 +102,12 @@ export class Invariants {
     this.checks = Object.fromEntries(invariantNames.map((name) => [name, 0])) as { [Name in InvariantName]: number };
   }
 
-  /** Leaderships seen: ballots under which somebody proposed. */
+  /** The number of ballots under which a node has proposed. */
   get leaderships(): number {
     return this.#leaders.size;
   }
 
-  /** A process begins: what it had promised and told of must be on its disk. */
+  /** Checks at a start that the node's sent promises are on its disk. */
   started(node: WatchedNode): void {
     const record = this.#record(node);
     const disk = this.system.inspectDisk?.(node.disk.image);
@@ -122,12 +124,12 @@ export class Invariants {
     record.led = null;
   }
 
-  /** Its disk was emptied, and with it what it must never forget: from now on nobody may count on its word. */
+  /** Records a wiped disk. The node must never promise or accept again. */
   wiped(node: WatchedNode): void {
     this.#record(node).wiped = true;
   }
 
-  /** A turn asked for a write: only then can anything of this have changed. */
+  /** Checks a node after a turn that writes. Other turns cannot change the checked state. */
   wrote(node: WatchedNode): void {
     const seen = node.node?.inspect() ?? null;
     if (seen !== null) this.saw(node, seen);
@@ -153,12 +155,12 @@ export class Invariants {
     record.decided = seen.decided;
   }
 
-  /** Whether a group served within the bound while links were cut so that some node of it still heard a majority. */
+  /** Records whether a partitioned group served in time while one node still heard a majority. */
   serves(node: WatchedNode, holds: boolean, sentence: () => string): void {
     this.#hold(node, "a connected group serves", holds, sentence);
   }
 
-  /** Messages leave: what they claim of their sender's state must be durable, and break no promise that left before. */
+  /** Checks that outgoing messages claim only durable state and break no earlier promise. */
   sending(node: WatchedNode, messages: readonly unknown[]): void {
     const { claimOf, inspectDisk } = this.system;
     if (claimOf === undefined || inspectDisk === undefined) return;
@@ -180,7 +182,7 @@ export class Invariants {
           node,
           "claims are durable",
           compareNumbers(disk.promised, claim.ballot) >= 0,
-          () => `${node.name} told of its promise of ${claim.ballot.join(".")} before it was durable`,
+          () => `${node.name} sent its promise of ${claim.ballot.join(".")} before it was durable`,
         );
         if (compareNumbers(claim.ballot, record.sentPromise) > 0) {
           record.sentPromise = claim.ballot;

@@ -1,8 +1,8 @@
-// Links between nodes as TCP through proxies really is: a connection keeps its order, but a reset loses an unknown suffix of it, a
-// cut direction discards or hoards bytes, and a new connection's bytes can arrive before the old one's. The receiver keeps to the
-// rule of Hello: only a connection with a greater (incarnation, number) than any seen before counts, and it supersedes the others.
+// Simulates TCP through proxies. A connection keeps its order, but a reset loses an unknown suffix.
+// A cut discards or holds bytes, and a new connection can overtake an old one. The receiver uses
+// only the connection whose Hello has the greatest (incarnation, number).
 //
-// Bytes are counted as if framed: a fixed share for each frame and each message, since nothing is encoded here.
+// Nothing is encoded, so each frame and message counts as a fixed number of bytes.
 import type { CutMode, LinkShape } from "../cluster/index.js";
 import type { Random } from "../history/index.js";
 import type { EventQueue } from "./queue.js";
@@ -11,17 +11,17 @@ import type { WorldSettings } from "./settings.js";
 const frameBytes = 16;
 const messageBytes = 64;
 const helloBytes = 96;
-/** How a sender waits before it dials again. */
+/** The backoff between connection attempts. */
 const firstPauseNs = 20_000_000;
 const longestPauseNs = 500_000_000;
 
-/** What the network needs to know of nodes (by place, from 0), and tells them. */
+/** The network's view of the nodes, which it numbers from 0. */
 export interface NetworkHosts {
-  /** Of the process there; null while there is none. */
+  /** The incarnation of the node's process; null while it is down. */
   incarnation(node: number): number | null;
-  /** At once, or once the stopped process runs again; never when it dies before. */
+  /** Runs the action now or when the node resumes. Drops it if the node dies first. */
   whenRunning(node: number, action: () => void): void;
-  /** `node` takes no connection from the peer's present process, ever. */
+  /** Whether `node` permanently refuses the peer's current process. */
   refuses(node: number, peer: number): boolean;
   linkChanged(node: number, peer: number, direction: "in" | "out", up: boolean): void;
   deliver(to: number, from: number, messages: readonly unknown[]): void;
@@ -57,15 +57,15 @@ export interface Link {
   cut: CutMode | null;
   shape: LinkShape | null;
   dialling: boolean;
-  /** It was told that it is refused for good, and dials no more. */
+  /** The sender was refused permanently and has stopped dialling. */
   givenUp: boolean;
   numbers: number;
   pauseNs: number;
-  /** Welcomes that a stall of this direction holds back, of the peer's connections to `from`. */
+  /** Welcomes for the peer's connections to `from`, held back by a stall. */
   heldWelcomes: (() => void)[];
   offeredBytes: number;
   deliveredBytes: number;
-  /** Of those offered: what will never arrive. */
+  /** Offered bytes that will never arrive. */
   lostBytes: number;
   accepted: number;
   refused: number;
@@ -109,7 +109,7 @@ export class SimulatedNetwork {
     return this.#links.filter((link) => link !== null);
   }
 
-  /** Without a connection it is lost: the protocol asks again. */
+  /** Sends messages. Without a connection they are lost, and the protocol must retry. */
   send(from: number, to: number, messages: readonly unknown[]): void {
     const link = this.link(from, to);
     const { connection } = link;
@@ -119,7 +119,7 @@ export class SimulatedNetwork {
     this.#put(link, connection, frameBytes + messageBytes * messages.length, messages);
   }
 
-  /** A process has started: it dials everybody, and has seen no connection yet. */
+  /** A process has started: it dials all peers, and has seen no connection yet. */
   started(node: number): void {
     for (const link of this.links) {
       if (link.from === node) {
@@ -210,7 +210,7 @@ export class SimulatedNetwork {
     const arrivalNs = link.freeNs + this.#delayNs(shape);
     connection.lastArrivalNs = Math.max(connection.lastArrivalNs, arrivalNs);
     this.queue.at(connection.lastArrivalNs, () => {
-      // What a cut finds under way behind the proxy is inside it: kept or discarded like what comes after.
+      // A cut also holds or discards the frames that were already in flight.
       if (link.cut === "drop") {
         connection.broken = true;
         connection.lostFrom = 0;
@@ -338,7 +338,7 @@ export class SimulatedNetwork {
     const { connection } = link;
     if (connection !== null) {
       link.connection = null;
-      // Of what has not arrived a prefix still may, much later perhaps; the rest is lost.
+      // A prefix of the frames in flight may still arrive, perhaps much later. The rest is lost.
       const kept = this.random.integer(0, connection.sent);
       connection.lostFrom = Math.min(connection.lostFrom, kept);
       if (connection.welcomed && this.hosts.incarnation(link.from) === connection.senderIncarnation)

@@ -1,5 +1,5 @@
-// One node's process: a system's node, its disk, and the little that an operating system does between them: turns, ticks, stops
-// and deaths. Everything that arrives while a turn lasts is handled in the next one.
+// One node's process and disk, with its turns, ticks, pauses and crashes. Inputs that arrive during
+// a turn are handled in the next one.
 import type { DeterministicNode, DeterministicSystem, NodeInput, NodeName, NodeOutput } from "../cluster/index.js";
 import type { Random } from "../history/index.js";
 import { SimulatedDisk, type CrashOutcome } from "./disk.js";
@@ -9,7 +9,7 @@ import type { WorldSettings } from "./settings.js";
 export interface NodeHooks {
   send(from: number, to: number, messages: readonly unknown[]): void;
   answer(connection: number, response: unknown): void;
-  /** After each turn, before anything of it leaves. */
+  /** Called after each turn, before its output is sent. */
   turned(node: SimulatedNode, output: NodeOutput): void;
   /** An fsync returned. */
   durable?(node: SimulatedNode, write: number): void;
@@ -25,7 +25,7 @@ export interface NodeIdentity {
   readonly clusterId: string;
 }
 
-/** What may wait for a process that is stopped. */
+/** The limit of actions that wait for a paused process. */
 const waitingMax = 1_000_000;
 
 export class SimulatedNode {
@@ -84,16 +84,18 @@ export class SimulatedNode {
     return wipes === 0 ? `disk of ${this.name}` : `disk of ${this.name}, emptied ${wipes} times`;
   }
 
-  /** As whom it greets its peers. */
+  /** The identity that it presents to its peers. */
   get identity(): string {
     return this.node?.identity ?? this.#diskIdentity;
   }
 
-  /** Why it serves no more, whatever is healed; null while it may. */
+  /** Why the node is permanently out of service; null if it is not. */
   get lost(): string | null {
     const { refusal, wipes } = this.disk;
     if (refusal !== null) return refusal;
-    return wipes > 0 && this.node?.status().ready !== true ? "it is on an empty disk and no part of the cluster" : null;
+    return wipes > 0 && this.node?.status().ready !== true
+      ? "it is on an empty disk and not part of the cluster"
+      : null;
   }
 
   start(): void {
@@ -140,7 +142,7 @@ export class SimulatedNode {
     this.#wake();
   }
 
-  /** Does it now, or when the stopped process runs again; never when it dies before. */
+  /** Runs the action now or when the node resumes. Drops it if the node dies first. */
   whenRunning(action: () => void): void {
     if (this.node === null) return;
     if (this.state === "running") action();

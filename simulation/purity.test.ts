@@ -29,7 +29,7 @@ function sources(folder: string): readonly string[] {
     .sort();
 }
 
-/** Without comments and texts, so that only what runs is searched. */
+/** Without comments and strings, so that only what runs is searched. */
 function codeOf(path: string): string {
   const text = readFileSync(join(root, path), "utf8");
   return text.replaceAll(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, "").replaceAll(/`(?:[^`\\]|\\.)*`/g, "``");

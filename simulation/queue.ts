@@ -1,14 +1,13 @@
-// Virtual time: what is to happen, in the order of its time; what has the same time in the order in which it was planned. Nothing
-// here knows a real clock, so a run takes as long as its work takes.
+// Virtual time: a queue of events, ordered by time and then by insertion. It uses no real clock.
 
-/** Something planned. `run` is taken away when it was cancelled. */
+/** A scheduled event. `run` is null if it was cancelled. */
 export interface Planned {
   readonly timeNs: number;
   readonly order: number;
   run: (() => void) | null;
 }
 
-/** A run that plans more than this is broken: it plans faster than it does. */
+/** More pending events than this indicate a runaway loop. */
 const plannedMax = 5_000_000;
 
 export class EventQueue {
@@ -36,7 +35,7 @@ export class EventQueue {
     return this.at(this.#nowNs + delayNs, run);
   }
 
-  /** Not before now. Times are whole nanoseconds. */
+  /** Schedules an event, at the earliest now. Times are whole nanoseconds. */
   at(timeNs: number, run: () => void): Planned {
     const heap = this.#heap;
     if (heap.length >= plannedMax) throw new Error(`more than ${plannedMax} events are planned`);

@@ -1,19 +1,19 @@
-// Every knob of a world, drawn from the seed in one function: a swarm, so that each seed lives in a different place (fast or slow
-// links, good or bad disks, steady or drifting clocks). Each knob can be pinned.
+// The settings of a world. Each seed draws different links, disks and clocks (swarm testing). Each
+// setting can be pinned.
 import { createRandom, type JsonValue } from "../history/index.js";
 
 /** Times in nanoseconds unless the name says otherwise; chances between 0 and 1. */
 export interface WorldSettings {
-  /** Median of a message's way from node to node, one way. */
+  /** The median one-way latency between nodes. */
   readonly latencyNs: number;
-  /** How often it takes `tailFactor` times as long at most. */
+  /** The chance that a message takes up to `tailFactor` times as long. */
   readonly tailChance: number;
   readonly tailFactor: number;
   /** Bytes that a link carries in a second. */
   readonly linkBytesPerS: number;
   /** From a client to its node, one way. */
   readonly clientLatencyNs: number;
-  /** Mean time between two resets of connections between nodes that nobody asked for; 0: never. */
+  /** The mean time between random connection resets; 0 means never. */
   readonly resetEveryMs: number;
   /** Median of an fsync. */
   readonly fsyncNs: number;
@@ -22,9 +22,9 @@ export interface WorldSettings {
   /** What becomes of the batch under way at a crash: kept whole, torn, or else lost. */
   readonly keptAtCrashChance: number;
   readonly tornAtCrashChance: number;
-  /** A node's ticks come this much too fast or too slow at most, in parts of a million. */
+  /** The maximum drift of a node's ticks, in parts per million. */
   readonly driftPpm: number;
-  /** What a turn of a node costs, and each thing that it handles in it. */
+  /** The cost of a node's turn, and of each input in it. */
   readonly turnNs: number;
   readonly inputNs: number;
 }
@@ -34,7 +34,7 @@ export type PinnedSettings = Partial<WorldSettings>;
 const microsecondNs = 1_000;
 const millisecondNs = 1_000_000;
 
-/** The one place where a world's knobs are drawn. Every knob is drawn whether pinned or not, so that a pin changes only itself. */
+/** Draws a world's settings. It also draws pinned ones, so that a pin changes nothing else. */
 export function drawSettings(seed: number, pinned: PinnedSettings = {}): WorldSettings {
   const random = createRandom(seed, "world settings");
   const logUniform = (low: number, high: number): number => low * (high / low) ** random.unit();
@@ -60,7 +60,7 @@ export function drawSettings(seed: number, pinned: PinnedSettings = {}): WorldSe
 
 export const settingNames = Object.keys(drawSettings(0)) as readonly (keyof WorldSettings)[];
 
-/** Reads pinned knobs from a plan. Throws with the name of what is wrong. */
+/** Reads pinned settings from a plan. An error names the invalid one. */
 export function parseSettings(value: JsonValue | undefined): PinnedSettings {
   if (value === undefined) return {};
   if (value === null || typeof value !== "object" || Array.isArray(value))
@@ -72,7 +72,7 @@ export function parseSettings(value: JsonValue | undefined): PinnedSettings {
   return value as PinnedSettings;
 }
 
-/** The number on a line of a trace or of environment.json. */
+/** Formats the settings as one line, for a trace or environment.json. */
 export function describeSettings(settings: WorldSettings): string {
   return settingNames.map((name) => `${name} ${Number(settings[name].toPrecision(4))}`).join(", ");
 }

@@ -1,4 +1,4 @@
-// A system of one's own that exists in simulation only: what it has to say of itself for that, and the rest of the contract as refusals.
+// Builds a `SystemUnderTest` for a system that exists only in simulation.
 import type { DeterministicSystem, SystemUnderTest } from "../cluster/index.js";
 import type { JsonValue } from "../history/index.js";
 
@@ -7,10 +7,10 @@ export interface SimulatedSystemDescription {
   /** As for `minos check --model`; each key starts with the initial value. */
   readonly model: string;
   readonly initialValue: JsonValue;
-  /** Functions that its clients support, of those of docs/workloads.md. */
+  /** The functions from docs/workloads.md that its clients support. */
   readonly functions: readonly string[];
   readonly deterministic: DeterministicSystem;
-  /** Its nodes' `decisions` tell the log that they decided; without, what they say is not held against them. */
+  /** Its nodes' `decisions` return their decided logs, which Minos then checks. */
   readonly hasLog?: boolean;
   /** As in `SystemTiming`; by default one election timeout. */
   readonly loadAfterReturnMs?: number;
@@ -46,7 +46,7 @@ export function simulatedSystem(description: SimulatedSystemDescription): System
     refuses:
       refuses ??
       ((nodes, replication) =>
-        replication >= 1 && nodes % replication === 0 ? null : `${nodes} nodes are no whole number of groups`),
+        replication >= 1 && nodes % replication === 0 ? null : `${nodes} nodes do not divide into whole groups`),
     launch: () => onlySimulated(name),
     status: () => onlySimulated(name),
     connect: () => onlySimulated(name),

@@ -1,5 +1,5 @@
-// What happened in a world, event by event (`cluster/trace.ts` says what an event is): messages, client requests, writes, changes of what
-// nodes believe, and what was done to nodes and links. A run without a trace pays nothing for it. Bounded: the latest events are kept.
+// Records the latest events of a world, as defined in `cluster/trace.ts`. A run without a trace
+// pays nothing for this.
 import type {
   DeterministicSystem,
   NodeOutput,
@@ -14,7 +14,7 @@ import type { SimulatedNode } from "./node.js";
 
 const eventsMax = 100_000;
 
-/** A link at the moment of sending, as far as it tells what becomes of a message. */
+/** The state of a link that decides the fate of a message. */
 interface SendingLink {
   readonly connection: unknown;
   readonly cut: string | null;
@@ -30,9 +30,9 @@ export class Trace {
   #originNs = 0;
   #dropped = 0;
   #ids = 0;
-  /** By the array that travels, and whom it goes to. */
+  /** Messages in flight, by their array and their receiver. */
   readonly #underWay = new WeakMap<readonly unknown[], Map<string, readonly Sent[]>>();
-  /** What each node told of itself last, as JSON. */
+  /** Each node's last traced state, as JSON. */
   readonly #states = new Map<string, string>();
   /** The write of each node whose fsync has not returned. */
   readonly #writing = new Map<string, number>();
@@ -73,7 +73,7 @@ export class Trace {
     }
   }
 
-  /** After each turn, before anything of it leaves. */
+  /** Records a turn, before its output is sent. */
   turned(timeNs: number, { name, node }: SimulatedNode, { write }: NodeOutput): void {
     const state = node?.traceState?.() ?? null;
     const text = JSON.stringify(state);
@@ -117,7 +117,7 @@ export class Trace {
     this.#add({ time_ns: timeNs, node, what: "start", text: `start ${incarnation}` });
   }
 
-  /** `outcome`: what became of the write under way. */
+  /** `outcome`: what became of the pending write. */
   crashed(timeNs: number, node: string, text: string, outcome: CrashOutcome): void {
     const write = this.#writing.get(node);
     this.#writing.delete(node);

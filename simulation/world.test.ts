@@ -1,5 +1,5 @@
-// Shows what a world does to bytes, disks, clocks and processes, with the smallest system that can tell: nodes that send the number
-// of their tick to each other and write down what they hear.
+// Shows what a world does to bytes, disks, clocks and processes, with a minimal system: nodes that
+// send the number of their tick to each other and write down what they hear.
 import { describe, expect, test } from "vitest";
 import { nodeName, type ClusterEvent } from "../cluster/index.js";
 import { createRandom } from "../history/index.js";
@@ -119,7 +119,7 @@ describe("links", () => {
         world.heal(there);
         world.runUntil((2.5 + at) * second);
       }
-      // Nobody dials, and nobody is there to send.
+      // No node dials or sends.
       for (const name of world.names) world.stop(name, "SIGKILL");
       world.runUntil(6 * second);
       for (const { offeredBytes, deliveredBytes, lostBytes = 0 } of world.observeLinks()) {
@@ -141,7 +141,7 @@ describe("links", () => {
 });
 
 describe("disks", () => {
-  test("what was told durable survives a crash; of the batch under way all, none or some of it does", () => {
+  test("durable writes survive a crash; the pending batch survives whole, in part or not at all", () => {
     const outcomes = new Set<string>();
     for (let seed = 1; seed <= 60; seed += 1) {
       const { world } = worldOf({ fsyncNs: 50e6, keptAtCrashChance: 0.3, tornAtCrashChance: 0.3 }, seed);
@@ -153,7 +153,7 @@ describe("disks", () => {
     expect([...outcomes].sort()).toEqual(["kept", "lost", "torn"]);
   });
 
-  test("a node whose reader refuses what a crash left does not start, and that is told", () => {
+  test("a node whose reader refuses what a crash left does not start, and that is reported", () => {
     const system = {
       ...echoSystem(),
       recoverTorn: () => {
@@ -182,7 +182,7 @@ describe("disks", () => {
   });
 
   test.each(["fail-fsync", "fill-disk"] as const)(
-    "%s ends the process, as it must, and a healed disk starts again with all that was told durable",
+    "%s ends the process, as it must, and a healed disk starts again with all that was reported durable",
     (how) => {
       const { world } = worldOf({ fsyncNs: 2e6 });
       const events: ClusterEvent[] = [];
@@ -346,7 +346,7 @@ describe("processes", () => {
     expect(nodeOf(world).heard.length).toBeGreaterThan(50);
   });
 
-  test("a node that panics is gone, and that is told as an exit that nobody asked for", () => {
+  test("a panic ends a node and is reported as an unexpected exit", () => {
     const system = echoSystem(50);
     const world = new World({ seed: 1, nodes: 2, replication: 2, system, pinned: calm });
     const events: ClusterEvent[] = [];
@@ -373,13 +373,13 @@ describe("settings", () => {
     expect(drawSettings(5)).not.toEqual(drawSettings(6));
   });
 
-  test("each knob can be pinned, and a pin changes nothing else", () => {
+  test("each setting can be pinned, and a pin changes nothing else", () => {
     const drawn = drawSettings(5);
     for (const name of settingNames) expect(drawSettings(5, { [name]: 0.125 })).toEqual({ ...drawn, [name]: 0.125 });
   });
 });
 
-test("a wait for less than a nanosecond moves time on, so that nobody waits for one moment for ever", async () => {
+test("a wait of less than a nanosecond still advances time", async () => {
   const { world } = worldOf();
   const beforeNs = world.queue.nowNs;
   const waited = world.delay(1e-10, new AbortController().signal);

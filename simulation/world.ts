@@ -1,5 +1,5 @@
-// A world: nodes with disks, links and clients in virtual time, all out of one seed. Everything here is synchronous and pure but for
-// `drive`, which lets promises that wait on virtual time go on between events.
+// A world: nodes, disks, links and clients in virtual time, all drawn from one seed. It is
+// synchronous, except that `drive` lets promises continue between events.
 import {
   nodeNames,
   type ClusterEvent,
@@ -35,7 +35,7 @@ export interface WorldOptions {
   readonly trace?: Trace;
 }
 
-/** Sees each message when it is sent and when it arrives; what it wants done because of it, it plans. */
+/** Sees each message when it is sent and when it arrives. It must schedule any reaction. */
 export type MessageWatcher = (
   what: "sent" | "received",
   from: SimulatedNode,
@@ -52,7 +52,7 @@ export interface WorldCounts {
 }
 
 const logTailLength = 40;
-/** Events between two looks at what promises wait for. */
+/** The number of events after which promises may continue. */
 const sliceLength = 512;
 
 export class World {
@@ -143,12 +143,12 @@ export class World {
     return this.node(this.names.indexOf(name));
   }
 
-  /** `thread`: whose it is, for the trace. */
+  /** `thread` identifies the client in the trace. */
   createClient(node: NodeName, thread = 0): SimulatedClient {
     return new SimulatedClient(this.options.system, this.#connections, this.nodeNamed(node), thread);
   }
 
-  /** One watcher at a time; null: nobody. */
+  /** Sets the only watcher. Null removes it. */
   watchMessages(watcher: MessageWatcher | null): void {
     this.#watcher = watcher;
   }
@@ -199,11 +199,11 @@ export class World {
     this.nodeNamed(name).disk.trouble(how);
   }
 
-  /** What is durable on a node's disk changes; its next start sees it. Null when there is nothing to change yet. */
+  /** Corrupts a node's disk for its next start. Returns null if there is nothing to corrupt. */
   flipBits(name: NodeName, bits: number, random: Random = this.#flips): DiskDamage | null {
     const node = this.nodeNamed(name);
     const damage = node.disk.flipBits(random, bits);
-    if (damage !== null) this.#noteDisk(node, `${damage.bits} bits of batch ${damage.batch} turned over`);
+    if (damage !== null) this.#noteDisk(node, `${damage.bits} bits of batch ${damage.batch} flipped`);
     return damage;
   }
 
@@ -214,7 +214,7 @@ export class World {
     this.#noteDisk(node, "a sector cannot be read any more");
   }
 
-  /** Of a node that does not run. */
+  /** Empties the disk of a node that is down. */
   wipeDisk(name: NodeName): void {
     const node = this.nodeNamed(name);
     if (node.alive) throw new Error(`${name} runs on its disk`);
@@ -284,8 +284,8 @@ export class World {
   }
 
   /**
-   * Resolves after so much virtual time, or early when `signal` aborts. Any delay at all moves time on: whoever waits for a moment and
-   * finds, by a rounding of milliseconds, a hair of it left would else ask again for ever.
+   * Resolves after `ms` of virtual time, or when `signal` aborts.
+   * A positive delay takes at least 1 ns, so that a caller cannot loop on a rounding error.
    */
   delay(ms: number, signal: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
@@ -301,14 +301,15 @@ export class World {
     });
   }
 
-  /** Everything planned up to then happens. */
+  /** Runs all events up to this time. */
   runUntil(timeNs: number): void {
     for (let next = this.queue.nextNs; next !== null && next <= timeNs; next = this.queue.nextNs) this.queue.step();
   }
 
   /**
-   * Runs virtual time until the promise settles. Between slices of events, and whenever a `delay` ends, promises go on; how many
-   * events a slice has is fixed, so what a seed gives does not depend on the machine.
+   * Runs virtual time until the promise settles.
+   * Promises continue after each slice of events and after each `delay`. Slices have a fixed
+   * length, so the result does not depend on the machine.
    */
   async drive<T>(promise: Promise<T>, limitNs = Number.POSITIVE_INFINITY): Promise<T> {
     let settled = false;
@@ -332,7 +333,7 @@ export class World {
     this.#note(node, line);
     this.#trace?.crashed(this.queue.nowNs, node.name, line, "nothing under way");
     this.#gone(node);
-    // To stop when the disk fails is what a node has to do, and not to start on one that cannot be trusted.
+    // A node must stop when its disk fails, and must refuse a damaged disk.
     const expected = error instanceof DiskFailed || error instanceof DiskRefused;
     if (!expected) this.#emit({ type: "panic", node: node.name, line });
     const exit = node.exit ?? { code: 1, signal: null };
@@ -364,7 +365,7 @@ export class World {
   }
 }
 
-/** Where there are no processes, a number that no two of a run share. */
+/** A made-up pid that is unique within a run. */
 function pidOf(node: SimulatedNode): number {
   return node.incarnation * 1000 + node.at + 1;
 }

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
-/** The compiled entry; null when the room runs from its sources. */
+/** The compiled entry; null when Minos runs from its sources. */
 export function compiledEntry(): string | null {
   const path = join(import.meta.dirname, "../toxiproxy/main.js");
   return existsSync(path) ? path : null;
@@ -28,7 +28,7 @@ export async function bundleProxyServer(): Promise<string> {
   return file.text;
 }
 
-/** Writes the bundled server to `outFile` (name it `.mjs`). Run it with node and the flags of `main.ts`. */
+/** Writes the bundled server to an `.mjs` file. It takes the flags of `main.ts`. */
 export async function buildProxyServer(outFile: string): Promise<void> {
   await mkdir(dirname(outFile), { recursive: true });
   await writeFile(outFile, await bundleProxyServer());

@@ -1,5 +1,4 @@
-// Byte counts of a real Toxiproxy, read from the kernel's counters of its sockets: its own counters move only when a
-// connection closes.
+// Byte counts of a real Toxiproxy, from the kernel. Its own change only when a connection closes.
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import type { CounterSource, MeshView } from "./counter-source.js";
@@ -8,25 +7,22 @@ import { sortSides } from "./kernel/sides.js";
 import { parseSs } from "./kernel/ss.js";
 import type { LinkCounters, ReadTime } from "./types.js";
 
-/** What `ss` said, and between when it was asked. */
+/** The output of `ss`, and when it was read. */
 export interface SsReading {
   readonly output: string;
   readonly read: ReadTime;
 }
 
 export interface KernelCountersOptions {
-  /**
-   * The output of `ss -tineHO` in the network namespace of the Toxiproxy. Locally: `runSsLocally`; docker: run in the
-   * container's namespace.
-   */
+  /** Runs `ss -tineHO` in Toxiproxy's network namespace. See `runSsLocally`. */
   readonly runSs: () => Promise<SsReading>;
   /** Pairing needs samples while connections live. Default 200. */
   readonly sampleEveryMs?: number;
 }
 
 /**
- * Bytes of sockets that vanish between two samples are counted as of the last one. No two proxies' upstream addresses may be
- * equal but those of links to one node: give clients a port of their own.
+ * Counts bytes by sampling sockets. A closed socket keeps the counts of its last sample.
+ * Only links to the same node may share an upstream address, so clients need their own port.
  */
 export function kernelCounters(options: KernelCountersOptions): CounterSource {
   const ledger = new Ledger();

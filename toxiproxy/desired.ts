@@ -1,8 +1,8 @@
-// From the state of directed links to the state of proxies: pure. A directed link a>b runs through two proxies: the upstream
-// stream of a's connections to b, and the downstream stream (the answers) of b's connections to a.
+// Computes the state of proxies from the state of links. The link a>b uses two proxies: upstream on
+// a's connections to b, and downstream on b's connections to a.
 import type { CutMode, LinkShape, Stream } from "./types.js";
 
-/** What shall hold for one directed link. */
+/** The desired state of one directed link. */
 export interface LinkState {
   readonly cut: CutMode | null;
   readonly shape: LinkShape | null;
@@ -49,13 +49,13 @@ function shapeToxics(shape: LinkShape, stream: Stream): readonly DesiredToxic[] 
 
 function cutToxics(cut: CutMode | null, stream: Stream): readonly DesiredToxic[] {
   if (cut === "stall") return [{ name: `stall-${stream}`, type: "bandwidth", stream, attributes: { rate: 0 } }];
-  // A reset of a>b disables the proxy that a dials; b's own connections live on, but answers on them must not flow either.
+  // A reset of a>b disables the proxy that a dials. Answers on b's connections must stop too.
   if (cut === "drop" || (cut === "reset" && stream === "downstream"))
     return [{ name: `drop-${stream}`, type: "timeout", stream, attributes: { timeout: 0 } }];
   return [];
 }
 
-/** The proxy a→b, given the links a>b (`forward`, its upstream stream) and b>a (`backward`, its downstream stream). */
+/** The state of the proxy a→b, from the links a>b (`forward`) and b>a (`backward`). */
 export function desiredProxy(forward: LinkState, backward: LinkState, disabled: boolean): DesiredProxy {
   return {
     enabled: !disabled && forward.cut !== "reset",

@@ -1,8 +1,8 @@
-// What stands between the nodes. This room holds a TCP fault proxy that speaks Toxiproxy's HTTP API (`toxiproxy/main.ts` runs it
-// as a process of its own), the ways to start it or a real Toxiproxy, and the mesh of link proxies: n(n-1) proxies that
-// turn "cut n1>n2" into toxics, driven only through toxiproxy-node-client, so that either server will do. Byte counts per
-// directed link come from a counter source: the built-in server's own endpoint, or the kernel's socket counters of a real
-// Toxiproxy. The room imports only types.
+// The proxies between the nodes:
+// - a TCP fault proxy with Toxiproxy's HTTP API (`main.ts` runs it as a process);
+// - functions that start it or a real Toxiproxy;
+// - the mesh, which turns "cut n1>n2" into toxics on either server, through toxiproxy-node-client;
+// - byte counts per directed link, from the built-in server or from the kernel.
 export { buildProxyServer, bundleProxyServer } from "./build.js";
 export type { CounterSource, MeshView } from "./counter-source.js";
 export { builtinCounters } from "./counters-builtin.js";

@@ -1,7 +1,9 @@
-// The built-in proxy server as a process of its own.
-//   node main.js [--host 127.0.0.1] [--port 0] [--counters] [--exit-with-parent]
-// Prints one line, {"listening": port}, once the API answers. Ends on SIGTERM and SIGINT, and with --exit-with-parent when its
-// standard input closes, so that it never outlives the process that holds the other end of that pipe.
+// Runs the built-in proxy server as a process:
+//
+// node main.js [--host 127.0.0.1] [--port 0] [--counters] [--exit-with-parent]
+//
+// It prints {"listening": port} once the API answers, and ends on SIGTERM or SIGINT. With
+// --exit-with-parent it also ends when its standard input closes.
 import { parseArgs } from "node:util";
 import { messageOf } from "./message-of.js";
 import { ProxyServer } from "./server/api.js";
@@ -16,7 +18,7 @@ function readFlags(): { host: string; port: number; counters: boolean; exitWithP
     },
   });
   const port = Number(values.port);
-  if (!Number.isInteger(port) || port < 0 || port > 65535) throw new Error(`--port ${values.port} is no port`);
+  if (!Number.isInteger(port) || port < 0 || port > 65535) throw new Error(`--port ${values.port} is not a port`);
   return { host: values.host, port, counters: values.counters, exitWithParent: values["exit-with-parent"] };
 }
 
@@ -28,7 +30,7 @@ async function main(): Promise<void> {
   const stop = (): void => {
     if (stopping) return;
     stopping = true;
-    // Whatever hangs while closing shall not keep the process alive.
+    // Exit even if closing hangs.
     setTimeout(() => process.exit(0), 1000).unref();
     void server.close().finally(() => process.exit(0));
   };

@@ -1,4 +1,4 @@
-// The mesh of link proxies: one proxy for each ordered pair of nodes and one for each node's clients.
+// The mesh: one proxy for each ordered pair of nodes, and one for each node's clients.
 import { once } from "node:events";
 import { connect } from "node:net";
 import type { CounterSource, MeshView } from "./counter-source.js";
@@ -27,9 +27,9 @@ export interface LinkMeshOptions<Node extends string = string> {
   readonly counters: CounterSource;
   /** Where a proxy shall listen; port 0 lets the server draw one. Default: free ports of 127.0.0.1. */
   readonly listen?: (role: ProxyRole<Node>) => Address;
-  /** How to try a connection (docker: from inside the dialler's network). Default: a TCP connect from this process. */
+  /** Tries a connection, for example inside a container. Default: from this process. */
   readonly attempt?: (link: Link<Node>, listen: Address) => Promise<"accepted" | "refused">;
-  /** No call of the API is waited for longer. Default 3000. */
+  /** The time limit of each API call. Default 3000. */
   readonly callTimeoutMs?: number;
 }
 
@@ -50,7 +50,7 @@ export class LinkMesh<Node extends string = string> {
   private readonly states = new Map<string, LinkState>();
   private readonly byName = new Map<string, Member<Node>>();
   private allDisabled = false;
-  /** Names of proxies that are being changed: until that is done nobody may take them for untouched. */
+  /** The proxies that are being changed. They do not count as untouched. */
   private readonly changing = new Set<string>();
   private changes: Promise<unknown> = Promise.resolve();
   private samples: Promise<unknown> = Promise.resolve();
@@ -119,8 +119,9 @@ export class LinkMesh<Node extends string = string> {
   }
 
   /**
-   * Rejects without touching anything when one of the links is cut already. The report names proxies that hung on the change
-   * (a real Toxiproxy does while a receiver does not read) and were made again, at the price of the bytes they held.
+   * Cuts links. Rejects without any change if one is already cut.
+   * A real Toxiproxy hangs while a receiver does not read. Such a proxy is recreated and reported,
+   * and loses the bytes that it held.
    */
   async cut(links: readonly Link<Node>[], mode: CutMode): Promise<HealReport> {
     return this.change(links, (state, link) => {
@@ -146,7 +147,7 @@ export class LinkMesh<Node extends string = string> {
     return sampled;
   }
 
-  /** A connection on the way that `link.from` takes to `link.to`, closed at once without a byte. */
+  /** Tries a connection from `link.from` to `link.to`, and closes it without sending. */
   async attempt(link: Link<Node>): Promise<"accepted" | "refused"> {
     const { listen } = this.member(link).proxy;
     return this.options.attempt === undefined ? attemptTcp(listen) : this.options.attempt(link, listen);
@@ -160,7 +161,7 @@ export class LinkMesh<Node extends string = string> {
     });
   }
 
-  /** Heals every link, whatever the server's state is by now: it is asked first, and lost proxies are made again. */
+  /** Heals every link. It reads the server's actual state first, and recreates lost proxies. */
   healEverything(): Promise<HealReport> {
     return this.exclusively(async () => {
       this.allDisabled = false;
@@ -171,7 +172,7 @@ export class LinkMesh<Node extends string = string> {
     });
   }
 
-  /** Reads what the server really has. A server that cannot say so hangs; then every proxy is made again. */
+  /** Reads the server's state and returns the lost proxies. If the server hangs, all are lost. */
   private async refresh(members: readonly Member<Node>[]): Promise<ReadonlyMap<string, string>> {
     const lost = new Map<string, string>();
     const seen = await this.server.list().catch((error: unknown) => {
@@ -201,7 +202,7 @@ export class LinkMesh<Node extends string = string> {
     return result;
   }
 
-  /** Sets the links' states and makes the proxies follow. When that fails the states are put back, as well as it goes. */
+  /** Sets the links' states and updates the proxies. On failure it tries to restore them. */
   private change(
     links: readonly Link<Node>[],
     next: (state: LinkState, link: Link<Node>) => LinkState,
@@ -265,7 +266,7 @@ export class LinkMesh<Node extends string = string> {
     const timer = setInterval(() => {
       if (busy) return;
       busy = true;
-      // A failure shows when somebody asks for the counters.
+      // A lasting failure shows at the next call of `observeLinks`.
       void this.observeLinks()
         .catch(() => undefined)
         .finally(() => {
@@ -292,7 +293,7 @@ function planProxies<Node extends string>(nodes: readonly MeshNode<Node>[]): rea
       planned.push({ name: `admin-${name}`, role: { kind: "admin", node: name }, upstream: admin });
   }
   const names = new Set(planned.map(({ name }) => name));
-  if (names.size !== planned.length) throw new Error("two proxies would have one name: node names must be told apart");
+  if (names.size !== planned.length) throw new Error("two proxies would have one name: node names must differ");
   return planned;
 }
 
@@ -309,19 +310,19 @@ async function createProxy(
   for (let tries = 1; ; tries++) {
     const host = "127.0.0.1";
     const port = await drawPort(host, taken);
-    // Another one of this mesh may have drawn the same while we waited.
+    // Another proxy of this mesh may have drawn the same port while we waited.
     if (taken.has(port)) continue;
     taken.add(port);
     try {
       return await RemoteProxy.create(server, name, { host, port }, upstream);
     } catch (error) {
-      // Between the drawing and the server's binding another program may have been faster.
+      // Another program may have taken the port since we drew it.
       if (tries >= portTries || !(error instanceof ProxyServerError && error.status === 500)) throw error;
     }
   }
 }
 
-/** Runs over all with a bound on how many run at once; rejects with the first failure after all have ended. */
+/** Runs `act` on all items with limited concurrency, then throws the first failure. */
 async function eachAtOnce<T>(all: readonly T[], act: (one: T) => Promise<unknown>): Promise<void> {
   const waiting = [...all];
   const failures: unknown[] = [];

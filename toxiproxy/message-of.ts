@@ -1,2 +1,2 @@
-/** What somebody threw, as text. */
+/** The message of a thrown value. */
 export const messageOf = (thrown: unknown): string => (thrown instanceof Error ? thrown.message : String(thrown));

@@ -1,5 +1,5 @@
-// Ports to listen on that survive being given up for a while. A disabled proxy closes its listener; a port of the range
-// from which the kernel draws the local ends of outgoing connections could be taken by any of them before it is enabled again.
+// Draws ports below the ephemeral range. A disabled proxy closes its listener, and an outgoing
+// connection could take an ephemeral port before the proxy is enabled again.
 import { readFileSync } from "node:fs";
 import { createServer } from "node:net";
 

@@ -1,6 +1,6 @@
-// A proxy on a server, driven through toxiproxy-node-client. The client has no time-outs, does not encode names, loses the
-// server's error texts and does not know which toxics a proxy has; this file makes up for it. The client cannot abort a
-// request: one that is given up runs on and its answer is ignored.
+// Controls a proxy through toxiproxy-node-client. That client has no time-outs, does not encode
+// names, loses error texts and does not track toxics, so this file makes up for it. A request
+// cannot be aborted; after a time-out, its answer is ignored.
 import { Proxy, Toxic, Toxiproxy } from "toxiproxy-node-client";
 import { messageOf } from "./message-of.js";
 import { formatAddress, parseAddress } from "./server/address.js";
@@ -12,7 +12,7 @@ import type { Address } from "./types.js";
 export class ProxyServerError extends Error {
   constructor(
     message: string,
-    /** Of the server's answer; null: there was none. */
+    /** The HTTP status, or null without an answer. */
     readonly status: number | null = null,
     /** No answer in time: the call may have been carried out, or hang. */
     readonly timedOut: boolean = false,
@@ -22,7 +22,6 @@ export class ProxyServerError extends Error {
   }
 }
 
-/** What the client says only as a number, said in words. */
 const statusMeaning: ReadonlyMap<number | null, string> = new Map([
   [400, "the server found the request malformed"],
   [404, "the server does not know it (was it restarted?)"],
@@ -76,7 +75,7 @@ export class RemoteServer {
     const answer = act().catch((error: unknown) => {
       throw explain(what, error);
     });
-    // After the time-out nobody else looks at the answer.
+    // Avoid an unhandled rejection after the time-out.
     answer.catch(() => undefined);
     try {
       return await Promise.race([answer, late]);
@@ -103,7 +102,7 @@ export class RemoteServer {
 const enableTries = 10;
 const enableRetryMs = 100;
 
-/** One proxy and what we last made of it. */
+/** One proxy and its last known state. */
 export class RemoteProxy {
   private enabled: boolean;
   private readonly toxics = new Map<string, Toxic<Readonly<Record<string, number>>>>();
@@ -128,7 +127,7 @@ export class RemoteProxy {
     return parseAddress(this.proxy.listen);
   }
 
-  /** Believes the server instead of our memory. */
+  /** Replaces the known state with the server's. */
   refresh(seen: ServerProxy): void {
     this.toxics.clear();
     this.enabled = seen.enabled;
@@ -139,8 +138,8 @@ export class RemoteProxy {
   }
 
   /**
-   * Makes the proxy what it shall be. Resolves to null, or to the reason why it had to be deleted and created again: then
-   * every connection ended and the bytes it held are lost.
+   * Brings the proxy into the desired state. Returns why it had to be recreated, or null.
+   * Recreating ends all its connections and loses the bytes that it held.
    */
   async become(desired: DesiredProxy): Promise<string | null> {
     try {
@@ -182,7 +181,7 @@ export class RemoteProxy {
     this.enabled = enabled;
   }
 
-  /** The port was given up while the proxy was disabled: another program may hold it for a moment. */
+  /** Retries, because another program may briefly hold the port of a disabled proxy. */
   private async enable(): Promise<void> {
     for (let tries = 1; ; tries++) {
       try {
@@ -211,7 +210,7 @@ export class RemoteProxy {
     await this.server
       .call(`delete ${this.name}`, () => this.proxy.remove())
       .catch((error: unknown) => {
-        // Gone is what was wanted.
+        // It is already gone.
         if (!(error instanceof ProxyServerError && error.status === 404)) throw error;
       });
   }

@@ -24,7 +24,7 @@ export interface ProxyServerOptions {
   readonly host?: string;
   /** The API's port; 0 or absent draws a free one. */
   readonly port?: number;
-  /** Added to the child's environment; by such a mark a child of a dead owner is found again. */
+  /** Added to the child's environment, so that a clean-up can find it. */
   readonly environment?: Readonly<Record<string, string>>;
   /** Called once when the process ends without `stop` having been called. */
   readonly onDeath?: (detail: string) => void;
@@ -43,7 +43,7 @@ export interface RunningProxyServer {
 
 const stopGraceMs = 3000;
 const keptLogLines = 50;
-/** So often a port is drawn that another program may take first. */
+/** How often to try, because another program may take a drawn port first. */
 const drawTries = 5;
 
 /** A child process with its end and the last lines it wrote. */
@@ -78,7 +78,7 @@ class Child {
     args: readonly string[],
     environment: Readonly<Record<string, string>> = {},
   ): Promise<Child> {
-    // A group of its own: Ctrl-C in a terminal must reach Minos alone, which heals and stops in its own order.
+    // Detached, so that Ctrl-C reaches only Minos, which heals and stops in its own order.
     const child = spawn(command, args, {
       stdio: ["pipe", "pipe", "pipe"],
       detached: true,
@@ -101,13 +101,13 @@ class Child {
   }
 
   tail(): string {
-    // That the built-in server listens is no news.
+    // Skip the built-in server's start-up line.
     const news = this.lines.filter((line) => !line.startsWith('{"listening":'));
     return news.slice(-5).join("\n");
   }
 }
 
-/** Starts it and waits until its API answers. Rejects with the program's last lines when it does not. */
+/** Starts a server and waits for its API. On failure, the error holds its last output. */
 export async function startProxyServer(
   choice: ProxyServerChoice,
   { host = "127.0.0.1", port: wanted = 0, environment, onDeath }: ProxyServerOptions = {},
@@ -157,7 +157,7 @@ function running(
 
 let bundle: Promise<string> | null = null;
 
-/** The compiled entry; from sources a bundle in a directory of its own, which the caller removes once the server runs. */
+/** The compiled entry, or a bundle in a temporary directory that the caller must remove. */
 async function builtinEntry(): Promise<{ readonly path: string; readonly directory: string | null }> {
   const compiled = compiledEntry();
   if (compiled !== null) return { path: compiled, directory: null };
@@ -186,7 +186,7 @@ async function untilItAnswers(child: Child, api: string, port: number): Promise<
   throw new Error(`no answer within ${readyTimeoutMs} ms`);
 }
 
-/** Whether the process holds a socket that listens on the port; true where the system does not tell. */
+/** Whether the process listens on the port. Always true on systems without /proc. */
 async function holdsListener(pid: number, port: number): Promise<boolean> {
   const hexPort = port.toString(16).toUpperCase().padStart(4, "0");
   const listenState = "0A";

@@ -1,34 +1,34 @@
-// The values that this room hands out. Node names are plain strings here: the room knows no other room of ours. Where a caller
-// has a branded name, the generic parameter `Node` carries it through, so that what comes back fits the caller's own types.
+// The public types of this folder. The parameter `Node` carries a caller's branded node names.
 
 import type { Address, CutMode, LinkObservation, LinkShape } from "../cluster/index.js";
 
 export type { Address, CutMode, LinkShape };
 export type Stream = "upstream" | "downstream";
 
-/** Bytes that `from` sends to `to`, whoever dialled. */
+/** The bytes that `from` sends to `to`, on connections opened by either. */
 export interface Link<Node extends string = string> {
   readonly from: Node;
   readonly to: Node;
 }
 
 /**
- * How sure a link's delivered bytes are. `exact`: every connection's two sockets are known to belong together (the built-in
- * server always knows). `conservation-bound`: some connection could not be told apart from another one to the same
- * target; its delivered bytes are what left for that target beyond what the uncut links were offered.
+ * How reliable a link's count of delivered bytes is.
+ * - `exact`: both sockets of every connection are known, as always with the built-in server.
+ * - `conservation-bound`: some connections to one target are indistinguishable. The count is what
+ *   that target received beyond the offer of its uncut links.
  */
 export type Certainty = "exact" | "conservation-bound";
 
-/** Bytes of one directed link since the mesh was made, over all connections whoever dialled; none of the sums ever falls. */
+/** The byte counts of one directed link since the mesh was created. They never fall. */
 export interface LinkCounters<Node extends string = string> extends Omit<LinkObservation, "link"> {
   readonly link: Link<Node>;
   readonly heldConnections: number;
-  /** Always null: a disabled proxy does not listen, so nobody counts what the kernel refuses. Use `attempt`. */
+  /** Always null, because the kernel refuses connections to a disabled proxy. Use `attempt`. */
   readonly refusedConnections: null;
   readonly certainty: Certainty;
 }
 
-/** Milliseconds of one steady clock, which need not be anybody else's: good for differences between readings only. */
+/** An interval on the reader's monotonic clock. Only differences are meaningful. */
 export type ReadTime = NonNullable<LinkObservation["read"]>;
 
 /** Where the proxy reaches one node. */
@@ -37,7 +37,7 @@ export interface MeshNode<Node extends string = string> {
   /** The node's own listening addresses, as the proxy server must dial them. */
   readonly peer: Address;
   readonly client: Address;
-  /** Given: an admin proxy `admin-<node>` is made too. */
+  /** If set, the mesh also creates the proxy `admin-<node>`. */
   readonly admin?: Address;
 }
 
@@ -55,7 +55,7 @@ export interface MeshProxy<Node extends string = string> {
   readonly upstream: Address;
 }
 
-/** What a change (a heal above all) had to do beyond setting toxics. A proxy made again has lost every byte that it held. */
+/** The proxies that a change had to recreate. They have lost the bytes that they held. */
 export interface HealReport {
   readonly recreated: readonly { readonly proxy: string; readonly reason: string }[];
 }

@@ -1,6 +1,6 @@
 import { invokeClient, type Address, type ClientInvocation, type ClientReply, type SystemUnderTest } from "../index.js";
 
-/** One operation by a client of its own, unrecorded. */
+/** Runs one unrecorded operation with a new client. */
 export async function askOnce(
   system: Pick<SystemUnderTest, "connect">,
   address: Address,

@@ -1,4 +1,4 @@
-// A booted cluster with the questions that the conformance suite asks it, so that each test reads as what it claims.
+// A cluster with the helpers of the conformance suite.
 import { randomUUID } from "node:crypto";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

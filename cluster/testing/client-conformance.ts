@@ -1,6 +1,7 @@
-// What every `Client` must do against a server that misbehaves: each attempt reaches the server exactly once, nothing is stamped
-// as returned that was not answered, and the outcome is what DESIGN.md says of all attempts together. A system brings its
-// client and a scripted server that speaks its protocol; the claims are the same for all.
+// What every `Client` must do against a server that misbehaves: each attempt reaches the server
+// exactly once, nothing is stamped as returned that was not answered, and the outcome is honest
+// over all attempts. A system brings its client and a scripted server that speaks its protocol; the
+// claims are the same for all.
 import { afterEach, describe, expect, it } from "vitest";
 
 import type { Address, Client, ClientReply, ClientRequest, JsonValue } from "../index.js";
@@ -17,7 +18,7 @@ export type ServerAction =
   | { readonly do: "close-after-read" }
   /** Refuses in the way that the system documents as definite. */
   | { readonly do: "refuse" }
-  /** Says that it lost its leadership after it had appended the request: nobody knows. */
+  /** Reports a lost leadership after appending the request, so the outcome is unknown. */
   | { readonly do: "lose-leadership" };
 
 export interface ScriptedServer {
@@ -44,7 +45,7 @@ export interface ClientUnderTest {
   connect(address: Address, signal: AbortSignal): Promise<Client>;
   /** The n-th operation of a test, from 0: different each time. */
   request(index: number): ClientRequest;
-  /** What the server's answer to it must come out as. */
+  /** The expected output of that operation. */
   output(index: number): JsonValue;
 }
 
@@ -202,7 +203,7 @@ export function describeClientConformance(subject: ClientUnderTest): void {
       expectEachAttemptOnce(found.server, 2);
     });
 
-    it("takes no late reply to a timed-out request for anything", async () => {
+    it("ignores a late reply to a timed-out request", async () => {
       const { server, client } = await start({ actions: [{ do: "answer-after", delayMs: timeoutMs + 200 }] });
       const invoked = await invoke(client);
       expectInfo(invoked);
@@ -211,7 +212,7 @@ export function describeClientConformance(subject: ClientUnderTest): void {
       expectEachAttemptOnce(server, invoked.reply.attempts);
     });
 
-    it("takes the second of two replies for no other operation", async () => {
+    it("does not mistake a duplicate reply for that of another operation", async () => {
       const { server, client } = await start({
         actions: [
           { do: "answer-twice" },

@@ -50,7 +50,7 @@ export interface ConformanceSettings {
   readonly of?: ConformanceSystem;
   /** What still exists of a run, read from the operating system or the engine and not from the cluster. */
   readonly leftovers?: (runId: string) => Promise<readonly string[]>;
-  /** How long nothing must flow before it counts as nothing. Default 400. */
+  /** How long a link must be silent to count as cut. Default 400. */
   readonly silenceMs?: number;
 }
 
@@ -114,7 +114,7 @@ export function clusterConformance(name: string, create: CreateCluster, settings
       expect(gone.cpuTimeMs).toBeNull();
       const exit = await bench.untilExitEvent(node(1), since);
       expect(exit.expected).toBe(true);
-      // A container engine tells the signal as an exit code, as shells do.
+      // A container engine reports the signal as an exit code, as shells do.
       expect([exit.signal, exit.code]).toContain(exit.signal === null ? 137 : "SIGKILL");
       await expect(cluster.status(node(1), AbortSignal.timeout(1_000))).rejects.toThrow();
       await expect(cluster.kill(node(1))).rejects.toThrow(ClusterError);
@@ -285,7 +285,7 @@ export function clusterConformance(name: string, create: CreateCluster, settings
 
     const { crash, diesAtBoot } = of;
     const whenItCanCrash = crash === null ? null : test;
-    whenItCanCrash?.("an exit that nobody asked for is reported with its log's tail", async () => {
+    whenItCanCrash?.("an unexpected exit is reported with its log's tail", async () => {
       const since = bench.events.length;
       await crash?.(cluster, node(2));
       const exit = await bench.untilExitEvent(node(2), since);
@@ -299,7 +299,7 @@ export function clusterConformance(name: string, create: CreateCluster, settings
       await until("the log is in the run's directory", async () => matches(await readFile(log, "utf8")));
     });
 
-    test("healing everything resumes, starts and heals whatever is not well", async () => {
+    test("healing everything restores all nodes and links", async () => {
       await cluster.cut([link(0, 1), link(1, 0)], "stall");
       await cluster.shape([link(0, 2)], { latencyMs: 200, jitterMs: 0 });
       await cluster.pause(node(1));
@@ -311,7 +311,7 @@ export function clusterConformance(name: string, create: CreateCluster, settings
       await bench.untilFlowing();
     });
 
-    test("what a cluster cannot do it refuses with the reason", async () => {
+    test("a cluster refuses an unsupported fault and gives the reason", async () => {
       const shared = await BenchCluster.create(create, { ...system, peerAddressing: "shared" }, of);
       const capability = shared.cluster.capabilities["cut-drop"];
       if (capability.able) throw new Error("directed links cannot be cut when all nodes use one address for a peer");
@@ -321,7 +321,7 @@ export function clusterConformance(name: string, create: CreateCluster, settings
       await shared.removeDirectory();
     });
 
-    test("no disk is set back under a system that does not say that it survives that", async () => {
+    test("a rollback is refused unless the system declares that it survives one", async () => {
       const capability = cluster.capabilities["roll-back"];
       if (capability.able) throw new Error(`${system.name} says that it survives a roll-back`);
       expect(capability.reason).toContain("does not say that it survives");

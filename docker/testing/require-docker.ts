@@ -40,7 +40,7 @@ export async function describeWithDocker(name: string, define: () => void): Prom
   test.skip(`${name} (skipped: ${missing})`, () => undefined);
 }
 
-/** The same for what is shown by day on processes, and in containers by `npm run nightly`. */
+/** The same, for container tests that run only in `npm run nightly`. */
 export async function describeAtNight(name: string, define: () => void): Promise<void> {
   if (isNightly) await describeWithDocker(name, define);
 }

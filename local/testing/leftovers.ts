@@ -1,4 +1,4 @@
-// What of a run exists on this machine, read from /proc and the registry and not from the cluster's own memory.
+// Finds a run's leftovers in /proc and the registry, without asking the cluster.
 import { environmentOf, listPids, readProcess } from "../../cluster/index.js";
 import { runIdVariable, storedRuns } from "../registry.js";
 

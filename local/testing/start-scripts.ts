@@ -1,4 +1,4 @@
-// Systems whose server is not the process that Minos starts, as start scripts and supervisors have it.
+// Systems whose server runs behind a start script or a supervisor.
 import { join } from "node:path";
 import type { SystemUnderTest } from "../../cluster/index.js";
 

@@ -1,4 +1,4 @@
-// Bugs of what clients see: reads beside the log, requests applied twice, and a client that takes silence for a no.
+// Client-facing bugs: reads that bypass the log, duplicate requests, and time-outs as failures.
 import type { Mutant } from "../mutant.js";
 
 export const clientBugs: readonly Mutant[] = [

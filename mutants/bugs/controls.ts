@@ -1,4 +1,4 @@
-// Controls: changes of the protocol that look like bugs and break nothing. Whoever convicts one of them judges wrongly.
+// Controls: harmless changes that look like bugs. A violation found in one is a false alarm.
 import type { Mutant } from "../mutant.js";
 
 export const controls: readonly Mutant[] = [
@@ -8,12 +8,12 @@ export const controls: readonly Mutant[] = [
     title: "a Promise without the accepted-ballot guard",
     story:
       "A follower sends the end of its log with every Promise, even if its accepted ballot " +
-      "shows that the leader's log is newer. This is no bug: the leader compares the ballots " +
+      "shows that the leader's log is newer. This is not a bug: the leader compares the ballots " +
       "first, and drops entries that it does not choose.",
     schedule: "Any election.",
     checkers: [],
     classes: [],
-    realCluster: { shows: "never", why: "it is no bug" },
+    realCluster: { shows: "never", why: "it is not a bug" },
     patch: {
       file: "core/sequence-paxos-follower.ts",
       find: "splitIntoMessages(greater ? log.slice(base) : [])",
@@ -26,12 +26,12 @@ export const controls: readonly Mutant[] = [
     title: "a late Decide that carries the chosen index",
     story:
       "If a follower promises late, the leader sends it an AcceptSync, and then a Decide with " +
-      "the index that is already decided. This is no bug: the AcceptSync said the same, and a " +
+      "the index that is already decided. This is not a bug: the AcceptSync said the same, and a " +
       "decided index never falls.",
     schedule: "A follower promises after the leader has begun to decide.",
     checkers: [],
     classes: [],
-    realCluster: { shows: "never", why: "it is no bug" },
+    realCluster: { shows: "never", why: "it is not a bug" },
     patch: {
       file: "core/sequence-paxos-leader.ts",
       find: '    if (this.#state.phase === "accept") this.#synchronise(from, peer, peer.promise);\n',

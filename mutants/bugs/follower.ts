@@ -1,4 +1,4 @@
-// Bugs of the follower of Sequence Paxos: what it promises, what it takes from whom, and how it notices that something was lost.
+// Bugs in the Sequence Paxos follower: its promises, its checks, and its detection of gaps.
 import type { Mutant } from "../mutant.js";
 
 export const followerBugs: readonly Mutant[] = [
@@ -74,7 +74,7 @@ export const followerBugs: readonly Mutant[] = [
       file: "core/sequence-paxos-follower.ts",
       find:
         "    if (!this.#isNext(from, message)) return;\n" +
-        "    // Clamped: what is not here yet cannot be decided here, whatever comes to stand at those indices later.\n" +
+        "    // Clamped: other commands may later fill the indices beyond our log.\n" +
         "    this.#state.decide(Math.min(message.decided, this.#state.log.length));\n",
       replace:
         "    void from;\n" +
@@ -96,7 +96,7 @@ export const followerBugs: readonly Mutant[] = [
     classes: ["unavailable"],
     realCluster: {
       shows: "yes",
-      why: "short resets of a leader's links under load, to so many followers that the rest is no majority",
+      why: "short resets of a leader's links under load, to so many followers that the rest is not a majority",
     },
     patch: {
       file: "core/sequence-paxos-follower.ts",

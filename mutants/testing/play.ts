@@ -1,6 +1,7 @@
-// A small cluster whose every step a scene decides, judged as a real run is: what its clients saw becomes a history, what its nodes
-// decided becomes decisions and statuses, and `judge` of the checker room says what was wrong. Beside that the invariants of simulated
-// runs are checked, which no client can see.
+// A small cluster whose every step a scene decides, judged as a real run is: what its clients saw
+// becomes a history, what its nodes decided becomes decisions and statuses, and `judge` of the
+// checker says what was wrong. Beside that the invariants of simulated runs are checked, which no
+// client can see.
 import { judge, type Decided, type StatusSample, type Violation } from "../../checker/index.js";
 import type { HistoryEvent, JsonValue } from "../../history/index.js";
 import { Invariants, type WatchedNode } from "../../simulation/index.js";
@@ -245,7 +246,7 @@ export class Play implements StageWatcher {
     const nodes = this.ids.map((id) => `n${id}`);
     const decisions = this.ids.flatMap((id) => {
       const core = this.stage.core(id);
-      return core === null ? [] : [{ node: `n${id}`, group: 0, decisions: core.decisions(0).map(told) }];
+      return core === null ? [] : [{ node: `n${id}`, group: 0, decisions: core.decisions(0).map(toDecided) }];
     });
     const { violations } = judge({
       mode: "run",
@@ -361,7 +362,7 @@ function outputOf(result: KvResult): JsonValue {
   return { status: result.status, observed: result.observed };
 }
 
-function told({ index, hash, command }: ReturnType<Core["decisions"]>[number]): Decided {
+function toDecided({ index, hash, command }: ReturnType<Core["decisions"]>[number]): Decided {
   if (command?.type !== "operation") return { index, hash, command: null };
   const { session, number, operation } = command;
   const input = operation.function === "put" ? operation.value : null;

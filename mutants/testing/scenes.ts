@@ -246,7 +246,10 @@ const twoCandidatesAndOneRestart: Scene = (play) => {
   stage.settle();
 };
 
-/** The leader's connections to both followers are reset with a write under way; nobody is cut off for long enough to elect. */
+/**
+ * The leader's connections to both followers are reset with a write under way; no node is cut off
+ * for long enough to elect.
+ */
 const resetsUnderLoad: Scene = (play) => {
   const { stage } = play;
   play.put(0, 1, 1);

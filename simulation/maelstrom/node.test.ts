@@ -1,5 +1,6 @@
-// Shows the store as nodes of Maelstrom's lin-kv workload: three of them in virtual time over a network that loses and delays and is
-// cut in two for a while; what their clients were answered is judged. And what is said to nonsense.
+// Shows the store as nodes of Maelstrom's lin-kv workload: three of them in virtual time over a
+// network that loses and delays and is cut in two for a while; what their clients were answered is
+// judged. It also covers invalid requests.
 import { expect, test } from "vitest";
 import { check } from "../../checker/index.js";
 import { createRandom, type JsonValue, type Operation } from "../../history/index.js";
@@ -128,7 +129,7 @@ test.each([1, 2, 3])("three nodes over a poor network are linearizable (seed %i)
   expect(verdict.valid).toBe(true);
 });
 
-test("nonsense is refused by name, and a line that is no message is an error that says so", () => {
+test("an invalid request gets a named error, and an invalid line throws", () => {
   const node = new MaelstromNode({ system: deterministicSystem, identity: "disk of n1" });
   const ask = (body: MaelstromBody): unknown => {
     const lines = node.receive([JSON.stringify({ src: "c1", dest: "n1", body })], 0);

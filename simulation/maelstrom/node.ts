@@ -1,8 +1,8 @@
-// A node of a deterministic system as a Maelstrom node of the `lin-kv` workload, without input or output: lines go in with the
-// time, lines come out. Clients of Maelstrom speak to the system's own client here, which speaks to the node beside it.
+// Adapts a deterministic system to Maelstrom's `lin-kv` workload, without I/O. Maelstrom's requests
+// go through the system's own client to the node in this process.
 //
-// Maelstrom kills no processes, so a write is durable as soon as it is made; a process that is started anew is another node to
-// its peers, since its identity is drawn anew, and they refuse it.
+// Maelstrom kills no processes, so writes are durable at once. A restarted process draws a new
+// identity, and its peers refuse it.
 import type {
   ClientReply,
   ClientRequest,
@@ -19,29 +19,29 @@ import { errorCodes, parseMessage, type ErrorName, type MaelstromBody, type Mael
 
 export interface MaelstromOptions {
   readonly system: DeterministicSystem;
-  /** Of this process; drawn at its start. */
+  /** The identity that this process drew at its start. */
   readonly identity: string;
   /** Nodes of a group; all nodes by default. */
   readonly replication?: number;
-  /** How long an operation is tried before Maelstrom is told that its outcome is unknown. Default 10 s. */
+  /** After this time, an operation's outcome is reported as unknown. Default 10 s. */
   readonly operationTimeoutMs?: number;
 }
 
-/** Between nodes. */
+/** The type of messages between nodes. */
 const linkType = "minos";
-/** A write follows a write at most so often within one turn; more would be a loop. */
+/** The limit of writes in one turn. More indicate a loop. */
 const writesMax = 1_000;
 
 /** One connection of the system's client to the node beside it, and what it does now. */
 interface Caller {
   readonly connection: number;
   readonly client: DeterministicClient;
-  /** Whom the open operation is to be answered to. */
+  /** The request of the open operation. */
   asked: MaelstromMessage | null;
   wakeAtMs: number;
 }
 
-/** After `init`: what the node is made of. */
+/** The node's state after `init`. */
 interface Member {
   readonly self: string;
   readonly names: readonly string[];
@@ -61,7 +61,7 @@ export class MaelstromNode {
 
   constructor(private readonly options: MaelstromOptions) {}
 
-  /** Lines that arrived together; gives the lines to print. Throws when the node panics or a line is no message. */
+  /** Handles input lines and returns output lines. Throws on a panic or an invalid line. */
   receive(lines: readonly string[], nowMs: number): readonly string[] {
     this.#nowMs = nowMs;
     for (const line of lines) if (line.trim() !== "") this.#take(parseMessage(line));
@@ -175,10 +175,10 @@ export class MaelstromNode {
   #complete(caller: Caller, reply: ClientReply): void {
     const { asked } = caller;
     caller.asked = null;
-    // After an unknown outcome its session is of no more use: the late answer would be taken for another's.
+    // Drop the client after an unknown outcome: a late answer could be mistaken for the next one.
     if (reply.outcome === "info") this.#callers.delete(caller.connection);
     else this.#idle.push(caller);
-    if (asked === null) throw new Error("an operation completes that nobody asked for");
+    if (asked === null) throw new Error("an operation completed without a request");
     const { error } = reply;
     if (reply.outcome === "info") this.#refuse(asked, "timeout", error ?? "no answer in time");
     else if (reply.outcome === "fail") this.#refuse(asked, "temporarily-unavailable", error ?? "refused");
@@ -189,7 +189,7 @@ export class MaelstromNode {
     const { type, key } = asked.body;
     const missing = `there is no key ${JSON.stringify(key)}`;
     if (type === "read") {
-      // Nobody writes null, so what reads as null was never written.
+      // The workload never writes null, so null means a missing key.
       if (output === null) this.#refuse(asked, "key-does-not-exist", missing);
       else this.#reply(asked, { type: "read_ok", value: output });
       return;
@@ -233,7 +233,7 @@ export class MaelstromNode {
   }
 }
 
-/** What the system is asked, of a request of `lin-kv`; null for anything else. */
+/** Translates a `lin-kv` request; null for other messages. */
 function requestOf({ type, key = null, value = null, from = null, to = null }: MaelstromBody): ClientRequest | null {
   switch (type) {
     case "read":

@@ -1,5 +1,6 @@
-// Shows that links bring every frame in order and once over a network that loses, doubles and reorders, and that a session that is given
-// up is told to both ends: two ends in virtual time, the network's whims from a seed.
+// Shows that links bring every frame in order and once over a network that loses, doubles and
+// reorders, and that a session that is given up is reported to both ends: two ends in virtual time,
+// the network's faults from a seed.
 import { expect, test } from "vitest";
 import { createRandom } from "../../history/index.js";
 import { OrderedLinks, type LinkMessage } from "./ordered-links.js";
@@ -7,19 +8,19 @@ import { OrderedLinks, type LinkMessage } from "./ordered-links.js";
 interface End {
   readonly links: OrderedLinks;
   readonly heard: string[];
-  readonly told: string[];
+  readonly reported: string[];
 }
 
 function pair(deliver: (to: number, message: LinkMessage) => void): readonly [End, End] {
   const end = (self: number): End => {
     const heard: string[] = [];
-    const told: string[] = [];
+    const reported: string[] = [];
     const links = new OrderedLinks([3 - self], {
       send: (peer, message) => deliver(peer, message),
       deliver: (_, text) => heard.push(text),
-      link: (_, direction, up) => told.push(`${direction} ${up ? "up" : "down"}`),
+      link: (_, direction, up) => reported.push(`${direction} ${up ? "up" : "down"}`),
     });
-    return { links, heard, told };
+    return { links, heard, reported };
   };
   return [end(1), end(2)];
 }
@@ -47,8 +48,8 @@ test.each([1, 2, 3, 4, 5])("everything arrives in order and once (seed %i)", (se
   }
   const sent = Array.from({ length: 500 }, (_, at) => `text ${at * 10}`);
   expect(right.heard).toEqual(sent);
-  expect(left.told.toSorted()).toEqual(["in up", "out up"]);
-  expect(right.told.toSorted()).toEqual(["in up", "out up"]);
+  expect(left.reported.toSorted()).toEqual(["in up", "out up"]);
+  expect(right.reported.toSorted()).toEqual(["in up", "out up"]);
 });
 
 test("a peer that stays silent costs a session: what it held is lost, and both ends learn of the new one", () => {
@@ -63,7 +64,7 @@ test("a peer that stays silent costs a session: what it held is lost, and both e
   for (let count = 0; count < 5_001; count += 1) left.links.send(2, String(count), 0);
   cut.on = false;
   left.links.tick(10_000);
-  expect(left.told).toEqual(["out up", "out down", "out up"]);
-  expect(right.told).toEqual(["in up", "in down", "in up"]);
+  expect(left.reported).toEqual(["out up", "out down", "out up"]);
+  expect(right.reported).toEqual(["in up", "in down", "in up"]);
   expect(right.heard).toEqual(["5000"]);
 });

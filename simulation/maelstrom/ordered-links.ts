@@ -1,6 +1,8 @@
-// Connections over a network that loses, delays, doubles and reorders messages, as TCP makes them: to each peer a session whose frames
-// are numbered, repeated until they are acknowledged, and handed over in order and once. A session that has too much to repeat
-// is given up, what it still held is lost, and a new one begins: the node learns of that as of a connection that broke.
+// TCP-like connections over a network that loses, delays, duplicates and reorders messages. A
+// session numbers its frames, resends them until acknowledged, and delivers them once and in order.
+//
+// A session with too many pending frames is replaced and loses them. The node sees a broken
+// connection.
 /** What travels between two nodes. Frame 0 of a session opens it and carries no text. */
 export type LinkMessage =
   | {
@@ -25,13 +27,13 @@ interface Frame {
 
 interface Outward {
   session: number;
-  /** Of the frame made next. */
+  /** The number of the next frame. */
   next: number;
   unacknowledged: Frame[];
   up: boolean;
   repeatAtMs: number;
   pauseMs: number;
-  /** Acknowledgements in a row that brought no news: something that came later has arrived before the oldest. */
+  /** Consecutive duplicate acknowledgements. They mean that later frames overtook the oldest. */
   repeated: number;
 }
 
@@ -39,13 +41,13 @@ interface Inward {
   session: number;
   /** The frame that is wanted next. */
   next: number;
-  /** Those that came too early. */
+  /** Frames that arrived too early. */
   readonly early: Map<number, string>;
 }
 
 const firstPauseMs = 250;
 const longestPauseMs = 2_000;
-/** Acknowledgements without news that tell of a loss. */
+/** This many duplicate acknowledgements indicate a loss. */
 const repeatedBeforeLoss = 3;
 /** Frames repeated at a time: the peer may have been cut off for long. */
 const repeatedMax = 64;
@@ -134,7 +136,7 @@ export class OrderedLinks {
     this.hooks.link(peer, "out", true);
   }
 
-  /** TCP's fast retransmit (RFC 5681): the oldest frame is repeated before its time when later ones are seen to have arrived. */
+  /** Resends the oldest frame early, like TCP's fast retransmit (RFC 5681). */
   #nothingNew(peer: number, out: Outward): void {
     out.repeated += 1;
     const oldest = out.unacknowledged[0];

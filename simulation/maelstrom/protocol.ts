@@ -1,5 +1,5 @@
-// The wire of Maelstrom, Jepsen's workbench for learners: JSON messages, one a line, to and from a node's standard streams
-// (https://github.com/jepsen-io/maelstrom, doc/protocol.md and doc/workloads.md). Only what the `lin-kv` workload needs.
+// The part of Maelstrom's protocol that `lin-kv` needs: JSON lines on the standard streams. See
+// doc/protocol.md and doc/workloads.md in https://github.com/jepsen-io/maelstrom.
 import type { JsonValue } from "../../history/index.js";
 
 export interface MaelstromMessage {
@@ -15,7 +15,7 @@ export interface MaelstromBody {
   readonly [field: string]: JsonValue | undefined;
 }
 
-/** Numbers that Maelstrom gives a meaning. All but `timeout` and `crash` promise that nothing happened. */
+/** Maelstrom's error codes. All but `timeout` and `crash` promise that nothing happened. */
 export const errorCodes = {
   timeout: 0,
   "not-supported": 10,
@@ -27,7 +27,7 @@ export const errorCodes = {
 } as const;
 export type ErrorName = keyof typeof errorCodes;
 
-/** Throws, with the reason in a sentence, for a line that is no message. */
+/** Parses a line. Throws if it is not a message. */
 export function parseMessage(line: string): MaelstromMessage {
   const value: unknown = JSON.parse(line);
   if (typeof value !== "object" || value === null) throw new Error(`no message: ${line.slice(0, 200)}`);

@@ -1,5 +1,6 @@
-// The smallest system that can be simulated, for the tests of the world itself: each node counts what it is told, sends a number to
-// every peer at each tick, and writes every number that it hears. Also the example of a system of one's own.
+// The smallest system that can be simulated, for the tests of the world itself: each node counts
+// its inputs, sends a number to every peer at each tick, and writes every number that it hears.
+// Also the example of a system of one's own.
 import type { DeterministicNode, DeterministicSystem, NodeInput, NodeOutput } from "../../cluster/index.js";
 
 export interface EchoDisk {

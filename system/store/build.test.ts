@@ -36,9 +36,9 @@ describe("a build", () => {
       outDirectory: join(directory, "there"),
     });
     expect(there.hash).toBe(here.hash);
-    const texts = await bundles(there);
-    expect(texts).toEqual(await bundles(here));
-    for (const text of texts) expect(text).not.toContain(directory);
+    const contents = await bundles(there);
+    expect(contents).toEqual(await bundles(here));
+    for (const text of contents) expect(text).not.toContain(directory);
   });
 
   it("has another hash when one character of a source changes, and the same when only a test does", async () => {
@@ -81,7 +81,7 @@ describe("a build", () => {
 });
 
 describe("the system under test", () => {
-  it("refuses node counts that are no multiple of the replication degree", async () => {
+  it("refuses node counts that are not a multiple of the replication degree", async () => {
     const system = await storeSystem(await buildSystem({ outDirectory: join(directory, "sized") }));
     expect(system.refuses(6, 3)).toBeNull();
     expect(system.refuses(5, 3)).toBe("5 nodes cannot be divided into groups of 3: give a multiple of 3");

@@ -1,6 +1,5 @@
-// Makes a build of the store out of a source tree: four bundles and a manifest. A build is what clusters run and simulations
-// import; the shipped one comes from the sources beside this file, a mutant's from a patched copy of them. The content hash
-// covers the sources and nothing of the machine.
+// Builds the store from a source tree into four bundles and a manifest. Clusters run a build, and
+// simulations import it. Its hash depends only on the sources.
 import { createHash, randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import * as fs from "node:fs/promises";
@@ -59,7 +58,7 @@ export function shippedSources(): string {
   return join(packageRoot(), "system", "store");
 }
 
-/** Bundles a source tree into a directory. Rejects with esbuild's messages, and changes nothing, when the sources are wrong. */
+/** Bundles a source tree. If it does not compile, rejects and leaves the output unchanged. */
 export async function buildSystem(options: BuildOptions): Promise<SystemBuild> {
   const source = resolve(options.sourceDirectory ?? shippedSources());
   const out = resolve(options.outDirectory);
@@ -86,10 +85,7 @@ export async function readBuild(directory: string): Promise<SystemBuild> {
   return { ...manifest, directory: resolve(directory) };
 }
 
-/**
- * The build of the package's own sources, made anew when there is none yet or the sources have changed since. Tests and
- * commands may ask at the same time: each makes the same.
- */
+/** Returns the build of the shipped sources, rebuilt if needed. Safe to call concurrently. */
 export async function shippedBuild(): Promise<SystemBuild> {
   const outDirectory = join(packageRoot(), "dist", "build", "store");
   const hash = await hashSources(shippedSources());
@@ -97,7 +93,7 @@ export async function shippedBuild(): Promise<SystemBuild> {
   return existing?.hash === hash ? existing : buildSystem({ outDirectory });
 }
 
-/** Over the sources' paths within the tree and their text, tests left out. */
+/** Hashes the relative paths and contents of the sources, without tests. */
 export async function hashSources(sourceDirectory: string): Promise<string> {
   const files: string[] = [];
   for (const folder of sourceFolders) {
@@ -115,7 +111,7 @@ export async function hashSources(sourceDirectory: string): Promise<string> {
   return hash.digest("hex");
 }
 
-/** Whole at every instant: processes may be starting from the directory, and several builders may be at it. */
+/** Replaces a file atomically, because nodes and other builders may be using the directory. */
 async function replaceFile(path: string, text: string): Promise<void> {
   const temporary = `${path}.${randomUUID()}.tmp`;
   await fs.writeFile(temporary, text);
@@ -127,7 +123,7 @@ async function bundle(source: string): Promise<ReadonlyMap<string, string>> {
   // Loaded here only, since most users of this file just read a build.
   const esbuild = await import("esbuild");
   const result = await esbuild.build({
-    // Paths in the bundles' comments are relative to the sources, so that the place of the tree leaves no trace.
+    // Keep paths in the bundles relative, so that the tree's location does not matter.
     absWorkingDir: source,
     entryPoints: Object.entries(entries).map(([name, path]) => ({ in: join(source, path), out: name })),
     outdir: source,
@@ -142,7 +138,7 @@ async function bundle(source: string): Promise<ReadonlyMap<string, string>> {
     alias: { "msgpackr/pack": msgpackrFile() },
     tsconfigRaw: { compilerOptions: { target: "ES2023", verbatimModuleSyntax: true } },
   });
-  // A package's place relative to the sources says where the sources lie: only its name is kept.
+  // A relative path to a package reveals the tree's location, so keep only its name.
   const anyPlace = /^(\s*\/\/ ).*\/node_modules\//gm;
   return new Map(
     result.outputFiles.map((file) => [basename(file.path), file.text.replace(anyPlace, "$1node_modules/")]),

@@ -1,4 +1,4 @@
-// The store as the suite sees it: its `SystemUnderTest`, made from a build, and single operations for the command line.
+// The store's `SystemUnderTest`, and single operations for `minos kv`.
 import * as http from "node:http";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -29,7 +29,7 @@ export async function loadClient(build: SystemBuild): Promise<ClientModule> {
   return (await import(pathToFileURL(join(build.directory, build.client)).href)) as ClientModule;
 }
 
-/** The system under test that a build is; its client is the build's own. */
+/** Describes a build as a system under test, with the build's own client. */
 export async function storeSystem(build: SystemBuild): Promise<SystemUnderTest> {
   const client = await loadClient(build);
   return {
@@ -42,14 +42,14 @@ export async function storeSystem(build: SystemBuild): Promise<SystemUnderTest> 
     peerAddressing: "per-observer",
     ports: { client: 7000, peer: 7001, admin: 7002 },
     stopSignal: "SIGTERM",
-    // Any word from another node tells a deposed leader what it is, and within an election timeout it hears one.
+    // A deposed leader learns its state from any peer, within one election time-out.
     timing: { electionTimeoutMs, bootTimeoutMs: 15_000, loadAfterReturnMs: electionTimeoutMs },
     crashPatterns: [/^FATAL /],
     filesToCollect: ["node.json"],
     wipedNodeMayRejoin: false,
     refusesWipedNodes: true,
-    // No `survivesRollBack`: an acceptor that forgets what it promised or accepted may help to decide twice, and its identity, which tells a
-    // wiped disk, is on an old copy of the disk as well.
+    // No `survivesRollBack`: an acceptor that forgets its promises may help to decide twice. An old
+    // copy of the disk has the same identity, so peers cannot detect it.
     durableRanges,
     noticesTruncation: true,
     electsLeaders: true,
@@ -105,7 +105,7 @@ function groupOfKey(client: ClientModule, key: JsonValue, groups: readonly Group
   return client.groupOfKey(text, groups.length);
 }
 
-/** Reads a JSON document from a node's admin port; rejects when it does not answer, or not with one. */
+/** Reads a JSON document from a node's admin port. */
 async function getJson(admin: Address, path: string, signal: AbortSignal): Promise<unknown> {
   const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
     http.get({ host: admin.host, port: admin.port, path, signal, agent: false }, resolve).on("error", reject);
@@ -128,7 +128,7 @@ export type KvCommand =
   | { readonly function: "put"; readonly key: string; readonly value: JsonValue }
   | { readonly function: "cas"; readonly key: string; readonly expected: JsonValue; readonly new: JsonValue };
 
-/** Connects to one node, runs one operation and closes. The outcome is in the reply; rejects only on misuse. */
+/** Runs one operation on a new connection. Rejects only on misuse. */
 export async function runKv(
   build: SystemBuild,
   address: Address,

@@ -1,9 +1,9 @@
-// Where on a stopped node's disk lie bytes that were durable: all batches of its write-ahead log but the last, which cannot be told from
-// a torn tail when it is damaged.
+// Finds the durable bytes on a stopped node's disk: all batches of the write-ahead log but the
+// last. Damage to the last would look like a torn tail.
 import type { DiskFile, DiskRange } from "../../cluster/index.js";
 import { batchHeaderBytes, readBatch, segmentHeaderBytes } from "./runtime/wal-format.js";
 
-/** `files`: of the data directory, paths relative to it. Without a readable `node.json` there are none. */
+/** Takes the files of a data directory. Returns no ranges without a `node.json`. */
 export function durableRanges(files: readonly DiskFile[]): readonly DiskRange[] {
   const record = files.find(({ path }) => path === "node.json");
   if (record === undefined) return [];

@@ -43,12 +43,12 @@ class Group {
     this.#load();
     this.run(800 + this.random.unit() * heartbeatMs);
     const leader = this.leading();
-    if (leader === null) throw new Error("nobody came to lead the group");
+    if (leader === null) throw new Error("no node came to lead the group");
     this.leader = leader;
     this.others = this.#world.names.filter((name) => name !== leader);
   }
 
-  /** Ballots under which somebody has led. */
+  /** Ballots under which a node has led. */
   get leaderships(): number {
     return this.#world.invariants?.leaderships ?? 0;
   }
@@ -137,14 +137,14 @@ test.each(cases)("chained, $mode, seed $seed: the ends of a row of three do not 
   expect(group.msToService()).toBeLessThan(limitMs);
 });
 
-test.each(cases)("a leader that nobody hears is replaced: $mode, seed $seed", (one) => {
+test.each(cases)("a leader that no peer hears is replaced: $mode, seed $seed", (one) => {
   const group = new Group(3, one);
   for (const other of group.others) group.cut(group.leader, other);
   expect(group.msToService()).toBeLessThan(limitMs);
   expect(group.others).toContain(group.leading());
 });
 
-test.each(cases)("a leader that hears nobody is replaced: $mode, seed $seed", (one) => {
+test.each(cases)("a leader that hears no peer is replaced: $mode, seed $seed", (one) => {
   const group = new Group(3, one);
   for (const other of group.others) group.cut(other, group.leader);
   expect(group.msToService()).toBeLessThan(limitMs);

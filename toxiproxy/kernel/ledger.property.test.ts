@@ -200,7 +200,7 @@ function run(
     else if (one.kind === "send") model.send(from, to, one.bytes, one.answer);
     else if (one.kind === "cut") model.cut(`${from}>${to}`);
     else {
-      // What a connection did between its last sample and its end (a heal ends some) nobody can know: let there be nothing.
+      // Bytes after a connection's last sample are invisible, so the model sends none.
       model.settle();
       const counters = model.sample();
       check(model, counters, before);
@@ -264,7 +264,7 @@ function whileCut(steps: readonly Step[], check: (now: LinkCounters, grownBytes:
   });
 }
 
-test("calm: a link that stays cut shows no delivered growth, whoever else sends to the same node", () => {
+test("calm: a link that stays cut shows no delivered growth, even if others send to the same node", () => {
   fc.assert(
     fc.property(calmScenario, (steps) => {
       whileCut(steps, (now, grownBytes) => expect(grownBytes, textOf(now)).toBe(0));
@@ -307,7 +307,7 @@ test("calm: sockets that are paired belong together", () => {
 
 // No rule on bytes alone can be right always when every sample is torn and bytes stay on their way: how often it errs is measured,
 // with a fixed seed, on traffic made to deceive it (all messages of 1 to 4 bytes, several connections on one link).
-test("torn samples: fewer than one pair in a thousand is wrong, and fewer than one growth of a cut link", () => {
+test("torn samples: under 0.1 % of pairs are wrong, and under 0.1 % of cut links grow", () => {
   const seen = { pairs: 0, wrongPairs: 0, whileCut: 0, wrongGrowth: 0 };
   fc.assert(
     fc.property(scenario, (steps) => {
@@ -319,7 +319,7 @@ test("torn samples: fewer than one pair in a thousand is wrong, and fewer than o
       });
       whileCut(steps, (now, grownBytes, model) => {
         seen.whileCut++;
-        // Bytes that came through before the cut may be noticed late: those are no error.
+        // Bytes that came through before the cut may be noticed late: that is not an error.
         if (grownBytes > 0 && now.deliveredBytes > model.truth(textOf(now)).delivered) seen.wrongGrowth++;
       });
     }),
@@ -342,24 +342,21 @@ test("four nodes that talk in different amounts are all paired after three sampl
   expect(model.sample().every(({ certainty }) => certainty === "exact")).toBe(true);
 });
 
-test.each<CutMode>(["drop", "stall"])(
-  "two senders that cannot be told apart: the one cut (%s) is bounded, and says so",
-  () => {
-    const model = new Model();
-    model.dial("n1", "n3");
-    model.dial("n2", "n3");
-    for (const from of ["n1", "n2"]) model.send(from, "n3", 10, false);
-    model.settle();
-    for (let count = 0; count < 4; count++) model.sample();
-    expect(model.ledger.pairs().size).toBe(0);
-    model.cuts.add("n1>n3");
-    model.send("n1", "n3", 5, false);
-    model.send("n2", "n3", 5, false);
-    model.settle();
-    model.sample();
-    const counters = new Map(model.sample().map((one) => [textOf(one), one]));
-    expect(counters.get("n1>n3")).toMatchObject({ offeredBytes: 15, deliveredBytes: 10 });
-    expect(counters.get("n2>n3")).toMatchObject({ offeredBytes: 15, deliveredBytes: 15 });
-    expect(counters.get("n1>n2")).toMatchObject({ offeredBytes: 0, deliveredBytes: 0, certainty: "exact" });
-  },
-);
+test.each<CutMode>(["drop", "stall"])("two indistinguishable senders: the one cut (%s) is bounded, and says so", () => {
+  const model = new Model();
+  model.dial("n1", "n3");
+  model.dial("n2", "n3");
+  for (const from of ["n1", "n2"]) model.send(from, "n3", 10, false);
+  model.settle();
+  for (let count = 0; count < 4; count++) model.sample();
+  expect(model.ledger.pairs().size).toBe(0);
+  model.cuts.add("n1>n3");
+  model.send("n1", "n3", 5, false);
+  model.send("n2", "n3", 5, false);
+  model.settle();
+  model.sample();
+  const counters = new Map(model.sample().map((one) => [textOf(one), one]));
+  expect(counters.get("n1>n3")).toMatchObject({ offeredBytes: 15, deliveredBytes: 10 });
+  expect(counters.get("n2>n3")).toMatchObject({ offeredBytes: 15, deliveredBytes: 15 });
+  expect(counters.get("n1>n2")).toMatchObject({ offeredBytes: 0, deliveredBytes: 0, certainty: "exact" });
+});

@@ -1,14 +1,16 @@
-// Which accepted socket belongs to which dialled one, and what follows for every link: pure, fed with one sample after the
-// other. What it rests on:
+// Pairs a proxy's accepted sockets with its dialled ones, and derives each link's byte counts from
+// successive samples. It uses three rules:
+// 1. Conservation. A proxy delivers only what it was offered. Samples are not atomic, so earlier
+//    delivered bytes are compared with later offered bytes. A pair that fails is ruled out for
+//    good.
+// 2. Equality. On an untouched, idle stream, offered and delivered bytes are equal. Two sockets are
+//    a pair if they are each other's only match in consecutive samples.
+// 3. Birth. If exactly one socket of each kind is new, and all others are balanced before and
+//    after, the two are a pair.
 //
-// 1. Conservation. A proxy delivers nothing that it was not offered. Samples are not atomic, so the earlier sample's
-//    delivered bytes are held against the later one's offered bytes: a pair that breaks this is impossible, for ever.
-// 2. Equality. On a stream that passes bytes as they come, offered and delivered are equal whenever nothing is on its way.
-//    Two sockets are a pair when they are each other's only possible match by equality in consecutive samples.
-// 3. Birth. When just one socket of each kind is new, all the others being balanced before and after, the two are a pair.
-//
-// A pair stays one for the connections' life, unless it breaks rule 1 or is not seen equal again in many samples of traffic. A connection without a pair is counted with the bound of conservation over
-// all unpaired connections to the same target, taking uncut streams to deliver what they are offered; it says so.
+// A pair lasts until it breaks rule 1 or stays unequal for many samples with traffic. An unpaired
+// connection gets a marked estimate: the conservation bound over all unpaired connections to its
+// target, assuming that uncut streams deliver everything.
 import type { MeshView } from "../counter-source.js";
 import type { Certainty, Link, LinkCounters, MeshProxy } from "../types.js";
 import { targetOf } from "./sides.js";
@@ -17,7 +19,7 @@ import type { AcceptedSide, DialledSide, Sides, SideBytes } from "./sides.js";
 /** Equal in this many consecutive samples, or in two between which bytes moved. */
 const samplesToPair = 3;
 
-/** A pair on streams that pass is equal most of the time; not once in so many samples with traffic, and it was none. */
+/** A pair is dissolved after this many unequal samples with traffic. */
 const missesToPart = 30;
 
 interface Seen<T extends SideBytes> {
@@ -51,7 +53,7 @@ const sum = (numbers: readonly number[]): number => numbers.reduce((total, one) 
 /** Numbers sockets whose four-tuple was used again. */
 let retired = 0;
 
-/** Puts a sample's sockets into the book of those known; what is not in the sample is marked absent. */
+/** Adds a sample's sockets to the known ones, and marks missing sockets as absent. */
 function enter<T extends AcceptedSide | DialledSide, S extends Seen<T>>(
   book: Map<string, S>,
   sample: readonly T[],
@@ -67,7 +69,7 @@ function enter<T extends AcceptedSide | DialledSide, S extends Seen<T>>(
     const fell =
       known !== undefined &&
       (side.upstreamBytes < known.now.upstreamBytes || side.downstreamBytes < known.now.downstreamBytes);
-    // Counts of a closing socket may lose what was never acknowledged; an open one's never fall: it is another socket.
+    // A closing socket may lose unacknowledged bytes. If an open one's count falls, it is new.
     if (known !== undefined && fell && side.open) {
       book.delete(side.id);
       book.set(`${side.id} until ${++retired}`, known);
@@ -83,9 +85,9 @@ function enter<T extends AcceptedSide | DialledSide, S extends Seen<T>>(
 export class Ledger {
   private readonly connections = new Map<string, Connection>();
   private readonly dialled = new Map<string, Seen<DialledSide>>();
-  /** By link, of connections that are gone. */
+  /** The totals of closed connections, by link. */
   private readonly closed = new Map<string, Totals>();
-  /** By link, the greatest sums ever given out: an estimate that proves too high does not make them fall. */
+  /** The greatest totals reported, by link. They never fall, even if an estimate was too high. */
   private readonly reported = new Map<string, Totals>();
   private readonly acceptedByProxy = new Map<string, number>();
 
@@ -107,7 +109,7 @@ export class Ledger {
 
   private newConnection(side: AcceptedSide, proxies: ReadonlyMap<string, MeshProxy>): Connection {
     const proxy = proxies.get(side.proxy);
-    if (proxy === undefined) throw new Error(`a socket of ${side.proxy}, which is no link proxy`);
+    if (proxy === undefined) throw new Error(`a socket of ${side.proxy}, which is not a link proxy`);
     this.acceptedByProxy.set(proxy.name, (this.acceptedByProxy.get(proxy.name) ?? 0) + 1);
     return {
       now: side,
@@ -144,7 +146,7 @@ export class Ledger {
     return accepted.length === dialled.length && [...accepted, ...dialled].every(({ present }) => present);
   }
 
-  /** Rule 1, on pairs too: one that breaks it was none. */
+  /** Applies rule 1, also to existing pairs. */
   private ruleOut(): void {
     for (const connection of this.connections.values()) {
       for (const other of connection.mate === null ? this.loose(targetOf(connection.proxy)) : [connection.mate]) {
@@ -165,7 +167,7 @@ export class Ledger {
     connection.misses = 0;
   }
 
-  /** Parts mates whose bytes have long not agreed although nothing should keep them from it. */
+  /** Dissolves pairs whose counts have long differed on untouched streams. */
   private unpairMismatches(view: MeshView): void {
     for (const connection of this.connections.values()) {
       const { mate, proxy, now, before } = connection;
@@ -230,8 +232,8 @@ export class Ledger {
     for (const connection of this.connections.values()) {
       const { mate, now, upstream, downstream } = connection;
       if (mate === null || targetOf(connection.proxy) !== target) continue;
-      // A sample is not atomic: the delivering socket, read later, may know of bytes that the other had not seen yet. They
-      // were offered all the same.
+      // A sample is not atomic: the delivering socket may be read later and show more bytes. Those
+      // were offered too.
       raise(upstream, Math.max(now.upstreamBytes, mate.now.upstreamBytes), mate.now.upstreamBytes);
       raise(downstream, Math.max(mate.now.downstreamBytes, now.downstreamBytes), now.downstreamBytes);
     }
@@ -242,8 +244,9 @@ export class Ledger {
   }
 
   /**
-   * Offered is known. What reached the target until the last sample beyond all that uncut streams were offered until now can
-   * only have come through cut ones; among several of these nobody can tell, so it is held against each.
+   * Estimates the delivered upstream bytes; the offered ones are known.
+   * Bytes that reached the target beyond the offer of all uncut streams came through cut ones. We
+   * cannot know which, so they count for each.
    */
   private bookUpstream(
     waiting: readonly Connection[],
@@ -262,8 +265,9 @@ export class Ledger {
   }
 
   /**
-   * Delivered is known. A cut stream was offered at least what each of its possible mates was, and, when it is the only cut
-   * one, what the target had sent until the last sample and no uncut stream has delivered until now.
+   * Estimates the offered downstream bytes; the delivered ones are known.
+   * A cut stream was offered at least the minimum over its possible mates. If it is the only cut
+   * one, it was also offered all that the target sent and no uncut stream delivered.
    */
   private bookDownstream(
     waiting: readonly Connection[],
@@ -276,7 +280,7 @@ export class Ledger {
     const sent = sum(loose.map(({ before }) => before.downstreamBytes));
     const undelivered = sent - sum(uncut.map(({ now }) => now.downstreamBytes));
     for (const { downstream, now, impossible, present } of cut) {
-      // One that is gone took its mate along: those that are left say nothing of it.
+      // A closed socket's mate is gone too, so the remaining sockets say nothing about it.
       if (!present) continue;
       const possible = loose.filter((other) => !impossible.has(other.now.id));
       const least = possible.length === 0 ? 0 : Math.min(...possible.map((other) => other.now.downstreamBytes));
@@ -285,7 +289,7 @@ export class Ledger {
     }
   }
 
-  /** A connection is over when its sockets are gone. It still took part in the sums of the sample that missed it. */
+  /** Retires connections whose sockets are gone, after they have counted in this sample. */
   private forget(): void {
     for (const [id, { present, mate, proxy, upstream, downstream }] of this.connections) {
       if (present || mate?.present === true) continue;
@@ -305,7 +309,7 @@ export class Ledger {
       add(live, upstream, connection.upstream);
       add(live, downstream, connection.downstream);
       if (connection.mate !== null) continue;
-      // Nothing offered is nothing delivered, whoever the mate is.
+      // Without offered bytes, the count is exact for any mate.
       if (connection.now.upstreamBytes > 0) uncertain.add(upstream);
       const loose = this.loose(targetOf(connection.proxy));
       if (loose.some(({ now }) => now.downstreamBytes > 0)) uncertain.add(downstream);

@@ -1,5 +1,5 @@
-// A real Toxiproxy's sockets, sorted: the accepted one of each connection says by its listen address which proxy it belongs
-// to; the dialled one says only which node it leads to, for all proxies to a node dial the same address.
+// Classifies a real Toxiproxy's sockets. An accepted socket's address identifies its proxy. A
+// dialled one identifies only its target, because all proxies to a node dial the same address.
 import type { MeshView } from "../counter-source.js";
 import type { Address, MeshProxy } from "../types.js";
 import type { TcpSocket } from "./ss.js";
@@ -31,7 +31,7 @@ export interface Sides {
 const wildcards: ReadonlySet<string> = new Set(["0.0.0.0", "::", ""]);
 const looksLikeIp = (host: string): boolean => /^[0-9.]+$/.test(host) || host.includes(":");
 
-/** A listen address or upstream against a socket's end. Names are taken for any host: the port has to tell. */
+/** Whether a socket's end is at an address. A host name matches any host. */
 function isAt(address: Address, host: string, port: number): boolean {
   if (address.port !== port) return false;
   return address.host === host || wildcards.has(address.host) || !looksLikeIp(address.host);

@@ -56,6 +56,6 @@ test("IPv6, IPv4 in IPv6 and interface names are read as plain hosts", () => {
   ]);
 });
 
-test("what is no socket is left out", () => {
+test("lines that are not sockets are skipped", () => {
   expect(parseSs("\nNetid State Recv-Q\nss: command not found\nESTAB 0 0 * *\n")).toEqual([]);
 });

@@ -1,4 +1,4 @@
-// The text of `ss -tineHO`: one line a socket, the kernel's own byte counts among its words.
+// Parses `ss -tineHO`: one line per socket, with the kernel's byte counts.
 
 export interface TcpSocket {
   /** The kernel's cookie where shown (`-e`), else the four-tuple. */
@@ -11,8 +11,8 @@ export interface TcpSocket {
   /** Bytes that came in, whether or not the program has read them. The peer's FIN is not counted. */
   readonly receivedBytes: number;
   /**
-   * Bytes handed to the network, repetitions not counted. Not those acknowledged: these lag behind by the receiver's delayed
-   * acknowledgement, 40 ms and more. (A kernel older than 4.19 tells only those; there a dialled socket's SYN counts as one.)
+   * Bytes sent, without retransmissions. Acknowledged bytes would lag by 40 ms or more.
+   * Kernels before 4.19 report only acknowledged bytes, and count a dialled socket's SYN as one.
    */
   readonly sentBytes: number;
 }
@@ -23,7 +23,7 @@ const finReceived: ReadonlySet<string> = new Set(["CLOSE-WAIT", "LAST-ACK", "CLO
 function splitAddress(text: string): { readonly host: string; readonly port: number } | null {
   const match = /^(.*):(\d+)$/.exec(text);
   if (match === null) return null;
-  // `[::ffff:127.0.0.1]` is an IPv4 socket in an IPv6 coat; `%eth0` names the interface.
+  // `[::ffff:127.0.0.1]` is an IPv4-mapped address; `%eth0` names the interface.
   const host = (match[1] ?? "")
     .replace(/^\[|\]$/g, "")
     .replace(/%.*$/, "")
@@ -57,7 +57,7 @@ function parseLine(line: string): TcpSocket | null {
   };
 }
 
-/** Lines that are no TCP sockets are left out. */
+/** Skips lines that are not TCP sockets. */
 export function parseSs(text: string): readonly TcpSocket[] {
   return text.split("\n").flatMap((line) => parseLine(line) ?? []);
 }

@@ -1,10 +1,10 @@
 // `host:port` as Toxiproxy writes it, `[host]:port` for IPv6.
 import type { Address } from "../types.js";
 
-/** `text` is no address. */
+/** Raised for an invalid address. */
 export class AddressError extends Error {}
 
-/** Throws what the API answers with when an address cannot be read. An empty host is left to the caller. */
+/** Parses an address, or throws the API's error text. The host may be empty. */
 export function parseAddress(text: string): Address {
   if (!text.includes(":")) throw new AddressError(`address ${text}: missing port in address`);
   const match = /^(?:\[([^\]]*)\]|([^:[\]]*)):([0-9]{1,5})$/.exec(text);

@@ -1,4 +1,4 @@
-// Toxiproxy's HTTP API over a collection of proxies. Status codes, bodies and content types are those of Toxiproxy 2.12.
+// Toxiproxy's HTTP API, with the status codes, bodies and content types of version 2.12.
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { IncomingMessage, Server, ServerResponse } from "node:http";

@@ -1,4 +1,4 @@
-// All proxies of a server. Whatever starts or stops a listener goes through one queue, so that two callers never race for a port.
+// All proxies of a server. Listeners start and stop through one queue, to avoid races for ports.
 import { lookup } from "node:dns/promises";
 import { messageOf } from "../message-of.js";
 import { AddressError, formatAddress, parseAddress } from "./address.js";
@@ -81,7 +81,7 @@ export class ProxyCollection {
     });
   }
 
-  /** Applies in part: the proxies made before a failure stay, and `made` names them. */
+  /** Creates proxies in order. After a failure, the earlier ones stay and are listed in `made`. */
   populate(inputs: readonly ProxyInput[], made: Proxy[]): Promise<void> {
     return this.exclusively(async () => {
       for (const input of inputs) {

@@ -1,5 +1,4 @@
-// What the built-in server counts itself. Counters belong to a proxy's name and outlive the proxy, so that deleting and creating
-// it again does not make a sum fall.
+// The built-in server's counters. They are kept by name, so recreating a proxy does not reset them.
 
 export interface StreamCounters {
   /** Read from the source socket. */
@@ -38,7 +37,7 @@ export class CounterBook {
     const known = this.byName.get(name);
     if (known !== undefined) return known;
     const fresh = noCounts();
-    // A caller that makes ever new names pays with the oldest name's history.
+    // At the limit, forget the oldest name.
     if (this.byName.size >= this.namesMax) {
       const oldest = this.byName.keys().next();
       if (oldest.done !== true) this.byName.delete(oldest.value);

@@ -1,12 +1,12 @@
-// Request bodies, read the way Go's decoder reads them into Toxiproxy's structs: field names in any case, null leaves the default,
-// unknown fields are ignored, the first wrong type refuses the whole.
+// Decodes request bodies like Go: field names ignore case, null keeps the default, unknown fields
+// are ignored, and the first wrong type is an error.
 import type { JsonValue } from "../../cluster/index.js";
 import { messageOf } from "../message-of.js";
 import type { Stream } from "../types.js";
 import { toxicTypes } from "./stages.js";
 import type { Toxic } from "./pipe.js";
 
-/** What the API answers with instead of a result. */
+/** An error response of the API. */
 export class ApiError extends Error {
   constructor(
     message: string,
@@ -28,7 +28,7 @@ export function parseBody(text: string): JsonValue {
   }
 }
 
-/** Whether more text could still make it valid: no bracket was closed wrongly and one is open, or a string is. */
+/** Whether the JSON text ends inside a string or a bracket. */
 function isCutShort(text: string): boolean {
   let depth = 0;
   let inString = false;
@@ -95,7 +95,7 @@ class Fields {
     return value;
   }
 
-  /** A 64-bit integer. Beyond 2^53 the low digits are lost; nothing that a toxic does could tell. */
+  /** A 64-bit integer. Digits beyond 2^53 are lost, which does not matter for a toxic. */
   integer(name: string, fallback: number): number {
     const value = this.raw(name);
     if (value === null) return fallback;
@@ -165,7 +165,7 @@ function decodeAttributes(
   return Object.fromEntries(toxicType.attributes.map((name) => [name, fields.integer(name, current[name] ?? 0)]));
 }
 
-/** `isTaken` is asked in the order in which the real server checks: after the type, before the attributes. */
+/** Checks in the order of the real server: the type, `isTaken`, then the attributes. */
 export function decodeNewToxic(text: string, isTaken: (name: string) => boolean): Toxic {
   const fields = new Fields(parseBody(text), "toxics.ToxicWrapper");
   const name = fields.text("name", "");

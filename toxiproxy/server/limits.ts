@@ -1,15 +1,15 @@
 // A limit on everything that a peer or a caller of the API could make grow.
 
 export interface ProxyServerLimits {
-  /** Connections open at once over all proxies; one more is closed as soon as it is accepted. */
+  /** The limit of open connections over all proxies. Further ones are closed at once. */
   readonly connections: number;
   /** Bytes that one stream of one connection may hold back before its source is no longer read. */
   readonly heldBytesPerStream: number;
-  /** The same over all streams. A stream that holds nothing may always take one more chunk, or it could never go on. */
+  /** The limit over all streams. An empty stream may always take one chunk, to make progress. */
   readonly heldBytesTotal: number;
   readonly proxies: number;
   readonly toxicsPerProxy: number;
-  /** Of a request to the API. */
+  /** The size limit of an API request. */
   readonly requestBytes: number;
 }
 

@@ -1,4 +1,4 @@
-// One direction of one connection: from the source socket through the stages of its toxics to the destination socket.
+// One direction of a connection: the source socket, the toxics' stages, the destination socket.
 import type { Socket } from "node:net";
 import type { Stream } from "../types.js";
 import type { StreamCounters } from "./counters.js";
@@ -17,7 +17,7 @@ export interface Toxic {
   attributes: Readonly<Record<string, number>>;
 }
 
-/** Bytes written to a destination that its kernel has not taken yet, beyond which the source is not read. */
+/** The source is paused when this many bytes wait for the destination's kernel. */
 const destinationBytesMax = 256 << 10;
 
 interface PlacedToxic {
@@ -38,8 +38,8 @@ export class Pipe implements StageHost {
   private ended = false;
 
   /**
-   * `closeDestination` is called once, when the stream's end came out of the last stage: half-close is not kept, as with
-   * Toxiproxy, so the end of either stream closes the socket it leads to for good.
+   * `closeDestination` is called once, when the end of the stream leaves the last stage.
+   * Like Toxiproxy, this server does not support half-close.
    */
   constructor(
     private readonly source: Socket,
@@ -89,7 +89,7 @@ export class Pipe implements StageHost {
     this.resume();
   }
 
-  /** The destination is gone: what is held is lost; what still comes is read and discarded until the source closes too. */
+  /** Discards held bytes, and all that still arrive, because the destination is gone. */
   private abandon(): void {
     this.ended = true;
     this.abandoned = true;
@@ -106,10 +106,7 @@ export class Pipe implements StageHost {
     if (bytes < 0) this.maybeResume();
   }
 
-  /**
-   * More waits than the kernel took. The socket's own mark (16 KiB) is no measure: one chunk is above it, even when the kernel
-   * takes it at once, and the source would be stopped and started again for each.
-   */
+  /** Ignores the socket's own mark (16 KiB): each chunk exceeds it and would pause the source. */
   private destinationIsFull(): boolean {
     return this.destination.writableLength >= destinationBytesMax;
   }
@@ -155,7 +152,7 @@ export class Pipe implements StageHost {
     const index = this.placed.findIndex((other) => other.toxic === toxic);
     if (index === -1) return;
     const [removed] = this.placed.splice(index, 1);
-    // Its bytes go on to the stage behind it before those in front of it are linked past it: order is kept.
+    // Release its bytes before relinking, to keep their order.
     removed?.stage?.release();
     this.relink();
   }

@@ -1,10 +1,10 @@
-// One toxic at work on one stream of one connection. Stages form a chain: the source's bytes are pushed into the first,
-// each hands on what it lets through, the last writes to the destination. Everything is synchronous but the stages' own timers,
-// so a stage can be put in, changed or taken out between two chunks and nothing can hang.
+// A stage applies one toxic to one stream of a connection. Stages form a chain from the source to
+// the destination. Only their timers are asynchronous, so the chain can change between any two
+// chunks without hanging.
 
 export interface Chunk {
   readonly bytes: Buffer;
-  /** When it should count as arrived, in ms of `performance.now()`; a latency stage moves it on for those after it. */
+  /** The arrival time by `performance.now()`. A latency stage advances it for later stages. */
   readonly at: number;
 }
 
@@ -20,7 +20,7 @@ export interface StageHost {
   held(bytes: number): void;
 }
 
-/** Swallows whatever comes; stands where a stage has not been linked yet. */
+/** Discards everything, until a stage is linked. */
 const nowhere: Sink = { push: () => undefined, end: () => undefined };
 
 /** Passes everything on. Each toxic overrides what it changes. */
@@ -28,7 +28,7 @@ export class Stage implements Sink {
   next: Sink = nowhere;
   /** The end was handed on, or the stage closed the stream itself. */
   protected finished = false;
-  /** No byte follows, also when the stage in front that ended the stream has been taken out since. */
+  /** The stream has ended, even if the stage that ended it was removed since. */
   private endCame = false;
   private timer: NodeJS.Timeout | null = null;
 
@@ -81,7 +81,7 @@ export class Stage implements Sink {
     this.next.end();
   }
 
-  /** One timer a stage; setting it again replaces it. */
+  /** Sets or replaces the stage's only timer. */
   protected setTimer(delayMs: number, run: () => void): void {
     this.cancelTimer();
     this.timer = setTimeout(
@@ -103,19 +103,19 @@ export class Stage implements Sink {
   }
 }
 
-/** Longer timers would fire at once (a 32-bit limit); a stage that waits for longer sets its timer again. */
+/** Longer timers fire at once (a 32-bit limit), so a longer wait needs several. */
 const timerMaxMs = 2 ** 31 - 1;
 
 /** A stage that hands chunks on at a later time, in order. */
 export abstract class DelayingStage extends Stage {
   private readonly queue: Chunk[] = [];
-  /** What is left of the chunk at the front, cut up, last piece first. Only one chunk at a time is in pieces. */
+  /** The remaining pieces of the front chunk, in reverse order. */
   private pieces: Chunk[] = [];
   private endHeld = false;
 
-  /** When the piece at the head may go on, in ms of `performance.now()`; Infinity: never by itself. */
+  /** When the head may leave, by `performance.now()`. Infinity holds it. */
   protected abstract dueAt(head: Chunk, now: number): number;
-  /** The head goes on now; the chunk as those behind it shall see it. */
+  /** Called when the head leaves. Returns the chunk for the next stage. */
   protected abstract leaving(head: Chunk, dueAtMs: number): Chunk;
   /** Cuts up the chunk at the front. */
   protected abstract split(chunk: Chunk): readonly Chunk[];
@@ -177,7 +177,7 @@ export abstract class DelayingStage extends Stage {
     for (const chunk of this.everything()) this.host.held(-chunk.bytes.length);
   }
 
-  /** Decides anew about everything held. */
+  /** Reschedules all held chunks. */
   protected override changed(): void {
     this.cancelTimer();
     this.pieces = this.pieces.flatMap((piece) => this.split(piece).toReversed());

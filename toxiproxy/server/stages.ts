@@ -1,4 +1,4 @@
-// The toxics. What each does to a stream was read from and measured on Toxiproxy 2.12; departures are marked where they stand.
+// The toxics, as read from and measured on Toxiproxy 2.12. Comments mark the differences.
 import { DelayingStage, Stage } from "./stage.js";
 import type { Chunk, StageHost } from "./stage.js";
 
@@ -7,7 +7,7 @@ type Attributes = Readonly<Record<string, number>>;
 /** A whole number between -most and most. */
 const vary = (most: number): number => (most > 0 ? Math.floor(Math.random() * 2 * most) - most : 0);
 
-/** Delays every chunk by latency ± jitter ms from its arrival; chunks on their way overlap, their order stays. */
+/** Delays each chunk by latency ± jitter ms from its arrival, and keeps the order. */
 class LatencyStage extends DelayingStage {
   /** The delay drawn for the chunk at the head. */
   private headDelayMs: number | null = null;
@@ -94,7 +94,7 @@ class SlicerStage extends DelayingStage {
   }
 
   protected leaving(head: Chunk): Chunk {
-    // Timers tick in milliseconds: shorter delays are kept by counting on from when this piece was due.
+    // Timers have a resolution of 1 ms. For shorter delays, count from when this piece was due.
     const now = performance.now();
     this.freeAtMs = (now - this.freeAtMs < 2 ? this.freeAtMs : now) + this.value("delay") / 1000;
     return head;
@@ -126,7 +126,7 @@ class SlowCloseStage extends Stage {
   }
 }
 
-/** Discards every byte; with `timeout` > 0 ends the stream that long after the last one. Its removal ends the stream. */
+/** Discards all bytes. Ends the stream on removal, or after `timeout` idle ms if that is not 0. */
 class TimeoutStage extends Stage {
   constructor(host: StageHost, attributes: Attributes) {
     super(host, attributes);
@@ -147,7 +147,7 @@ class TimeoutStage extends Stage {
   }
 }
 
-/** On the first bytes (or the end) waits `timeout` ms and ends the stream; the connection makes an RST of it where it may. */
+/** Ends the stream `timeout` ms after its first bytes or its end, with an RST if possible. */
 class ResetPeerStage extends Stage {
   private triggered = false;
 
@@ -162,7 +162,7 @@ class ResetPeerStage extends Stage {
     else this.setTimer(this.value("timeout"), () => this.finish());
   }
 
-  /** Toxiproxy's API hangs here until the timer ends. The swallowed bytes leave no other way than to end the stream. */
+  /** Ends the stream, because bytes were lost. Toxiproxy's API hangs until the timer ends. */
   override release(): void {
     if (this.triggered) this.finish();
   }

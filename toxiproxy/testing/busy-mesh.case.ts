@@ -1,6 +1,7 @@
-// Links told apart under load: four nodes talk to each other all the time, in equal messages, through connections that the
-// proxy dials from one address, while one link is cut in each mode. From the counters alone it must be plain which link is cut:
-// bytes are offered to it and none come out; every other link delivers all that it is offered.
+// Distinguishes links under load: four nodes talk to each other all the time, in equal messages,
+// through connections that the proxy dials from one address, while one link is cut in each mode.
+// From the counters alone it must be plain which link is cut: bytes are offered to it and none come
+// out; every other link delivers all that it is offered.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { CounterSource } from "../counter-source.js";
 import { LinkMesh } from "../mesh.js";
@@ -140,7 +141,7 @@ export function busyMeshCases(
       await until("every link is exact again", everyLinkIsExact);
     });
 
-    test.each(["drop", "stall"] as const)("a connection dialled again during a %s is told apart too", async (mode) => {
+    test.each(["drop", "stall"] as const)("a connection dialled again during a %s is identified too", async (mode) => {
       await until("every link is exact", everyLinkIsExact);
       const link = { from: "n1", to: "n3" } as const;
       await mesh.cut([link], mode);

@@ -3,7 +3,7 @@ import { connect, createServer } from "node:net";
 import type { Server, Socket } from "node:net";
 import type { Address } from "../types.js";
 
-/** Far longer than anything takes: only a claim that does not hold at all runs into it, also on a busy machine. */
+/** A generous time-out, so that a busy machine does not fail a test. */
 const waitMs = 60_000;
 
 /** Waits until the condition holds; fails with the sentence when it does not. */

@@ -48,7 +48,7 @@ class World {
   attempts: OperationRequest[] = [];
   /** Attempts that were answered by definite refusals alone. */
   refused = new Set<number>();
-  /** Attempts of which one answer, to the request or to a copy of it, left open what became of it. */
+  /** Attempts for which some answer, also to a copy, left the outcome unknown. */
   doubtful = new Set<number>();
   answered = new Set<number>();
   replies: ClientReply[] = [];
@@ -164,7 +164,7 @@ class World {
 }
 
 describe("the client core", () => {
-  it("tells the truth of all attempts, whatever the world does", () => {
+  it("reports an honest outcome over all attempts, for any events", () => {
     fc.assert(
       fc.property(fc.array(move, { minLength: 10, maxLength: 60, size: "max" }), (moves) => {
         const world = new World();

@@ -1,10 +1,11 @@
-// The client's logic without any input or output: what to send when, and what an operation's outcome is over all its
-// attempts. `tcp-client.ts` drives it with a socket and timers, a simulation with virtual ones.
+// The client's logic without I/O. `tcp-client.ts` or a simulation drives it.
 //
-// One operation at a time. It belongs to a session of its key's group, opened when first needed, and has one number there that
-// all its attempts carry, so that the store applies it once. An attempt is *open* until it is answered or its connection ends;
-// then it is *refused*, when the node that was asked says that it gave the request to nobody, or else *unknown*. The operation
-// failed only if every attempt was refused so, or none was made; with any other it is `info`.
+// It runs one operation at a time, in a session of the key's group. All attempts carry the same
+// number, so the store applies the operation once.
+//
+// An attempt is *open* until it is answered or its connection ends. It is *refused* if the node
+// says that it did not pass the request on, and otherwise *unknown*. An operation without a result
+// is `fail` if all its attempts were refused, and otherwise `info`.
 import type { ClientReply, ClientRequest as Invocation } from "../../../cluster/index.js";
 import type { ClientRequest, ClientResponse, GroupId, KvOperation, RefusalReason } from "../core/interface.js";
 import { groupOfKey } from "../core/partition-table.js";
@@ -18,14 +19,14 @@ export interface ClientTiming {
   readonly longestPauseMs: number;
 }
 
-/** A quiet day's answer takes a few milliseconds; what takes much longer is lost, or waits behind an election of a few hundred. */
+/** An answer normally takes a few ms. A much slower one is lost or waits for an election. */
 export const defaultClientTiming: ClientTiming = { attemptTimeoutMs: 100, firstPauseMs: 10, longestPauseMs: 200 };
 
 export type ClientEvent =
   | { readonly type: "invoke"; readonly invocation: Invocation; readonly timeoutMs: number }
-  /** The connection asked for is there. */
+  /** The requested connection is open. */
   | { readonly type: "connected" }
-  /** It could not be made, or it ended. */
+  /** The connection failed or ended. */
   | { readonly type: "disconnected"; readonly error: string }
   | { readonly type: "response"; readonly response: ClientResponse }
   /** The time asked for by `wake` has come. */
@@ -62,18 +63,18 @@ interface Session {
   acknowledgedBelow: number;
 }
 
-/** What is waited for: the answer to a request, or (while connecting) the connection. */
+/** The pending request or connection attempt. */
 interface Awaited {
   readonly id: number;
   readonly untilMs: number;
 }
 
-/** Times the patience with any other answer. Longer, and a connection that a fault has cut off is held for too long after it. */
+/** The longest wait for a greeting, in attempt time-outs. More would delay recovery after a cut. */
 const longestGreeting = 8;
 
 /** Refusals after which another attempt of the same operation is pointless. */
 const finalRefusals: ReadonlySet<RefusalReason> = new Set(["malformed", "wrong-group"]);
-/** Refusals that say nothing of earlier attempts and can only repeat themselves: the session is of no more use. */
+/** Refusals that end the session and say nothing about earlier attempts. */
 const sessionRefusals: ReadonlySet<RefusalReason> = new Set([
   "unknown-session",
   "session-expired",
@@ -90,7 +91,7 @@ export class ClientCore {
   #open: OpenOperation | null = null;
   #dead = false;
   #nowMs = 0;
-  /** For a greeting. Doubled after each one that did not come, or a node that takes longer to answer would never be reached. */
+  /** The time-out for a greeting. It doubles after each miss, so that slow nodes are reached. */
   #patienceMs: number;
   #effects: ClientEffect[] = [];
 
@@ -99,7 +100,7 @@ export class ClientCore {
     this.#patienceMs = timing.attemptTimeoutMs;
   }
 
-  /** True when `id` is that of an attempt of the open operation: a result with it completes the operation. */
+  /** Whether `id` belongs to an attempt of the open operation. */
   awaits(id: number): boolean {
     return this.#open?.attempts.has(id) ?? false;
   }
@@ -160,8 +161,8 @@ export class ClientCore {
 
   #connected(): void {
     if (this.#connection !== "connecting") return;
-    // Nothing of the operation is sent before the node has answered: a proxy accepts connections for a node that is down,
-    // and bytes handed to it would make the outcome unknown.
+    // Wait for the node's greeting first. A proxy accepts connections for a dead node, and sending
+    // the operation there would make its outcome unknown.
     this.#connection = "greeting";
     this.#ask({ type: "hello", id: ++this.#lastId }, false);
   }
@@ -186,7 +187,7 @@ export class ClientCore {
         this.#awaited = null;
         return;
       case "session-opened":
-        // A second answer, to an attempt that was given up, opened a session that nobody uses.
+        // Ignore a second session, which an abandoned attempt opened.
         if (!this.#sessions.has(response.group))
           this.#sessions.set(response.group, { session: response.session, nextNumber: 1, acknowledgedBelow: 1 });
         if (answersAwaited) this.#awaited = null;
@@ -226,16 +227,15 @@ export class ClientCore {
     if (open === null) return;
     const state = open.attempts.get(response.id);
     if (state === undefined) {
-      // Of a greeting or of the opening of a session: no byte of the operation has been sent for it.
+      // A greeting or a session was refused, so the operation was not sent.
       if (answersAwaited) this.#pause(open, `refused: ${response.reason}`);
       return;
     }
-    // Of a request that a fault has sent several times each answer counts: one refusal takes back none of the others.
+    // A repeated request gets several answers. One refusal does not cancel an unknown outcome.
     if (state !== "unknown") open.attempts.set(response.id, response.definite ? "refused" : "unknown");
     open.error = `refused: ${response.reason}`;
     if (sessionRefusals.has(response.reason)) {
-      // Whether an earlier attempt was applied before the session ended is not known, and a new session would not know it
-      // either: never repeated silently.
+      // An earlier attempt may have been applied, and a new session cannot know. So do not retry.
       open.attempts.set(response.id, "unknown");
       this.#finish(`refused: ${response.reason}`);
     } else if (finalRefusals.has(response.reason) && response.definite) {
@@ -251,7 +251,7 @@ export class ClientCore {
     this.#hangUp();
   }
 
-  /** Whatever can be done now is done, until something has to be waited for. */
+  /** Takes the next possible step, and sets the timer. */
   #advance(): void {
     const open = this.#open;
     if (open === null || this.#dead) return;

@@ -1,4 +1,4 @@
-// The client of a build: what `description.ts` takes from the bundle `client.js`, and what a simulation drives by itself.
+// The entry of a build's `client.js`.
 import { setMaxListeners } from "node:events";
 
 import type { Address } from "../../../cluster/index.js";
@@ -11,7 +11,7 @@ export { PipelinedConnection } from "./pipelined-connection.js";
 export { TcpClient } from "./tcp-client.js";
 export { groupOfKey } from "../core/partition-table.js";
 
-/** A client pinned to the node behind `address`; it connects with its first operation and closes when `signal` aborts. */
+/** Creates a client for one node. It connects on first use and closes when `signal` aborts. */
 export function connect(address: Address, signal: AbortSignal, timing: ClientTiming = defaultClientTiming): TcpClient {
   const client = new TcpClient(address, timing);
   if (signal.aborted) {

@@ -1,4 +1,4 @@
-// Between the suite's operations and the store's: keys are texts on the wire, outputs are those of `history/operation.ts`.
+// Maps Minos's operations (`history/operation.ts`) to the store's, whose keys are strings.
 import type { ClientRequest as Invocation, JsonValue } from "../../../cluster/index.js";
 import type { KvOperation, KvResult, Value } from "../core/interface.js";
 import { isValue, maximumTextLength } from "../runtime/client-codec.js";

@@ -1,6 +1,5 @@
-// Many sequential sessions over one connection, their requests written together: what an application server with many users would
-// use, and what benchmarks load the store with. It neither retries nor times out: an answer comes, or the connection ends and
-// every open request is answered with an error.
+// Many sequential sessions over one connection, with batched writes, for benchmarks. It has no
+// retries or time-outs. If the connection ends, all open requests get an error.
 import { once } from "node:events";
 import * as net from "node:net";
 
@@ -13,7 +12,6 @@ import { FrameReader } from "../runtime/frame.js";
 /** Requests of one connection that may be open at once. */
 const maximumOpen = 100_000;
 
-/** The result, or what was said instead. */
 export type PipelinedAnswer = { readonly result: KvResult } | { readonly error: string };
 
 /** One sequential session: the next operation begins after the answer to the last. */

@@ -1,8 +1,7 @@
-// Copies of requests, for faults of clients: a frame that was sent goes out again, as often and as fast as the fault asks, and what is
-// answered a further time is counted. The core knows nothing of it: a second answer is one that it ignores.
+// Resends requests when a fault asks for it, and counts the extra answers. The core ignores them.
 import type { ClientReply, RequestRepeat } from "../../../cluster/index.js";
 
-/** Requests that are copied or whose further answers are waited for, at most: those before are forgotten. */
+/** The limit of tracked requests. Older ones are forgotten. */
 const mostRequests = 64;
 
 interface Copied {
@@ -18,7 +17,7 @@ interface Copied {
 
 export class RequestRepeater {
   readonly #requests = new Map<number, Copied>();
-  /** Of the operation that is under way. */
+  /** The requests of the open operation. */
   #own: Copied[] = [];
 
   /** The request `id` has just been written for the first time; `again` writes it once more. */
@@ -55,8 +54,8 @@ export class RequestRepeater {
   }
 
   /**
-   * The operation has ended, answered or not. What has failed is sent no more; false when it was sent more often than it was refused, so
-   * that it may still happen.
+   * Ends the operation, and stops its copies if it failed.
+   * Returns false if a copy is unanswered and may still take effect.
    */
   ended(outcome: ClientReply["outcome"]): boolean {
     const own = this.#own;

@@ -1,5 +1,4 @@
-// Drives the client core with a TCP connection and a timer: the store's `Client` of the suite. One connection at most, to one
-// address, opened when the first operation needs it.
+// The store's `Client`: drives the client core with a timer and one lazily opened TCP connection.
 import * as net from "node:net";
 
 import { messageOf } from "../message-of.js";
@@ -89,7 +88,7 @@ export class TcpClient implements Client {
     }
   }
 
-  /** As a fault asks for, on the same connection. */
+  /** Sends copies on the same connection, if a fault asks for them. */
   #copy(id: number, frame: Uint8Array): void {
     const socket = this.#socket;
     const { repeated } = this.#hooks;
@@ -123,8 +122,8 @@ export class TcpClient implements Client {
     if (this.#socket !== socket) return;
     try {
       for (const payload of reader.push(chunk)) {
-        // The stamp is taken before anything is parsed, and only for the answer that completes the operation: taken for any
-        // other it would make the operation look shorter than it was.
+        // Take the timestamp before parsing, and only for the final answer. An earlier answer would
+        // make the operation look too short.
         const peek = peekResponse(payload);
         if (peek?.kind === "result" && this.#core.awaits(peek.id)) this.#stampReturn();
         const response = decodeResponse(payload);

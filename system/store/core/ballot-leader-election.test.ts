@@ -124,7 +124,7 @@ describe("happiness", () => {
     expect(leader().round({ 2: unhappy(2, ballot(1, 1)) }).happy).toBe(false);
   });
 
-  test("a replier that follows a greater ballot is none of the quorum: the leader takes over anew, above it", () => {
+  test("a replier that follows a greater ballot does not count for the quorum: the leader takes over anew, above it", () => {
     const candidate = leader();
     candidate.round({ 2: unhappy(2), 3: unhappy(3, ballot(1, 4)) });
     expect(candidate.taken).toEqual([ballot(1, 1), ballot(2, 1)]);

@@ -1,8 +1,8 @@
-// Ballot leader election in the way of Omni-Paxos (Ng, Haridi, Carbone, EuroSys 2023): a node takes over only when nobody around
-// it follows a live leader, so that a node which merely lost its own link to the leader does not unseat it.
+// Ballot leader election as in Omni-Paxos (Ng, Haridi, Carbone, EuroSys 2023). A node takes over
+// only if no neighbour follows a live leader. So one broken link does not depose the leader.
 //
-// Departures from the course: its ballots were gossiped in requests and the greatest won; on a chain p1 – p2 – p3 the two ends
-// then depose each other for ever. Here a ballot spreads only in the replies of the node that owns it, and through promises.
+// The course gossips the greatest ballot, so the ends of a chain p1 – p2 – p3 depose each other for
+// ever. Here a ballot spreads only through its owner's replies and through promises.
 import { bottomBallot, compareBallots, equalBallots, greaterBallot } from "./ballot.js";
 import type { BestEffortBroadcast } from "./broadcast.js";
 import type { Counters } from "./counters.js";
@@ -13,7 +13,7 @@ import type { Outbox } from "./outbox.js";
 export class BallotLeaderElection {
   readonly #majority: number;
   readonly #replies = new Map<NodeId, HeartbeatResp>();
-  /** Number 0 until this incarnation takes over: a restarted node never resumes the leadership of its old ballot. */
+  /** Has number 0 until a takeover, so a restarted node never leads under its old ballot. */
   #ballot: Ballot;
   #leader: Ballot = bottomBallot;
   #promise: Ballot = bottomBallot;
@@ -57,8 +57,8 @@ export class BallotLeaderElection {
   }
 
   /**
-   * A follower has promised a ballot above this leader's. Followed, but not with joy: its owner may be dead. If it stayed unknown
-   * here, this node would step down and yet go on being the leader that keeps the others happy.
+   * Follows a greater ballot that a follower promised, but unhappily: its owner may be dead.
+   * Otherwise this node would step down and still keep the others happy as their leader.
    */
   onNotAccepted(promised: Ballot): void {
     this.#follow(promised, false);
@@ -72,7 +72,7 @@ export class BallotLeaderElection {
       leader: this.#leader,
       happy: this.#happy,
     };
-    // A ballot is told to nobody before it is durable as a promise: a node that crashed would otherwise take the same one again.
+    // Send a ballot only once it is durable. Otherwise the node could reuse it after a crash.
     if (this.outbox.persistedWrite >= this.#ballotWrite) this.outbox.sendNow(from, reply);
     else this.outbox.sendAfterPersist(from, reply);
   }
@@ -94,14 +94,13 @@ export class BallotLeaderElection {
     if (compareBallots(ballot, this.#leader) <= 0) return;
     this.#leader = ballot;
     this.#happy = happy;
-    // Without this a node that promised in mid-round would judge the new leader by replies sent before it took over, find it
-    // missing, and depose it.
+    // Otherwise this node would judge the new leader by older replies, and depose it.
     this.#leaderIsNew = true;
   }
 
   #updateLeader(): void {
     for (const reply of this.#replies.values()) {
-      // Number 0 is nobody's claim to lead.
+      // Number 0 is not a claim to lead.
       if (reply.ballot.number > 0 && compareBallots(reply.ballot, this.#leader) > 0) {
         this.#leader = reply.ballot;
         this.#leaderIsNew = false;

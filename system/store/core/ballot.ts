@@ -1,8 +1,8 @@
-// Ballots: totally ordered by (number, priority, node). The course made them from a hash in places; a hash collides, so two
-// leaders could share a ballot. Here the node's id is part of the ballot and its number only grows.
+// Ballots are totally ordered by (number, priority, node). The course sometimes uses a hash, which
+// can collide. Here the node's id makes a ballot unique.
 import { nodeId, type Ballot } from "./interface.js";
 
-/** Below every ballot that a node ever takes; "nobody". */
+/** Lower than every real ballot. It means "no leader". */
 export const bottomBallot: Ballot = { number: 0, priority: 0, node: nodeId(0) };
 
 /** Negative, zero or positive as `left` is below, equal to or above `right`. */

@@ -71,7 +71,7 @@ describe("assigning", () => {
 });
 
 describe("checking in", () => {
-  test("a node without a table checks in with everybody, at its start, on the timer and on a new link", () => {
+  test("a node without a table checks in with all peers, at its start, on the timer and on a new link", () => {
     const node = fresh(4);
     expect(node.messages("CheckIn").map(({ to }) => to)).toEqual([1, 2, 3, 5, 6]);
     expect(node.messages("CheckIn")[0]).toMatchObject({ identity: "disk-4", clusterId: "test", replication: 3 });
@@ -164,7 +164,7 @@ describe("taking the table", () => {
     ]);
   });
 
-  test("the table outlives its assigner: a node started with it from disk serves without anybody's Boot", () => {
+  test("the table outlives its assigner: a node started with it from disk serves without a Boot", () => {
     expect(withTable(6).status).toMatchObject({ ready: true, group: 1 });
   });
 });

@@ -1,8 +1,8 @@
-// Bootstrap: once, when all configured nodes have checked in, the node with the lowest id assigns the groups and makes the table
-// durable; from then on any node that has the table gives it to any that lacks it, so no single node's death matters.
+// When all nodes have checked in, the lowest one assigns the groups and stores the table. After
+// that, any node can pass the table on, so there is no single point of failure.
 //
-// Departures from the course: its threshold was a number below the number of nodes, so that late nodes were in no group; its
-// bootstrap server was needed for ever and forgot the table with its process.
+// The course differs: it leaves late nodes without a group, and keeps the table only in the memory
+// of one server.
 import type { Counters } from "./counters.js";
 import type { CoreConfiguration, NodeId, PartitionTable } from "./interface.js";
 import type { CheckIn } from "./messages.js";
@@ -106,7 +106,7 @@ export class Bootstrap {
     );
   }
 
-  /** The threshold is all configured nodes: a group must have exactly its members, and the table every node's identity. */
+  /** Waits for all configured nodes, because the table needs every node's identity. */
   #assignWhenComplete(): void {
     const { node, nodes, replication, clusterId } = this.configuration;
     if (node !== this.#lowest || this.#checkedIn.size < nodes.length) return;
@@ -122,7 +122,7 @@ export class Bootstrap {
     this.#take(table);
   }
 
-  /** Guarded: the table is durable before the first Boot, or a restarted assigner could make another one. */
+  /** Sends Boot once the table is durable. Otherwise a restart could produce a second table. */
   #boot(to: NodeId, table: PartitionTable): void {
     this.outbox.sendAfterPersist(to, { type: "Boot", table });
   }

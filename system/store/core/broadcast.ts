@@ -1,5 +1,5 @@
-// Best-effort broadcast to a group. Unlike the course's it does not deliver to the sender: a component's own part is done in
-// place, in the same turn, so that it is in the same atomic write.
+// Best-effort broadcast to a group. Unlike in the course, it skips the sender. The sender does its
+// part in the same turn, and so in the same atomic write.
 import type { NodeId } from "./interface.js";
 import type { UnguardedMessage } from "./messages.js";
 import type { Outbox } from "./outbox.js";

@@ -1,5 +1,4 @@
-// Requests come from outside: whatever a client's frame held. What does not fit the types is refused as malformed before anything
-// else looks at it.
+// Validates clients' requests, which are untrusted, before the core uses them.
 import type { ClientRequest, KvOperation } from "./interface.js";
 
 const KEY_LENGTH_MAX = 4096;

@@ -48,7 +48,7 @@ test("thousands of commands keep their places over many chunks", () => {
   expect(log.get(4600)).toEqual(openSession);
 });
 
-test("a waiter is kept until its command is compacted, and nobody waits then", () => {
+test("a waiter is kept only until its command is compacted", () => {
   const log = new CommandLog();
   log.append(put(7));
   expect(log.get(0)).toEqual(put(7));

@@ -1,11 +1,11 @@
-// A group's log in memory. What is decided and applied is kept in columns (about 50 bytes and its key and value per command, where
-// an object with its waiter takes several hundred); the undecided tail, which may still be truncated and whose waiters are still
-// owed an answer, is kept as it came.
+// A group's log in memory. Applied commands are stored in columns: about 50 bytes plus key and
+// value, instead of several hundred. The undecided tail stays as objects, because it may be
+// truncated and its waiters need answers.
 import { nodeId, type Command, type Value, type Waiter } from "./interface.js";
 
 const CHUNK_LENGTH = 1024;
 
-/** The waiter of a command from the columns: its leader applied it long ago and answered then. */
+/** The waiter of a compacted command, which was already answered. */
 export const noWaiter: Waiter = { origin: nodeId(0), incarnation: 0, connection: 0, id: 0 };
 const noop: Command = { type: "noop" };
 const openSession: Command = { type: "open-session", waiter: noWaiter };
@@ -54,7 +54,7 @@ export class CommandLog {
     if (length < this.length) this.#tail.length = length - this.#compacted;
   }
 
-  /** Moves commands below `length` into the columns. `canonicalKey` gives one shared string for equal keys. */
+  /** Moves commands below `length` into the columns. `canonicalKey` interns their keys. */
   compact(length: number, canonicalKey: (key: string) => string): void {
     const count = Math.min(length - this.#compacted, this.#tail.length);
     if (count <= 0) return;

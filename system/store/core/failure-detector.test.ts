@@ -55,7 +55,7 @@ test("a peer that does not answer within a period is suspected, and the other is
   expect(watch.detector.isSuspected(nodeId(2))).toBe(false);
 });
 
-test("nobody is suspected before he was asked", () => {
+test("no peer is suspected before it was asked", () => {
   const watch = new Watch();
   watch.period();
   expect(watch.detector.suspected).toEqual([]);

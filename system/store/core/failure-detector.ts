@@ -12,7 +12,7 @@ const PERIOD_GROWTH_MAX = 20;
 export class FailureDetector {
   readonly #step: number;
   readonly #periodMax: number;
-  /** Departure: only the own group is watched; the course watched everybody, n² messages for an output nobody read. */
+  /** Only this node's group. The course watches all nodes, which costs n² messages. */
   readonly #peers: readonly NodeId[];
   readonly #alive: Set<NodeId>;
   readonly #suspected = new Set<NodeId>();

@@ -1,5 +1,6 @@
-// A fast 64-bit hash in two 32-bit lanes: it finds accidental divergence, it is no defence against an adversary.
-// The multipliers are xxHash's 32-bit primes; the finish is the avalanche of MurmurHash3.
+// A fast 64-bit hash in two 32-bit lanes: it detects accidental divergence but is not
+// cryptographic. The multipliers are xxHash's 32-bit primes; the finish is the avalanche of
+// MurmurHash3.
 import type { Command, KvOperation, Value } from "./interface.js";
 
 /** Two unsigned 32-bit lanes. */
@@ -40,7 +41,7 @@ export class Hasher {
     return this.word(integer | 0).word(Math.floor(integer / 0x1_0000_0000));
   }
 
-  /** Two UTF-16 units a step, in local lanes: values are most of what is hashed. */
+  /** Hashes two UTF-16 units per step in local variables, because strings dominate the cost. */
   text(text: string): this {
     const { length } = text;
     let high = this.#high ^ length;
@@ -71,7 +72,7 @@ export class Hasher {
     return this.word(8).text(operation.key).value(operation.expected).value(operation.new);
   }
 
-  /** Without its waiter, which is an address and no part of what was agreed on. */
+  /** Leaves out the waiter, which is not part of the agreed state. */
   command(command: Command): this {
     if (command.type === "noop") return this.word(9);
     if (command.type === "open-session") return this.word(10);
@@ -88,7 +89,7 @@ export class Hasher {
   }
 }
 
-/** Sum of digests lane by lane: the hash of a set, whatever the order, from which a member can be taken again. */
+/** Adds a member to the hash of a set. The sum ignores order and can be undone. */
 export function addDigest(set: Digest, member: Digest): Digest {
   return { high: (set.high + member.high) >>> 0, low: (set.low + member.low) >>> 0 };
 }

@@ -1,7 +1,5 @@
-// The pure core of the store: everything that decides, nothing that does. Events go in (a message, a client's request, a tick, a
-// write that became durable, a link that came up or went down), effects come out (send now, persist, send after persisting, reply).
-// It knows no socket, timer, clock, file, random number or promise, so `runtime/` drives it on TCP and disk and a simulation drives
-// the very same code in virtual time.
+// The pure core of the store: events go in, and effects come out. It uses no sockets, timers,
+// clocks, files, random numbers or promises. So real nodes and simulations run the same code.
 export { bottomBallot, compareBallots, formatBallot } from "./ballot.js";
 export * from "./interface.js";
 export type * from "./messages.js";

@@ -1,5 +1,4 @@
-// The border of the pure core: what goes in, what comes out. `runtime/` (sockets and disk) and `simulation/` drive the very
-// same core through these values; nothing in `core/` knows a socket, timer, clock, file, random number or promise.
+// The inputs and outputs of the pure core.
 import type { PeerMessage, UnguardedMessage } from "./messages.js";
 
 declare const nodeIdBrand: unique symbol;
@@ -25,7 +24,7 @@ export type KvOperation =
   | { readonly function: "put"; readonly key: string; readonly value: Value }
   | { readonly function: "cas"; readonly key: string; readonly expected: Value; readonly new: Value };
 
-/** The state machine's answer. `index` is the decided index of the command; `observed` the value the CAS saw. */
+/** The state machine's answer. `index` is the decided index; `observed` is what the CAS saw. */
 export type KvResult =
   | { readonly function: "get"; readonly found: boolean; readonly value: Value; readonly index: number }
   | { readonly function: "put"; readonly previous: Value; readonly index: number }
@@ -36,7 +35,7 @@ export type KvResult =
       readonly index: number;
     };
 
-/** From a client over its connection. `id` is the client's own number, echoed in the answer. */
+/** A client's request. The answer echoes its `id`. */
 export type ClientRequest =
   | { readonly type: "hello"; readonly id: number }
   | { readonly type: "open-session"; readonly id: number; readonly group: GroupId }
@@ -57,7 +56,7 @@ export type ClientResponse =
   | { readonly type: "welcome"; readonly id: number; readonly node: NodeId; readonly groups: number }
   | { readonly type: "session-opened"; readonly id: number; readonly group: GroupId; readonly session: number }
   | { readonly type: "result"; readonly id: number; readonly result: KvResult }
-  /** `definite`: this node has given the request to no log, buffer or other node. Everything else is `definite: false`. */
+  /** `definite`: this node has not passed the request to any log, buffer or other node. */
   | { readonly type: "refused"; readonly id: number; readonly definite: boolean; readonly reason: RefusalReason };
 
 /** The client protocol sends a reason as its index in this list. */
@@ -75,13 +74,13 @@ export const refusalReasons = [
 ] as const;
 export type RefusalReason = (typeof refusalReasons)[number];
 
-/** A client's connection at the node that it talks to; given by the runtime, never reused within an incarnation. */
+/** Identifies a client's connection at its node. It is unique within an incarnation. */
 export type ConnectionId = number;
 
 /** One command of a group's log. */
 export type Command =
   | { readonly type: "noop" }
-  /** (origin, incarnation, connection, id) tell who waits for the answer; they take no part in state. */
+  /** The waiter gets the answer. It is not part of the replicated state. */
   | { readonly type: "open-session"; readonly waiter: Waiter }
   | {
       readonly type: "operation";
@@ -92,7 +91,7 @@ export type Command =
       readonly waiter: Waiter;
     };
 
-/** The address to which an answer goes: the client's connection at the node it asked. Travels in the operation. */
+/** The address for an answer: the client's connection at the node that it asked. */
 export interface Waiter {
   readonly origin: NodeId;
   readonly incarnation: number;
@@ -110,7 +109,7 @@ export interface PartitionTable {
   readonly identities: ReadonlyMap<NodeId, string>;
 }
 
-/** Changes of durable state. A list of them is written atomically, in order: all or none survive a crash. */
+/** A change of durable state. A list of them is written atomically and in order. */
 export type StorageOperation =
   | { readonly type: "table"; readonly table: PartitionTable }
   | { readonly type: "promised"; readonly ballot: Ballot }
@@ -150,8 +149,8 @@ export interface CoreConfiguration {
     readonly detectorStep: number;
   };
   /**
-   * Limits; beyond them requests are refused as `overloaded`, never queued without bound. `sessions` must be the same on all nodes:
-   * beyond it the least recently used session expires, which is part of what the log means.
+   * Limits. Requests beyond them are refused, not queued.
+   * `sessions` must be equal on all nodes, because it decides when a session expires.
    */
   readonly limits: { readonly pendingOperations: number; readonly hops: number; readonly sessions: number };
 }
@@ -168,11 +167,11 @@ export type CoreEvent =
   | { readonly type: "link-up"; readonly peer: NodeId; readonly direction: "in" | "out" }
   | { readonly type: "link-down"; readonly peer: NodeId; readonly direction: "in" | "out" };
 
-/** What the core wants done, in this order. Sending a guarded message before its state is durable cannot be written. */
+/** The effects of a turn, in order. The types keep guarded messages behind their writes. */
 export interface CoreEffects {
   /** Sent at once. The type cannot hold Promise, Prepare, Accepted or a reply. */
   readonly sendNow: readonly { readonly to: NodeId; readonly message: UnguardedMessage }[];
-  /** Written atomically as one write with this number; null when nothing changed. Numbers only grow and are no log index. */
+  /** One atomic write, or null. Write numbers only grow, and are not log indexes. */
   readonly persist: { readonly write: number; readonly operations: readonly StorageOperation[] } | null;
   /** Sent once every write up to and including `after` is durable (0: nothing to wait for). */
   readonly sendAfterPersist: readonly { readonly after: number; readonly to: NodeId; readonly message: PeerMessage }[];
@@ -184,7 +183,7 @@ export interface CoreEffects {
   }[];
 }
 
-/** What the node tells its admin port. */
+/** The state that a node reports on its admin port. */
 export interface CoreStatus {
   readonly ready: boolean;
   readonly group: GroupId | null;
@@ -195,7 +194,7 @@ export interface CoreStatus {
   readonly phase: "recover" | "prepare" | "accept" | "none";
   readonly logLength: number;
   readonly decided: number;
-  /** Hex; a chain over the decided commands, so that equal `decided` ⇒ equal hash unless replicas diverged. */
+  /** A hex hash chain over the decided commands. Replicas with equal `decided` must agree on it. */
   readonly logHash: string;
   /** Hex; over the state machine's state (map and sessions) after `decided` commands. */
   readonly stateHash: string;
@@ -210,21 +209,20 @@ export interface CoreDecision {
   readonly index: number;
   /** Hex. */
   readonly hash: string;
-  /** Null only where the log, against all rules, has lost it. */
+  /** Null only if a bug removed it from the log. */
   readonly command: Command | null;
 }
 
-/** One node's core: bootstrap, router, failure detector, election, Sequence Paxos, state machine and sessions, composed. */
+/** One node's core: bootstrap, router, failure detector, election, Paxos, state and sessions. */
 export interface Core {
   handle(event: CoreEvent): CoreEffects;
   /**
-   * Many events as one turn with one set of effects: one write, one Accept to each follower, one Accepted. A runtime under load
-   * collects what arrived in one turn of its event loop and calls this; it is the batching that makes throughput. Events keep
-   * their order, and effects are carried out before the next call. Guarded messages to one peer leave in the order given, also
-   * across calls (`after` never shrinks, except 0: nothing to wait for).
+   * Handles many events in order as one turn, with one write and one Accept per follower.
+   * This batching gives the store its throughput. Carry out the effects before the next call.
+   * Guarded messages to one peer keep their order across calls: `after` never falls, except to 0.
    */
   handleBatch(events: readonly CoreEvent[]): CoreEffects;
   status(): CoreStatus;
-  /** For each `length` in (from, decided]: the command at that place and the chain hash of the log up to it; at most 2,000. */
+  /** The decided commands after `from`, each with the log's hash up to it; at most 2,000. */
   decisions(from: number): readonly CoreDecision[];
 }

@@ -6,12 +6,12 @@ import type { KvOperation, KvResult, Value } from "./interface.js";
 interface Cell {
   readonly key: string;
   value: Value;
-  /** Its share of the digest when that was last brought up to date. */
+  /** Its contribution to the digest at the last update. */
   share: Digest;
   stale: boolean;
 }
 
-/** Cells that may wait for their share of the digest to be brought up to date: no single question is long in answering. */
+/** The limit of stale cells, which keeps each digest update short. */
 const STALE_MAX = 4096;
 
 export class KeyValueStateMachine {
@@ -24,7 +24,7 @@ export class KeyValueStateMachine {
     return this.#cells.size;
   }
 
-  /** Over all keys and values; computed for those that have changed since it was last asked for. */
+  /** The digest of all keys and values. Only changed cells are hashed again. */
   get digest(): Digest {
     for (const cell of this.#stale) {
       const share = new Hasher().text(cell.key).value(cell.value).digest();

@@ -1,12 +1,12 @@
-// The perfect FIFO link's only decision: which connection of a peer counts. TCP keeps order within a connection, but a new
-// connection can overtake bytes that an old one still has in flight (a stalled proxy delivers them late), so connections are
-// ranked by what their sender says of them, never by the order in which they arrive.
+// Decides which connection of a peer counts, to keep the link FIFO. A new connection can overtake
+// an old one's bytes, for example behind a stalled proxy. So the sender's Hello ranks connections,
+// not their order of arrival.
 import type { NodeId } from "./interface.js";
 
 /** The first frame of every connection between nodes. */
 export interface Hello {
   readonly cluster: string;
-  /** Tells configurations apart: the nodes' names in order and the replication degree. */
+  /** Identifies the configuration: the nodes' names in order and the replication degree. */
   readonly configuration: string;
   readonly node: NodeId;
   /** Drawn by the sender's data directory at its first boot. */
@@ -32,7 +32,7 @@ export type HelloRefusal =
 
 export type HelloJudgement =
   | { readonly accepted: true }
-  /** `final`: no later Hello of the same data directory can be accepted, so the sender stops dialling. */
+  /** `final`: this data directory is refused for good, so the sender stops dialling. */
   | { readonly accepted: false; readonly reason: HelloRefusal; readonly final: boolean };
 
 /** What the receiver knows when a Hello comes. */
@@ -57,7 +57,7 @@ export function judgeHello(hello: Hello, expected: HelloExpectation): HelloJudge
   if (hello.cluster !== expected.cluster) return refused("wrong-cluster");
   if (hello.configuration !== expected.configuration) return refused("wrong-configuration");
   if (hello.node === expected.self || !expected.nodes.includes(hello.node)) return refused("unknown-node");
-  // A wiped disk: its node may have promised or accepted what it no longer knows, so it must never take part again.
+  // A node with a wiped disk may have forgotten its promises, so it must never take part again.
   if (expected.identity !== null && hello.identity !== expected.identity) return refused("wrong-identity");
   if (expected.greatest !== null && !isNewer(hello, expected.greatest))
     return { accepted: false, reason: "superseded-connection", final: false };

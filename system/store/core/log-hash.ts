@@ -36,7 +36,7 @@ export class LogHash {
     this.#length += 1;
   }
 
-  /** Hashes of the prefixes of length from + 1, from + 2, …, at most DECISIONS_PER_ANSWER_MAX of them. */
+  /** Hashes of the prefixes longer than `from`; at most DECISIONS_PER_ANSWER_MAX. */
   after(from: number): { index: number; hash: string }[] {
     const hashes: { index: number; hash: string }[] = [];
     const end = Math.min(this.#length, from + DECISIONS_PER_ANSWER_MAX);

@@ -1,6 +1,5 @@
-// Messages between nodes, named as in the course. They come in two types: a guarded message reports or rests on durable state and
-// may leave only once the writes before it are on disk; the type of `sendNow` cannot hold one, so "sent before persisted" cannot
-// be written.
+// Messages between nodes, named as in the course. A guarded message depends on durable state, and
+// may leave only after earlier writes are on disk. The type of `sendNow` excludes such messages.
 import type {
   Ballot,
   ClientRequest,
@@ -12,7 +11,7 @@ import type {
   Waiter,
 } from "./interface.js";
 
-/** A client's request on its way to its group's leader. `hops`: how many times it has been forwarded. */
+/** A client's request on its way to the leader. `hops` counts how often it was forwarded. */
 export interface RoutedRequest {
   readonly hops: number;
   readonly group: GroupId;
@@ -26,7 +25,7 @@ export interface RoutedAnswer {
   readonly response: ClientResponse;
 }
 
-/** A node without a table presents itself; whoever has the table answers with Boot. */
+/** Sent by a node without a table. Any node that has the table answers with Boot. */
 export interface CheckIn {
   readonly type: "CheckIn";
   readonly identity: string;
@@ -66,7 +65,7 @@ export interface HeartbeatResp {
   readonly happy: boolean;
 }
 
-/** "Prepare me again": from a follower that restarted, noticed a gap or has a new connection with the leader. */
+/** Asks for a new Prepare, after a follower's restart, gap or reconnection. */
 export interface PrepareReq {
   readonly type: "PrepareReq";
 }
@@ -81,8 +80,9 @@ export interface Prepare {
 }
 
 /**
- * The follower's log in the terms of its own state; `suffix` begins at `base` and is there only when the follower's
- * (accepted, length) is greater than the leader's. Long suffixes travel in parts 0, 1, …, the last one marked.
+ * A follower's promise, with the state of its log.
+ * `suffix` begins at `base`. It is empty unless the follower's (accepted, length) exceeds the
+ * leader's. A long suffix travels in numbered parts.
  */
 export interface Promise {
   readonly type: "Promise";
@@ -96,7 +96,7 @@ export interface Promise {
   readonly last: boolean;
 }
 
-/** Replaces everything from `base` on; counter 0 of its session. In parts like Promise, taken as one at the last. */
+/** Replaces the log from `base` on, and starts a session. Its parts take effect with the last. */
 export interface AcceptSync {
   readonly type: "AcceptSync";
   readonly ballot: Ballot;
@@ -132,8 +132,8 @@ export interface Decide {
 }
 
 /**
- * The sender has promised `ballot`, which is greater than the one it was asked under. Guarded like every message that tells of a
- * promise: were it lost in a crash, its receiver would follow a ballot that nobody knows any more.
+ * The sender has promised the greater `ballot`.
+ * It is guarded, because the receiver must not follow a ballot that a crash erased.
  */
 export interface NotAccepted {
   readonly type: "NotAccepted";

@@ -1,5 +1,5 @@
-// One node's core: the components composed. An event goes to the components it concerns; at the end of the turn what was decided is
-// applied and answered, and everything asked for leaves as one set of effects.
+// Composes one node's core. It dispatches events to the components. At the end of a turn, it
+// applies decided commands and returns all effects.
 import { bottomBallot } from "./ballot.js";
 import { BallotLeaderElection } from "./ballot-leader-election.js";
 import { Bootstrap } from "./bootstrap.js";
@@ -50,7 +50,7 @@ class Node implements Core {
   readonly #counters = new Counters();
   readonly #bootstrap: Bootstrap;
   readonly #logHash = new LogHash();
-  /** Peers to which this node's own connection stands. */
+  /** Peers to which this node has an outgoing connection. */
   readonly #linked = new Set<NodeId>();
   #restored: DurableState | null = null;
   #member: Member | null = null;
@@ -125,7 +125,7 @@ class Node implements Core {
         this.#bootstrap.onReady(from);
         return;
       case "Route":
-        // Without a table nothing can be routed, and nobody with one sends here before this node has checked in.
+        // Routing needs the table. No peer routes here before this node has checked in.
         for (const request of message.requests) member?.router.route(request);
         return;
       case "RoutedReply":
@@ -210,11 +210,11 @@ class Node implements Core {
     this.#member = { group, members, paxos, election, detector, replica, router };
     paxos.restore(restored);
     election.restore(restored.promised);
-    // The log is in the core now; the list that brought it may go.
+    // The core has copied the log, so free the list.
     this.#restored = { ...restored, log: [] };
   }
 
-  /** Applies what is due and answers those who wait, if this node leads: every member applies, one answers. */
+  /** Applies decided commands. Every member applies them, but only the leader answers. */
   #apply(): void {
     const member = this.#member;
     if (member === null) return;
@@ -229,7 +229,7 @@ class Node implements Core {
     log.compact(Math.min(replica.applied, decided), (key) => replica.stateMachine.canonicalKey(key));
   }
 
-  /** A command is applied and its answer due when it is decided, that is, durable at a majority under the leader's ballot. */
+  /** A command is due once decided: durable at a majority under the leader's ballot. */
   #appliedLengthDue(paxos: SequencePaxos): number {
     return paxos.state.decided;
   }
@@ -289,7 +289,7 @@ class Node implements Core {
     const log = this.#member?.paxos.state.log;
     if (log === undefined) return [];
     return this.#logHash.after(from).map(({ index, hash }) => {
-      // What is decided never leaves a log. A node where it did must still be able to say so.
+      // If a bug removed a decided command, the node must still be able to report that.
       const command = index <= log.length ? log.get(index - 1) : null;
       return { index, hash, command };
     });

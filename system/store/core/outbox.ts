@@ -10,7 +10,7 @@ export class Outbox {
   #now: { to: NodeId; message: UnguardedMessage }[] = [];
   #guarded: { to: NodeId; message: PeerMessage }[] = [];
   #operations: StorageOperation[] = [];
-  /** The append operation to which single commands are still added; null when the last operation is another one. */
+  /** The last operation, if it is an append that can take more commands. */
   #openAppend: { index: number; commands: Command[] } | null = null;
   #replies: Reply[] = [];
   #routes = new Map<NodeId, RoutedRequest[]>();
@@ -69,14 +69,14 @@ export class Outbox {
     else requests.push(request);
   }
 
-  /** An answer to the node that the client asked. It rests on a decision, which is durable at a majority: nothing to wait for. */
+  /** Answers through the client's node. It need not wait, because a decision is already durable. */
   answer(to: NodeId, answer: RoutedAnswer): void {
     const answers = this.#answers.get(to);
     if (answers === undefined) this.#answers.set(to, [answer]);
     else answers.push(answer);
   }
 
-  /** An answer to a client of this node; it rests on a decision or tells of a refusal: nothing to wait for. */
+  /** Answers a local client. Neither a decision nor a refusal needs to wait for the disk. */
   reply(connection: ConnectionId, response: ClientResponse): void {
     this.#replies.push({ after: 0, connection, response });
   }

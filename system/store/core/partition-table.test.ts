@@ -19,7 +19,7 @@ test("six nodes of degree 3 make two groups of exactly three, every node in one"
 test("a node count that is not a multiple of the degree is refused in a sentence", () => {
   expect(refusePartition(6, 3)).toBe(null);
   expect(refusePartition(7, 3)).toBe("7 nodes cannot be split into groups of exactly 3: give a multiple of 3");
-  expect(refusePartition(3, 0)).toBe("a replication degree of 0 is no positive integer");
+  expect(refusePartition(3, 0)).toBe("a replication degree of 0 is not a positive integer");
   expect(() => assignGroups([1, 2].map(nodeId), 3)).toThrow("2 nodes cannot be split");
 });
 
@@ -68,7 +68,7 @@ test("the hash is fixed: a client of another version finds the same group", () =
   `);
 });
 
-test("tables are equal when all they say is", () => {
+test("tables are equal when all their fields are", () => {
   const table = tableOf(6, 3);
   expect(equalTables(table, { ...table, identities: new Map(table.identities) })).toBe(true);
   expect(equalTables(table, { ...table, clusterId: "x" })).toBe(false);

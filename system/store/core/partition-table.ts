@@ -4,7 +4,7 @@ import type { CoreConfiguration, GroupId, NodeId, PartitionTable } from "./inter
 /** A sentence that says why a cluster of this size cannot be partitioned, or null. */
 export function refusePartition(nodes: number, replication: number): string | null {
   if (!Number.isInteger(replication) || replication < 1)
-    return `a replication degree of ${replication} is no positive integer`;
+    return `a replication degree of ${replication} is not a positive integer`;
   if (nodes < 1) return "a cluster needs at least one node";
   if (nodes % replication !== 0)
     return `${nodes} nodes cannot be split into groups of exactly ${replication}: give a multiple of ${replication}`;
@@ -51,13 +51,13 @@ export function equalTables(left: PartitionTable, right: PartitionTable): boolea
   );
 }
 
-/** Why this node cannot live by that table, or null. */
+/** Returns why this node cannot use the table, or null. */
 export function refuseTable(table: PartitionTable, configuration: CoreConfiguration): string | null {
   if (table.clusterId !== configuration.clusterId) return "it is another cluster's";
   const groups = assignGroups(configuration.nodes, configuration.replication);
   if (table.replication !== configuration.replication || JSON.stringify(table.groups) !== JSON.stringify(groups))
     return "it was made for another configuration";
-  // A wiped disk draws a new identity: what this node once promised and accepted is gone, so it may not take part again.
+  // A wiped disk has a new identity. Its promises are gone, so the node may not take part again.
   if (table.identities.get(configuration.node) !== configuration.identity)
     return "it records another identity for this node";
   return null;

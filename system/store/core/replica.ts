@@ -1,4 +1,4 @@
-// Applies the decided log to sessions and state machine, and says who is to be answered what.
+// Applies the decided log to the sessions and the state machine, and produces the answers.
 import type { Counters } from "./counters.js";
 import { Hasher, formatDigest } from "./hash.js";
 import type { ClientResponse, Command, GroupId, Waiter } from "./interface.js";
@@ -11,7 +11,7 @@ export class Replica {
   readonly #group: GroupId;
   readonly #counters: Counters;
   #applied = 0;
-  /** As text, for as many commands as it was made of. */
+  /** The cached hash, and the number of commands that it covers. */
   #stateHash = { applied: -1, text: "" };
 
   constructor(group: GroupId, sessionLimit: number, counters: Counters) {
@@ -25,7 +25,7 @@ export class Replica {
     return this.#applied;
   }
 
-  /** Over map and sessions after `applied` commands. */
+  /** The hash of the map and sessions after `applied` commands. */
   get stateHash(): string {
     if (this.#stateHash.applied !== this.#applied) {
       const { digest } = this.stateMachine;
@@ -56,7 +56,7 @@ export class Replica {
     const admission = this.sessions.admit(session, number, acknowledgedBelow);
     switch (admission.type) {
       case "refused":
-        // Not definite, though it will never be applied: it has been in a log, and an earlier attempt may have been applied.
+        // Not definite, because it was in a log and an earlier attempt may have been applied.
         return { type: "refused", id, definite: false, reason: admission.reason };
       case "answered":
         this.#counters.count("answered_from_session");

@@ -204,7 +204,7 @@ describe("what clients send", () => {
   const operation = put(1);
   const whole = { ...get(0), operation: operation.type === "operation" ? operation.operation : get(0) };
   test.each([
-    ["a key that is no text", { ...whole, operation: { function: "get", key: 5 } }],
+    ["a key that is not a string", { ...whole, operation: { function: "get", key: 5 } }],
     ["a value that is an object", { ...whole, operation: { function: "put", key: "k", value: {} } }],
     ["a value that is NaN", { ...whole, operation: { function: "put", key: "k", value: Number.NaN } }],
     ["no operation", { ...whole, operation: null }],

@@ -1,5 +1,5 @@
-// Any node takes any request and brings it to the leader of the key's group; the answer comes back through the node that the client
-// asked, whose client's address travels in the request.
+// Routes a request from any node to the leader of its key's group. The answer returns through the
+// node that the client asked.
 import { noWaiter } from "./command-log.js";
 import type { Counters } from "./counters.js";
 import type {
@@ -15,17 +15,17 @@ import type { RoutedAnswer, RoutedRequest } from "./messages.js";
 import type { Outbox } from "./outbox.js";
 import { groupOfKey } from "./partition-table.js";
 
-/** What the router asks of the group that this node is a member of. */
+/** The router's view of this node's group. */
 export interface LocalGroup {
   readonly group: GroupId;
   readonly isLeader: boolean;
-  /** Whom this member believes to lead, itself excluded; null when nobody or when it is suspected. */
+  /** The believed leader; null if it is unknown, suspected or this node. */
   readonly leader: NodeId | null;
   /** False when the limit of undecided commands is reached. */
   propose(command: Command): boolean;
 }
 
-/** Who in another group is asked, and what is known of it. */
+/** The member of another group that gets its requests. */
 interface Hint {
   node: NodeId;
   /** Ticks since it was asked something it has not answered; null when nothing is open. */
@@ -35,7 +35,7 @@ interface Hint {
 export class Router {
   readonly #hints = new Map<GroupId, Hint>();
 
-  /** `linked`: the peers to which this node's own connection stands. */
+  /** `linked`: the peers to which this node has an outgoing connection. */
   constructor(
     private readonly configuration: CoreConfiguration,
     private readonly outbox: Outbox,
@@ -55,7 +55,7 @@ export class Router {
 
   onRoutedReply(from: NodeId, answers: readonly RoutedAnswer[]): void {
     for (const { waiter, response } of answers) {
-      // A client of an earlier incarnation of this node is gone, and its connection's number may be in use again.
+      // Clients of earlier incarnations are gone, and their connection numbers may be reused.
       if (waiter.origin !== this.configuration.node || waiter.incarnation !== this.configuration.incarnation) continue;
       this.outbox.reply(waiter.connection, response);
     }
@@ -66,7 +66,7 @@ export class Router {
     for (const [group, hint] of this.#hints) {
       if (hint.silentTicks === null) continue;
       hint.silentTicks += 1;
-      // The failure detector watches the own group only; of another group's member silence is all the evidence there is.
+      // The failure detector watches only our group. For other groups, rely on silence.
       if (hint.silentTicks > this.configuration.timing.detector) this.#turn(group, hint);
     }
   }
@@ -78,7 +78,7 @@ export class Router {
     else if (waiter.incarnation === this.configuration.incarnation) this.outbox.reply(waiter.connection, response);
   }
 
-  /** Definite only here, where the client asked, and only for a request that no other node, log or buffer has had. */
+  /** Refuses a request. This is definite only if it never left the client's node. */
   refuse(request: RoutedRequest, reason: RefusalReason): void {
     this.counters.count("refused");
     const definite = request.hops === 0 && request.waiter.origin === this.configuration.node;
@@ -135,7 +135,7 @@ export class Router {
     hint.silentTicks = null;
   }
 
-  /** Answers come from the leader itself, refusals from anybody. */
+  /** Answers come from the leader itself, refusals from any member. */
   #learn(from: NodeId, answers: readonly RoutedAnswer[]): void {
     const group = this.groups.findIndex((members) => members.includes(from));
     const hint = this.#hints.get(group);

@@ -94,7 +94,7 @@ describe("promise", () => {
     follower.receive(3, prepare(ballot(2, 3)));
     const [promised] = follower.writes;
     follower.receive(1, prepare(first));
-    // Not before the promise is durable: a ballot that a crash undid must be known to nobody.
+    // It waits until the promise is durable, so that no peer learns a ballot that a crash undoes.
     expect(follower.sent).toMatchObject([
       { to: 1, after: promised?.write, message: { type: "NotAccepted", ballot: ballot(2, 3) } },
     ]);

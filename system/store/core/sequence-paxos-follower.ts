@@ -1,5 +1,5 @@
-// Sequence Paxos, the follower's part, with what the course leaves out: sessions and counters that notice what a reset lost, and
-// phase "recover", in which nothing but a Prepare is taken.
+// The follower of Sequence Paxos. Beyond the course, it has sessions and counters that detect lost
+// messages, and a phase "recover" that takes only a Prepare.
 import { compareBallots } from "./ballot.js";
 import { splitIntoMessages } from "./command-log.js";
 import type { Command, NodeId } from "./interface.js";
@@ -24,14 +24,14 @@ export class FollowerRole {
   #acceptedDue = false;
   /** The Prepare that the current promise answers. */
   #prepare: Prepare | null = null;
-  /** Whom to ask for a Prepare: everybody after a restart, the leader after a gap. */
+  /** Whom to ask for a Prepare: all peers after a restart, the leader after a gap. */
   #recoverFrom: readonly NodeId[] = [];
 
   constructor(state: PaxosState) {
     this.#state = state;
   }
 
-  /** After a restart: what the last ballot's leader has sent meanwhile is lost, so ask everybody for a Prepare. */
+  /** Asks all peers for a Prepare, because messages were lost during the restart. */
   restart(): void {
     this.#recover(this.#state.peers);
   }
@@ -39,8 +39,8 @@ export class FollowerRole {
   onPrepare(from: NodeId, message: Prepare): void {
     const state = this.#state;
     const order = compareBallots(message.ballot, state.promised);
-    // A Prepare of the promised ballot is taken only in "recover": in another phase it is a repetition, and the answer to the first
-    // is under way or repeated by its own timer.
+    // Outside "recover", a Prepare of the promised ballot is a duplicate. The first answer is in
+    // flight, or the timer resends it.
     if (order === 0 && (state.phase !== "recover" || state.role === "leader")) return;
     if (order > 0) {
       this.#session = 0;
@@ -61,7 +61,7 @@ export class FollowerRole {
     const newer = message.session > this.#seenSession;
     const continues = this.#parts?.session === message.session && message.part > 0;
     this.#seenSession = Math.max(this.#seenSession, message.session);
-    // Only in "prepare", that is, only as the answer to a promise of this log as it is, and each session only once.
+    // Take it only as the answer to a promise of the current log, and each session only once.
     if (state.phase !== "prepare" || !(newer || continues)) return;
     const suffix = this.#assemble(message);
     if (suffix === null) return;
@@ -90,11 +90,11 @@ export class FollowerRole {
 
   onDecide(from: NodeId, message: Decide): void {
     if (!this.#isNext(from, message)) return;
-    // Clamped: what is not here yet cannot be decided here, whatever comes to stand at those indices later.
+    // Clamped: other commands may later fill the indices beyond our log.
     this.#state.decide(Math.min(message.decided, this.#state.log.length));
   }
 
-  /** Either direction: what the old connection lost is unknown. */
+  /** Recovers after a reconnection in either direction, because messages may be lost. */
   onLinkUp(peer: NodeId): void {
     const { phase, promised } = this.#state;
     if (phase === "none") return;
@@ -126,8 +126,8 @@ export class FollowerRole {
   }
 
   /**
-   * Whether this is the next message of the session taken. An older session's is ignored. A skipped counter means that something was
-   * lost, and a newer session's message that its AcceptSync was: both are gaps.
+   * Whether this is the next message of the current session. Older sessions are ignored.
+   * A skipped counter is a gap. So is a newer session, whose AcceptSync must have been lost.
    */
   #isNext(from: NodeId, message: { readonly session: number; readonly counter: number }): boolean {
     const { phase } = this.#state;
@@ -164,7 +164,7 @@ export class FollowerRole {
     for (const peer of this.#recoverFrom) this.#state.outbox.sendNow(peer, { type: "PrepareReq" });
   }
 
-  /** The log is sent from the first index at which the leader's may differ, and only if it is greater than the leader's. */
+  /** Sends a promise. If our log is greater than the leader's, it includes the differing suffix. */
   #sendPromise(to: NodeId, prepare: Prepare): void {
     const { accepted, log, decided, promised, outbox } = this.#state;
     this.#state.storeDecided();

@@ -288,7 +288,8 @@ describe("deciding", () => {
     expect(leader.status.decided).toBe(1);
     leader.receive(3, { type: "Prepare", ballot: ballot(5, 3), accepted: bottomBallot, length: 0, decided: 0 });
     leader.takeOver().persist();
-    // n3 promises an empty log; n1's own of length 2 is chosen, and nobody has accepted it in the new ballot.
+    // n3 promises an empty log; n1's own of length 2 is chosen, and no node has accepted it in the
+    // new ballot.
     leader.receive(3, promise(leader.status.ballot)).persist();
     expect(leader.status).toMatchObject({ phase: "accept", logLength: 2, decided: 1 });
   });

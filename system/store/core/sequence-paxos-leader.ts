@@ -1,4 +1,4 @@
-// Sequence Paxos, the leader's part: collect promises, adopt the greatest log, synchronise the followers, then replicate.
+// The leader of Sequence Paxos: collects promises, adopts the greatest log, syncs and replicates.
 import { compareBallots, equalBallots } from "./ballot.js";
 import { splitIntoMessages } from "./command-log.js";
 import type { Ballot, Command, NodeId } from "./interface.js";
@@ -33,8 +33,8 @@ interface Peer {
 }
 
 /**
- * By accepted ballot, then by length. The course compared the accepted ballot only; of two logs of one ballot the shorter one may
- * lack what the longer one helped to decide.
+ * Compares logs by accepted ballot, then by length.
+ * The course ignores the length, but the shorter log may lack decided commands.
  */
 function greaterReport(left: LogReport, right: LogReport): boolean {
   const order = compareBallots(left.accepted, right.accepted);
@@ -115,7 +115,7 @@ export class LeaderRole {
     this.#mayDecide = true;
   }
 
-  /** The peer starts over. Its promise is void, but what it has accepted in this ballot stays on its disk and still counts. */
+  /** The peer starts over. Its promise is void, but its acceptances are durable and still count. */
   onPrepareReq(from: NodeId): void {
     const peer = this.#peers.get(from);
     if (peer === undefined) return;
@@ -130,7 +130,7 @@ export class LeaderRole {
     this.#state.hooks.refused(message.ballot);
   }
 
-  /** Buffered proposals are given up; appended ones may still be decided by the next leader, whose task their answers are then. */
+  /** Gives up buffered proposals. The next leader may still decide and answer appended ones. */
   stepDown(): void {
     const state = this.#state;
     state.role = "follower";
@@ -160,7 +160,7 @@ export class LeaderRole {
     if (done > 0) this.#ownWrites.splice(0, done);
   }
 
-  /** A lost last message leaves no gap to notice, so the last one is repeated: Prepare, or Decide as the session's next message. */
+  /** Repeats Prepare or Decide, because the loss of a last message leaves no visible gap. */
   onResendTimer(): void {
     for (const [id, peer] of this.#peers) {
       if (peer.promise === null) this.#sendPrepare(id);
@@ -212,8 +212,8 @@ export class LeaderRole {
       chosen = promise;
     }
     if (chosen !== null) state.replaceTail(chosen.base, chosen.suffix);
-    // Its own ballot, not the chosen promise's as in the course: what it adopts here is accepted in this round, and a later leader
-    // must prefer it. One atomic write with log and decided index, because they are one turn.
+    // Accept under our own ballot, unlike the course, because a later leader must prefer this log.
+    // The ballot, the log and the decided index form one atomic write.
     state.accept(this.#ballot);
     for (const promise of promises) state.decide(Math.min(promise.decided, state.log.length));
     this.#greatest = { accepted: greatest.accepted, length: state.log.length };
@@ -224,8 +224,9 @@ export class LeaderRole {
   }
 
   /**
-   * A follower that accepted in the greatest round has a prefix of the chosen log, up to the shorter of the two; of any other, a
-   * late promiser's of this very ballot included, only the decided prefix is known to agree.
+   * Sends a follower the log from the first index at which it may differ.
+   * If it accepted in the greatest round, it agrees up to the shorter of both logs. Otherwise only
+   * its decided prefix is known to agree, even if it accepted under this ballot.
    */
   #synchronise(id: NodeId, peer: Peer, promise: PeerPromise): void {
     const state = this.#state;
@@ -238,7 +239,7 @@ export class LeaderRole {
     peer.counter = 0;
     peer.sentLength = state.log.length;
     peer.sentDecided = state.decided;
-    // The suffix has served; the promise itself lives on for the rest of the round.
+    // Free the suffix, but keep the promise for the rest of the round.
     peer.promise = { ...promise, suffix: [] };
     state.counters.count("accept_syncs");
     const parts = splitIntoMessages(state.log.slice(base));
@@ -256,7 +257,7 @@ export class LeaderRole {
     }
   }
 
-  /** Accept may leave while this node's own fsync runs: what it says is not that the leader has accepted. */
+  /** Accept may leave before our own fsync ends, because it does not claim our acceptance. */
   #replicate(): void {
     const { log, decided } = this.#state;
     let shared: { readonly from: number; readonly parts: readonly (readonly Command[])[] } | null = null;
@@ -288,7 +289,7 @@ export class LeaderRole {
     });
   }
 
-  /** Guarded: the promise is durable before Prepare leaves, or two leaders could share the ballot after a crash. */
+  /** Sends Prepare once the promise is durable. So a restart cannot reuse the ballot. */
   #sendPrepare(to: NodeId): void {
     const { accepted, log, decided } = this.#state;
     this.#state.outbox.sendAfterPersist(to, {

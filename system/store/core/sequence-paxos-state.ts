@@ -14,7 +14,7 @@ export interface PaxosHooks {
   promised(ballot: Ballot): void;
   /** A follower refused this leader's ballot because it promised that one. */
   refused(promised: Ballot): void;
-  /** This node appended or buffered the command as a leader and cannot answer it any more; whether it happens is unknown. */
+  /** This node lost its leadership and cannot answer the command, whose outcome is unknown. */
   lost(command: Command): void;
 }
 
@@ -90,7 +90,7 @@ export class PaxosState {
     for (const command of commands) this.log.append(command);
   }
 
-  /** Makes the log end with `suffix`, begun at `base`. Decided commands are never touched: they are the same in every log. */
+  /** Replaces the log from `base` on. It skips decided commands, which are equal in all logs. */
   replaceTail(base: number, suffix: readonly Command[]): void {
     if (base > this.log.length) throw new Error(`a log of ${this.log.length} commands cannot go on at ${base}`);
     const from = Math.max(base, this.#decided);
@@ -107,8 +107,9 @@ export class PaxosState {
   }
 
   /**
-   * The decided index rides on the next write instead of asking for one: after a crash a lower one is merely decided again. Only
-   * what a Promise reports must be on disk, and a Promise always asks for it.
+   * Adds the decided index to this turn's write.
+   * It rarely needs a write of its own, because a crash only repeats decisions. But the index in a
+   * Promise must be on disk.
    */
   storeDecided(): void {
     if (this.#storedDecided === this.#decided) return;

@@ -107,7 +107,7 @@ export class SequencePaxos {
 
   #onLeaderMessage(from: NodeId, message: Prepare | AcceptSync | Accept | Decide): void {
     const { promised } = this.state;
-    // Whoever asks under a ballot below the promise is told so, and steps down.
+    // Refuse a ballot below the promise, so that its leader steps down.
     if (compareBallots(message.ballot, promised) < 0) {
       this.state.outbox.sendAfterPersist(from, { type: "NotAccepted", ballot: promised });
       return;

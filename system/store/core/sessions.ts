@@ -1,14 +1,14 @@
-// Client sessions: the memory that makes a retried request answered, not applied again. Part of the replicated state, changed by
-// the decided log only: no clock takes part, so every replica expires the same session at the same index.
+// Client sessions, which answer a retried request without applying it again. Only the decided log
+// changes them, so all replicas expire a session at the same index.
 //
-// Source: Ongaro, "Consensus: Bridging Theory and Practice", 6.3. Departures: a session is named by the log index of its
-// OpenSession, so two can never share a name; expiry is by count, the least recently used first, in the order of the log.
+// Source: Ongaro, "Consensus: Bridging Theory and Practice", 6.3. Unlike there, a session's id is
+// the log index of its OpenSession, and expiry is by count, least recently used first.
 import { Hasher, addDigest, removeDigest, zeroDigest, type Digest } from "./hash.js";
 import type { KvResult, RefusalReason } from "./interface.js";
 
 /** Answers that one session may leave unacknowledged. */
 export const UNACKNOWLEDGED_MAX = 65_536;
-/** Sessions that may wait for their share of the digest to be brought up to date. */
+/** The limit of sessions that wait for a digest update. */
 const STALE_MAX = 4096;
 
 /** Answers by number. A sequential client leaves one at a time, which costs no map. */
@@ -51,7 +51,7 @@ interface Session {
   readonly id: number;
   acknowledgedBelow: number;
   readonly answers: Answers;
-  /** Its share of the digest when that was last brought up to date. */
+  /** Its contribution to the digest at the last update. */
   share: Digest;
   stale: boolean;
   expired: boolean;
@@ -73,7 +73,7 @@ const admitted: Admission = { type: "apply" };
 export class Sessions {
   readonly #limit: number;
   readonly #sessions = new Map<number, Session>();
-  /** Ends of the list in the order of last use, which is the order of expiry: a map would be rebuilt all the time. */
+  /** The ends of the LRU list. Reordering a map would rebuild it all the time. */
   #oldest: Session | null = null;
   #newest: Session | null = null;
   #greatestExpired = -1;
@@ -90,7 +90,7 @@ export class Sessions {
     return this.#sessions.size;
   }
 
-  /** Over all sessions and the answers they hold; computed for those that have changed since it was last asked for. */
+  /** The digest of all sessions and their answers. Only changed sessions are hashed again. */
   get digest(): Digest {
     for (const session of this.#stale) {
       session.stale = false;
@@ -121,7 +121,7 @@ export class Sessions {
     if (this.#sessions.size > this.#limit && this.#oldest !== null) this.#expire(this.#oldest);
   }
 
-  /** What is to become of a decided request. */
+  /** Chooses whether to apply, answer or refuse a decided request. */
   admit(id: number, number: number, acknowledgedBelow: number): Admission {
     const session = this.#sessions.get(id);
     if (session === undefined)
@@ -131,7 +131,7 @@ export class Sessions {
       this.#append(session);
     }
     this.#acknowledge(session, acknowledgedBelow);
-    // What it was answered is forgotten; applying it again would be the second time.
+    // Its answer is forgotten, and it must not be applied twice.
     if (number < session.acknowledgedBelow) return { type: "refused", reason: "below-acknowledged" };
     const earlier = this.#earlierAnswer(session, number);
     if (earlier !== undefined) return { type: "answered", result: earlier };
@@ -161,7 +161,7 @@ export class Sessions {
   #changed(session: Session): void {
     if (session.stale) return;
     session.stale = true;
-    // Bounded, so that no single question is long in answering and an expired session is not kept for ever.
+    // The limit keeps each update short, and frees expired sessions.
     if (this.#stale.push(session) >= STALE_MAX) void this.digest;
   }
 
@@ -200,7 +200,7 @@ function sessionDigest({ id, acknowledgedBelow, answers }: Session): Digest {
   return digest;
 }
 
-/** Without the values: they follow from the operation's index and the map, which is hashed itself. */
+/** Leaves out the values, which follow from the index and the separately hashed map. */
 function answerDigest(id: number, number: number, result: KvResult): Digest {
   const status = result.function === "cas" ? result.status.length : 0;
   return new Hasher().word(2).integer(id).integer(number).integer(result.index).word(status).digest();

@@ -30,7 +30,7 @@ function led(): Stage {
 const scenes: Readonly<Record<string, () => Stage>> = {
   prepare: () => {
     const stage = new Stage(3);
-    stage.note("Nobody leads. n1 takes over; its promise is on disk before its Prepare leaves.");
+    stage.note("No node leads. n1 takes over; its promise is on disk before its Prepare leaves.");
     stage.elect(1);
     stage.persist(1);
     stage.note("A request that comes now is buffered.");

@@ -13,7 +13,7 @@ const requestTimeoutMs = 5_000;
 
 export interface AdminSource {
   status(): NodeStatus;
-  /** Prometheus name without prefix → value. Names that end in `_total` are counters, the others gauges. */
+  /** Values by Prometheus name, without prefix. `_total` marks counters; the others are gauges. */
   metrics(): Readonly<Record<string, number>>;
   readonly core: Core;
 }
@@ -59,7 +59,7 @@ function answer(source: AdminSource, request: http.IncomingMessage, response: ht
   }
 }
 
-/** No rule of the store depends on the time of day; it is told so that a fault of the clock can be seen from outside. */
+/** Reports the clocks, so that Minos can confirm a change. The store ignores them. */
 function readClock(): { readonly wallMs: number; readonly monotonicMs: number } {
   return { wallMs: Date.now(), monotonicMs: Number(process.hrtime.bigint()) / 1e6 };
 }

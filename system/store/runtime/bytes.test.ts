@@ -21,7 +21,7 @@ test("a key is read as the same text as any other text is", () => {
   );
 });
 
-test("bytes that are no UTF-8 are read the same the second time", () => {
+test("invalid UTF-8 bytes are read the same the second time", () => {
   const bytes = Buffer.from([3, 0, 0, 0, 0x61, 0xff, 0xc3]);
   const text = new ByteReader(bytes).text();
   expect([new ByteReader(bytes).key(), new ByteReader(bytes).key()]).toEqual([text, text]);

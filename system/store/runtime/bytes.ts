@@ -1,5 +1,5 @@
-// Reading and writing small binary values by hand, for what is written a hundred thousand times a second: commands, requests and
-// answers. Integers are little-endian base 128, texts UTF-8 behind their length.
+// A binary codec for the hot path: commands, requests and answers. Integers are little-endian base
+// 128. Strings are UTF-8 after their length.
 
 import { crc32c } from "./crc32c.js";
 
@@ -16,7 +16,7 @@ export class ByteWriter {
     return this.#at;
   }
 
-  /** The bytes from `from` on: a view, valid for ever, since what was written is never written again. */
+  /** A view of the bytes from `from` on. It stays valid, because they are never overwritten. */
   view(from = 0): Buffer {
     return this.#bytes.subarray(from, this.#at);
   }
@@ -74,7 +74,7 @@ export class ByteWriter {
 
   #write(text: string, start: number): number {
     const bytes = this.#bytes;
-    // Short texts are mostly ASCII; a loop is faster for them than a call into native code.
+    // Short strings are mostly ASCII; a loop is faster for them than a call into native code.
     if (text.length > 32) return bytes.write(text, start, "utf8");
     for (let index = 0; index < text.length; index++) {
       const unit = text.charCodeAt(index);
@@ -97,15 +97,12 @@ export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
-/** Raised when the bytes end too soon or hold what cannot have been written. */
+/** Raised for truncated or invalid bytes. */
 export class BytesError extends Error {
   override readonly name = "BytesError";
 }
 
-/**
- * Keys are few and come again and again: short texts that were read, each at a place that its bytes determine. The next one with
- * the same bytes is the same string, which costs nothing to make and is found in a map by its address.
- */
+/** A cache of short keys, by a hash of their bytes. Reuse saves allocations and speeds up maps. */
 const knownStrings: string[] = Array.from({ length: 4096 }, () => "");
 const knownTextBytesMax = 32;
 
@@ -161,7 +158,7 @@ export class ByteReader {
     return this.#bytes.toString("utf8", start, start + length);
   }
 
-  /** A text that is likely to come again. */
+  /** Reads a string that is likely to repeat. */
   key(): string {
     const length = this.#textLength();
     if (length > knownTextBytesMax) {
@@ -177,12 +174,12 @@ export class ByteReader {
     const known = knownStrings[place] ?? "";
     if (known.length === length && isText(known, bytes, start)) return known;
     const text = bytes.toString("utf8", start, this.#at);
-    // As many units as bytes: each byte is an ASCII character, or stands for none and reads as U+FFFD, which equals no byte.
+    // With equal lengths, each byte is ASCII or decodes to U+FFFD, which matches no byte.
     if (text.length === length) knownStrings[place] = text;
     return text;
   }
 
-  /** Of the text that begins here, which lies whole before the end. */
+  /** Reads a string's length, and checks that the whole string is there. */
   #textLength(): number {
     if (this.#at + 4 > this.#end) throw new BytesError("the bytes end too soon");
     const length = this.#bytes.readUInt32LE(this.#at);

@@ -1,5 +1,5 @@
-// What travels between clients and nodes: one request or response a frame, as bytes written by hand. A response has its kind and
-// id in front, so that a client can tell whether it answers the open call before it parses anything.
+// The client protocol: one request or response per frame. A response begins with its kind and id,
+// so that a client can match it to the open call before parsing it.
 import {
   refusalReasons,
   type ClientRequest,
@@ -42,7 +42,7 @@ export function writeRequest(writer: ByteWriter, request: ClientRequest): void {
   endFrame(writer, frame);
 }
 
-/** Of `bytes[start, end)`. Checks everything, since clients are not trusted. Null when anything is wrong. */
+/** Decodes and validates an untrusted request in `bytes[start, end)`. Null if it is invalid. */
 export function decodeRequest(bytes: Buffer, start = 0, end = bytes.length): ClientRequest | null {
   return guarded(readRequest, bytes, start, end);
 }
@@ -79,7 +79,7 @@ export function isValue(value: unknown): value is Value {
   return value === null || typeof value === "boolean" || (typeof value === "number" && Number.isFinite(value));
 }
 
-/** What stands in front of a response. */
+/** The header of a response. */
 export interface ResponsePeek {
   readonly kind: ClientResponse["type"];
   readonly id: number;
@@ -116,7 +116,7 @@ export function encodeResponse(response: ClientResponse): Buffer {
   return writer.view();
 }
 
-/** Reads only what stands in front. Null when the payload is none of ours. */
+/** Reads only the header. Null if it is invalid. */
 export function peekResponse(payload: Buffer): ResponsePeek | null {
   try {
     const reader = new ByteReader(payload);
@@ -128,7 +128,7 @@ export function peekResponse(payload: Buffer): ResponsePeek | null {
   }
 }
 
-/** Of `bytes[start, end)`. Null when that is no response. */
+/** Decodes the response in `bytes[start, end)`. Null if it is invalid. */
 export function decodeResponse(bytes: Buffer, start = 0, end = bytes.length): ClientResponse | null {
   return guarded(readResponse, bytes, start, end);
 }

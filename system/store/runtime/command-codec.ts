@@ -1,5 +1,5 @@
-// Commands as bytes. A list of commands travels to each follower and into the log, on every node, so it is encoded once and its
-// bytes are kept beside the list: the leader sends the same bytes to all, and a follower writes to disk what it received.
+// Encodes lists of commands and caches the bytes. So the leader encodes once for all followers, and
+// a follower writes to disk what it received.
 import type { Command, KvOperation, Value, Waiter } from "../core/interface.js";
 import { nodeId } from "../core/interface.js";
 import { ByteReader, BytesError, ByteWriter } from "./bytes.js";
@@ -7,7 +7,7 @@ import { ByteReader, BytesError, ByteWriter } from "./bytes.js";
 const kinds = { noop: 0, openSession: 1, get: 2, put: 3, cas: 4 } as const;
 const tags = { null: 0, false: 1, true: 2, number: 3, text: 4 } as const;
 
-/** Bytes of lists that were encoded or decoded, with the list's length then: a list that has grown since is encoded anew. */
+/** The cached bytes of each list. A list that has grown since is encoded again. */
 const known = new WeakMap<readonly Command[], { readonly length: number; readonly bytes: Buffer }>();
 
 export function encodeCommands(commands: readonly Command[]): Buffer {
@@ -21,7 +21,7 @@ export function encodeCommands(commands: readonly Command[]): Buffer {
   return bytes;
 }
 
-/** Throws BytesError when the bytes are no list of commands. */
+/** Throws BytesError when the bytes are not a list of commands. */
 export function decodeCommands(bytes: Buffer): readonly Command[] {
   const reader = new ByteReader(bytes);
   const count = reader.integer();

@@ -30,7 +30,7 @@ export function crc32c(bytes: Uint8Array, start = 0, end = bytes.length, seed = 
   const table = tables;
   let crc = ~seed;
   let at = start;
-  // The casts below are only there because an index may be undefined for the compiler; `at + 7 < end <= length` holds.
+  // The casts are safe, because `at + 7 < end <= length`.
   for (; at + 8 <= end; at += 8) {
     const low =
       crc ^

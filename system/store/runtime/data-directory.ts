@@ -1,5 +1,5 @@
-// What a data directory says of itself, in `node.json`: whose it is, its identity, drawn once, and how often it was started.
-// The file is replaced as a whole (written, synced, renamed, directory synced) at every start.
+// `node.json` holds a data directory's owner, identity and number of starts. Every start replaces
+// it atomically.
 import { randomBytes, randomUUID } from "node:crypto";
 import * as fs from "node:fs";
 import { join } from "node:path";
@@ -27,7 +27,7 @@ interface NodeRecord extends Owner {
   readonly identity: string;
   /** Enters every checksum of the write-ahead log. */
   readonly salt: number;
-  /** 0 only until the write-ahead log was made: from 1 on a missing log is a loss, not a first boot. */
+  /** 0 until the write-ahead log exists. After that, a missing log means lost data. */
   readonly incarnation: number;
 }
 

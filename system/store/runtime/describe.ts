@@ -1,4 +1,4 @@
-// The store's messages, writes and requests in the words of a trace. Nothing that runs depends on them.
+// Describes the store's messages, writes and requests for a trace. It does not affect a run.
 import type {
   TracedChange,
   TracedCommand,
@@ -17,7 +17,7 @@ import type {
 } from "../core/interface.js";
 import type { PeerMessage } from "../core/messages.js";
 
-/** Of a long list of commands the last so many are told. */
+/** A trace keeps only this many commands from the end of a list. */
 const tracedMax = 64;
 
 /** `3.n2`; priorities are left out while all are equal. */
@@ -37,7 +37,7 @@ function operationText(operation: KvOperation): string {
   }
 }
 
-/** Null where nobody waits any more. */
+/** The id of an attempt; null if no client waits for it. */
 const attempt = ({ origin, incarnation, connection, id }: Waiter): string | null =>
   connection === 0 ? null : `n${origin}/${incarnation}/${connection}/${id}`;
 
@@ -93,7 +93,7 @@ function describeResponse(response: ClientResponse, id: string | null): TracedCo
 
 const agreement = "agreement";
 
-/** Their texts tell what a reader cannot see from kind, ballot and commands alone. */
+/** The text adds the details that kind, ballot and commands do not show. */
 function describeMessage(message: PeerMessage): TracedMessage {
   const { type: kind } = message;
   switch (message.type) {

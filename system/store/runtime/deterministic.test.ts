@@ -1,5 +1,6 @@
-// Shows that the store without input or output does what its contract says: one write at a time, nothing told before it is durable,
-// a log that comes back from the disk, torn or whole, and one that is refused when what was durable has changed.
+// Shows that the store without input or output does what its contract says: one write at a time,
+// nothing sent before it is durable, a log that comes back from the disk, torn or whole, and one
+// that is refused when what was durable has changed.
 import { expect, test } from "vitest";
 import { nodeNames, type DeterministicNode } from "../../../cluster/index.js";
 import { deterministicSystem as system } from "./deterministic.js";
@@ -36,22 +37,22 @@ function lead(node: DeterministicNode, disk: unknown, promised: (write: Write) =
     next = node.turn([{ type: "persisted", write: write.number }]).write;
     if (node.inspect()?.leads === true) return;
   }
-  throw new Error("nobody leads");
+  throw new Error("no node leads");
 }
 
-test("a promise, and a leadership on it, is told in the status only once it is durable", () => {
+test("a promise, and a leadership on it, is shown in the status only once it is durable", () => {
   const disk = system.emptyDisk();
   const node = start(disk);
-  const told: unknown[] = [];
+  const reported: unknown[] = [];
   lead(node, disk, () => {
     const [group] = node.status().groups;
-    told.push([group?.leader, group?.ballot]);
+    reported.push([group?.leader, group?.ballot]);
   });
-  expect(told).toEqual([[null, "0.0.none"]]);
+  expect(reported).toEqual([[null, "0.0.none"]]);
   expect(node.status().groups[0]).toMatchObject({ leader: "n1", ballot: "1.0.n1" });
 });
 
-test("what was durable is there after a restart; of a torn batch nothing is believed", () => {
+test("durable data survives a restart, and a torn batch is discarded", () => {
   const disk = system.emptyDisk();
   let promise: unknown = null;
   lead(start(disk), disk, ({ batch }) => {
@@ -71,7 +72,7 @@ test("an append that does not fit the log is refused", () => {
   expect(() => system.applyBatch(system.emptyDisk(), batch)).toThrow("an append at 7 to a log of 0 entries");
 });
 
-test("whatever bit of a durable batch but the last turns over, the store refuses its log or has lost nothing", () => {
+test("after any bit flip before the last batch, the store refuses its log or has lost nothing", () => {
   const disk = system.emptyDisk();
   lead(start(disk), disk, () => undefined);
   for (let number = 100; number < 103; number += 1)
@@ -119,7 +120,7 @@ test("a log that is read back without damage in it is the same log, however long
   expect(disk).toEqual(before);
 });
 
-test("a peer that makes itself known by another disk's identity is refused once the table is known", () => {
+test("a peer with another disk's identity is refused once the table is known", () => {
   const node = (at: number, disk = system.emptyDisk()) =>
     system.createNode(
       { node: at, nodes: nodeNames(2), replication: 2, clusterId: "test", identity: `disk ${at}`, incarnation: 1 },

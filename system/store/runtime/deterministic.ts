@@ -1,4 +1,4 @@
-// The store without input or output, for simulation: the same core, engine and log format that `node.ts` puts on sockets and files.
+// The store without I/O, for simulation. It has the same core, engine and log format as `node.ts`.
 import type {
   Decision,
   DeterministicNode,
@@ -37,7 +37,7 @@ import { encodeBatch, scanLog, segmentHeader, segmentHeaderBytes } from "./wal-f
 
 /** A disk: the state that its log adds up to, and the log. */
 interface Disk extends LoggedState {
-  /** What was written, in order, as far as it is believed. */
+  /** The valid batches, in order. */
   batches: Batch[];
 }
 
@@ -53,7 +53,7 @@ function apply(disk: Disk, operations: Batch): void {
 const tornSalt = 0x5eed;
 const tornSlack = 4096;
 
-/** Writes the batch into an otherwise empty log, up to where the power went, and reads that log as a start does. */
+/** Writes the first part of a batch into an empty log, and recovers from that log. */
 function recoverTorn(disk: Disk, batch: Batch, share: number): void {
   const bytes = encodeBatch(1, encodeOperations(batch), tornSalt);
   const segment = Buffer.alloc(segmentHeaderBytes + bytes.length + tornSlack);
@@ -64,12 +64,12 @@ function recoverTorn(disk: Disk, batch: Batch, share: number): void {
   for (const payload of scan.payloads) apply(disk, decodeOperations(payload));
 }
 
-/** Batches that are written out behind a damaged one: what comes after them is as good as they are. */
+/** How many batches to encode, from the damaged one on. Later ones share their fate. */
 const writtenOut = 64;
 
 /**
- * Writes the log out from the first damaged batch on, turns the bits over and reads it as a start does. What stands before is read as it was
- * written, and so is what stands behind when everything up to there was believed.
+ * Encodes the log from the first damaged batch on, flips the bits, and recovers from it.
+ * Earlier batches stay as they are. Later ones stay if all encoded batches were accepted.
  */
 function recoverDamaged(disk: Disk, damage: readonly DiskDamage[]): void {
   const first = Math.min(...damage.map(({ batch }) => batch));
@@ -184,7 +184,7 @@ class SimulableNode implements DeterministicNode {
     return inspectCore(this.#engine.core);
   }
 
-  /** As a Hello is judged, of which the network decides the rest. */
+  /** Checks the identity as in a Hello. The simulated network checks the connection's rank. */
   refusesPeer(peer: number, identity: string): boolean {
     const { nodes, clusterId: cluster, incarnation } = this.#options;
     const node = nodeId(peer);
@@ -279,7 +279,7 @@ export const deterministicSystem: DeterministicSystem = {
   claimOf: (message) => claimOf(message as PeerMessage),
   messageNames: ["Prepare", "Promise", "AcceptSync", "PrepareReq", "NotAccepted", "Accept", "Accepted", "Decide"],
   nameOf: (message) => (message as PeerMessage).type,
-  // As on a connection of its own, so that each text can be read by itself.
+  // Use a new encoder, so that each text can be decoded alone.
   encode: (messages) =>
     new MessageEncoder()
       .encode(messages as readonly PeerMessage[])

@@ -1,6 +1,6 @@
-// Drives the core: gathers everything that happens in one turn of the event loop, hands it over at the turn's end, and carries
-// out what comes back: one frame for each peer, one write to the log, and no guarded message or answer before its write is
-// durable. The clock, the sockets and the disk are outside; this file only keeps their order.
+// Drives the core with the events of each turn of the event loop, and orders its effects. Each turn
+// gives one frame per peer and one write. Guarded messages and answers wait until their write is
+// durable. The clock, sockets and disk are outside.
 import { bottomBallot, greaterBallot } from "../core/ballot.js";
 import type {
   Ballot,
@@ -14,7 +14,7 @@ import type {
 } from "../core/interface.js";
 import type { PeerMessage } from "../core/messages.js";
 
-/** Guarded messages and answers that may wait for the disk. The core's own limit on pending operations is far below. */
+/** The limit of messages and answers that wait for the disk. The core's own limit is far lower. */
 const maximumWaiting = 4_000_000;
 
 /** Where the engine's output goes. */
@@ -23,7 +23,7 @@ export interface EnginePorts {
   answer(answers: readonly Answer[]): void;
   /** Whether the log still waits for its last fdatasync. */
   logBusy(): boolean;
-  /** Writes them as one batch; whoever stores them encodes them. */
+  /** Encodes and writes the operations as one batch. */
   commit(write: number, operations: readonly StorageOperation[]): void;
   /** Sees each storage operation before it is written; false when the node must not take it. */
   inspect(operation: StorageOperation): boolean;
@@ -70,7 +70,7 @@ export class Engine {
   #durable = 0;
   #lastWrite = 0;
   #operations: StorageOperation[] = [];
-  /** The greatest promise on the disk, and those in writes that are not durable yet. */
+  /** The greatest durable promise, the greatest sent one, and those in pending writes. */
   #durablePromise: Ballot = bottomBallot;
   #sentPromise: Ballot = bottomBallot;
   readonly #promises = new Queue<{ readonly after: number; readonly ballot: Ballot }>();
@@ -85,17 +85,17 @@ export class Engine {
     private readonly ports: EnginePorts,
   ) {}
 
-  /** What no crash may take back: the greatest promise on the disk or told to a peer. It is told only when it is on the disk. */
+  /** The greatest promise that is on disk or sent to a peer. It must survive any crash. */
   get bindingPromise(): Ballot {
     return greaterBallot(this.#durablePromise, this.#sentPromise);
   }
 
-  /** Takes an event; it is handled at the end of this turn of the event loop, together with all others. */
+  /** Queues an event for the end of this turn of the event loop. */
   push(event: CoreEvent): void {
     if (this.#stopped) return;
     if (event.type === "tick") {
-      // A tick is handled after the messages of its turn: a late timer must not find peers silent that have already spoken.
-      // Several ticks that fell into one turn (a stopped or starved process) are one.
+      // Handle a tick after the turn's messages, so that a late timer does not find peers silent.
+      // Several ticks in one turn (a paused or starved process) count as one.
       this.#tickDue = true;
     } else {
       if (event.type === "restored") this.#durablePromise = event.state.promised;
@@ -171,7 +171,7 @@ export class Engine {
     if (this.#guarded.length + this.#answers.length > maximumWaiting) throw new Error("too much waits for the disk");
   }
 
-  /** Strictly in order: what waits for a write never overtakes what was given before it and waits as well. */
+  /** Releases the messages and answers whose writes are durable, in their original order. */
   #release(): void {
     this.#guarded.release(this.#durable, ({ to, message }) => this.#sendTo(to, message));
     this.#answers.release(this.#durable, (answer) => this.#ready.push(answer));
@@ -185,8 +185,9 @@ export class Engine {
   }
 
   /**
-   * One frame for each peer. Nobody waits for a Decide by itself: the leader has answered already, so it travels with the next
-   * message to that peer, at the latest with the next tick, and spares both ends a turn. The order to a peer stays as it is.
+   * Sends one frame to each peer, in order.
+   * A lone Decide is not urgent, because the leader has already answered. It waits for the next
+   * message or tick, which saves both ends a turn.
    */
   #send(ticked: boolean): void {
     for (const [peer, messages] of this.#outgoing) {

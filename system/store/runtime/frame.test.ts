@@ -111,7 +111,7 @@ describe("messages between nodes", () => {
     expect(decoded).not.toEqual(messages);
   });
 
-  it("that are no list are refused", () => {
+  it("that are not a list are refused", () => {
     expect(() => new MessageDecoder().decode(Buffer.from([0x01]))).toThrow("not a list of messages");
   });
 });
@@ -130,7 +130,7 @@ describe("greetings", () => {
     expect(decodeGreeting(bodyOf(encodeGreeting({ type: "Hello", hello })))).toEqual({ type: "Hello", hello });
   });
 
-  it("with a field missing are none", () => {
+  it("with a field missing are refused", () => {
     for (const field of Object.keys(hello)) {
       const damaged = { type: "Hello", hello: { ...hello, [field]: undefined } } as never;
       expect(decodeGreeting(bodyOf(encodeGreeting(damaged))), field).toBeNull();
@@ -151,7 +151,7 @@ describe("client messages", () => {
     for (const request of requests) expect(decodeRequest(bodyOf(encodeRequest(request)))).toEqual(request);
   });
 
-  it("with a value or key that is too long or no number are refused", () => {
+  it("with a value or key that is too long or not a number are refused", () => {
     const wrong: readonly ClientRequest[] = [
       operationRequest({ function: "put", key: "k", value: "x".repeat(70_000) }),
       operationRequest({ function: "put", key: "k", value: NaN }),
@@ -175,7 +175,7 @@ describe("client messages", () => {
       expect(decodeRequest(Buffer.from(bytes))).toBeNull();
   });
 
-  it("in the other direction tell kind and id without being parsed", () => {
+  it("in the other direction reveal kind and id without being parsed", () => {
     const response: ClientResponse = {
       type: "result",
       id: 2 ** 40 + 7,

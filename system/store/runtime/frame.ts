@@ -44,7 +44,7 @@ export class FrameReader {
   /** A header that was cut by the end of a chunk. */
   readonly #header = Buffer.allocUnsafe(frameHeaderBytes);
   #headerFilled = 0;
-  /** A payload that was. */
+  /** A payload that was cut by the end of a chunk. */
   #payload: Buffer | null = null;
   #payloadFilled = 0;
   #checksum = 0;
@@ -53,14 +53,14 @@ export class FrameReader {
     this.#maximum = maximum;
   }
 
-  /** The payloads that `chunk` completes. A payload is valid until the caller keeps it: it may be a view of `chunk`. */
+  /** Returns the payloads that `chunk` completes. They may be views of `chunk`. */
   push(chunk: Buffer): Buffer[] {
     const payloads: Buffer[] = [];
     this.read(chunk, (bytes, start, end) => payloads.push(bytes.subarray(start, end)));
     return payloads;
   }
 
-  /** Hands over the payloads that `chunk` completes without making a view of each: for streams of many small frames. */
+  /** Passes on the payloads that `chunk` completes. For speed, it creates no views. */
   read(chunk: Buffer, take: PayloadTaker): void {
     let at = 0;
     while (at < chunk.length) {

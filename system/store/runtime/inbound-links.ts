@@ -55,7 +55,7 @@ export class InboundLinks {
     return this.#current.has(peer);
   }
 
-  /** Ends connections whose sender is not the one that the table, just learnt, records. */
+  /** Closes the connections whose identity differs from the newly learnt table. */
   identitiesKnown(): void {
     for (const [peer, current] of this.#current) {
       const identity = this.#listener.identityOf(peer);
@@ -158,7 +158,7 @@ class InboundConnection {
           continue;
         }
         const greeting = decodeGreeting(payload);
-        if (greeting?.type !== "Hello") throw new Error("the first frame is no Hello");
+        if (greeting?.type !== "Hello") throw new Error("the first frame is not a Hello");
         this.peer = this.#listener.hello(greeting.hello);
         if (this.peer === null) {
           this.#refused = true;

@@ -1,6 +1,7 @@
-// The node process: `node node.js --node n1 …` (see options.ts). One line of JSON for each important event on standard error.
-// An error that nobody expected ends the process with a line that begins with "FATAL", and with exit code 1. SIGTERM stops
-// cleanly. It does not fork, does not read standard input and keeps nothing outside its data directory.
+// The node process: `node node.js --node n1 …` (see options.ts). One line of JSON for each
+// important event on standard error. An unexpected error ends the process with a line that begins
+// with "FATAL", and with exit code 1. SIGTERM stops cleanly. It does not fork, does not read
+// standard input and keeps nothing outside its data directory.
 import { messageOf } from "../message-of.js";
 import { StoreNode } from "./node.js";
 import { parseOptions, usage } from "./options.js";

@@ -35,7 +35,7 @@ export class StoreNode {
   #expelled = false;
   #ticker: NodeJS.Timeout | null = null;
 
-  /** Opens the data directory and recovers. Throws when the directory cannot be trusted or belongs to another node. */
+  /** Opens the data directory and recovers. Throws if it is damaged or another node's. */
   constructor(options: NodeOptions, listener: NodeListener) {
     this.#options = options;
     this.#listener = listener;
@@ -188,13 +188,13 @@ export class StoreNode {
     );
   }
 
-  /** Watches for the partition table, from which on identities are checked. */
+  /** Watches for the partition table, which enables the checks of identities. */
   #inspect(operation: StorageOperation): boolean {
     if (operation.type !== "table") return true;
     this.#table = operation.table;
     this.#expelled = this.#isExpelled();
     if (this.#expelled) {
-      // The cluster knows this node under another identity: its disk was wiped, and with it promises that it may have given.
+      // The table has another identity for this node, so its disk and its promises were wiped.
       this.#listener.log("expelled", { identity: this.#configuration.identity });
       this.#engine.stop();
       for (const link of this.#outbound.values()) link.stop();

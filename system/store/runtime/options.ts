@@ -52,10 +52,10 @@ export function parseOptions(args: readonly string[]): NodeOptions {
   if (!Number.isSafeInteger(replication) || replication < 1)
     throw new Error("--replication must be a positive integer");
   if (nodes.length % replication !== 0)
-    throw new Error(`${nodes.length} nodes are no multiple of the replication degree ${replication}`);
+    throw new Error(`${nodes.length} nodes are not a multiple of the replication degree ${replication}`);
   for (const peer of nodes) if (peer !== node && !peers.has(peer)) throw new Error(`--peer ${peer}=… is missing`);
   for (const peer of peers.keys())
-    if (peer === node || !nodes.includes(peer)) throw new Error(`--peer ${peer} is no other node`);
+    if (peer === node || !nodes.includes(peer)) throw new Error(`--peer ${peer} is not another node`);
   return {
     node,
     nodes,

@@ -1,6 +1,7 @@
-// The connection on which this node sends to one peer. It is dialled again whenever it ends, with growing pauses; each new
-// connection carries a greater number in its Hello. What is sent while there is no connection is dropped: the protocol asks
-// again, and a second resend layer here would only deliver old news.
+// The connection on which this node sends to one peer. It is dialled again whenever it ends, with
+// growing pauses; each new connection carries a greater number in its Hello. What is sent while
+// there is no connection is dropped: the protocol asks again, and a second resend layer here would
+// only deliver stale messages.
 import * as net from "node:net";
 
 import type { Hello } from "../core/link.js";
@@ -68,7 +69,7 @@ export class OutboundLink {
     const frame = this.#encoder.encode(messages);
     this.#longestFrame = Math.max(this.#longestFrame, frame.length);
     if (socket.writableLength > maximumQueuedBytes + this.#longestFrame) {
-      // The peer reads too slowly to catch up frame by frame: end the connection and let the protocol resynchronise.
+      // The peer is too slow to catch up. Disconnect, and let the protocol resynchronise.
       this.counters.overflows++;
       this.counters.dropped += messages.length;
       this.listener.log("send-queue-overflow", { queued_bytes: socket.writableLength });

@@ -1,5 +1,5 @@
-// Durable state as batches of storage operations: how a group commit is encoded, and what a list of them adds up to. Every
-// operation's precondition is checked again on the way back: a log that contradicts itself is corrupt.
+// Encodes batches of storage operations, and replays them into the durable state. Replay checks
+// each operation's precondition, to detect a corrupt log.
 import { Packr } from "msgpackr/pack";
 
 import { bottomBallot } from "../core/ballot.js";
@@ -11,7 +11,7 @@ import { CorruptLogError } from "./wal.js";
 // Records with their definitions inside each batch, so that every batch can be read by itself.
 const packer = new Packr({ useRecords: true, mapsAsObjects: false });
 
-/** Lists of commands are bytes already: those that went to, or came from, the other nodes. */
+/** Encodes a batch. Lists of commands reuse the bytes from the network. */
 export function encodeOperations(operations: readonly StorageOperation[]): Uint8Array {
   return packer.pack(
     operations.map((operation) =>

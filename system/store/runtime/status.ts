@@ -1,5 +1,5 @@
-// What a node tells of its group. What a crash may still take back is told to nobody, not even on the admin port: a promise before it is
-// durable, and a leadership that rests on it. What it has told its peers, on the other hand, binds it here too.
+// A node's status and decisions. The status hides what a crash could undo: a promise that is not
+// durable, and a leadership based on it. It does show every promise that was sent to a peer.
 import type { DecidedCommand, Decision, GroupStatus, NodeName } from "../../../cluster/index.js";
 import { compareBallots } from "../core/ballot.js";
 import type { Ballot, Command, Core, CoreStatus, NodeId } from "../core/interface.js";

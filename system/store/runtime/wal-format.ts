@@ -1,12 +1,10 @@
-// The bytes of the write-ahead log: segments of a fixed size, filled with zeros before use, each holding batches one after
-// another. A batch is one group commit. Pure: bytes in, bytes or a verdict out; `wal.ts` does the reading and writing.
+// The format of the write-ahead log, without I/O. Segments have a fixed size and start as zeros.
+// They hold batches, one per group commit.
+// - segment: "MINOSWAL", u32 version, u32 segment number, u32 salt, u32 CRC of these
+// - batch: u32 magic, u32 payload length, u32 sequence (low), u32 sequence (high), u32 CRC of salt,
+//   header and payload, payload, zeros up to the next multiple of 8
 //
-//   segment   "MINOSWAL", u32 version, u32 segment number, u32 salt, u32 CRC of these
-//   batch     u32 magic, u32 payload length, u32 sequence (low), u32 sequence (high), u32 CRC of salt, header and payload,
-//             payload, zeros up to the next multiple of 8
-//
-// The salt is drawn with the data directory's identity and enters every checksum, so that nothing a client stores can look
-// like a batch.
+// Each data directory draws a salt for its checksums, so that client data cannot look like a batch.
 import { crc32c } from "./crc32c.js";
 
 export const segmentHeaderBytes = 24;
@@ -37,7 +35,7 @@ export function batchBytes(payloadLength: number): number {
   return Math.ceil((batchHeaderBytes + payloadLength) / alignment) * alignment;
 }
 
-/** Into the beginning of `space`, if it is long enough; otherwise into new bytes. */
+/** Encodes a batch into `space` if it fits, and otherwise into a new buffer. */
 export function encodeBatch(sequence: number, payload: Uint8Array, salt: number, space?: Buffer): Buffer {
   const length = batchBytes(payload.length);
   const batch = space !== undefined && space.length >= length ? space.subarray(0, length) : Buffer.allocUnsafe(length);
@@ -63,7 +61,7 @@ export interface Batch {
   readonly end: number;
 }
 
-/** The batch at `at`, or null when none stands there whole. */
+/** Reads the batch at `at`; null if it is incomplete or invalid. */
 export function readBatch(segment: Buffer, at: number, salt: number): Batch | null {
   if (at + batchHeaderBytes > segment.length || segment.readUInt32LE(at) !== batchMagic) return null;
   const length = segment.readUInt32LE(at + 4);
@@ -98,15 +96,15 @@ export type LogScan =
       /** Where it goes. */
       readonly segment: number;
       readonly offset: number;
-      /** Segments that hold bytes of a torn batch at or after that place: to be zeroed before anything is written. */
+      /** The remains of a torn batch. They must be zeroed before the next write. */
       readonly torn: readonly { readonly segment: number; readonly from: number }[];
     }
   | { readonly ok: false; readonly error: string };
 
 /**
- * Reads a whole log. A bad batch with no later-numbered valid batch after it is a torn tail: a batch is only written once
- * the one before it is durable, so nothing that anybody was told of can be lost with it. With a later one after it, durable
- * bytes have changed: corruption.
+ * Reads a whole log, and distinguishes a torn tail from corruption.
+ * A batch is written only after the previous one is durable. So a bad batch before a valid one is
+ * corruption. A bad last batch is a torn tail, which was never acknowledged.
  */
 export function scanLog(segments: readonly Segment[], salt: number): LogScan {
   const payloads: Buffer[] = [];
@@ -144,7 +142,7 @@ export function scanLog(segments: readonly Segment[], salt: number): LogScan {
   return corrupt("there is no segment");
 }
 
-/** Sequence number of a valid batch above `sequence` behind `at` of the first segment or in a later one; null: none. */
+/** Finds a valid batch after `at` with a number above `sequence`, and returns that number. */
 function laterBatch(segments: readonly Segment[], at: number, sequence: number, salt: number): number | null {
   for (const [position, segment] of segments.entries()) {
     const found = findLaterBatch(segment.bytes, position === 0 ? at : segmentHeaderBytes, sequence, salt);

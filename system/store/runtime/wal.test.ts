@@ -94,7 +94,7 @@ describe("the write-ahead log", () => {
     await write(["one", "two", "three"]);
     const start = segmentHeaderBytes + batchBytes(3);
     const original = fs.readFileSync(segmentPath());
-    // The padding behind the payload carries nothing, so its change is no damage.
+    // The padding behind the payload carries nothing, so its change is harmless.
     for (let at = start; at < start + 23; at++) {
       damage(at, Buffer.from([original.readUInt8(at) ^ 0x01]));
       expect(() => WriteAheadLog.open(directory, salt), `byte ${at}`).toThrow(CorruptLogError);
@@ -147,7 +147,7 @@ describe("the write-ahead log", () => {
 });
 
 describe("the disk", () => {
-  /** A disk whose fdatasync answers when told to, and with what it is told. */
+  /** A disk whose fdatasync the test completes. */
   function manualDisk(): { disk: DiskCalls; syncs: ((error: Error | null) => void)[]; writes: number[] } {
     const syncs: ((error: Error | null) => void)[] = [];
     const writes: number[] = [];

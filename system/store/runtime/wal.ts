@@ -1,7 +1,8 @@
-// The write-ahead log on disk: group commit with fdatasync on segments that were filled with zeros beforehand, so that a
-// commit changes no metadata. At most one batch is between write and fdatasync at any time; whatever is appended meanwhile
-// becomes the next batch. A failed write or fdatasync is reported once and nothing is written after it: what the page cache
-// holds then is anybody's guess, so the node has to stop.
+// The write-ahead log on disk, with group commit. Segments are zeroed in advance, so a commit
+// changes no metadata. One batch is pending at a time, and later appends form the next batch.
+//
+// After a failed write or fdatasync the page cache is undefined. The log reports the failure once
+// and stops writing.
 import * as fs from "node:fs";
 import { join } from "node:path";
 
@@ -9,7 +10,7 @@ import { messageOf } from "../message-of.js";
 import { encodeBatch, scanLog, segmentHeader, segmentHeaderBytes } from "./wal-format.js";
 import type { Segment } from "./wal-format.js";
 
-/** The first segment is small, because a node's first boot waits for its zeros; the later ones are made in the background. */
+/** The first segment is small, because the first boot waits only for this one. */
 const firstSegmentBytes = 1024 * 1024;
 const segmentBytes = 16 * 1024 * 1024;
 const zeroChunk = Buffer.alloc(1024 * 1024);
@@ -88,7 +89,7 @@ export class WriteAheadLog {
     if (!scan.ok) throw new CorruptLogError(scan.error);
     refuseShortened(segments);
     for (const { segment, from } of scan.torn) zeroFrom(join(directory, segmentName(segment)), from);
-    // At most one empty segment lies after the current one, since the next but one is only made when that is in use.
+    // At most one empty segment follows the current one.
     const open = (number: number, offset: number): Open | null => {
       const size = segments[number - 1]?.bytes.length;
       if (size === undefined) return null;
@@ -111,8 +112,8 @@ export class WriteAheadLog {
   }
 
   /**
-   * Writes one batch that holds everything up to write number `write`, and reports it through the listener once it is durable. Only when
-   * not busy, so that the caller gathers meanwhile: that is the group commit.
+   * Writes one batch, up to write number `write`, and calls the listener when it is durable.
+   * The log must not be busy. The caller collects writes in the meantime (group commit).
    */
   commit(write: number, payload: Uint8Array): void {
     if (this.#failed || this.#closed) return;
@@ -122,7 +123,7 @@ export class WriteAheadLog {
     this.#place(encodeBatch(this.#sequence, payload, this.salt, this.#space));
   }
 
-  /** Closes the files. A batch in flight is abandoned: nobody has been told of it. */
+  /** Closes the files. A pending batch is abandoned; it was never acknowledged. */
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
@@ -131,7 +132,7 @@ export class WriteAheadLog {
 
   #place(batch: Buffer): void {
     const fits = this.#current.offset + batch.length <= this.#current.size;
-    // A batch longer than a segment makes a fresh one grow: fdatasync then writes the new size as well.
+    // An oversized batch extends a fresh segment, and fdatasync also stores the new size.
     const fresh = this.#current.offset === segmentHeaderBytes;
     if (!fits && !fresh) {
       if (this.#next === null) {
@@ -216,8 +217,8 @@ function readSegments(directory: string): readonly Segment[] {
 }
 
 /**
- * A segment has its full size, durably, before it has its name, and never shrinks: a shorter one has lost its end to something else than a
- * crash, and what stood there cannot be told from a torn tail any more.
+ * Throws if a segment is too short, because the lost data would look like a torn tail.
+ * A crash cannot cause this: a segment has its full, durable size before it gets its name.
  */
 function refuseShortened(segments: readonly Segment[]): void {
   for (const { number, bytes } of segments) {
@@ -229,7 +230,6 @@ function refuseShortened(segments: readonly Segment[]): void {
   }
 }
 
-/** A segment appears under its name only whole: written, synced, renamed, directory synced. */
 function createSegmentSync(directory: string, number: number, salt: number, size: number): void {
   const bytes = Buffer.alloc(size);
   segmentHeader(number, salt).copy(bytes);
@@ -240,7 +240,7 @@ async function createSegment(directory: string, number: number, salt: number, si
   const path = join(directory, segmentName(number));
   const file = await fs.promises.open(`${path}.tmp`, "w");
   try {
-    // In chunks, each synced by itself, so that the commits going on meanwhile do not wait behind all of it.
+    // Sync each chunk, so that concurrent commits do not wait for the whole segment.
     for (let at = 0; at < size; at += zeroChunk.length) {
       await file.write(zeroChunk, 0, zeroChunk.length, at);
       await file.datasync();

@@ -1,6 +1,6 @@
-// What travels in the frames between nodes: a greeting in each direction, then lists of messages in MessagePack with records,
-// whose definitions travel once per connection, so that encoder and decoder are made afresh for each. Lists of commands inside
-// messages travel as the bytes of `command-codec.ts`.
+// The protocol between nodes: a greeting in each direction, then lists of messages in MessagePack.
+// Record definitions travel once, so each connection needs its own encoder and decoder.
+// `command-codec.ts` encodes the lists of commands.
 import { Packr, Unpackr } from "msgpackr/pack";
 
 import type { Command } from "../core/interface.js";
@@ -22,7 +22,7 @@ export function encodeGreeting(greeting: Greeting): Buffer {
   return encodeFrame(plain.pack(greeting));
 }
 
-/** Null when the payload is no greeting. */
+/** Null when the payload is not a greeting. */
 export function decodeGreeting(payload: Buffer): Greeting | null {
   const value = unpackPlain(payload);
   if (!isObject(value)) return null;
@@ -58,7 +58,7 @@ function packMessage(message: PeerMessage): PackedMessage {
 
 function unpackMessage(value: unknown): PeerMessage {
   if (!isObject(value) || typeof value["type"] !== "string")
-    throw new Error("a peer sent something that is no message");
+    throw new Error("a peer sent something that is not a message");
   const { commands, suffix } = value;
   if (commands instanceof Uint8Array)
     return { ...value, commands: decodeCommands(asBuffer(commands)) } as unknown as PeerMessage;
@@ -76,7 +76,7 @@ export class MessageEncoder {
   }
 }
 
-/** The receiving side of one connection between nodes. Payloads must come in the order in which they were encoded. */
+/** The receiving side of one connection. It needs the payloads in their original order. */
 export class MessageDecoder {
   // `mapsAsObjects: false` keeps the partition table's Map a Map.
   readonly #unpacker = new Unpackr({ sequential: true, mapsAsObjects: false });

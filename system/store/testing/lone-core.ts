@@ -24,7 +24,7 @@ export function ballot(number: number, node: number): Ballot {
   return { number, priority: 0, node: nodeId(node) };
 }
 
-/** A command that tells itself apart: PUT k := number, request `number` of session 0. */
+/** A unique command: PUT k := number, request `number` of session 0. */
 export function put(number: number): Command {
   const operation: KvOperation = { function: "put", key: "k", value: number };
   const waiter = { origin: nodeId(1), incarnation: 1, connection: 1, id: number };
@@ -60,7 +60,7 @@ export interface LoneOptions {
 export class LoneCore {
   readonly core: Core;
   readonly configuration: CoreConfiguration;
-  /** Of the event before; of several, all of them together. */
+  /** The effects of the last event, or of the last batch of events. */
   sent: { readonly to: number; readonly message: PeerMessage; readonly guarded: boolean; readonly after: number }[] =
     [];
   writes: NonNullable<CoreEffects["persist"]>[] = [];
@@ -130,7 +130,7 @@ export class LoneCore {
     return this.handle({ type: "link-up", peer: nodeId(peer), direction });
   }
 
-  /** Elects this core: nobody around it is happy. */
+  /** Elects this core: no neighbour is happy. */
   takeOver(): this {
     const { node, nodes } = this.configuration;
     const round = this.#round();
@@ -148,7 +148,7 @@ export class LoneCore {
     return this;
   }
 
-  /** Messages of one type, of the event before. */
+  /** The messages of one type that the last event sent. */
   messages<Type extends PeerMessage["type"]>(type: Type): (Extract<PeerMessage, { type: Type }> & { to: number })[] {
     return this.sent.flatMap(({ to, message }) =>
       message.type === type ? [{ ...(message as Extract<PeerMessage, { type: Type }>), to }] : [],
@@ -162,7 +162,7 @@ export class LoneCore {
       if (request !== undefined) return request.round;
       this.tick(1);
     }
-    throw new Error("the core asked nobody for a heartbeat");
+    throw new Error("the core asked no peer for a heartbeat");
   }
 
   #collect(effects: CoreEffects): void {

@@ -34,7 +34,7 @@ interface Actor {
   guarded: CoreEffects["sendAfterPersist"][number][];
 }
 
-/** Who looks on: every turn, every message and every answer, as they happen. */
+/** Observes every turn, every message and every answer, as they happen. */
 export interface StageWatcher {
   started(node: WatchedNode): void;
   turned(node: WatchedNode, core: Core): void;

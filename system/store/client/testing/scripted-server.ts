@@ -1,4 +1,4 @@
-// A server that speaks the store's client protocol and misbehaves as it is told.
+// A server that speaks the store's client protocol and misbehaves by script.
 import * as net from "node:net";
 
 import type { ScriptedServer, ServerAction, ServerScript } from "../../../../cluster/testing/client-conformance.js";
