@@ -1,9 +1,12 @@
-// The kinds of clusters by name, loaded when they are needed: a local run does not pay for the Docker client.
+// Loads each kind of cluster on demand, so that a local run does not load the Docker client.
 import type { Cluster, ClusterOptions } from "../cluster/index.js";
 import type { ClusterChoice } from "./plan.js";
 
 export interface ClusterSettings {
-  /** A `toxiproxy-server`, by path or `PATH` for the one found there: instead of the built-in proxy, or to make the image of. */
+  /**
+   * Path of a `toxiproxy-server`, or `PATH` to search for it. It replaces the built-in proxy, or is
+   * packed into an image.
+   */
   readonly toxiproxy: string | null;
   /** docker: base image of the nodes; null: made from the host's own Node.js. */
   readonly baseImage: string | null;
@@ -22,7 +25,7 @@ export async function clusterFactory(on: ClusterChoice, settings: ClusterSetting
       const { createDockerCluster } = await import("../docker/index.js");
       const baseImage = settings.baseImage === null ? {} : { baseImage: settings.baseImage };
       const { toxiproxy: path } = settings;
-      // `PATH` is what the cluster looks for by itself where the official image cannot be had.
+      // Without a path, the cluster searches the PATH itself.
       const toxiproxy =
         path === null
           ? {}
@@ -30,7 +33,7 @@ export async function clusterFactory(on: ClusterChoice, settings: ClusterSetting
       return (options) => createDockerCluster({ ...options, ...baseImage, ...toxiproxy });
     }
     case "simulation": {
-      // Says what it can do; runs make a world of their own.
+      // This cluster only reports its capabilities. Each run creates its own world.
       const { SimulatedCluster } = await import("../simulation/index.js");
       return ({ system, nodes }) => new SimulatedCluster({ system, nodes, world: null });
     }

@@ -1,4 +1,4 @@
-// Shows that a command is printed as it works where it is read: by npx where this Minos is installed, by its file elsewhere.
+// Printed commands use npx where this Minos is installed, and its file elsewhere.
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -38,7 +38,7 @@ test("without an installation it is the PATH's command, or the file, as short as
   expect(calledIn(project, { MINOS_COMMAND: "docker run minos" })).toBe("docker run minos");
 });
 
-test("every command in a text is one to type; words that only look like one stay", () => {
+test("rewrites every command in a text, and leaves similar words alone", () => {
   const typed = (text: string): string => asTyped(text, () => "node a/$&/main.js");
   expect(typed("again    minos run --seed 1")).toBe("again    node a/$&/main.js run --seed 1");
   expect(typed("end others, or run `minos clean`; see minos check FILE")).toBe(

@@ -1,4 +1,5 @@
-// Rewrites `minos run …` to how Minos was called here: by `npx`, from the PATH, or by its file. Elsewhere `npx minos` would fetch another package.
+// Rewrites `minos run …` to a command that works here: through `npx`, the PATH, or the file. Where
+// Minos is not installed, `npx minos` would fetch another package.
 import { existsSync, realpathSync } from "node:fs";
 import { delimiter, dirname, join, relative } from "node:path";
 import { packageInfo } from "./package-root.js";
@@ -25,7 +26,7 @@ export function isInstalledFor(directory: string): boolean {
   return [...upwards(directory)].some((folder) => isSame(join(folder, "node_modules", "minos-suite"), root));
 }
 
-/** `npx minos`, `minos`, or `node path/to/main.js`. `MINOS_COMMAND` says it for wrappers. */
+/** `npx minos`, `minos`, or `node path/to/main.js`. Wrappers override it with `MINOS_COMMAND`. */
 export function minosCommand({ directory, environment }: Surroundings = here()): string {
   const told = environment["MINOS_COMMAND"];
   if (told !== undefined && told !== "") return told;
@@ -47,13 +48,13 @@ const commands =
   "run|campaign|hunt|replay|bisect|check-system|check|report|trace|logs|triage|serve|init|doctor|kv|maelstrom|merge|ci|clean";
 const written = new RegExp(`(?<![\\w./-]|npx )minos (?=(?:${commands})\\b)`, "g");
 
-/** The text with each `minos run …` as it works here. */
+/** Rewrites each `minos …` command in the text so that it works here. */
 export function asTyped(text: string, called: () => string = minosCommand): string {
-  // A function, for a path may hold what a replacement gives a meaning to.
+  // A function avoids `$` patterns, which a path may contain.
   return text.includes("minos ") ? text.replaceAll(written, () => `${called()} `) : text;
 }
 
-/** A word as a POSIX shell takes it. */
+/** Quotes a word for a POSIX shell. */
 export function quoted(word: string): string {
   return /^[\w./:=@%+,-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }

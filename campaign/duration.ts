@@ -3,7 +3,7 @@ import { UsageError } from "./exit-code.js";
 
 const unitMs = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 } as const;
 
-/** Milliseconds. A bare number is refused, because nobody can tell its unit. */
+/** Parses a duration to milliseconds. Refuses a bare number, because its unit is unclear. */
 export function parseDuration(text: string, what: string): number {
   const match = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(text);
   const unit = match?.[2] as keyof typeof unitMs | undefined;

@@ -15,7 +15,7 @@ export function combineExitCodes(codes: readonly ExitCode[]): ExitCode {
   return worstFirst.find((code) => codes.includes(code)) ?? exitCodes.valid;
 }
 
-/** Wrong words on the command line or in a plan. The message names the word; exit code 254. */
+/** A mistake on the command line or in a plan: exit code 254. */
 export class UsageError extends Error {
   constructor(
     message: string,
@@ -28,7 +28,7 @@ export class UsageError extends Error {
 
 const either = new Intl.ListFormat("en", { type: "disjunction" });
 
-/** `what` says of which kind the word should be, `place` where it stands. */
+/** The error for an unknown name. `what` is its kind, `place` a prefix that locates it. */
 export function unknownWord(what: string, word: string, known: Iterable<string>, place = ""): UsageError {
   return new UsageError(`${place}unknown ${what} "${word}"; use ${either.format(known)}`);
 }

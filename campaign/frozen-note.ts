@@ -1,2 +1,2 @@
-/** How each line on standard error begins that tells of frozen nodes: a campaign passes these on from its runs at once. */
+/** Prefix of stderr lines about frozen nodes. A campaign forwards these lines at once. */
 export const frozenNote = "frozen: ";

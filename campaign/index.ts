@@ -1,4 +1,4 @@
-// Resolves plans, runs them, judges and stores the runs, and sums up campaigns. It is the only folder that knows all others.
+// Resolves and runs plans, judges and stores the runs, and summarises campaigns.
 export { addRegression } from "./regressions/add-regression.js";
 export {
   campaign,

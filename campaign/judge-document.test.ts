@@ -26,7 +26,7 @@ function judged(text: string, asked: ReadOptions = {}): JudgedDocument {
 
 const optionsOf = ({ advice }: JudgedDocument): readonly string[] => advice.map(({ options }) => optionWords(options));
 
-describe("without a model, only what is a register is judged as one", () => {
+describe("without a model, only registers are judged as registers", () => {
   const unjudged: readonly (readonly [string, readonly string[], RegExp, readonly string[]])[] = [
     [
       "long fork",
@@ -194,7 +194,7 @@ describe("a named model judges only what fits it", () => {
   });
 });
 
-describe("what was there before", () => {
+describe("the initial value", () => {
   const before: readonly (readonly [string, readonly string[], ReadOptions, readonly string[]])[] = [
     ["a number", ["0 read nil -> 0", "0 write 3 -> 3"], {}, ["--initial 0"]],
     ["a text", ['0 read nil -> "it\'s"', '0 write "b" -> "b"'], {}, [`--initial '"it'\\''s"'`]],

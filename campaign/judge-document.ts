@@ -1,5 +1,5 @@
-// Judges a recorded history by the model that the file or the user names, or that fits its operations. Without a model the verdict is unknown,
-// with advice.
+// Judges a recorded history. The file, the user or the operations decide the model. If no model
+// fits, the verdict is unknown and comes with advice.
 import {
   judge,
   modelNamed,
@@ -17,24 +17,24 @@ import { valueBefore } from "./recorded/first-reads.js";
 import { nameInFile, objectKind, type ModelChoice, type ObjectKind } from "./recorded/object-kind.js";
 
 export interface DocumentSettings {
-  /** How the file was asked to be read: what is given there is not guessed. */
+  /** The user's read options. They override any guess. */
   readonly asked: ReadOptions;
   readonly budget: BudgetLimits;
   /** Null: chosen for each key. */
   readonly engine: EngineName | null;
-  /** Hears of the configurations that the search visits. */
+  /** Receives the number of configurations that the search visits. */
   readonly onVisited?: (configurations: number) => void;
 }
 
-/** Other options under which the history would be judged, and when they are the right ones. */
+/** Alternative options for the check, and when they apply. */
 export interface Advice {
-  /** Goes after "if". */
+  /** A condition that follows the word "if". */
   readonly when: string;
   readonly options: Pick<ReadOptions, "model" | "initial" | "keyed">;
 }
 
 export interface JudgedDocument {
-  /** As it was judged. */
+  /** The history in the form that was judged. */
   readonly document: HistoryDocument;
   readonly verdict: Verdict;
   readonly assumed: Assumed;
@@ -65,7 +65,7 @@ export function judgeDocument(given: HistoryDocument, settings: DocumentSettings
   const initial = told ? undefined : valueBefore(document.operations, model, chosen.initial);
   if (initial === undefined)
     return { document, verdict: judgeBy(document, settings, chosen), assumed: assumedOf(document, chosen), advice: [] };
-  // From the value that these reads contradict, every system is in violation.
+  // With the contradicted initial value, even a correct system would show a violation.
   const verdict = judgeBy(document, settings, { model, initial });
   const options = { initial };
   const found = `the first reads returned ${JSON.stringify(initial)}, which no operation had written`;
@@ -122,7 +122,7 @@ function chooseModel(document: HistoryDocument, kind: ObjectKind, asked: ReadOpt
     };
   if (header === null && asked.model === undefined) {
     if (kind.model === null) return unfit(kind, document);
-    // Where a text can only grow there is one from the start.
+    // Appending needs an initial string.
     return { model: kind.model, initial: initial === null && kind.model === "kv-append" ? "" : initial };
   }
   const refused = refusedOperation(operations, model);
@@ -131,7 +131,7 @@ function chooseModel(document: HistoryDocument, kind: ObjectKind, asked: ReadOpt
     const { why, advice } = unfit(kind, document);
     return { why: `line ${line}, column ${column}: model ${model.name}: ${refused.problem}. ${why}`, advice };
   }
-  // What a file's own header says is not doubted; what a user names may be a guess.
+  // We trust a file's header, but the user's model may be a guess.
   if (asked.model !== undefined && kind.model === null && !kind.choices.some((choice) => choice.model === asked.model))
     return unfit(kind, document);
   return { model: model.name, initial };

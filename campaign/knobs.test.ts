@@ -1,4 +1,4 @@
-// Shows that a number of threads may be given by node, from a flag and from a plan file, and is held to the same limits.
+// Flags and plan files can give the number of threads per node, within the same limits.
 import { expect, test } from "vitest";
 import { knobByName, ofNodes, parseKnob, type KnobValue } from "./knobs.js";
 import { resolveKnobs } from "./resolve-plan.js";
@@ -9,7 +9,7 @@ if (concurrency === undefined || keys === undefined) throw new Error("these knob
 const resolved = (given: KnobValue | undefined, nodes = 5) =>
   resolveKnobs({ flags: { nodes, ...(given === undefined ? {} : { concurrency: given }) }, file: null });
 
-test("3n is three a node, 2n two, a number itself, and three a node where nothing is said", () => {
+test("3n means three per node and is the default; a plain number stays", () => {
   expect(resolved(parseKnob(concurrency, "2n", "--concurrency")).values.concurrency).toBe(10);
   expect(resolved(parseKnob(concurrency, "3n", "plan: concurrency"), 7).values.concurrency).toBe(21);
   expect(resolved(parseKnob(concurrency, "8", "--concurrency")).values.concurrency).toBe(8);
@@ -17,7 +17,7 @@ test("3n is three a node, 2n two, a number itself, and three a node where nothin
   expect(resolved("2n").provenance["concurrency"]).toEqual({ value: 10, from: "flag" });
 });
 
-test("other numbers are not given by node, and nothing passes the limit", () => {
+test("other knobs refuse values per node, and limits still apply", () => {
   expect(() => parseKnob(keys, "3n", "--keys")).toThrow('--keys: "3n" is no whole number');
   expect(() => parseKnob(concurrency, "0n", "--concurrency")).toThrow("no whole number");
   expect(() => ofNodes("concurrency", "900n", 5)).toThrow("--concurrency 900n: 4500 is outside 1 … 1000");

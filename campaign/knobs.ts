@@ -1,4 +1,4 @@
-// Every knob of a run in one typed table: flags, plan-file fields, defaults, limits, `--help` and the docs come from it.
+// All knobs of a run. Flags, plan fields, defaults, limits, `--help` and docs come from this table.
 import { parseDuration } from "./duration.js";
 import { unknownWord, UsageError } from "./exit-code.js";
 import { lieNames } from "./canary/lies.js";
@@ -20,7 +20,7 @@ export type Knob = KnobCommon &
         readonly minimum: number;
         readonly maximum: number;
         readonly default: number | null;
-        /** Also as so many a node: `3n`. */
+        /** Also accepts a number per node: `3n`. */
         readonly perNode?: boolean;
       }
     | { readonly kind: "number"; readonly minimum: number; readonly maximum: number; readonly default: number | null }
@@ -199,14 +199,14 @@ export const knobs = [
 ] as const satisfies readonly Knob[];
 
 export type KnobName = (typeof knobs)[number]["name"];
-/** Values that somebody gave; what is missing takes its default. */
+/** Explicit values. Missing knobs take their defaults. */
 export type KnobValues = Partial<Record<KnobName, KnobValue>>;
 
 export function knobByName(wanted: string): Knob | undefined {
   return knobs.find((knob) => knob.name === wanted);
 }
 
-/** The number that `3n` stands for; a number stands for itself. Throws UsageError when it is outside the knob's limits. */
+/** Resolves `3n` to a number. Throws UsageError if that is outside the knob's limits. */
 export function ofNodes(wanted: KnobName, value: KnobValue, nodes: number): KnobValue {
   const knob = knobByName(wanted);
   if (typeof value !== "string" || knob?.kind !== "integer") return value;
@@ -226,7 +226,7 @@ function parseNumber(text: string, what: string, whole: boolean): number {
   return Number(text);
 }
 
-/** Reads one knob's value from text (a flag) or from a plan file's field. Throws UsageError naming `what`. */
+/** Parses a knob from a flag or a plan field. Throws UsageError naming `what`. */
 export function parseKnob(knob: Knob, given: unknown, what: string): KnobValue {
   const text = typeof given === "number" ? String(given) : given;
   if (typeof text !== "string") throw new UsageError(`${what}: expected a ${knob.kind}, got ${JSON.stringify(given)}`);

@@ -1,4 +1,4 @@
-// Loads a user's module. TypeScript is bundled into a temporary file; errors name the user's own lines.
+// Loads a user's module. TypeScript is bundled with source maps into a temporary file.
 import { rmSync } from "node:fs";
 import { basename, dirname, extname, join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -6,10 +6,12 @@ import { messageOf } from "../history/index.js";
 import { UsageError } from "./exit-code.js";
 import { actAs, ModuleError, wasThrownBy } from "./module-errors.js";
 
-/** What a module exports, by name. */
 type Exports = Readonly<Record<string, unknown>>;
 
-/** `path` is absolute, `asked` how the user named it. Rejects with UsageError where nothing can be loaded, with ModuleError where the module itself throws. */
+/**
+ * Loads the module at an absolute path; `asked` is the user's name for it. Rejects with ModuleError
+ * if the module throws, else with UsageError.
+ */
 export async function exportsOf(path: string, asked: string): Promise<Exports> {
   try {
     return await actAs(path, () => load(path));
@@ -21,7 +23,7 @@ export async function exportsOf(path: string, asked: string): Promise<Exports> {
 
 async function load(path: string): Promise<Exports> {
   if (!extname(path).endsWith("ts")) return (await import(pathToFileURL(path).href)) as Exports;
-  // Beside the source, so that what it imports is found from there.
+  // Next to the source, so that its imports resolve.
   const built = join(dirname(path), `.${basename(path)}-${process.pid}.mjs`);
   const { build } = await import("esbuild");
   try {

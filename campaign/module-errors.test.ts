@@ -1,4 +1,4 @@
-// Shows that an error which nothing caught is known as its module's, wherever it was thrown, and that Minos' own is not taken for one.
+// Uncaught errors are attributed correctly to a module or to Minos.
 import { EventEmitter } from "node:events";
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { Client, ClientHooks, SystemUnderTest } from "../cluster/index.js";
@@ -31,7 +31,7 @@ test.each<readonly [string, (act: () => void) => void]>([
   expect(await Promise.all([actAs(module, told), told()])).toEqual([module, null]);
 });
 
-test("where the name was lost the stack tells, and a package that the module uses is not the module", () => {
+test("without a context the stack decides, and a dependency does not count as the module", () => {
   actAs(module, () => undefined);
   expect(moduleErrorOf(errorAt("/somewhere/client.mts"))?.message).toBe("system.mts failed: boom (client.mts:12)");
   expect(moduleErrorOf(errorAt("/somewhere/node_modules/minos-suite/dist/cli/cli.js"))).toBeNull();
@@ -43,7 +43,7 @@ test.each([
   [undefined, "it threw undefined"],
   [new TypeError(""), "TypeError"],
   [new Error('This error … The promise rejected with the reason "null".'), "a promise was rejected with null"],
-])("%j is told in words", (thrown, words) => {
+])("%j gets a readable message", (thrown, words) => {
   expect(new ModuleError(module, thrown).message).toBe(`system.mts failed: ${words}`);
 });
 
@@ -51,7 +51,7 @@ const boom = (): never => {
   throw new Error("boom");
 };
 
-test("what a description throws is told to the run at once; what its clients reject with stays an answer", async () => {
+test("a description's error reaches the run at once; a client's rejection stays an answer", async () => {
   const told = vi.fn();
   onTestFinished(onModuleError(told));
   class Description {
@@ -82,7 +82,7 @@ test("what a description throws is told to the run at once; what its clients rej
   expect(told).toHaveBeenCalledOnce();
 });
 
-test("a thread keeps what a module leaves behind, once, and tells it to a run where there is one", () => {
+test("a thread reports a module's error to the current run, or keeps it once", () => {
   const listeners: ((thrown: unknown) => void)[] = [];
   const on = vi.spyOn(process, "on").mockImplementation((_, listener) => {
     listeners.push(listener as (thrown: unknown) => void);

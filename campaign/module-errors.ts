@@ -1,5 +1,6 @@
-// Tells errors of a user's module from errors of Minos. Everything a module does, promises and timers included, runs under its name. Its uncaught
-// errors end the run without a verdict; those of Minos are crashes.
+// Separates errors of a user's module from errors of Minos. All code of a module, including
+// promises and timers, runs in its async context. Its uncaught errors end the run without a
+// verdict. Errors of Minos are crashes.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { basename, dirname, relative } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -9,7 +10,7 @@ import type { DefinedLoad, WorkloadDefinition } from "../workloads/index.js";
 /** A user's module failed. The run that it belongs to is unknown: exit code 2. */
 export class ModuleError extends Error {
   constructor(
-    /** Its path. */
+    /** The module's path. */
     readonly module: string,
     thrown: unknown,
   ) {
@@ -21,13 +22,13 @@ export class ModuleError extends Error {
 const acting = new AsyncLocalStorage<string | null>();
 const loaded = new Set<string>();
 
-/** Does something under the module's name. */
+/** Runs `work` in the module's async context. */
 export function actAs<T>(module: string, work: () => T): T {
   loaded.add(module);
   return acting.run(module, work);
 }
 
-/** An error that nothing caught, as its module's; null: it is an error of Minos. Asked where the error arrives. */
+/** Attributes an uncaught error to a module; null: to Minos. Call it where the error arrives. */
 export function moduleErrorOf(thrown: unknown): ModuleError | null {
   if (thrown instanceof ModuleError) return thrown;
   const module = acting.getStore() ?? moduleInStackOf(thrown);
@@ -37,19 +38,19 @@ export function moduleErrorOf(thrown: unknown): ModuleError | null {
 type Listener = (error: ModuleError) => void;
 const listeners = new Set<Listener>();
 
-/** For a run under way: told of each error of a module that nothing caught. Returns how to stop. */
+/** Subscribes to uncaught errors of modules. Returns a function that unsubscribes. */
 export function onModuleError(listener: Listener): () => void {
   listeners.add(listener);
   return () => void listeners.delete(listener);
 }
 
-/** False: there is no run that it could end. */
+/** Reports the error to the current runs. Returns false if there is none. */
 export function tellModuleError(error: ModuleError): boolean {
   for (const listener of listeners) listener(error);
   return listeners.size > 0;
 }
 
-/** A module's system. What its clients and its `status` reject with is for the run to judge, and stays as it is. */
+/** Wraps a module's system. Rejections of clients and `status` pass through to the run. */
 export function systemOf(module: string, system: SystemUnderTest): SystemUnderTest {
   return replaceCalls(system, (name, call) => {
     if (name === "connect")
@@ -58,13 +59,12 @@ export function systemOf(module: string, system: SystemUnderTest): SystemUnderTe
   });
 }
 
-/** Functions of a system whose errors no contract foresees. */
 const mustNotThrow: ReadonlySet<string> = new Set(["refuses", "launch", "setUp", "groupOfKey", "durableRanges"]);
 
 function clientOf(module: string, client: Client): Client {
   return replaceCalls(client, (name, call) => {
     if (name !== "invoke") return named(module, call);
-    // What the hooks do is done by Minos.
+    // The hooks are code of Minos.
     return (invocation, hooks) =>
       actAs(module, () =>
         call(
@@ -80,7 +80,7 @@ function clientOf(module: string, client: Client): Client {
   });
 }
 
-/** A module's workload. Its judge is asked where the history is judged, which answers for what that throws. */
+/** Wraps a module's workload. `run/verdict.ts` handles errors of its judge. */
 export function workloadOf(module: string, definition: WorkloadDefinition): WorkloadDefinition {
   return replaceCalls(definition, (name, call) => {
     if (name !== "begin") return named(module, call);
@@ -95,7 +95,7 @@ const named =
   (...given) =>
     actAs(module, () => call(...given));
 
-/** What it throws is the module's error, told at once: whoever called may make another error of it, or none. */
+/** Wraps a call to report its errors at once, because the caller may wrap or swallow them. */
 const blamed =
   (module: string, call: Call): Call =>
   (...given) => {
@@ -112,7 +112,7 @@ const blamed =
     }
   };
 
-/** A plain object with all that the given one has, classes' methods included; functions are replaced and keep their `this`. */
+/** Copies an object, including inherited methods, and wraps each function. They keep `this`. */
 function replaceCalls<T extends object>(from: T, replace: (name: string, call: Call) => Call): T {
   const entries = new Map<string, unknown>();
   for (
@@ -133,18 +133,18 @@ function replaceCalls<T extends object>(from: T, replace: (name: string, call: C
 
 function textOf(thrown: unknown): string {
   if (!(thrown instanceof Error)) return `it threw ${JSON.stringify(thrown) ?? String(thrown)}`;
-  // Node.js puts an error of its own, of a paragraph, round a rejection with something else.
+  // Node.js wraps a rejection with a non-error value in a long message.
   const reason = /The promise rejected with the reason "(.*)"\.$/s.exec(thrown.message)?.[1];
   if (reason !== undefined) return `a promise was rejected with ${reason}`;
   return thrown.message === "" ? thrown.name : thrown.message;
 }
 
-/** Whether the module's code ran and threw this, or it could not even be read. */
+/** Whether the module's code threw this, as opposed to failing to load. */
 export function wasThrownBy(module: string, thrown: unknown): boolean {
   return !(thrown instanceof Error) || filesOf(thrown).some(({ path }) => isBeside(module, path));
 }
 
-/** Reports uncaught errors and calls of `process.exit` instead of ending the process. Returns the original `process.exit`. */
+/** Reports uncaught errors and `process.exit` calls instead of exiting. Returns the real exit. */
 export function catchAll(tell: (thrown: unknown) => void): (code: number) => never {
   process.on("uncaughtException", tell);
   const exit = process.exit.bind(process);
@@ -156,7 +156,7 @@ export function catchAll(tell: (thrown: unknown) => void): (code: number) => nev
   return exit;
 }
 
-/** For threads that run a user's system: tells uncaught errors of its module to the run, or keeps them for the returned function. */
+/** Catches module errors in a thread. Without a current run, the returned function gets them. */
 export function keepModuleErrors(): () => ModuleError | null {
   let kept: ModuleError | null = null;
   catchAll((thrown) => {
@@ -171,7 +171,7 @@ export function keepModuleErrors(): () => ModuleError | null {
   };
 }
 
-/** Files that an error's stack names, first the one that threw; not those of Node.js. */
+/** The files in an error's stack, innermost first, without those of Node.js. */
 function filesOf(thrown: unknown): readonly { readonly path: string; readonly line: string }[] {
   const stack = thrown instanceof Error ? (thrown.stack ?? "") : "";
   return [...stack.matchAll(/(?:file:\/\/|[\s(])(\/[^\n():]+):(\d+):\d+/g)].map(([, path = "", line = ""]) => ({
@@ -180,7 +180,7 @@ function filesOf(thrown: unknown): readonly { readonly path: string; readonly li
   }));
 }
 
-/** `, client.mts:12`, where the stack says it. */
+/** The error's location in the module, such as ` (client.mts:12)`. */
 function placeOf(module: string, thrown: unknown): string {
   const [first] = filesOf(thrown).filter(({ path }) => isBeside(module, path));
   return first === undefined ? "" : ` (${relative(dirname(module), first.path)}:${first.line})`;
@@ -193,7 +193,7 @@ function isBeside(module: string, path: string): boolean {
   return path.startsWith(`${dirname(module)}/`) && !path.includes("/node_modules/") && !path.startsWith(ownFolder);
 }
 
-/** An error of a microtask has lost the name under which it was thrown; its stack has not. */
+/** Finds the module in the stack, because an error in a microtask loses its async context. */
 function moduleInStackOf(thrown: unknown): string | null {
   const [first] = filesOf(thrown);
   if (first === undefined) return null;

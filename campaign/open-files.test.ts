@@ -1,4 +1,4 @@
-// Shows that a run which would want for file descriptors is refused before it starts, and no other.
+// A run with too few file descriptors is refused before it starts.
 import { expect, test } from "vitest";
 import { openFilesAllowed, refuseTooFewFiles } from "./open-files.js";
 

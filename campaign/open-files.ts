@@ -1,17 +1,17 @@
-// Too few file descriptors for a run: connections would be refused here, and a correct system would look as if it did not answer.
+// Refuses a run with too few file descriptors: a correct system would look unavailable.
 import { readFileSync } from "node:fs";
 import { ClusterError } from "../cluster/index.js";
 import type { Plan } from "./plan.js";
 
-/** For what is open whatever the plan, and for connections that are made anew while old ones still close. */
+/** For files that every run opens, and for connections that are still closing. */
 const reserve = 64;
 
-/** The proxy has the most open files: for each directed link and each client a listener and both ends of a connection. */
+/** The proxy needs the most: a listener and two sockets per directed link and per client. */
 function openFilesNeeded({ nodes, concurrency }: Pick<Plan, "nodes" | "concurrency">): number {
   return 3 * nodes * (nodes - 1) + 3 * concurrency + reserve;
 }
 
-/** Of this process, which those that it starts inherit; null where the machine does not say. */
+/** The open-file limit of this process and its children; null if unknown. */
 export function openFilesAllowed(
   limits: () => string = () => readFileSync("/proc/self/limits", "utf8"),
 ): number | null {

@@ -1,4 +1,4 @@
-// Where this package lies: sources under vitest, `dist/` when installed. Builds and viewer are found from here.
+// Finds the root of this package, from the sources or from `dist/`.
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";

@@ -24,14 +24,14 @@ export const floorNames = [
   ...furtherFloorNames,
 ] as const satisfies readonly (keyof Floors)[];
 
-/** Fields of a stored plan that say what was, and decide nothing when it is run again. */
+/** Informational fields of a stored plan. A rerun ignores them. */
 const told = new Set(["version", "build", "floors_not_asked"]);
 
 export function readPlanFile(path: string): PlanFile {
   return parsePlanFile(textOf(path), path);
 }
 
-/** The fields as they stand there, when they make a plan. */
+/** Validates a plan file and returns its raw fields. */
 export function readPlanFields(path: string): Fields {
   const text = textOf(path);
   parsePlanFile(text, path);

@@ -1,4 +1,4 @@
-// The plan: everything that decides a run, as one serialisable value. Units are in the names; every field is resolved.
+// The plan: everything that decides a run, fully resolved and serialisable. Names carry the units.
 import type { FurtherFloors } from "../checker/index.js";
 import type { JsonValue } from "../history/index.js";
 import type { Fault } from "../nemesis/index.js";
@@ -26,7 +26,7 @@ export interface Plan {
   readonly build: string | null;
   /** A planted bug, e.g. "M14". */
   readonly mutant: string | null;
-  /** The lie that the clients tell, to see that it is found; absent: they are honest. */
+  /** The lie that tests the checker; absent: clients are honest. */
   readonly canary?: LieName;
   /** What the run does when a violation is seen; absent: it ends soon. */
   readonly on_violation?: "continue" | "freeze";
@@ -42,7 +42,7 @@ export interface Plan {
     readonly faults: readonly Fault[];
   };
   readonly time_limit_ms: number;
-  /** Mean arrivals a second over all threads; open loop. */
+  /** Mean arrivals per second over all threads; open loop. */
   readonly rate_per_s: number;
   readonly concurrency: number;
   readonly keys: number;
@@ -50,7 +50,7 @@ export interface Plan {
   /** After the final heal every group must serve within this bound. */
   readonly recovery_bound_ms: number;
   readonly floors: Floors;
-  /** Floors of the preset that this run cannot be asked for, with the reason, which the verdict tells beside the figure. */
+  /** Floors of the preset that do not apply, each with the reason for the verdict. */
   readonly floors_not_asked?: { readonly [floor: string]: string };
   readonly checker: { readonly time_ms: number; readonly memory_mb: number };
 }

@@ -1,4 +1,4 @@
-// Shows that the command told under a run gives the same run again: flags where flags can say it, the stored plan where they cannot.
+// The printed command repeats the run: with flags if possible, else with the stored plan.
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parsePlanFile } from "./plan-file.js";
@@ -15,13 +15,13 @@ const lineFor = async (flags: object, file: string | null): Promise<string> => {
   return rerunLine(plan, provenance, planFile);
 };
 
-test("a run by flags is told by the flags that are not at their default", async () => {
+test("the command has only the flags that differ from their defaults", async () => {
   expect(await lineFor({ nodes: 3, time_limit_ms: 1_500 }, null)).toBe(
     "minos run --on simulation --nodes 3 --time-limit 1500ms --seed 7",
   );
 });
 
-test("knobs from a plan file are told as flags", async () => {
+test("knobs from a plan file become flags", async () => {
   expect(await lineFor({}, "nodes: 3\nrate_per_s: 50")).toBe("minos run --on simulation --nodes 3 --rate 50 --seed 7");
 });
 
@@ -29,6 +29,6 @@ const fault = '{"kind":"kill","target":{"by":"leader","group":0},"at_ms":1000,"f
 test.each([
   ["a schedule of one's own", `nemesis: {faults: [${fault}]}`],
   ["floors", "floors: {completed_operations: 5}"],
-])("%s cannot be told by flags: the stored plan is named, short when it lies below", async (_, file) => {
+])("flags cannot express %s, so the command names the stored plan", async (_, file) => {
   expect(await lineFor({}, file)).toBe(`minos run --plan ${join("store", "x", "plan.json")}`);
 });

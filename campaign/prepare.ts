@@ -1,4 +1,4 @@
-// From a request to everything that a run needs, with every reason to refuse it found before anything is started.
+// Prepares a run, and finds every reason to refuse it before anything starts.
 import { relative } from "node:path";
 import { nodeNames } from "../cluster/index.js";
 import { clusterFactory, type ClusterFactory, type ClusterSettings } from "./clusters.js";
@@ -19,7 +19,7 @@ export interface PreparedRun {
 
 /** Throws UsageError, ClusterError or PatchError. */
 export async function prepareRun(request: PlanRequest, settings: ClusterSettings): Promise<PreparedRun> {
-  // What workloads there are depends on the system: a module of one's own may bring some.
+  // Load a user's module first, because it may add workloads.
   const named = request.flags.system ?? request.file?.knobs.system;
   if (typeof named === "string" && isPath(named)) await systemNamed(named)(null);
   const resolved = resolveKnobs(request);
@@ -27,7 +27,7 @@ export async function prepareRun(request: PlanRequest, settings: ClusterSettings
   const mutant = values.mutant === null ? null : String(values.mutant);
   const system = await systemNamed(String(values.system))(mutant);
   const createCluster = await clusterFactory(values.on as Plan["on"], settings);
-  // A cluster that is never booted costs nothing; it tells what it can do.
+  // Creating a cluster without booting it is free, and gives its capabilities.
   const { capabilities } = createCluster({
     system,
     nodes: nodeNames(Number(values.nodes)),
@@ -40,7 +40,7 @@ export async function prepareRun(request: PlanRequest, settings: ClusterSettings
   return { plan, provenance: resolved.provenance, system, createCluster };
 }
 
-/** The shortest command that repeats this plan. If flags cannot express it, the command names the stored plan. */
+/** The shortest command that repeats this plan: with flags if possible, else with the file. */
 export function rerunLine(plan: Plan, provenance: Provenance, planFile: string): string {
   if (beyondFlags.some((name) => provenance[name]?.from === "plan"))
     return `minos run --plan ${quoted(shortPath(planFile))}`;
@@ -65,11 +65,11 @@ export function rerunLine(plan: Plan, provenance: Provenance, planFile: string):
 
 const beyondFlags = ["nemesis.faults", "floors", "workload.options"];
 
-/** Relative to where the command was given, when the file lies below. */
+/** Makes a path relative if it is below the working directory. */
 function shortPath(path: string): string {
   const short = relative(process.cwd(), path);
   if (short.startsWith("..")) return path;
-  // A system is known for a path by its slash.
+  // The slash distinguishes a path from a system's name.
   return short.includes("/") ? short : `./${short}`;
 }
 

@@ -1,4 +1,4 @@
-// Shows which floors a run is asked for beside those of every run, and that each that is left out has its reason.
+// Tests which additional floors apply, and that each omitted one has a reason.
 import { expect, test } from "vitest";
 import { presetFloors, presetNames } from "../nemesis/index.js";
 import { workloads } from "../workloads/index.js";
@@ -28,7 +28,7 @@ test.each(["standard", "brutal"] as const)(
   },
 );
 
-test("a load says what it cannot promise, and all else is asked of it", () => {
+test("a load is exempt only from the floors that it names", () => {
   const floors = floorsOfPreset({ ...usual, beyondLoad: { mean_concurrency: "one after the other" } });
   expect(floors.notAsked.mean_concurrency).toBe("one after the other");
   expect(Object.keys(floors.asked)).toHaveLength(every.length - 1);

@@ -1,4 +1,4 @@
-// The floors that a preset's runs must reach, beyond those of every run: which are asked for, and which are not and why.
+// Chooses the additional floors of a preset, and explains those that do not apply.
 import type { FurtherFloors } from "../checker/index.js";
 import { floorsBeyond, presetFloors, type PresetFloor, type PresetName } from "../nemesis/index.js";
 import type { Workload } from "../workloads/index.js";
@@ -6,11 +6,11 @@ import type { Floors, Plan } from "./plan.js";
 
 export interface PresetRun {
   readonly preset: PresetName;
-  /** Kinds of faults that were asked for by name, of those of the preset; null: all. */
+  /** The kinds of faults that the user chose; null: all of the preset. */
   readonly kinds: readonly string[] | null;
-  /** Whether its schedule cuts any link: of some presets the seed decides that. */
+  /** Whether the schedule cuts any link. In some presets this depends on the seed. */
   readonly cutsLinks: boolean;
-  /** In the schedule. A system that takes long to elect leaves room for few. */
+  /** Number of scheduled faults. Slow elections leave room for only a few. */
   readonly faults: number;
   readonly on: Plan["on"];
   readonly timeLimitMs: number;
@@ -33,20 +33,21 @@ const leastRatePerS = 100;
 const leaderFloors: readonly PresetFloor[] = ["leader_changes_open", "sent_to_deposed"];
 
 /**
- * Nodes and runner share the processors of one machine. With six local nodes on two processors 99 in a hundred of the runner's events
- * waited up to 6 to 21 ms and the median latency was 5 to 13 ms; with all nodes at the least priority the lag was still four tenths of
- * the latency; with other work on the machine, or containers, up to 212 ms. What may not be is that the runner, and with it the nodes,
- * wait for about as long as it takes to lose an election.
+ * Why lag is not compared with latency: nodes and runner share the processors.
+ *
+ * With six local nodes on two processors, the runner's p99 lag was 6 to 21 ms, and the median
+ * latency 5 to 13 ms. With nodes at the lowest priority, lag was still 40 % of the latency. With
+ * other work or containers, it reached 212 ms. Lag only must stay well below an election timeout.
  */
 const sharedMachine =
   "the nodes share the runner's machine; its lag may be half an election timeout instead, see docs/test-strength.md";
 const shareOfElectionTimeout = 0.5;
-/** Systems with shorter timeouts, or none, are not asked for a quicker runner than the store's. */
+/** The store's limit. Systems with shorter timeouts get it too. */
 const leastLagLimitMs = 250;
 const noneCut = "no fault that cuts links was asked for";
 const noneDrawn = "the seed drew no fault that cuts links";
 
-/** Every floor is either asked for or has its reason why not. */
+/** Returns each floor of the preset, or the reason why it does not apply. */
 export function floorsOfPreset({
   preset,
   kinds,

@@ -1,9 +1,9 @@
-// The lines of a file as a stream, with their places: what is in memory is one piece of the file and one line.
+// Streams the lines of a file with their offsets, holding one chunk and one line in memory.
 import { createReadStream } from "node:fs";
 import { open } from "node:fs/promises";
 
 export interface PlacedLine {
-  /** Without its end; of a line that is too long, its beginning. */
+  /** The line without its newline, truncated if too long. */
   readonly text: string;
   /** Where the line ends in the file, its newline included. */
   readonly endByte: number;
@@ -12,7 +12,7 @@ export interface PlacedLine {
 const maxLineBytes = 64 * 1024;
 const newline = 0x0a;
 
-/** From `fromByte` on; a last line without a newline counts. A file that does not exist has none. */
+/** Reads lines from `fromByte` on, including an unterminated one. A missing file has none. */
 export async function* readLines(path: string, fromByte: number): AsyncGenerator<PlacedLine> {
   const stream = createReadStream(path, { start: fromByte });
   let kept: Buffer[] = [];
@@ -50,7 +50,7 @@ export async function* readLines(path: string, fromByte: number): AsyncGenerator
   }
 }
 
-/** Where the line begins that holds or ends before `byte`; of one that is too long, a place amid it. */
+/** The offset of the line that contains `byte`. Searches back at most `maxLineBytes`. */
 export async function lineStart(path: string, byte: number): Promise<number> {
   const from = Math.max(0, byte - maxLineBytes);
   const file = await open(path, "r");

@@ -1,4 +1,4 @@
-// The report of a recorded history: the page of a run, without what only a run knows.
+// The report of a recorded history.
 import { basename } from "node:path";
 import type { ReadOptions } from "../history/index.js";
 import { reportOfHistory, type ReportInput } from "../reports/index.js";
@@ -6,7 +6,7 @@ import type { JudgedDocument } from "./judge-document.js";
 import { describeAssumed } from "./recorded/assumed.js";
 import { checkCommand } from "./recorded/check-command.js";
 
-/** `asked`: how the file was asked to be read. */
+/** Builds the report's input. `asked` holds the user's read options. */
 export function documentReport(file: string, asked: ReadOptions, judged: JudgedDocument): ReportInput {
   const { document, verdict, assumed } = judged;
   return reportOfHistory({

@@ -1,4 +1,4 @@
-// From what somebody asked for to a plan in which every field has a value, and a record of where each value came from.
+// Resolves a request to a complete plan, and records the origin of each value.
 import { randomInt } from "node:crypto";
 import { nodeNames, type Capabilities, type GroupLayout, type SystemUnderTest } from "../cluster/index.js";
 import {
@@ -34,7 +34,7 @@ export interface PlanRequest {
 
 export interface PlanFile {
   readonly knobs: KnobValues;
-  /** A schedule to be carried out instead of a drawn one: as it stands there, checked. What it leaves to chance takes the seed. */
+  /** A validated schedule that replaces the drawn one. The seed decides its random parts. */
   readonly faults: readonly JsonValue[] | null;
   readonly floors: Partial<Floors>;
   readonly workloadOptions: Plan["workload"]["options"];
@@ -72,7 +72,7 @@ export function resolveKnobs(request: PlanRequest): ResolvedKnobs {
   return { values, provenance };
 }
 
-/** Throws UsageError where there is none. */
+/** Throws UsageError for an unknown name. */
 export function workloadNamed(name: string, place = ""): Workload {
   const workload = workloads.get(name);
   if (workload !== undefined) return workload;
@@ -85,14 +85,14 @@ function preferencesOf(request: PlanRequest): KnobValues {
   return { ...(keys === undefined ? {} : { keys }), ...(nodes === undefined ? {} : { nodes }) };
 }
 
-/** What is known of the place where the plan is to run. */
+/** The system and cluster that will run the plan. */
 export interface PlanSurroundings {
   readonly system: SystemUnderTest;
   readonly build: string | null;
   readonly capabilities: Capabilities;
 }
 
-/** The groups that a system of this size will form, for drawing a schedule before anything runs: only their number and size count. */
+/** Predicts the groups, to draw a schedule before boot. Only their number and size matter. */
 export function expectedGroups(nodes: number, replication: number): readonly GroupLayout[] {
   const names = nodeNames(nodes);
   const groups: GroupLayout[] = [];
@@ -102,7 +102,7 @@ export function expectedGroups(nodes: number, replication: number): readonly Gro
   return groups;
 }
 
-/** A preset, or kinds joined by commas out of the standard one. Throws UsageError. */
+/** Parses a preset, or comma-separated kinds of faults. Throws UsageError. */
 export function parseNemesis(
   text: string,
   place = "--nemesis: ",
@@ -153,14 +153,14 @@ export function resolvePlan(request: PlanRequest, resolved: ResolvedKnobs, aroun
   }
   const sized = { ...size, ...load, workload: { name: workload.name, options: workloadOptions } };
   const groups = expectedGroups(nodes, replication);
-  // A workload with a schedule of its own yields to what the user says of the nemesis.
+  // The user's nemesis overrides the workload's own schedule.
   const yields = request.flags.nemesis !== undefined || request.file?.knobs.nemesis !== undefined;
   const ownFaults = yields ? null : (workload.ownFaults?.(workloadOptionsOf(sized, system, groups)) ?? null);
   const nemesis = parseNemesis(String(values.nemesis));
   const faults = scheduleOf(givenFaults ?? ownFaults, nemesis, size.seed, scheduleLimits(sized, around));
   const on = values.on as Plan["on"];
   const electsLeaders = system.electsLeaders === true;
-  // A scripted load does what its script says and knows its own floors.
+  // A scripted load has its own floors.
   const further =
     givenFaults === null && workload.ownFaults == null && workload.floors === undefined
       ? floorsOfPreset({
@@ -175,7 +175,7 @@ export function resolvePlan(request: PlanRequest, resolved: ResolvedKnobs, aroun
           beyondLoad: workload.floorsBeyond ?? {},
         })
       : null;
-  // Two clients at a time are what it takes for operations to overlap all the time, not only while the system stalls.
+  // Bursts of two make operations overlap all the time, not only while the system stalls.
   const isBursty = workload.ownOptions.some(({ name }) => name === "burst");
   const bursts = !isBursty || Object.keys(further?.asked ?? {}).length === 0 ? {} : { burst: 2 };
   const { on_violation: onViolation } = values;
@@ -215,7 +215,7 @@ export function resolvePlan(request: PlanRequest, resolved: ResolvedKnobs, aroun
   return { ...plan, floors: { ...plan.floors, ...floors, ...givenFloors } };
 }
 
-/** What the workload asks for and the system's clients can do. */
+/** The functions that both the workload and the system have. */
 export function functionsOf(workload: Workload, system: SystemUnderTest): readonly string[] {
   return workload.functions.filter((name) => system.functions.includes(name));
 }
@@ -253,7 +253,7 @@ function scheduleOf(
   return faults;
 }
 
-/** A mix may find no room for anything in this run. */
+/** Expands the given schedule. This can fail if a mix does not fit into the run. */
 function givenFaults(given: JsonValue, drawing: Drawing): readonly Fault[] {
   try {
     return parseFaults(given, drawing);
@@ -278,7 +278,7 @@ export function workloadOptionsOf(plan: Sized, system: SystemUnderTest, groups: 
   };
 }
 
-/** A quarter of the arrivals must complete, every scheduled fault must be confirmed, each node must have been asked something. */
+/** Requires a quarter of the operations, every scheduled fault, and requests to each node. */
 function defaultFloors(timeLimitMs: number, ratePerS: number, faults: number, nodes: number): Floors {
   const arrivals = (timeLimitMs / 1000) * ratePerS;
   return {

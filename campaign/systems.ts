@@ -1,4 +1,4 @@
-// The systems under test by name, and where their builds come from. The only place that names our store.
+// Loads and builds systems under test. This is the only file here that knows our store.
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
@@ -18,7 +18,7 @@ export type SystemSource = (mutant: string | null) => Promise<SystemUnderTest>;
 
 export const systems: ReadonlyMap<string, SystemSource> = new Map([["store", store]]);
 
-/** By name, or by the path of a module whose default export is a system (`docs/own-system.md`). */
+/** Finds a system by name, or by the path of a module (`docs/own-system.md`). */
 export function systemNamed(name: string): SystemSource {
   if (isPath(name)) return (mutant) => systemOfModule(name, mutant);
   const source = systems.get(name);
@@ -26,15 +26,15 @@ export function systemNamed(name: string): SystemSource {
   return source;
 }
 
-/** A name has no slash and no ending. */
+/** A path has a slash or a file extension. */
 export function isPath(word: string): boolean {
   return word.includes("/") || /\.(?:m?[jt]s|json)$/.test(word);
 }
 
-/** A path that leads to a system of its own, and not to a patch. */
+/** Whether the word is the path of a system's module, not of a patch. */
 export const isModule = (word: string): boolean => isPath(word) && !word.endsWith(".json");
 
-/** The system's nodes without input and output. Throws UsageError where it gives none. */
+/** The system's simulated nodes. Throws UsageError if it has none. */
 export async function deterministicOf(system: SystemUnderTest): Promise<DeterministicSystem> {
   const deterministic = await system.deterministic?.();
   if (deterministic === undefined) throw new UsageError(`${system.name} cannot be simulated`, "docs/own-system.md");
@@ -49,13 +49,13 @@ async function systemOfModule(path: string, mutant: string | null): Promise<Syst
   if (typeof system !== "object" || system === null || !("deterministic" in system || "launch" in system))
     throw new UsageError(`--system ${path}: its default export is no system`, "docs/own-system.md shows how one looks");
   addWorkloads(path, own, file);
-  // Plans name it by its path and tell its versions apart by the file's content.
+  // Plans identify the module by its path, and its version by its content.
   const buildHash = createHash("sha256").update(readFileSync(file)).digest("hex");
   const loaded = systemOf(file, system as SystemUnderTest);
   return { ...loaded, name: file, buildHash: loaded.buildHash ?? buildHash };
 }
 
-/** The workloads that a system of one's own brings with it. */
+/** Registers the workloads that a user's module exports. */
 function addWorkloads(path: string, own: unknown, file: string): void {
   if (!Array.isArray(own))
     throw new UsageError(`--system ${path}: its export "workloads" is no list`, "docs/own-workload.md shows one");
@@ -68,7 +68,7 @@ function addWorkloads(path: string, own: unknown, file: string): void {
   }
 }
 
-/** A mutant of the catalogue, or the patch in a file: one's own bug, planted as these are. */
+/** Finds a planted bug in the catalogue, or reads it from a patch file. */
 function mutantOf(word: string): Pick<Mutant, "id" | "patch"> | undefined {
   if (!isPath(word)) return mutants.get(word);
   const { file, find, replace } = readJson(word) as Partial<Patch>;
@@ -94,12 +94,12 @@ async function store(mutantId: string | null): Promise<SystemUnderTest> {
   }
 }
 
-/** The store's sources as they were in another commit, built. Rejects with the reason when they make no build. */
+/** Builds the store from another commit's sources. Rejects if the build fails. */
 export async function buildStoreFrom(sourceDirectory: string, outDirectory: string): Promise<void> {
   await buildSystem({ sourceDirectory, outDirectory });
 }
 
-/** The store that such a build is. */
+/** Loads the store from a build directory. */
 export async function storeBuiltIn(directory: string): Promise<SystemUnderTest> {
   return storeSystem(await readBuild(directory));
 }

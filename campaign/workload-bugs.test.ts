@@ -1,5 +1,5 @@
-// Shows that a workload finds the bug that it is there to find, in a simulated run under the standard faults, and, of those that it alone
-// finds, that the default workload does not. Which one finds a bug first was measured over eight seeds and all workloads: docs/workloads.md.
+// Each workload finds its planted bug in a simulated run with the standard faults.
+// docs/workloads.md compares all workloads over eight seeds.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -28,7 +28,7 @@ describe.each(plantedBugs.map((bug) => [bug.workload, bug.title, bug] as const))
   test(title, async () => {
     const own = await operationsToFind(workload, bug);
     expect(own.every((count) => count < Infinity)).toBe(true);
-    // That the default workload finds it neither in the same time is shown at night.
+    // A nightly test shows that the default workload misses it in the same time.
     if (bug.alone && isNightly) expect(await operationsToFind("register", bug)).toEqual(seeds.map(() => Infinity));
   });
 });

@@ -1,13 +1,13 @@
-// What a failing test is told of the run behind it: where its report lies, its seed, and the line that does it again.
+// Adds a run's seed, report and repeat command to a failing test.
 import type { TaskMeta } from "vitest";
 import { quoted } from "../campaign/index.js";
 
-/** Also in the test's `meta.minos`, for reporters. */
+/** Describes the run behind a test. Reporters find it in `meta.minos`. */
 export interface RunAttachment {
   readonly seed: number;
   /** Null: the run ended before there was one. */
   readonly report: string | null;
-  /** A command to be given where the tests are run. */
+  /** The command that repeats the run, from the tests' working directory. */
   readonly again: string;
 }
 
@@ -27,7 +27,7 @@ interface AttachableTask {
   readonly result?: { readonly errors?: { message: string; stack?: string }[] | undefined } | undefined;
 }
 
-/** Adds it to the errors of a test that has failed. */
+/** Appends the attachment to a failed test's first error. */
 export function attachToFailure(task: AttachableTask, attachment: RunAttachment): void {
   task.meta.minos = attachment;
   const [error] = task.result?.errors ?? [];
@@ -35,7 +35,7 @@ export function attachToFailure(task: AttachableTask, attachment: RunAttachment)
   error.message = [error.message, "", ...attachmentLines(attachment)].join("\n");
 }
 
-/** The same for `vitest -t`, which takes a pattern. */
+/** Escapes and quotes a test's name for `vitest -t`. */
 export function quotedPattern(name: string): string {
   return quoted(name.replaceAll(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
 }

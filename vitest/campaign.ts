@@ -1,4 +1,4 @@
-// A campaign whose runs are tests: each cell of the matrix is one, run by the `minos` command in a process of its own.
+// Turns each run of a campaign into a test that calls `minos` in a separate process.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
@@ -18,18 +18,18 @@ import {
 import { attachmentLines, type RunAttachment } from "./attach.js";
 import { runMinos, type MinosEnded } from "./minos-process.js";
 
-/** A campaign file's fields (`docs/campaigns.md`); what belongs to a whole campaign only is vitest's here. */
+/** The fields of a campaign file (`docs/campaigns.md`) that vitest does not control itself. */
 export interface CampaignTests extends Pick<CampaignFile, "plan" | "matrix" | "exclude"> {
   /** Where the runs are kept. Default: `store`, where the tests are run. */
   readonly store?: string;
-  /** For one run, from start to verdict. Default: its time limit and two minutes. */
+  /** The time-out of one run. Default: its time limit plus two minutes. */
   readonly timeoutMs?: number;
 }
 
 const overheadMs = 120_000;
 const defaultLimitMs = 60_000;
 
-/** Declares a test for each run. Throws UsageError for what no campaign file may say. */
+/** Declares a test for each run. Throws UsageError for an invalid campaign. */
 export function campaign(title: string, { store = "store", timeoutMs, ...file }: CampaignTests): void {
   const { cells, plans } = campaignOf(file);
   describe(title, () => {
@@ -72,7 +72,7 @@ function attachmentOf(document: RunDocument | null): RunAttachment | null {
   return { seed, report, again: asTyped(`minos run --plan ${quoted(planFile)}`) };
 }
 
-/** The lines of a failure, or null. Only a verdict of true that the exit code confirms is one. */
+/** The lines of a failure; null only if both the verdict and the exit code say valid. */
 export function whyNotValid({ exitCode, document, stderrTail }: MinosEnded): readonly string[] | null {
   if (document?.valid === true && exitCode === 0) return null;
   if (document?.error !== undefined) return [`minos did not run: ${document.error.message}`];

@@ -1,4 +1,4 @@
-// A cluster in a test's hands: clients that record what they saw, kills that are confirmed, and a report when the test fails.
+// A cluster that a test controls, with recording clients, confirmed kills and a report on failure.
 import { rmSync } from "node:fs";
 import {
   createRunDirectory,
@@ -30,12 +30,12 @@ export { TestClient } from "./test-client.js";
 export interface ClusterFixture {
   /** From `MINOS_SEED`, or drawn. */
   readonly seed: number;
-  /** Whatever a test draws from it is drawn again from the same seed. */
+  /** A random generator that `seed` makes repeatable. */
   readonly random: Random;
   readonly nodes: readonly NodeName[];
-  /** The cluster itself: cuts, pauses, statuses. What it resolves was asked for; the test has to see that it took effect. */
+  /** The underlying cluster. Its faults are not confirmed: the test must check their effect. */
   readonly control: Cluster;
-  /** A sequential client of its own, pinned to one node. At most 1,000 a test. */
+  /** Creates a sequential client pinned to one node. At most 1,000 per test. */
   client(node: string): TestClient;
   /** Resolves when the node's process is seen to be gone. */
   kill(node: string): Promise<void>;
@@ -47,9 +47,9 @@ export interface ClusterFixture {
 
 export interface BootedFixture {
   readonly fixture: ClusterFixture;
-  /** Takes everything down; what was wrong with the nodes or cannot be removed, a sentence each. Safe to call once only. */
+  /** Tears the cluster down and returns its problems. Call it only once. */
   end(): Promise<readonly string[]>;
-  /** Judges and reports what was recorded; the report's path, or null when none could be written. */
+  /** Judges the history and writes the report. Returns its path, or null on failure. */
   keep(): string | null;
   discard(): void;
 }
@@ -101,7 +101,7 @@ export async function bootFixture({ plan: fields, store, seed, signal }: BootInp
   return new Booted({ plan, system, cluster, directory, runId, trouble });
 }
 
-/** What no test asked for. */
+/** Describes an unexpected event. */
 function troubleOf(event: ClusterEvent): readonly string[] {
   switch (event.type) {
     case "exited":

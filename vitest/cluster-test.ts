@@ -1,13 +1,13 @@
-// vitest's `test` with a cluster: booted before the test's body, judged, kept when the test fails, and taken down after it.
+// Extends vitest's `test` with a cluster per test. A failing test keeps its history and report.
 import { test, type TestAPI } from "vitest";
 import { quoted, type PlanFields } from "../campaign/index.js";
 import { attachmentLines, attachToFailure, quotedPattern } from "./attach.js";
 import { bootFixture, type ClusterFixture } from "./cluster-fixture.js";
 
 export interface ClusterTestOptions {
-  /** Fields of a plan (`docs/plans.md`): system, nodes, replication, on (`local` or `docker`). The faults are the test's own. */
+  /** Plan fields (`docs/plans.md`): system, nodes, replication, on (`local` or `docker`). */
   readonly plan?: PlanFields;
-  /** Where failing tests leave history, logs and report. Default: `store`, where the tests are run. */
+  /** Where failing tests leave history, logs and report. Default: `./store`. */
   readonly store?: string;
 }
 
@@ -15,8 +15,8 @@ export interface ClusterTestOptions {
 const seedVariable = "MINOS_SEED";
 
 /**
- * A `test` whose body gets `{ cluster }`. Each test has a cluster of its own. A node that ends without being asked to fails the test, as
- * does anything that cannot be taken down.
+ * A `test` whose body gets its own `{ cluster }` and injects the faults itself.
+ * The test also fails if a node exits unexpectedly or the teardown leaves something behind.
  */
 export function clusterTest(options: ClusterTestOptions = {}): TestAPI<{ cluster: ClusterFixture }> {
   return test.extend<{ cluster: ClusterFixture }>({

@@ -1,9 +1,9 @@
-// Minos inside vitest: matchers that judge histories, a campaign whose runs are tests, and a fixture that boots a cluster for a test.
-// Importing this registers the matchers; a failing test tells the report's path, the seed and the line that does it again.
+// Minos inside vitest: matchers for histories, campaigns as tests, and a cluster fixture. Importing
+// this file registers the matchers.
 //
-// `toSatisfy` exists in vitest: it takes a function and asks whether the answer is truthy. The result of a checker is an object, which is
-// always truthy, so that a checker in the place of a predicate would pass whatever it found. Here the name takes both: functions as before,
-// and checkers, which are objects with a method `check`. Where this import was forgotten, vitest fails on such an object instead of passing.
+// vitest's `toSatisfy` passes on any truthy result, so a checker function would always pass. Our
+// version also accepts checkers as objects with a `check` method. Without this import, vitest
+// rejects such an object instead of passing.
 import { expect } from "vitest";
 import type { AnyModel } from "../checker/index.js";
 import {
@@ -23,11 +23,11 @@ export type { HistoryChecker, LinearizableOptions } from "./matchers.js";
 
 declare module "vitest" {
   interface Matchers<T> {
-    /** Of a history: the answers have an order that the model allows. Fails too, also negated, when that cannot be told. */
+    /** Asserts that a history is linearizable. An unknown result fails, even when negated. */
     toBeLinearizable(model: string | AnyModel, options?: LinearizableOptions): void;
   }
   interface Assertion<T> {
-    /** A predicate as in vitest, or a checker of histories. What a checker leaves unknown fails, also negated. */
+    /** Takes a predicate or a history checker. An unknown result fails, even when negated. */
     toSatisfy: {
       (matcher: (value: T) => boolean, message?: string): void;
       (checker: HistoryChecker): void;

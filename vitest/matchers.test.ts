@@ -1,4 +1,4 @@
-// Shows what the matchers say of histories that stand, that do not, and of which nothing can be told: as vitest calls them, negated too.
+// Tests the matchers on valid, violating and undecidable histories, also negated.
 import { expect, test } from "vitest";
 import { quoted, type RunDocument } from "../campaign/index.js";
 import { checkSet, type RecordedOperation } from "../checker/index.js";
@@ -75,7 +75,7 @@ test("what would pass as a truthy object is refused: a checker as a function, a 
   expect(messageOf(() => expect([put]).toSatisfy(later))).toMatch(/the checker later gave no result/);
 });
 
-test("what is no history is an error, not a verdict", () => {
+test("a value that is not a history is an error", () => {
   for (const value of [7, null, "history", {}, [1]])
     expect(messageOf(() => expect(value).not.toBeLinearizable("cas-register"))).toMatch(/expected a history/);
 });
@@ -96,7 +96,7 @@ test("a run counts only when its verdict is true and its exit code says so", () 
   ]);
 });
 
-test("words of a line to be given again survive the shell and vitest's patterns", () => {
+test("the repeat command is escaped for the shell and for vitest's patterns", () => {
   expect(quoted("store/a b's")).toBe(`'store/a b'\\''s'`);
   expect(quotedPattern("a (b) $c")).toBe(String.raw`'a \(b\) \$c'`);
 });

@@ -1,4 +1,4 @@
-// What the matchers decide, without vitest: whether a history stands, and what a person is told when it does not.
+// The logic and messages of the matchers, independent of vitest.
 import {
   checkLinearizability,
   formatExplanation,
@@ -13,7 +13,7 @@ import {
 } from "../checker/index.js";
 import type { JsonValue, Operation } from "../history/index.js";
 
-/** What `toSatisfy` takes beside vitest's own predicates. An object and no function: without the matcher of this room vitest refuses it. */
+/** A checker for `toSatisfy`. It is an object, so that vitest's own matcher rejects it. */
 export interface HistoryChecker {
   /** For messages: `set`, `no lost wake-ups`, … */
   readonly name: string;
@@ -21,13 +21,13 @@ export interface HistoryChecker {
 }
 
 export interface LinearizableOptions {
-  /** Value of every key before the first operation. Default: what the history's header says, or null. */
+  /** The initial value of every key. Default: from the history's header, or null. */
   readonly initial?: JsonValue;
-  /** What passes it is unknown, and fails. Default: a minute. */
+  /** A check that exceeds the budget is unknown, and fails. Default: a minute. */
   readonly budget?: BudgetLimits;
 }
 
-/** As vitest's matchers answer. */
+/** The result of a vitest matcher. */
 export interface Matched {
   readonly pass: boolean;
   readonly message: () => string;
@@ -35,7 +35,7 @@ export interface Matched {
 
 const shownViolations = 3;
 
-/** An unknown result fails the assertion and its negation alike: a test that did not look has shown nothing. */
+/** An unknown result proves nothing, so it fails both the assertion and its negation. */
 function matched(what: string, valid: Validity, isNot: boolean, told: () => readonly string[]): Matched {
   const pass = valid === "unknown" ? isNot : valid;
   const words = valid === "unknown" ? "that cannot be told" : isNot ? "it is" : "it is not";
@@ -45,7 +45,10 @@ function matched(what: string, valid: Validity, isNot: boolean, told: () => read
   };
 }
 
-/** Throws TypeError for what is no history at all, CertificateMismatch when the checker is broken. */
+/**
+ * Checks linearizability. Throws TypeError for other values than histories, and CertificateMismatch
+ * if the checker is broken.
+ */
 export function matchLinearizable(
   received: unknown,
   model: string | AnyModel,
@@ -62,7 +65,7 @@ export function matchLinearizable(
   return matched(`be linearizable by ${name}`, result.valid, isNot, () => told(result));
 }
 
-/** The same for a checker of its own kind. */
+/** Checks a history with a custom checker. */
 export function matchChecker(received: unknown, checker: HistoryChecker, isNot: boolean): Matched {
   const result = judged(received, (operations) => resultOf(checker, checker.check(operations)));
   return matched(`satisfy ${checker.name}`, result.valid, isNot, () => told(result));
@@ -84,7 +87,7 @@ function judged(received: unknown, judge: (operations: readonly Operation[], giv
     if (!(error instanceof Error)) throw error;
     return unknown({ code: "malformed", sentence: error.message });
   }
-  // No answer was judged: every model would take it.
+  // Every model would accept a history without answers.
   if (!operations.some(({ outcome }) => outcome === "ok"))
     return unknown({ code: "nothing-to-judge", sentence: "the history holds no answered operation" });
   return judge(operations, received);
@@ -96,7 +99,7 @@ const unknown = (reason: CheckerResult["unknown"][number]): Judged => ({
   unknown: [reason],
 });
 
-/** A checker in JavaScript may answer anything; a promise or a misspelt field must not pass for a verdict. */
+/** Validates a checker's result, so that a promise or a misspelt field cannot pass. */
 function resultOf({ name }: HistoryChecker, result: unknown): Judged {
   const { valid, violations, unknown: reasons } = (result ?? {}) as Partial<Judged>;
   const isValidity = valid === true || valid === false || valid === "unknown";

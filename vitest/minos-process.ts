@@ -1,4 +1,4 @@
-// The `minos` command as a test calls it: one JSON document, and an end that comes with the test's.
+// Runs the `minos` command for a test, and stops it when the test ends.
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { packageInfo, parseDocument, type RunDocument } from "../campaign/index.js";
@@ -13,10 +13,10 @@ export interface MinosEnded {
 
 const tailLength = 4_000;
 const outLengthMax = 64 * 1024 * 1024;
-/** Healing and taking the cluster down may take a while; after this it is killed, and `minos clean` removes what is left. */
+/** Time for a clean teardown. Then the process is killed; `minos clean` removes the rest. */
 const endWithinMs = 30_000;
 
-/** Aborting has it end cleanly. Rejects only when it cannot be started. */
+/** Runs `minos`. An abort ends it cleanly. Rejects only if it cannot start. */
 export function runMinos(words: readonly string[], signal: AbortSignal): Promise<MinosEnded> {
   const program = join(packageInfo().root, "dist", "cli", "main.js");
   return new Promise((resolve, reject) => {

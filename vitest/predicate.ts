@@ -1,4 +1,4 @@
-// vitest's own `toSatisfy`, which ours takes the place of: a function that says yes or no.
+// Reimplements vitest's `toSatisfy` for predicates, because our matcher replaces it.
 import type { Matched } from "./matchers.js";
 
 interface Printers {
@@ -6,7 +6,7 @@ interface Printers {
   readonly utils: { printReceived(value: unknown): string; printExpected(value: unknown): string };
 }
 
-/** Throws TypeError for an answer that is an object: a checker's result, or a promise, would pass whatever it says. */
+/** Applies a predicate. Throws TypeError if it returns an object, which would always pass. */
 export function matchPredicate(
   received: unknown,
   expected: unknown,

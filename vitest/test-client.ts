@@ -1,11 +1,11 @@
-// A client in a test's hands: one operation at a time, each recorded before it is sent and when it was answered.
+// A sequential client for tests that records each call and return.
 import { invokeClient, neverCalled, type Client, type ClientReply } from "../cluster/index.js";
 import type { JsonValue, Recorder, Ticket } from "../history/index.js";
 
 export interface TestClientInput {
   readonly node: string;
   readonly thread: number;
-  /** After an operation of unknown outcome its process goes on as the next one, so many further. */
+  /** The process number grows by this much after an unknown outcome. */
   readonly threads: number;
   readonly recorder: Recorder;
   readonly timeoutMs: number;
@@ -35,7 +35,7 @@ export class TestClient {
     return this.invoke("cas", key, { expected, new: next });
   }
 
-  /** Whatever the system can do. Resolves to what is known of it; rejects when the client has an operation open. */
+  /** Calls any function of the system. Rejects if the client has an open operation. */
   async invoke(
     name: string,
     key: JsonValue,

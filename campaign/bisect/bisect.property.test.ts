@@ -1,5 +1,5 @@
-// Shows the search on histories that are made up: whatever the place of the bug, its rate and the commits that cannot be tested, the answer names the
-// right commit, but for the share of searches that the confidence allows; and another bug in the history does not mislead it.
+// Tests the search on generated commit histories. It must name the right commit within its
+// confidence, despite rare failures, untestable commits and other bugs.
 import { expect, test } from "vitest";
 import { createRandom, type Random } from "../../history/index.js";
 import { bisect, type BisectReport, type LookAtCommit } from "./bisect.js";
@@ -27,7 +27,7 @@ function search(random: Random, world: World, budgetMs = 600_000): Promise<Bisec
     return { hash: String(at).padStart(40, "0"), author: "", date: "", subject: `change ${at}` };
   });
   const known = new Map<string, SeedResult>();
-  // Each run has a chance of its own: a seed repeats exactly on one commit, and tells nothing of another.
+  // A seed repeats exactly on one commit, and is independent between commits.
   const resultOf = (commit: number, seed: number | null): SeedResult => {
     const name = `${commit} ${seed}`;
     const before = known.get(name);
@@ -50,7 +50,7 @@ function search(random: Random, world: World, budgetMs = 600_000): Promise<Bisec
   return bisect({ line, failure, lookAt, isSimulated: true, firstSeed: 1, budgetMs, signal, observer });
 }
 
-test("of all searches at most one in a hundred names a wrong commit, and each claims no less than 99 %", async () => {
+test("at most 1 % of searches name a wrong commit, and each claims at least 99 %", async () => {
   const random = createRandom(7, "bisect");
   let wrong = 0;
   for (let turn = 0; turn < cases(500); turn += 1) {
@@ -65,7 +65,7 @@ test("of all searches at most one in a hundred names a wrong commit, and each cl
   expect(wrong).toBeLessThanOrEqual(Math.ceil(cases(500) / 100));
 }, 120_000);
 
-test("a failure that shows ten times as rarely where it began as where it was seen is still traced to where it began", async () => {
+test("finds the first bad commit even if the failure is ten times rarer there", async () => {
   const random = createRandom(8, "bisect");
   let wrong = 0;
   for (let turn = 0; turn < cases(100); turn += 1) {
@@ -89,7 +89,7 @@ test("another bug that ends a third of the runs misleads no search, wherever it 
   expect(wrong).toBeLessThanOrEqual(Math.ceil(cases(200) / 50));
 }, 120_000);
 
-test("commits that do not build are gone round; where they hide the answer, all that it may be are named", async () => {
+test("skips commits that do not build, and names all suspects if they hide the answer", async () => {
   const random = createRandom(10, "bisect");
   const rateAt = (): number => 0.5;
   for (let culprit = 1; culprit < 30; culprit += isNightly ? 1 : 4) {
@@ -102,7 +102,7 @@ test("commits that do not build are gone round; where they hide the answer, all 
   }
 }, 60_000);
 
-test("ends that are not as the user says are told: a good commit that shows it, a bad one that does not", async () => {
+test("reports a good commit that fails, and a bad commit that does not", async () => {
   const random = createRandom(11, "bisect");
   const rateAt = (): number => 0.5;
   const good = await search(random, { commits: 9, culprit: 0, rateAt });

@@ -1,6 +1,6 @@
-// Finds the commit that brought a failure which shows in some runs only. The failure's rate on the bad commit says how many silent runs make a
-// commit good, so that the answer is wrong with a probability of at most 1 %. A single run that shows the failure makes a commit bad. At the end
-// the same is checked for the two neighbours alone.
+// Finds the commit that introduced an intermittent failure. One run that shows the failure makes a
+// commit bad. The failure's rate decides how many silent runs make a commit good, so that the
+// answer is wrong with a probability of at most 1 %. Finally, the two neighbours are checked again.
 import { nextStep, rangeOf, type CommitState } from "./commit-search.js";
 import type { Failure } from "./failure.js";
 import type { Looked, LookOptions } from "./seed-threads.js";
@@ -19,11 +19,11 @@ import {
 } from "./tally.js";
 
 export interface BisectInput {
-  /** The oldest first: from the good one to the bad one. */
+  /** The commits from the good one to the bad one. */
   readonly line: readonly Commit[];
   readonly failure: Failure;
   readonly lookAt: LookAtCommit;
-  /** Runs in simulation repeat exactly and are cheap; those on real machines are neither. */
+  /** Simulated runs are cheap and repeat exactly, unlike real ones. */
   readonly isSimulated: boolean;
   readonly firstSeed: number;
   readonly budgetMs: number;
@@ -31,7 +31,7 @@ export interface BisectInput {
   readonly observer: BisectObserver;
 }
 
-/** Runs seeds on the system as it is in a commit. `unfit`: it cannot be made or run. */
+/** Runs seeds on the system of a commit. `unfit`: it cannot be built or run. */
 export type LookAtCommit = (commit: Commit, options: Omit<LookOptions, "system">) => Promise<Looked>;
 
 export interface BisectObserver {
@@ -45,11 +45,10 @@ export interface BisectProgress {
   readonly tally: Tally;
   /** Silent runs that make it good; null while the rate is measured. */
   readonly needed: number | null;
-  /** Commits of which one brought it, as far as is known. */
+  /** Number of remaining suspects. */
   readonly left: number;
 }
 
-/** What became of a commit. */
 export interface CommitEntry {
   readonly commit: Commit;
   readonly state: CommitState;
@@ -61,55 +60,55 @@ export interface CommitEntry {
 
 export type BisectOutcome =
   | { readonly kind: "found"; readonly commit: Commit; readonly before: Commit; readonly confidence: number }
-  /** One of these brought it; nothing between them can be tested. */
+  /** The remaining suspects cannot be tested. */
   | { readonly kind: "cannot narrow"; readonly commits: readonly Commit[]; readonly confidence: number }
   | { readonly kind: "not as said"; readonly why: string }
-  /** One of these brought it, as far as is known. */
+  /** `commits`: the remaining suspects. */
   | { readonly kind: "stopped"; readonly by: "budget" | "interrupt"; readonly commits: readonly Commit[] };
 
 export interface BisectReport {
   readonly outcome: BisectOutcome;
   readonly failure: Failure;
-  /** On the bad commit, over seeds drawn anew. */
+  /** The failure's rate on the bad commit, measured with fresh seeds. */
   readonly rate: (Shown & Interval) | null;
   /** Silent runs that make a commit good; null when it was never known. */
   readonly needed: number | null;
-  /** In the order of their first look. */
+  /** In the order of their first run. */
   readonly tried: readonly CommitEntry[];
   readonly commits: number;
   readonly runs: number;
   readonly elapsedMs: number;
 }
 
-/** The probability of a wrong answer is shared out: this much to each measured rate being lower than its bound … */
+/** Allowed probability that a measured rate is really below its lower bound. */
 const doubtOfRate = 0.002;
-/** … and this much to all commits together that were called good. */
+/** Allowed probability that any commit is wrongly called good. */
 const doubtOfSilence = 0.006;
-/** Of the doubt allowed, what a commit is first judged by. */
+/** The first decision on a commit uses only this share of the allowed error probability. */
 const reserve = 0.5;
-/** A rate is known well enough when the failure has shown so often. A run on real machines takes as long as its load. */
+/** Failures needed to estimate a rate. Real runs are slow, so fewer must do. */
 const shownEnough = { simulation: 20, real: 12 };
-/** Share of the budget for measuring one rate, once it has shown at all. */
+/** Share of the budget for measuring one rate. */
 const measuringShare = 0.2;
-/** Seeds by which rates are measured and those by which commits are judged are far apart. */
+/** Distance between the seeds that measure rates and the seeds that judge commits. */
 const seedsApart = 2 ** 24;
 const seedsEnd = 2 ** 32;
-/** Runs that say nothing, one after the other, before a commit is given up. */
+/** Inconclusive runs after which a commit counts as untestable. */
 const patience = { simulation: 40, real: 5 };
 
 export function bisect(input: BisectInput): Promise<BisectReport> {
   return new Bisection(input).perform();
 }
 
-/** What is known of one commit. */
+/** The results of one commit. */
 class Suspect {
-  /** By seed: one that is run again gives the same. */
+  /** Keyed by seed, because a repeated seed gives the same result. */
   readonly #results = new Map<number | null, SeedResult>();
   tally = nothingSeen;
   state: CommitState = "open";
   reason: string | null = null;
   tookMs = 0;
-  /** How often it shows, over seeds drawn for that alone; null: not measured. */
+  /** The failure's rate, measured with separate seeds; null: not measured. */
   measured: Shown | null = null;
   nextFresh = 0;
 
@@ -144,7 +143,7 @@ class Bisection {
   readonly #tried = new Set<Suspect>();
   /** Lower bounds of the rates that were measured. */
   readonly #bounds: number[] = [];
-  /** Seeds that are known to show it somewhere: the first to be tried elsewhere. */
+  /** Seeds that showed the failure on some commit. Other commits try them first. */
   readonly #telling: number[] = [];
 
   constructor(private readonly input: BisectInput) {
@@ -210,7 +209,7 @@ class Bisection {
       }
       const range = rangeOf(this.#states());
       const [before, first] = [this.#at(range.good), this.#at(range.bad)];
-      // The failure may show more rarely there than on the commit that the user named: silence is worth less then.
+      // The failure may be rarer here than on the user's bad commit. Silence then proves less.
       if (!first.measured) await this.#measure(first);
       if (before.tally.silent < this.#needed()) {
         await this.#decide(before);
@@ -224,7 +223,7 @@ class Bisection {
     }
   }
 
-  /** Runs seeds on a commit that shows the failure until it is known how often. */
+  /** Measures the failure's rate on a bad commit. */
   async #measure(suspect: Suspect): Promise<void> {
     const { budgetMs, firstSeed } = this.input;
     const untilMs = performance.now() + budgetMs * measuringShare;
@@ -251,11 +250,11 @@ class Bisection {
     this.#tell(suspect);
   }
 
-  /** Runs seeds until one shows the failure, or so many were silent that it is not there. */
+  /** Runs seeds until one shows the failure, or enough were silent. */
   async #decide(suspect: Suspect): Promise<void> {
     const telling = [...new Set(this.#telling)].filter((seed) => !suspect.has(seed));
     const fresh = (): number => (this.input.firstSeed + seedsApart + suspect.nextFresh++) % seedsEnd;
-    // A little more than needed, so that a commit need not be looked at again when the last rate is a little lower.
+    // The reserve avoids a second visit if a later rate is slightly lower.
     const needed = this.#needed(reserve);
     const looked = await this.#look(suspect, "deciding", {
       nextSeed: () => telling.shift() ?? fresh(),
@@ -280,7 +279,7 @@ class Bisection {
     suspect.reason = `${other} runs showed another failure and ${unknown} gave no verdict, as: ${said}`;
   }
 
-  /** False when the system cannot be made or run there; that is then told. */
+  /** Runs seeds on a commit. Reports it and returns false if it cannot be built or run. */
   async #look(
     suspect: Suspect,
     what: "measuring" | "deciding",
@@ -316,18 +315,18 @@ class Bisection {
     return false;
   }
 
-  /** Silent runs that make a commit good: all commits that are called so in one search share the doubt. */
+  /** Silent runs that make a commit good. All decisions share the error probability. */
   #needed(share = 1): number {
     return silenceNeeded(Math.min(...this.#bounds), (share * doubtOfSilence) / this.#decisions());
   }
 
-  /** At most so many commits are called good on the way: one for each halving, the good end, and one more for each uneven part after a skip. */
+  /** Upper bound of commits called good: one per halving, one per skip, and the good end. */
   #decisions(): number {
     const skipped = this.#line.filter(({ state }) => state === "untestable").length;
     return Math.ceil(Math.log2(Math.max(2, this.#line.length))) + 1 + skipped;
   }
 
-  /** A wrong answer needs the last good commit to have been silent by chance, or a rate to be below its bound. */
+  /** The answer is wrong only if a commit was silent by chance, or a rate is below its bound. */
   #confidenceIn(before: Suspect): number {
     const silence = chanceOfSilence(Math.min(...this.#bounds), before.tally.silent);
     return 1 - this.#bounds.length * doubtOfRate - this.#decisions() * silence;

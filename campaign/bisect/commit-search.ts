@@ -1,4 +1,4 @@
-// Which commit to look at next: a binary search over a line of commits of which some cannot be tested. Pure.
+// Binary search over commits, some of which may be untestable. Pure.
 
 /** `untestable`: it does not build, or its runs give no verdict. `open`: not looked at yet. */
 export type CommitState = "good" | "bad" | "untestable" | "open";
@@ -7,10 +7,10 @@ export type Step =
   | { readonly kind: "look"; readonly at: number }
   /** `first` has the failure, and the commit before it has not. */
   | { readonly kind: "found"; readonly first: number }
-  /** One of `from` to `to` brought it; nothing between them can be tested. */
+  /** The suspects from `from` to `to` cannot be tested. */
   | { readonly kind: "cannot narrow"; readonly from: number; readonly to: number };
 
-/** What is left: the newest good commit below the oldest bad one. */
+/** The oldest bad commit, and the newest good commit before it. */
 export function rangeOf(states: readonly CommitState[]): { readonly good: number; readonly bad: number } {
   const bad = states.indexOf("bad");
   const good = states.lastIndexOf("good", bad);
@@ -18,7 +18,7 @@ export function rangeOf(states: readonly CommitState[]): { readonly good: number
   return { good, bad };
 }
 
-/** `states` in the commits' order, the oldest first. */
+/** Chooses the next step. `states` lists the oldest commit first. */
 export function nextStep(states: readonly CommitState[]): Step {
   const { good, bad } = rangeOf(states);
   if (bad === good + 1) return { kind: "found", first: bad };
@@ -29,7 +29,7 @@ export function nextStep(states: readonly CommitState[]): Step {
     .toSorted((one, other) => Math.abs(one - middle) - Math.abs(other - middle));
   const last = open.at(-1);
   if (last === undefined) return { kind: "cannot narrow", from: good + 1, to: bad };
-  // Commits that do not build come in rows: after the first the neighbour is tried, then one twice as far each time.
+  // Broken commits are usually adjacent, so each skip doubles the distance from the middle.
   const skipped = between.filter((at) => states[at] === "untestable").length;
   const away = skipped === 0 ? 0 : 2 ** (skipped - 1);
   return { kind: "look", at: open.find((at) => Math.abs(at - middle) >= away) ?? last };

@@ -1,4 +1,4 @@
-// The failure to look for. A run with another failure counts for neither side: it may have ended too early.
+// The failure to look for. A run with another failure is inconclusive: it may have ended too early.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { readVerdict, type Validity } from "../../checker/index.js";
@@ -9,11 +9,10 @@ import { readJson } from "../stored-runs/store.js";
 
 export interface Failure {
   readonly classes: readonly string[];
-  /** Class, checker and shape; null where the record tells none: then any violation of the classes counts until they are known. */
+  /** Null if the record has none. Until they are known, any violation of the classes counts. */
   readonly fingerprints: readonly string[] | null;
 }
 
-/** A run as it was kept, and what it showed. */
 export interface RecordedFailure {
   readonly plan: Plan;
   readonly failure: Failure;
@@ -40,7 +39,7 @@ export function signOf(
   return valid === true ? "silent" : "unknown";
 }
 
-/** From a replay file, or the folder of a stored run or of a regression. Throws UsageError. */
+/** Reads a replay file, or the folder of a stored run or regression. Throws UsageError. */
 export function readFailure(path: string): RecordedFailure {
   const at = (name: string): string => join(path, name);
   if (existsSync(at("regression.json"))) {

@@ -1,4 +1,4 @@
-// Shows what a run from another seed keeps of the recorded one: all that somebody laid down, and nothing that was drawn.
+// Another seed keeps what the user specified, and redraws the rest.
 import { expect, test } from "vitest";
 import { nodeNames } from "../../cluster/index.js";
 import { clusterFactory } from "../clusters.js";
@@ -15,7 +15,7 @@ async function around(): Promise<Surroundings> {
   return { system, capabilities: createCluster(place).capabilities };
 }
 
-test("a drawn schedule is drawn anew, and one of somebody's own stays as it is", async () => {
+test("a drawn schedule is redrawn, and the user's schedule stays", async () => {
   const flags = { on: "simulation", seed: 5, nodes: 3, replication: 3 } as const;
   const { plan } = await prepareRun({ flags, file: null }, { toxiproxy: null, baseImage: null });
   const here = await around();

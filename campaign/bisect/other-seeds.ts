@@ -1,4 +1,4 @@
-// Runs like the recorded one, from other seeds: what is drawn from a seed is drawn anew, what somebody laid down stays.
+// Varies a recorded run: redraws what its seed decided, and keeps what the user specified.
 import { isDeepStrictEqual } from "node:util";
 import type { Capabilities, SystemUnderTest } from "../../cluster/index.js";
 import { drawSchedule } from "../../nemesis/index.js";
@@ -8,7 +8,7 @@ import type { Plan } from "../plan.js";
 import { parseNemesis, scheduleLimits } from "../resolve-plan.js";
 import { deterministicOf } from "../systems.js";
 
-/** Real machines that are busy lag; a run on them counts all the same. */
+/** Runs on busy machines count despite their lag. */
 const floors: Plan["floors"] = { ...noFloors, max_runner_lag_ms: 600_000 };
 
 export interface Surroundings {
@@ -16,7 +16,7 @@ export interface Surroundings {
   readonly capabilities: Capabilities;
 }
 
-/** The plan of the recorded run, for the system as it is here: without a planted bug. */
+/** The recorded plan for the given system, without a planted bug. */
 export function sameSeed(plan: Plan, { system }: Pick<Surroundings, "system">): Plan {
   const { floors_not_asked: _, ...rest } = plan;
   return { ...rest, system: system.name, build: system.buildHash, mutant: null, floors };
@@ -26,21 +26,21 @@ export async function otherSeed(plan: Plan, seed: number, around: Surroundings):
   const same = sameSeed(plan, around);
   if (plan.nemesis.name !== swarmName)
     return { ...same, seed, nemesis: { ...plan.nemesis, faults: scheduleOf(plan, seed, around) } };
-  // A replay file was made smaller: its seed's neighbours are whole runs of a hunt again.
+  // A replay file was shrunk, so other seeds use full hunt plans again.
   const { system } = around;
   const deterministic = await deterministicOf(system);
   const timeLimitMs = Math.max(usualLoad.timeLimitMs, plan.time_limit_ms);
   return huntPlan(seed, { system, deterministic, mutant: null, timeLimitMs, ratePerS: plan.rate_per_s });
 }
 
-/** Drawn from the new seed where the old one gives the old schedule; else it was somebody's own. */
+/** Redraws the schedule if the old seed generated it. Keeps a schedule that the user wrote. */
 function scheduleOf(plan: Plan, seed: number, around: Surroundings): Plan["nemesis"]["faults"] {
   const { faults, name } = plan.nemesis;
   let drawn: ReturnType<typeof parseNemesis>;
   try {
     drawn = parseNemesis(name);
   } catch {
-    // `schedule` and the like: it was given as it stands.
+    // Not a preset: the schedule was given explicitly.
     return faults;
   }
   const { preset, kinds } = drawn;

@@ -20,7 +20,7 @@ test("the bound is the exact one of Clopper and Pearson", () => {
   expect(surelyAtLeast({ shown: 20, runs: 20_000 }, 0.025)).toBeCloseTo(0.000611, 5);
 });
 
-test("silence is long enough exactly when it would be that rare", () => {
+test("the required silent runs are the fewest that reach the error probability", () => {
   for (const [rate, doubt] of [
     [0.3, 0.001],
     [0.01, 0.001],
@@ -33,7 +33,7 @@ test("silence is long enough exactly when it would be that rare", () => {
   expect(silenceNeeded(0, 0.01)).toBe(Infinity);
 });
 
-test("the test is Fisher's: his lady who tastes tea, and a table of the other direction", () => {
+test("Fisher's test matches the tea-tasting example and a reversed table", () => {
   expect(fisher({ shown: 4, runs: 4 }, { shown: 0, runs: 4 })).toBeCloseTo(1 / 70, 9);
   expect(fisher({ shown: 3, runs: 4 }, { shown: 1, runs: 4 })).toBeCloseTo(17 / 70, 9);
   expect(fisher({ shown: 0, runs: 4 }, { shown: 4, runs: 4 })).toBeCloseTo(1, 9);

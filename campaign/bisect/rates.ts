@@ -1,6 +1,6 @@
-// How often a failure shows, and what silence is worth: the statistics of minos bisect and of the attribution in minos ci. Pure.
+// Statistics of failure rates, for `minos bisect` and the attribution in `minos ci`. Pure.
 
-/** Of so many runs, so many showed the failure. */
+/** `shown` out of `runs` runs showed the failure. */
 export interface Shown {
   readonly shown: number;
   readonly runs: number;
@@ -34,7 +34,7 @@ export function surelyAtLeast({ shown, runs }: Shown, doubt: number): number {
   return low;
 }
 
-/** That at least `shown` of `runs` show what shows at `rate`. */
+/** Probability of at least `shown` failures in `runs` runs. */
 function chanceOfAtLeast(shown: number, runs: number, rate: number): number {
   let sum = 0;
   for (let count = shown; count <= runs; count += 1)
@@ -42,14 +42,14 @@ function chanceOfAtLeast(shown: number, runs: number, rate: number): number {
   return Math.min(1, sum);
 }
 
-/** Silent runs after which something that shows at `rate` would have stayed unseen with a probability of at most `doubt`. */
+/** Runs needed to miss a failure of this rate with a probability of at most `doubt`. */
 export function silenceNeeded(rate: number, doubt: number): number {
   if (rate <= 0) return Infinity;
   if (rate >= 1) return 1;
   return Math.max(1, Math.ceil(Math.log(doubt) / Math.log1p(-rate)));
 }
 
-/** That something that shows at `rate` stays unseen in so many runs. */
+/** Probability that all runs miss a failure of this rate. */
 export function chanceOfSilence(rate: number, runs: number): number {
   return (1 - rate) ** runs;
 }

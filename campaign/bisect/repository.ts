@@ -1,4 +1,4 @@
-// Reads a git repository and writes the files of a commit elsewhere. It changes nothing in the repository.
+// Reads a git repository and exports the files of a commit. It never changes the repository.
 import { execFile } from "node:child_process";
 import { mkdirSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -15,7 +15,7 @@ export interface Commit {
 
 const format = "--format=%H%x00%an%x00%aI%x00%s";
 const commitsMax = 100_000;
-/** A large tree on a slow disk takes a while; nothing takes longer. */
+/** Enough for a large tree on a slow disk. */
 const gitTimeoutMs = 120_000;
 
 export class Repository {
@@ -24,14 +24,14 @@ export class Repository {
   private constructor(
     /** The top of the working copy. */
     readonly root: string,
-    /** The folder that was named, where the store's sources are looked for. */
+    /** The folder that the user named. The store's sources are below it. */
     readonly folder: string,
     signal: AbortSignal | undefined,
   ) {
     this.#signal = signal;
   }
 
-  /** Throws UsageError where there is none. */
+  /** Opens the repository that contains `folder`. Throws UsageError if there is none. */
   static async at(folder: string, signal?: AbortSignal): Promise<Repository> {
     const absolute = resolve(folder);
     try {
@@ -77,7 +77,7 @@ export class Repository {
     }
   }
 
-  /** The commits on the branch of `bad` since `good`, oldest first, by first parents. The first entry is `good` or its last ancestor there. */
+  /** The first-parent commits up to `bad`, oldest first, from `good` or its last ancestor there. */
   async line(good: Commit, bad: Commit): Promise<readonly Commit[]> {
     if (good.hash === bad.hash) throw new UsageError("--good and --bad are the same commit");
     const base = await this.mergeBase(good.hash, bad.hash);
@@ -93,10 +93,10 @@ export class Repository {
     return [begin ?? good, ...since];
   }
 
-  /** Writes a commit's files into `target`; of `part` only, if that is given (a folder, as seen from `folder`). */
+  /** Writes a commit's files into `target`. `part` limits them to a subfolder of `folder`. */
   async checkOut(commit: Commit, target: string, part: string | null): Promise<void> {
     mkdirSync(target, { recursive: true });
-    // An index of its own: the user's stays as it is.
+    // A separate index leaves the user's index unchanged.
     const index = `${target}.index`;
     const environment = { GIT_INDEX_FILE: index };
     try {

@@ -1,11 +1,11 @@
-// What the search and its threads tell each other. A look is one system with its seeds; answers to a look that is over are dropped.
+// Messages between the search and its threads. A look is one batch of seeds on one system.
 import type { Validity } from "../../checker/index.js";
 import type { Plan } from "../plan.js";
 import type { SeenViolation } from "./failure.js";
 import type { SystemReference } from "./system-at-commit.js";
 
 export interface SeedThreadData {
-  /** The recorded run's. */
+  /** The plan of the recorded run. */
   readonly plan: Plan;
 }
 
@@ -16,10 +16,9 @@ export type ToSeedThread =
   /** End a run on real machines cleanly, now. */
   | { readonly kind: "stop" };
 
-/** What a run showed. */
 export interface SeedResult {
   readonly seed: number | null;
-  /** `threw`: the run itself failed, which is no verdict. */
+  /** `threw`: the run itself failed, so it has no verdict. */
   readonly valid: Validity | "threw";
   readonly violations: readonly SeenViolation[];
   readonly summary: string;
@@ -27,6 +26,6 @@ export interface SeedResult {
 
 export type FromSeedThread =
   | { readonly kind: "ready"; readonly look: number }
-  /** The system cannot be loaded, or not be run as the plan asks. */
+  /** The system cannot be loaded, or cannot run the plan. */
   | { readonly kind: "unfit"; readonly look: number; readonly reason: string }
   | { readonly kind: "ran"; readonly look: number; readonly result: SeedResult };

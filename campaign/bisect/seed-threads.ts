@@ -1,4 +1,4 @@
-// Threads that run seeds on one system after the other, until what was seen is enough. They stay warm from commit to commit.
+// A pool of threads that run seeds. It is reused from commit to commit.
 import type { Worker } from "node:worker_threads";
 import { startWorker } from "../../checker/index.js";
 import type { Plan } from "../plan.js";
@@ -9,11 +9,11 @@ import { withSystemAt, type SystemAtCommitInput, type SystemReference } from "./
 
 export interface LookOptions {
   readonly system: SystemReference;
-  /** The next to run, null for the recorded run itself; undefined: there are no more. */
+  /** The next seed; null: the recorded run; undefined: there are no more. */
   nextSeed(): number | null | undefined;
-  /** Told of each run; true: no more is begun, and what runs is waited for. `at once`: nor that. */
+  /** Receives each result. True: stop after the current runs. `at once`: stop without waiting. */
   onResult(result: SeedResult): boolean | "at once";
-  /** Nothing is begun after this moment of `performance.now()`. */
+  /** No run starts after this value of `performance.now()`. */
   readonly untilMs: number;
 }
 
@@ -25,26 +25,26 @@ export interface SeedThreadsOptions extends SeedThreadData {
   readonly signal: AbortSignal;
 }
 
-/** A run leaves much behind that dies at once: with room for it, a thread collects garbage a quarter as long. */
+/** Runs create much short-lived garbage. A large young generation cuts GC time to a quarter. */
 const resourceLimits = { maxYoungGenerationSizeMb: 192 };
 /** A simulated run takes hundredths of a second; one that takes this long hangs. */
 const simulatedLimitMs = 180_000;
-/** What boot, quiet phase and judgement of a real run may take beyond its load. */
+/** Time for the boot, quiet phase and check of a real run. */
 const realGraceMs = 300_000;
 const watchEveryMs = 500;
-/** Real nodes are stopped cleanly when the user ends it all. */
+/** Time for real nodes to stop cleanly after an interrupt. */
 const stopWithinMs = 30_000;
 
 export class SeedThreads {
   #workers: readonly Worker[] = [];
-  /** A module of the user's and its workloads were loaded: another commit's must not meet them. */
+  /** The threads loaded a user's module. Another commit's module needs fresh threads. */
   #used = false;
   #broken = false;
   #looks = 0;
 
   constructor(private readonly options: SeedThreadsOptions) {}
 
-  /** Rejects with the signal's reason when that is aborted. One look at a time. */
+  /** Runs one batch of seeds at a time. Rejects with the signal's reason on abort. */
   async look(options: LookOptions): Promise<Looked> {
     const { plan, signal } = this.options;
     signal.throwIfAborted();
@@ -61,7 +61,7 @@ export class SeedThreads {
       isOver = looked.kind === "done";
       return looked;
     } finally {
-      // Whatever hangs, or failed, is of no use to the next.
+      // Threads that hang or failed cannot be reused.
       if (!isOver) await this.close();
     }
   }
@@ -77,7 +77,7 @@ export class SeedThreads {
   #start(): void {
     const { plan, threads } = this.options;
     const workerData: SeedThreadData = { plan };
-    // Real clusters would be in each other's way.
+    // Real clusters would disturb each other.
     this.#workers = Array.from({ length: plan.on === "simulation" ? threads : 1 }, () => {
       const worker = startWorker("seed-worker", import.meta.url, { workerData, resourceLimits });
       return worker.on("error", () => (this.#broken = true));
@@ -85,7 +85,7 @@ export class SeedThreads {
   }
 }
 
-/** Runs seeds on a system as it was in a commit: the files and the build of one commit live as long as the look. */
+/** Builds the system of a commit, runs seeds on it, and removes the build. */
 export const lookAtCommits =
   (threads: SeedThreads, input: Omit<SystemAtCommitInput, "commit">): LookAtCommit =>
   (commit, options) =>
@@ -105,7 +105,7 @@ async function runSeeds(
 ): Promise<Looked> {
   const isSimulated = plan.on === "simulation";
   const limitMs = isSimulated ? simulatedLimitMs : plan.time_limit_ms + realGraceMs;
-  /** When each thread that does something began. */
+  /** The start time of each busy thread. */
   const busy = new Map<Worker, number>();
   const cleanUps: (() => void)[] = [];
   let isEnough = false;

@@ -1,4 +1,4 @@
-// A thread that runs seeds on the system that it was told to load: in simulation, or on real machines one after the other.
+// A thread that loads a system and runs seeds on it, simulated or real.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// Builds the system under test as it was in a commit, in a temporary folder. Folders of killed processes are removed by the next one.
+// Builds the system of a commit in a temporary folder.
 import { spawn } from "node:child_process";
 import {
   existsSync,
@@ -20,7 +20,7 @@ import type { Commit, Repository } from "./repository.js";
 
 /** What a thread needs to load a system. */
 export type SystemReference =
-  /** As commands name it: our store as it ships, or the path of a module. */
+  /** The value of `--system`: the shipped store, or the path of a module. */
   | { readonly kind: "named"; readonly name: string }
   /** Our store, built from the sources of a commit. */
   | { readonly kind: "build"; readonly directory: string };
@@ -34,12 +34,12 @@ export interface SystemAtCommitInput {
   readonly commit: Commit;
   /** A name, or the absolute path of a module in the working copy. */
   readonly system: string;
-  /** Run in the files of the commit before the module is loaded; null: nothing. */
+  /** A command to run in the commit's files before the module is loaded. */
   readonly prepare: string | null;
   readonly signal: AbortSignal;
 }
 
-/** Where the store's sources lie: in its folder `store`, in old commits directly here. */
+/** The store's sources are in the subfolder `store`, or directly here in old commits. */
 const storeSources = "system";
 const prepareTimeoutMs = 15 * 60_000;
 const tailLength = 2_000;
@@ -48,7 +48,10 @@ export function loadSystem(reference: SystemReference): Promise<SystemUnderTest>
   return reference.kind === "build" ? storeBuiltIn(reference.directory) : systemNamed(reference.name)(null);
 }
 
-/** Gives `use` the system as it was; its files are gone when that ends. Throws UsageError where the repository cannot hold such a system. */
+/**
+ * Calls `use` with the system of a commit, then removes its files. Throws UsageError if the system
+ * is outside the repository.
+ */
 export async function withSystemAt<T>(
   input: SystemAtCommitInput,
   use: (made: SystemAtCommit) => Promise<T>,
@@ -86,7 +89,7 @@ async function make(input: SystemAtCommitInput, folder: string): Promise<SystemA
   }
 }
 
-/** Throws UsageError when the module lies elsewhere. */
+/** Throws UsageError if the module is outside the repository. */
 function pathWithin({ root }: Pick<Repository, "root">, system: string): string {
   const path = relative(root, system);
   if (path.startsWith("..") || path === "")
@@ -94,7 +97,7 @@ function pathWithin({ root }: Pick<Repository, "root">, system: string): string 
   return path;
 }
 
-/** Packages are no part of a commit: those of the working copy are used, wherever the module would look for them. */
+/** Links the working copy's `node_modules` folders, because commits do not contain them. */
 function linkPackages(root: string, tree: string, folder: string): void {
   const parts = folder === "." ? [] : folder.split(sep);
   for (let depth = 0; depth <= parts.length; depth += 1) {
@@ -106,10 +109,10 @@ function linkPackages(root: string, tree: string, folder: string): void {
   }
 }
 
-/** A command line of the user's, in the files of a commit. Rejects with its last words. */
+/** Runs the user's command. Rejects with the end of its output. */
 function perform(command: string, cwd: string, signal: AbortSignal): Promise<void> {
   return new Promise((done, fail) => {
-    // A group of its own, so that what it started ends with it.
+    // A separate process group lets us kill its children too.
     const child = spawn(command, { cwd, shell: true, detached: true, stdio: ["ignore", "pipe", "pipe"] });
     let tail = "";
     for (const stream of [child.stdout, child.stderr])
@@ -149,7 +152,7 @@ const ownerFile = "owner.json";
 const mine = new Set<string>();
 let watching = false;
 
-/** Removed when the process ends, however it does but by a signal that cannot be caught. */
+/** Creates a folder that is removed when the process exits. */
 function temporaryFolder(): string {
   const parent = join(tmpdir(), `minos-bisect-${process.getuid?.() ?? 0}`);
   mkdirSync(parent, { recursive: true, mode: 0o700 });
@@ -167,7 +170,7 @@ function remove(folder: string): void {
   mine.delete(folder);
 }
 
-/** What processes left that were killed. */
+/** Removes the folders of killed processes. */
 function removeDead(parent: string): void {
   for (const name of readdirSync(parent)) {
     const folder = join(parent, name);
@@ -176,7 +179,7 @@ function removeDead(parent: string): void {
       const owner = parseOwner(readFileSync(join(folder, ownerFile), "utf8"));
       if (owner !== null && !ownerLives(owner)) rmSync(folder, { recursive: true, force: true });
     } catch {
-      // Being made, or being removed by another.
+      // Another process is creating or removing it.
     }
   }
 }

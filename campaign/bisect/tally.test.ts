@@ -1,4 +1,4 @@
-// Shows what a run says of a failure, and which fingerprint stands for a record that names classes only.
+// Tests how runs are counted, and how a failure gets its fingerprints.
 import { expect, test } from "vitest";
 import type { Failure } from "./failure.js";
 import type { SeedResult } from "./seed-messages.js";
@@ -11,7 +11,7 @@ const ran = (seed: number | null, valid: SeedResult["valid"], ...fingerprints: r
 const byFingerprint: Failure = { classes: ["stale read"], fingerprints: ["get"] };
 const byClass: Failure = { classes: ["stale read"], fingerprints: null };
 
-test("another failure of the same class, no verdict and a crash are neither a sign of it nor of its absence", () => {
+test("another failure of the same class, an unknown verdict and a crash are inconclusive", () => {
   const results = [ran(1, false, "get"), ran(2, false, "cas"), ran(3, "unknown"), ran(4, "threw"), ran(5, true)];
   expect(tallyOf(results, byFingerprint)).toEqual({ shown: 1, silent: 1, other: 1, unknown: 2, recorded: null });
   const others = Array.from({ length: 40 }, (_, seed) => ran(seed, false, "cas"));

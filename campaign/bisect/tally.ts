@@ -1,4 +1,4 @@
-// What was seen of one commit, and what follows from it. Pure.
+// Counts the results of one commit. Pure.
 import { signOf, type Failure } from "./failure.js";
 import type { Shown } from "./rates.js";
 import type { SeedResult } from "./seed-messages.js";
@@ -6,11 +6,14 @@ import type { SeedResult } from "./seed-messages.js";
 export interface Tally {
   readonly shown: number;
   readonly silent: number;
-  /** Runs that showed another failure. They may have ended before ours could show, and count for neither side. */
+  /** Runs with another failure. They are inconclusive, because they may have ended too early. */
   readonly other: number;
   /** Runs without a verdict, or that failed themselves. */
   readonly unknown: number;
-  /** Whether the recorded schedule itself shows it; null: it was not tried. Its silence says little: the smallest change moves its moment. */
+  /**
+   * Whether the recorded schedule shows the failure; null: not tried. False proves little, because
+   * any change shifts the timing.
+   */
   readonly recorded: boolean | null;
 }
 
@@ -29,17 +32,20 @@ export function tallyOf(results: Iterable<SeedResult>, failure: Failure): Tally 
   return tally;
 }
 
-/** Runs that could have shown it. */
+/** Counts only the conclusive runs. */
 export const ratedRuns = ({ shown, silent }: Tally): Shown => ({ shown, runs: shown + silent });
 
 export const isBad = ({ shown, recorded }: Tally): boolean => shown > 0 || recorded === true;
 
-/** Of so many runs hardly any says anything: more would not either. */
+/** Whether so few runs are conclusive that more runs would not help. */
 export function isHopeless({ shown, silent, other, unknown }: Tally, patience: number): boolean {
   return other + unknown >= patience && (shown + silent) * 10 < other + unknown;
 }
 
-/** Completes a record that has classes only: with the fingerprints of its own schedule, if other seeds show them, else of the first seed. */
+/**
+ * Adds fingerprints to a failure that has only classes. Prefers those of the recorded schedule if
+ * other seeds show them too, else takes those of the first seed.
+ */
 export function withFingerprints(failure: Failure, results: readonly SeedResult[]): Failure {
   if (failure.fingerprints !== null) return failure;
   const shows = ({ valid, violations }: SeedResult): boolean => signOf(valid, violations, failure) === "shown";

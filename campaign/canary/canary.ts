@@ -1,4 +1,4 @@
-// A run whose clients tell one lie. If Minos misses it, its silence in other runs proves nothing.
+// A run whose clients lie. If Minos misses the lie, its valid verdicts prove nothing.
 import { join } from "node:path";
 import { decide, type Verdict } from "../../checker/index.js";
 import { operationsOf, type HistoryDocument, type JsonValue, type Operation } from "../../history/index.js";
@@ -9,12 +9,12 @@ import { writeJson, type RunDirectory } from "../stored-runs/store.js";
 import { lieKinds } from "./lies.js";
 import { lyingDriver, type LyingDriver, type ToldLie } from "./lying-driver.js";
 
-/** Null: the plan's clients are honest. */
+/** Wraps the driver if the plan has a canary; else null. */
 export function lyingDriverOf({ canary, seed, concurrency }: Plan, driver: Driver): LyingDriver | null {
   return canary === undefined ? null : lyingDriver(driver, canary, seed, concurrency);
 }
 
-/** Stale reads are told to the end, so that it shows how stale one must be to be found. */
+/** Stale reads continue to the end, to measure how stale a read must be to be found. */
 export const goesOnAfterViolation = ({ canary, on_violation: wanted }: Plan): boolean =>
   canary === "stale-read" || wanted === "continue";
 
@@ -37,7 +37,7 @@ export function keepCanary(
   return outcome;
 }
 
-/** `canary.json` of a run, but for the lies themselves. */
+/** A run's `canary.json`, without the list of lies. */
 export type CanaryOutcome = Readonly<ReturnType<typeof outcomeOf>>;
 
 function outcomeOf({ name: lie, told, opportunities }: LyingDriver, { verdict, document }: JudgedRun) {
@@ -45,7 +45,7 @@ function outcomeOf({ name: lie, told, opportunities }: LyingDriver, { verdict, d
   return {
     lie,
     meaning: lieKinds[lie].meaning,
-    /** Mean number of opportunities a lie. */
+    /** Mean number of opportunities per lie. */
     one_in: lieKinds[lie].oneIn,
     opportunities,
     told: told.length,
@@ -55,7 +55,7 @@ function outcomeOf({ name: lie, told, opportunities }: LyingDriver, { verdict, d
   };
 }
 
-/** These checkers know more than clients saw, and clients tell the lies. */
+/** These checkers use more than the clients' history, so their findings do not count. */
 const notFromHistory: ReadonlySet<string> = new Set([
   "crash",
   "availability",
@@ -72,7 +72,7 @@ export function foundBy(told: readonly ToldLie[], { violations }: Pick<Verdict, 
 }
 
 const binsFromMs = [0, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000];
-/** Lies judged one by one at most: each costs the check of its key. */
+/** Limits the lies that are judged separately: each costs a check of its key. */
 const mostJudged = 400;
 const budget = { timeMs: 2_000, configurations: 200_000 };
 

@@ -1,5 +1,5 @@
-// Shows for each lie, on replies made by hand, that it changes what it says and nothing else, that it is told seldom, and how stale
-// an answer must be to be found. The last test runs a simulated store under all seven.
+// Tests each lie on handmade replies: it is rare, and changes only what it should. The last test
+// runs a simulated store under all seven lies.
 import { expect, test } from "vitest";
 import { nodeNames, type ClientReply, type JsonValue } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
@@ -27,7 +27,7 @@ class Clients {
     if (node === undefined) throw new Error("a cluster has a node");
     return { id: this.#id, thread: 0, node, function: asked, key: "k1", input };
   }
-  /** The whole of one operation; null: the answer is held back. */
+  /** Performs one operation; null: the answer is held back. */
   does(asked: string, input: JsonValue = null): ClientReply | null {
     const call = this.call(asked, input);
     this.nowMs += 1;
@@ -79,7 +79,7 @@ test("a stale read answers the version before the current one, and says how long
   expect(clients.told.length).toBeLessThan((rounds / lieKinds["stale-read"].oneIn) * 2);
 });
 
-test("a read that was under way when a version came is not told the one before: that would be no lie", () => {
+test("a read concurrent with a write is not made stale, because that would be legal", () => {
   const clients = new Clients("stale-read");
   for (let round = 1; round <= rounds; round += 1) {
     const read = clients.call("get", null);
@@ -93,7 +93,7 @@ test("a read that was under way when a version came is not told the one before: 
   expect([clients.told.length, clients.lie.opportunities]).toEqual([0, 0]);
 });
 
-test("a dropped put is answered as the system answers puts, and is never asked of it", () => {
+test("a dropped put gets a normal answer and never reaches the system", () => {
   const clients = new Clients("dropped-put");
   let dropped = 0;
   for (let round = 1; round <= rounds; round += 1) {
@@ -105,7 +105,7 @@ test("a dropped put is answered as the system answers puts, and is never asked o
   expect(dropped).toBeGreaterThan(0);
 });
 
-test("a late put is asked once more, by nobody that the history knows", () => {
+test("a late put is sent again by an unrecorded client", () => {
   const clients = new Clients("late-put");
   for (let round = 1; round <= rounds; round += 1) clients.does("put", `v${round}`);
   expect(clients.secrets).toHaveLength(clients.told.length);
@@ -150,7 +150,7 @@ test("a read from nowhere answers what was never written, of the same type", () 
   expect(wrong.every((value) => typeof value === "number" && value > 1_000_000)).toBe(true);
 });
 
-test("two reads under way at once get each other's answers, and one that finds no partner its own after a while", () => {
+test("two concurrent reads swap answers; a read without a partner gets its own later", () => {
   const clients = new Clients("swapped-replies");
   const { lie } = clients;
   let swapped = 0;
@@ -207,7 +207,7 @@ test("each stale answer is judged as if it were the only lie", () => {
   const operations = [
     one(0, "put", "a", 0, 1),
     one(1, "put", "b", 2, 9),
-    // Answered while b was being written, told to be stale by 3 ms: nobody can know better.
+    // Stale by 3 ms, but concurrent with the write of b, so it is undetectable.
     one(2, "get", "a", 3, 8),
     one(3, "get", "a", 20, 21),
   ];

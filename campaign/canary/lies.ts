@@ -1,14 +1,15 @@
-// Seven lies that a client may tell. Each is a small state machine over calls and replies, without clocks or sockets; the seed decides when it
-// lies: about once in `oneIn` opportunities, so that most answers around a lie are true, and first within `firstWithin`.
+// Seven lies of clients. Each is a state machine over calls and replies, without clocks or sockets.
+// The seed decides when it lies: first within `firstWithin` opportunities, then about once in
+// `oneIn`. So most answers around a lie are true.
 import type { ClientReply, ClientRequest, NodeName } from "../../cluster/index.js";
 import { fieldOf, type JsonValue, type Random } from "../../history/index.js";
 
 interface LieKind {
   readonly meaning: string;
-  /** Functions that a workload must use and a system must have for it. */
+  /** Functions that both the workload and the system must have. */
   readonly needs: readonly string[];
   readonly oneIn: number;
-  /** Gives a liar that remembers nothing yet. */
+  /** Creates a handler with fresh state. */
   readonly begin: (random: Random) => Handler;
 }
 
@@ -57,17 +58,16 @@ const kinds = {
   },
 } satisfies Readonly<Record<string, LieKind>>;
 export type LieName = keyof typeof kinds;
-/** What each lie is, for people and for the choice of what applies. */
 export const lieKinds: Readonly<Record<LieName, LieKind>> = kinds;
 export const lieNames = Object.keys(kinds) as readonly LieName[];
 
-/** Why a lie cannot be told where only these functions are used; null: it can. */
+/** Why these functions do not allow the lie; null if they do. */
 export function whyNotApplicable(lie: LieName, functions: readonly string[]): string | null {
   const lacking = lieKinds[lie].needs.filter((name) => !functions.includes(name));
   return lacking.length === 0 ? null : `there is no ${lacking.join(" and no ")}`;
 }
 
-/** An operation as the caller asked for it; `id` tells operations apart. */
+/** The caller's original request, with a unique `id`. */
 export interface LiedCall extends ClientRequest {
   readonly id: number;
   readonly thread: number;
@@ -80,17 +80,17 @@ export type LieEvent =
   | { readonly type: "wake"; readonly token: number };
 
 export type LieEffect =
-  /** To the system, by the call's own client. */
+  /** Sends a request through the call's own client. */
   | { readonly type: "ask"; readonly call: LiedCall; readonly request: ClientRequest }
-  /** To whoever called. A reply that no effect answers is held back until one does. */
+  /** Answers the caller. Without this effect, a reply is held back. */
   | { readonly type: "answer"; readonly call: LiedCall; readonly reply: ClientReply }
-  /** To the system, by a client that nobody knows of. */
+  /** Sends a request through a client that is not recorded. */
   | { readonly type: "ask-in-secret"; readonly node: NodeName; readonly request: ClientRequest }
   | { readonly type: "wake"; readonly atMs: number; readonly token: number }
   | { readonly type: "told"; readonly call: LiedCall; readonly truth: JsonValue; readonly staleMs: number | null };
 
 export interface Lie {
-  /** Every call is asked and every reply answered, sooner or later. */
+  /** Eventually sends every call and delivers every reply. */
   handle(event: LieEvent, nowMs: number): readonly LieEffect[];
   /** Chances to lie so far, taken or not. */
   readonly opportunities: number;
@@ -108,7 +108,7 @@ class Pace {
   ) {
     this.#left = random.integer(1, firstWithin);
   }
-  /** True where the lie is to be told. */
+  /** Counts an opportunity, and returns whether to lie now. */
   take(): boolean {
     this.opportunities += 1;
     this.#left -= 1;
@@ -118,7 +118,7 @@ class Pace {
   }
 }
 
-/** Says where it lies; null: nothing is changed. */
+/** Returns the effects of a lie, or null to pass the event on unchanged. */
 type Handler = (event: LieEvent, nowMs: number, pace: Pace) => readonly LieEffect[] | null;
 
 export function createLie(name: LieName, random: Random): Lie {
@@ -148,18 +148,18 @@ const told = (call: LiedCall, truth: JsonValue, staleMs: number | null = null): 
 const answer = (call: LiedCall, reply: ClientReply): LieEffect => ({ type: "answer", call, reply });
 const text = (value: JsonValue): string => JSON.stringify(value);
 
-/** An answered cas that a model would call done. */
+/** Whether this is a successful cas. */
 const swapped = (call: LiedCall, reply: ClientReply): boolean =>
   call.function === "cas" && reply.outcome === "ok" && fieldOf(reply.output, "status") === "ok";
 const wasPut = (call: LiedCall, reply: ClientReply): boolean => call.function === "put" && reply.outcome === "ok";
 const wasRead = (call: LiedCall, reply: ClientReply): boolean => call.function === "get" && reply.outcome === "ok";
 
-/** An answer as the system gives it, with this value in the place of the one that was there; what has no such field stays. */
+/** Replaces a field of an answer, if the answer has it. */
 function withField(output: JsonValue, name: string, value: JsonValue): JsonValue {
   return fieldOf(output, name) === undefined ? output : { ...(output as object), [name]: value };
 }
 
-/** The value that a true reply shows to be there; undefined: none. */
+/** The key's value according to a true reply; undefined if it shows none. */
 function shownBy(call: LiedCall, reply: ClientReply): JsonValue | undefined {
   if (wasRead(call, reply)) return reply.output;
   if (wasPut(call, reply)) return call.input;
@@ -173,7 +173,7 @@ interface Version {
 }
 
 function staleRead(): Handler {
-  /** Of each key, the latest version first. */
+  /** The versions of each key, latest first. */
   const versions = new Map<string, readonly Version[]>();
   const calledMs = new Map<number, number>();
   return (event, nowMs, pace) => {
@@ -187,13 +187,13 @@ function staleRead(): Handler {
     const key = text(call.key);
     const [current, before] = versions.get(key) ?? [];
     if (current === undefined || text(current.value) !== text(value)) {
-      // A late answer may show what was there before; it is no news.
+      // A late answer may show the previous version, which is not a new one.
       const late = before !== undefined && text(before.value) === text(value) && wasRead(call, reply);
       if (!late) versions.set(key, [{ value, sinceMs: nowMs }, ...(current === undefined ? [] : [current])]);
       return null;
     }
     if (!wasRead(call, reply) || before === undefined) return null;
-    // A read that was under way when the version came may truly show the one before.
+    // A read concurrent with the write may legally return the previous version.
     const staleMs = askedMs - current.sinceMs;
     if (staleMs < 0 || !pace.take()) return null;
     return [told(call, reply.output, staleMs), answer(call, { ...reply, output: before.value })];
@@ -202,14 +202,14 @@ function staleRead(): Handler {
 
 function droppedPut(): Handler {
   const dropped = new Set<number>();
-  /** How this system answers a put; null: not known yet. */
+  /** How this system answers a put; undefined: not known yet. */
   let usual: JsonValue | undefined;
   return (event, _, pace) => {
     if (event.type === "call") {
       const { call } = event;
       if (call.function !== "put" || usual === undefined || !pace.take()) return null;
       dropped.add(call.id);
-      // A read in its place takes as long, fails as often, and tells what the put would have replaced.
+      // A read takes as long, fails as often, and returns what the put would have replaced.
       return [{ type: "ask", call, request: { function: "get", key: call.key, input: null } }];
     }
     if (event.type !== "reply") return null;
@@ -242,7 +242,7 @@ function latePut(random: Random): Handler {
   };
 }
 
-/** Values of a key that were swapped away; more are not remembered. */
+/** How many replaced values are remembered per key. */
 const mostSwapped = 8;
 
 function forkedCas(): Handler {
@@ -280,7 +280,7 @@ function readFromNowhere(): Handler {
     if (event.type !== "reply" || !wasRead(event.call, event.reply)) return null;
     const { call, reply } = event;
     const { output } = reply;
-    // Of what is no text and no number nothing like it can be made up.
+    // We can invent similar values only for strings and numbers.
     if ((typeof output !== "string" && typeof output !== "number") || !pace.take()) return null;
     made += 1;
     const madeUp = typeof output === "number" ? output + 1_000_000_000 + made : `${output}?${made}`;
@@ -288,7 +288,7 @@ function readFromNowhere(): Handler {
   };
 }
 
-/** An answer is held back this long for another to swap it with. */
+/** How long an answer waits for a partner to swap with. */
 const heldForMs = 50;
 
 function swappedReplies(): Handler {

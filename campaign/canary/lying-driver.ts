@@ -1,10 +1,9 @@
-// Wraps a driver, so that the clients of any system tell a lie. The history records what the lying client reports.
+// Wraps a driver so that its clients lie. The history records what they report.
 import type { ClientReply, ClientRequest } from "../../cluster/index.js";
 import { createRandom, type JsonValue, type TimeNs } from "../../history/index.js";
 import type { Driver, Invocation, InvocationEvents } from "../run/driver.js";
 import { createLie, type Lie, type LieEffect, type LieName, type LiedCall } from "./lies.js";
 
-/** One lie that was told. */
 export interface ToldLie {
   /** Operation.index in the run's history. */
   readonly operation: number;
@@ -15,7 +14,7 @@ export interface ToldLie {
   readonly key: JsonValue;
   /** What the system answered, or what became of the operation. */
   readonly truth: JsonValue;
-  /** stale-read: how long before the call the value that it tells had been replaced, by the replies seen until then. */
+  /** For stale reads: time from the reply that replaced the value to this call. */
   readonly stale_ms: number | null;
 }
 
@@ -23,7 +22,7 @@ export interface LyingDriver extends Driver {
   readonly name: LieName;
   readonly opportunities: number;
   readonly told: readonly ToldLie[];
-  /** Nothing is changed any more: the load is over. */
+  /** Stops lying when the load is over. */
   beHonest(): void;
 }
 
@@ -31,7 +30,7 @@ interface Open {
   readonly call: LiedCall;
   readonly invocation: Invocation;
   readonly events: InvocationEvents;
-  /** The client stamped the return of an answer that is still to be passed on. */
+  /** The client stamped the return, and the answer has not been delivered yet. */
   returned: boolean;
   called: boolean;
   operation: number | null;
@@ -39,11 +38,11 @@ interface Open {
 
 const secretTimeoutMs = 1_000;
 
-/** `secretThread`: no thread of the load has this number. */
+/** Wraps a driver. `secretThread` is the first thread number that the load does not use. */
 export function lyingDriver(driver: Driver, name: LieName, seed: number, secretThread: number): LyingDriver {
   const lie: Lie = createLie(name, createRandom(seed, `canary ${name}`));
   const open = new Map<number, Open>();
-  /** Operations that were answered, for a lie that is told later. */
+  /** Indexes of answered operations, for lies that come later. */
   const settled = new Map<number, number>();
   const told: ToldLie[] = [];
   let calls = 0;
@@ -92,7 +91,7 @@ export function lyingDriver(driver: Driver, name: LieName, seed: number, secretT
     );
   }
 
-  /** The return is stamped when the answer is passed on: until then the caller had none. */
+  /** Delivers an answer and stamps its return only now, when the caller gets it. */
   function pass(one: Open, reply: ClientReply): void {
     open.delete(one.call.id);
     if (!one.called) {

@@ -1,4 +1,4 @@
-// Shows what a trial run tells of a description: nothing of an honest one, and for each way to be wrong a sentence with what to do.
+// A trial run finds each mistake in a description and gives advice.
 import { expect, test } from "vitest";
 import type { Violation } from "../../checker/index.js";
 import { nodeNames, type GroupStatus, type NodeName, type NodeStatus, type StatusSample } from "../../cluster/index.js";
@@ -109,7 +109,7 @@ const groups = (group: (atS: number) => Partial<GroupStatus>) =>
     isDown(node, atS) ? null : { groups: [{ group: 0, members: nodes, leader: n1, ...group(atS) }] },
   );
 
-test("of an honest description nothing is said", () => {
+test("a correct description has no findings", () => {
   expect(tried()).toEqual([]);
 });
 
@@ -125,7 +125,7 @@ test("a status that fails, that does not change after a restart, or comes from a
   ]);
 });
 
-test("a ballot, a length and a hash that stand still", () => {
+test("finds a ballot, a length and a hash that never change", () => {
   const writes = Array.from({ length: 20 }, (_, at): Asked => ({
     atS: 2 + at / 50,
     node: n2,
@@ -157,7 +157,7 @@ test("a client that goes to another node, that calls a timed-out write failed, o
   ]);
 });
 
-test("a `fail` that took effect, with the error that must not be one", () => {
+test("finds a `fail` that took effect, and names its error", () => {
   const failed: Asked = { atS: 3, node: n2, name: "put", outcome: "fail", error: "answered 503" };
   const index = 4;
   const violation: Violation = {

@@ -1,10 +1,10 @@
-// What a trial run shows of a system's description: what is wrong, missing or unused, and what to do about it. Pure.
+// Finds what is wrong, missing or unused in a system's description, from a trial run. Pure.
 import { faultSpans, type FaultSpan, type Verdict } from "../../checker/index.js";
 import { brokenContractIn, type StatusSample, type SystemUnderTest } from "../../cluster/index.js";
 import { operationsOf, ReasonTally, type HistoryEvent, type JsonValue, type Operation } from "../../history/index.js";
 
 export interface Finding {
-  /** `wrong`: runs would judge something else than the system. `missing`, `unused`: they would see less than they could. */
+  /** `wrong`: runs would misjudge the system. `missing`, `unused`: they would detect less. */
   readonly kind: "wrong" | "missing" | "unused";
   readonly sentence: string;
   readonly advice: string;
@@ -43,10 +43,10 @@ const plural = (count: number, what: string): string => `${count} ${what}${count
 const times = (count: number): string => (count === 1 ? "once" : `${count} times`);
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
 
-/** An answer may have been given so long before its sample is stamped. */
+/** Maximum time between an answer and the timestamp of its sample. */
 const answerNs = 1.1e9;
 
-/** While the node was seen to be down or to stand still. */
+/** Whether the fault was confirmed to keep the node down or paused at this time. */
 const isStopped = ({ kind, targets, confirmedOn, healRequested }: FaultSpan, node: string, fromNs: number): boolean =>
   ["kill", "terminate", "pause"].includes(kind) &&
   targets.includes(node) &&
@@ -54,7 +54,7 @@ const isStopped = ({ kind, targets, confirmedOn, healRequested }: FaultSpan, nod
   fromNs > confirmedOn &&
   fromNs < (healRequested ?? Infinity);
 
-/** No fault is near the node, and it has had time to answer. */
+/** Whether no fault affects the node, and it has had time to answer. */
 const isWell = ({ faults }: Seen, node: string, timeNs: number): boolean =>
   faults.every(
     ({ targets, requested, confirmedOff }) =>
@@ -100,7 +100,7 @@ function* ofStatus(seen: Seen): Generator<Finding> {
   }
 }
 
-/** What the groups say of leaders and logs, over the whole run. */
+/** Checks the reported leaders and logs over the whole run. */
 function* ofGroups({ system, events, samples, operations, verdict }: Seen): Generator<Finding> {
   const told = samples.flatMap(({ node, status }) => (status?.groups ?? []).map((group) => ({ node, ...group })));
   const distinct = (values: readonly unknown[]): number => new Set(values.filter((value) => value != null)).size;
@@ -266,7 +266,7 @@ function* ofFaults({ faults, events }: Seen): Generator<Finding> {
     yield wrong(`${node} ended though nothing asked it to`, `see its log, nodes/${node}/log.txt of the run`);
 }
 
-/** Half of what is declared is enough to be safe on a busy machine; a figure above it is told. */
+/** Reports times above half of the declared limit: they are unsafe on a busy machine. */
 function* ofTiming({ system: { timing }, bootMs, faults, events }: Seen): Generator<Finding> {
   const spans = (kinds: readonly string[], from: "requested" | "healRequested", to: "confirmedOn" | "confirmedOff") =>
     faults.flatMap((fault) => {

@@ -1,4 +1,4 @@
-// The run that tries a description: some seconds of calm, then one fault of each kind that shows what the description says of it.
+// The trial run of a description: a few calm seconds, then one fault of each relevant kind.
 import type { SystemUnderTest } from "../../cluster/index.js";
 import { workloads } from "../../workloads/index.js";
 import { UsageError } from "../exit-code.js";
@@ -7,10 +7,10 @@ import type { PlanRequest } from "../resolve-plan.js";
 
 const calmMs = 5_000;
 
-/** `name` is how the user named the system; `flags` what else was asked for. */
+/** Plans the trial. `name` is the user's name for the system, `flags` the other options. */
 export function trialOf(name: string, system: SystemUnderTest, flags: KnobValues): PlanRequest {
   const { electionTimeoutMs } = system.timing;
-  // As long as a schedule's rules ask for, and so long that a leader which is gone is replaced.
+  // Long enough for the rules of schedules, and for the election of a new leader.
   const for_ms = Math.max(2_000, 2 * electionTimeoutMs);
   const gapMs = 4 * electionTimeoutMs;
   const leader = system.electsLeaders === true ? { by: "leader", group: 0 } : { by: "name", nodes: ["n1"] };
@@ -18,7 +18,7 @@ export function trialOf(name: string, system: SystemUnderTest, flags: KnobValues
     { kind: "kill", target: leader },
     { kind: "terminate", target: { by: "name", nodes: ["n2"] } },
     { kind: "pause", target: { by: "name", nodes: ["n1"] } },
-    // A link of one node alone cannot be cut where all nodes share one address for it.
+    // A single link cannot be cut if all peers reach a node at one address.
     ...(system.peerAddressing === "shared"
       ? []
       : [{ kind: "partition", shape: "custom", mode: "drop", links: ["n1>n2", "n2>n1"] }]),
@@ -36,7 +36,7 @@ export function trialOf(name: string, system: SystemUnderTest, flags: KnobValues
         time_limit_ms: calmMs + faults.length * (for_ms + gapMs),
       },
       faults,
-      // What is looked for is what the description does, not how much the system could have shown.
+      // The trial tests the description, so test strength does not matter.
       floors: {
         completed_operations: 0,
         confirmed_faults: 0,

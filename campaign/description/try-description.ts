@@ -1,4 +1,4 @@
-// From the trial run of a description to what is to be said of it, and the exit code.
+// Turns the trial run of a description into findings and a verdict.
 import { nodeNames, type SystemUnderTest } from "../../cluster/index.js";
 import { sinceLoad } from "../../reports/index.js";
 import type { Validity } from "../../checker/index.js";
@@ -8,9 +8,7 @@ import { readStatuses } from "../run/rebuild-report.js";
 import type { RunResult } from "../run/run.js";
 import { findingsOf } from "./findings.js";
 
-/**
- * `valid` is unknown if something is wrong with the description, or the run showed too little. Only without that is a violation the system's.
- */
+/** Judges a trial run. A wrong description makes it unknown, even with a violation. */
 export function tryDescription(system: SystemUnderTest, plan: Plan, result: RunResult) {
   const { directory, verdict, bootMs } = result;
   const findings = findingsOf({

@@ -1,5 +1,4 @@
-// Shows that rests leave a long schedule's faults in their order, end those that would last into them, and leave a short one as it was;
-// and that under the hunt's own swarm no fault of the schedule is on in them.
+// Rests keep the order of faults, end overlapping ones, and leave short schedules unchanged.
 import { expect, test } from "vitest";
 import { createRandom } from "../../history/index.js";
 import { drawRests, putRests, restMs } from "./calm.js";
@@ -7,7 +6,7 @@ import { drawSwarm } from "./draw-swarm.js";
 
 const at = (at_ms: number, for_ms: number) => ({ at_ms, for_ms });
 
-test("what comes after a rest comes later by it, and what would last into it ends as it begins", () => {
+test("a rest delays later faults and ends overlapping ones", () => {
   const rests = [
     { atMs: 100, lastsMs: 1000 },
     { atMs: 200, lastsMs: 500 },
@@ -26,7 +25,7 @@ test("a load of less than half a minute has no rest", () => {
   expect(putRests([at(1, 2)], [])).toEqual([at(1, 2)]);
 });
 
-test("in a minute of 200 swarms nothing of the schedule is on for two times at least ten seconds, and ten faults are left", () => {
+test("each of 200 one-minute swarms has two rests of ten seconds and at least ten faults", () => {
   for (let seed = 1; seed <= 200; seed += 1) {
     const rests = drawRests(createRandom(seed, "rests"), 60_000);
     expect(restMs(rests)).toBeGreaterThanOrEqual(20_000);

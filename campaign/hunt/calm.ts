@@ -1,19 +1,20 @@
-// Puts rests into a long schedule. Under constant faults a store answers little, and some bugs show only when all is well again for a while.
+// Inserts rests into a long schedule. Under constant faults a store answers little, and some bugs
+// show only after a calm period.
 import type { Random } from "../../history/index.js";
 import type { Fault } from "../../nemesis/index.js";
 
-/** A rest that is put into a schedule: before it is `atMs` of the schedule's own time. */
+/** A period without faults. `atMs` is a time of the original schedule. */
 export interface Rest {
   readonly atMs: number;
   readonly lastsMs: number;
 }
 
-/** A shorter load has none. */
+/** Shorter loads have no rest. */
 const loadMs = 30_000;
 const shortestMs = 10_000;
 const longestMs = 12_000;
 
-/** One rest of ten to twelve seconds in each full half minute of load, anywhere in its share of the schedule. */
+/** Draws one rest of 10 to 12 s for each full 30 s of load. */
 export function drawRests(random: Random, timeLimitMs: number): readonly Rest[] {
   const count = Math.floor(timeLimitMs / loadMs);
   const lengths = Array.from({ length: count }, () => random.integer(shortestMs, longestMs));
@@ -25,7 +26,7 @@ export function restMs(rests: readonly Rest[]): number {
   return rests.reduce((sum, { lastsMs }) => sum + lastsMs, 0);
 }
 
-/** The schedule with the rests put into it: a fault that would last into one ends when it begins. `rests` are in the order of time. */
+/** Inserts rests, which must be sorted. A fault that would overlap a rest ends early. */
 export function putRests<Timed extends Pick<Fault, "at_ms" | "for_ms">>(
   faults: readonly Timed[],
   rests: readonly Rest[],

@@ -18,10 +18,9 @@ export interface SceneInput {
   readonly electionTimeoutMs: number;
 }
 
-/** A longer load has a scene for each so long a part of it. */
 const sceneEveryMs = 10_000;
 
-/** Draws the scenes of a seed. Two seeds of three, and short loads, have none. Scenes of connectivity are not mixed with others. */
+/** Draws scenes for a third of the seeds, unless the load is short. Kinds are not mixed. */
 export function drawScenes(random: Random, { groups, timeLimitMs, electionTimeoutMs }: SceneInput): readonly Scene[] {
   if (!random.chance(1 / 3) || timeLimitMs < 12 * electionTimeoutMs) return [];
   const count = Math.min(scenesMax, Math.max(1, Math.floor(timeLimitMs / sceneEveryMs)));

@@ -1,4 +1,4 @@
-// Draws the schedule of a swarm: many overlapping faults, which only a simulation can carry out and confirm. They are ordinary faults of a plan.
+// Draws a swarm: many overlapping faults, which only a simulation can inject and confirm.
 import { createRandom, type Random } from "../../history/index.js";
 import type { Fault, PartitionShape, Target } from "../../nemesis/index.js";
 
@@ -7,7 +7,7 @@ export interface SwarmInput {
   readonly groups: number;
   readonly timeLimitMs: number;
   readonly electionTimeoutMs: number;
-  /** However rare they are by chance; default: for each full minute ten. */
+  /** Minimum number of faults; default: ten per full minute. */
   readonly leastFaults?: number;
 }
 
@@ -21,7 +21,7 @@ const shapes: readonly PartitionShape[] = [
 ];
 /** More faults than this in one schedule say nothing new. */
 const faultsMax = 400;
-/** Of a load of a minute or more; some of them find no target. */
+/** Includes faults that find no target. */
 const leastFaultsAMinute = 10;
 
 export function leastFaultsOf(timeLimitMs: number): number {
@@ -39,7 +39,7 @@ export function drawSwarm(input: SwarmInput): readonly Fault[] {
     ["partition", random.pick([1, 3])],
     ["latency", random.pick([0, 0, 1])],
   ] as const;
-  // Some seeds strike only here or there: a mix of everything all the time wears every leader down before it can do harm.
+  // Some seeds use few targets and modes: a constant mix deposes leaders before they can do harm.
   const leaderBias = random.pick([0.2, 0.5, 0.8]);
   const modes = random.pick([["reset", "drop", "stall"], ["stall"], ["drop"], ["reset"]] as const);
   const faults: Fault[] = [];
@@ -61,7 +61,7 @@ export function drawSwarm(input: SwarmInput): readonly Fault[] {
     };
     faults.push({ ...timed, ...drawSpec() });
   }
-  // Rare faults are worth having and a long run without any is not: what chance left out comes at any time.
+  // A long run without faults is useless, so add faults at random times up to the minimum.
   const least = input.leastFaults ?? leastFaultsOf(timeLimitMs);
   while (faults.length < least) {
     const forMs = Math.round(electionTimeoutMs * (1 + 2 * random.unit()));
@@ -74,7 +74,10 @@ export function drawSwarm(input: SwarmInput): readonly Fault[] {
 /** Most seeds damage no disk, so that all nodes take part. */
 const damageChance = 0.3;
 
-/** Draws damage to disks from its own random stream, so that the rest of a seed stays the same. Each can cost a node for good: there are few. */
+/**
+ * Draws a few disk faults; each can cost a node permanently. A separate random stream keeps the
+ * rest of the seed unchanged.
+ */
 export function drawDamage({ seed, groups, timeLimitMs, electionTimeoutMs }: SwarmInput): readonly Fault[] {
   const random = createRandom(seed, "disk damage");
   const endMs = timeLimitMs - electionTimeoutMs;

@@ -7,7 +7,7 @@ import { drawTriggers } from "./draw-triggers.js";
 const names = ["Prepare", "Promise", "Accept"];
 const draw = (seed: number): readonly Trigger[] => drawTriggers(createRandom(seed, "test"), names, 10_000, 500);
 
-test("a seed draws the same triggers again; some seeds draw none, and every kind of message and deed comes up", () => {
+test("triggers depend only on the seed; some seeds have none, and every message and action occurs", () => {
   const all = Array.from({ length: 200 }, (_, seed) => draw(seed));
   expect(all).toEqual(Array.from({ length: 200 }, (_, seed) => draw(seed)));
   const drawn = all.flat();

@@ -2,7 +2,7 @@
 import type { Random } from "../../history/index.js";
 import { modes, type Trigger } from "../run/simulated/triggers.js";
 
-/** Draws the directed faults of a seed; most seeds have none. `names`: kinds of messages that change what nodes agree on, rare ones first. */
+/** Draws triggers; most seeds have none. `names`: the protocol's messages, rare ones first. */
 export function drawTriggers(
   random: Random,
   names: readonly string[],
@@ -13,7 +13,7 @@ export function drawTriggers(
   const logUniform = (low: number, high: number): number => low * (high / low) ** random.unit();
   const drawOne = (): Trigger => {
     const at = random.integer(0, names.length - 1);
-    // The first half of the names are of messages that come once an election; of the others many come every second.
+    // The first half of the messages occur once per election, the others many times per second.
     const common = at >= names.length / 2;
     return {
       on: names[at] ?? "",
@@ -37,7 +37,7 @@ export function drawTriggers(
   };
   return Array.from({ length: random.integer(1, 3) }, drawOne).flatMap((trigger) => {
     if (!random.chance(0.4)) return [trigger];
-    // A twin strikes the other node of the same event in a way of its own: a crash and a cut in one round trip.
+    // A twin strikes the other node of the event, for example a crash and a cut in one round trip.
     const { do: deed, mode, delay_ms, for_ms } = drawOne();
     const strikes = trigger.strikes === "sender" ? ("receiver" as const) : ("sender" as const);
     return [trigger, { ...trigger, strikes, do: deed, mode, delay_ms, for_ms }];

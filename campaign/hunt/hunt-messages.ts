@@ -1,4 +1,4 @@
-// What a hunt and its threads tell each other; to a thread a seed is said, as a number.
+// Messages between a hunt and its threads. A thread receives each seed as a number.
 import type { UnknownReason, Validity, ViolationClass } from "../../checker/index.js";
 
 export interface HuntThreadData {
@@ -8,12 +8,12 @@ export interface HuntThreadData {
   readonly ratePerS: number;
 }
 
-/** From a thread: what became of a seed. */
+/** The result of one seed. */
 export interface HuntResult {
   readonly seed: number;
-  /** `threw`: the run itself failed, which is no verdict. */
+  /** `threw`: the run itself failed, so it has no verdict. */
   readonly valid: Validity | "threw";
-  /** What threw was a user's module, and not Minos. */
+  /** The error came from a user's module, not from Minos. */
   readonly byModule?: boolean;
   readonly summary: string;
   /** Codes of the reasons why there is no verdict. */
@@ -23,9 +23,9 @@ export interface HuntResult {
   /** Names of the invariants that were broken. */
   readonly invariants: readonly string[];
   readonly simulatedMs: number;
-  /** Called, whatever became of them. */
+  /** Operations with any outcome. */
   readonly operations: number;
-  /** Those that were answered. */
+  /** Operations with the outcome `ok`. */
   readonly completed: number;
   readonly faults: number;
   readonly skippedFaults: number;

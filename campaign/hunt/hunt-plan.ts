@@ -20,7 +20,6 @@ export interface HuntBase {
   readonly ratePerS: number;
 }
 
-/** What a seed is given by default. */
 export const usualLoad = { timeLimitMs: 10_000, ratePerS: 50 } as const;
 
 /** A hunt compares many runs, so that a single one needs no floors. */
@@ -47,14 +46,13 @@ export function huntPlan(seed: number, { system, deterministic, mutant, timeLimi
   );
   const groups = nodes / replication;
   const { electionTimeoutMs } = system.timing;
-  // As a replay file gives them back, field by field in one order: the history holds them.
   const scenes = drawScenes(createRandom(seed, "scenes"), { groups, timeLimitMs, electionTimeoutMs });
-  // A scene sets up what other faults would tear down at once: some have the load for themselves, those of connectivity always.
+  // Other faults would ruin a scene's setup. So connectivity scenes and most others run alone.
   const alone = scenes.length > 0 && (scenes.some(isConnectivity) || random.fork("alone").chance(0.7));
   const rests = alone ? [] : drawRests(createRandom(seed, "rests"), timeLimitMs);
   const busyMs = timeLimitMs - restMs(rests);
   const input = { seed, groups, timeLimitMs: busyMs, electionTimeoutMs, leastFaults: leastFaultsOf(timeLimitMs) };
-  // Connectivity demands service of a group that is all there.
+  // Connectivity scenes demand service, so the group needs all its members.
   const damaged = deterministic.survivesLostDisks === true && !scenes.some(isConnectivity) ? drawDamage(input) : [];
   const drawn = putRests([...(alone ? [] : drawSwarm(input)), ...damaged], rests).toSorted(
     (one, other) => one.at_ms - other.at_ms,
@@ -86,7 +84,7 @@ export function huntPlan(seed: number, { system, deterministic, mutant, timeLimi
     time_limit_ms: timeLimitMs,
     rate_per_s: ratePerS,
     concurrency: nodes * 2,
-    // Enough that every group has one: which group serves a key is the system's choice.
+    // Enough keys to reach every group, because the system assigns keys to groups.
     keys: groups === 1 ? random.integer(1, 4) : random.integer(6, 8),
     operation_timeout_ms: 500,
     recovery_bound_ms: 10_000,

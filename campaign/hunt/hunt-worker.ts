@@ -1,4 +1,4 @@
-// A thread of a hunt: runs one seed after the other and says what became of each.
+// A thread of a hunt: runs seeds and sends their results.
 import { parentPort, workerData } from "node:worker_threads";
 import { huntPlan } from "./hunt-plan.js";
 import { simulateAndJudge } from "../run/simulated/simulate-and-judge.js";

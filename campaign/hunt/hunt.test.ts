@@ -1,4 +1,4 @@
-// Shows that the numbers a hunt prints of its runs are what they are called.
+// Tests the distributions that a hunt prints.
 import { expect, test } from "vitest";
 import { distributionOf } from "./hunt.js";
 
@@ -7,6 +7,6 @@ test("least, 10th percentile, median, 90th percentile and most are numbers that 
   expect(distributionOf([10, 1, 9, 2, 8, 3, 7, 4, 6, 5])).toEqual({ least: 1, p10: 1, median: 5, p90: 9, most: 10 });
 });
 
-test("of no numbers there is nothing to say", () => {
+test("an empty list has no distribution", () => {
   expect(() => distributionOf([])).toThrow("no numbers");
 });

@@ -13,10 +13,10 @@ export interface HuntOptions extends HuntThreadData {
   readonly threads: number;
   /** Go on after a violation. */
   readonly keepGoing: boolean;
-  /** What a run must have had to show anything by being valid; a valid run with less is counted as void. Default: nothing. */
+  /** Minimum size of a meaningful run. A smaller valid run counts as void. */
   readonly least?: { readonly completed: number; readonly faults: number };
   readonly signal: AbortSignal;
-  /** False: no seed is begun any more; what runs goes on. */
+  /** False: start no more seeds, and let current runs finish. */
   mayStart?(): boolean;
   onResult(result: HuntResult, progress: HuntProgress): void;
 }
@@ -27,20 +27,20 @@ export interface HuntProgress {
   readonly unknown: number;
   readonly violations: number;
   readonly threw: number;
-  /** Valid runs with less than was asked for: they are among `valid`, and have shown little. */
+  /** Valid runs smaller than `least`. `valid` includes them. */
   readonly void: number;
   readonly operations: number;
   readonly faults: number;
   readonly simulatedMs: number;
   readonly elapsedMs: number;
-  /** Of all threads. */
+  /** Sum over all threads. */
   readonly processorMs: number;
   readonly states: number;
-  /** Estimated chance that the next run reaches a new state (Good and Turing): states that exactly one run reached, per run. */
+  /** Good-Turing estimate of the chance that the next run reaches a new state. */
   readonly chanceOfNews: number;
 }
 
-/** Of one number over all runs. */
+/** The distribution of one figure over all runs. */
 export interface Distribution {
   readonly least: number;
   readonly p10: number;
@@ -51,9 +51,9 @@ export interface Distribution {
 
 export interface HuntReport extends HuntProgress {
   readonly firstSeed: number;
-  /** What a run was like; null when there was none. */
+  /** The sizes of the runs; null without runs. */
   readonly perRun: Readonly<Record<SizeName, Distribution>> | null;
-  /** Runs without a verdict, the first of them. */
+  /** The first runs without a verdict. */
   readonly doubtful: readonly HuntResult[];
   readonly violated: readonly HuntResult[];
   readonly failed: readonly HuntResult[];
@@ -62,12 +62,12 @@ export interface HuntReport extends HuntProgress {
 const sizeNames = ["operations", "completed", "faults", "skippedFaults", "simulatedMs"] as const;
 type SizeName = (typeof sizeNames)[number];
 
-/** A run leaves much behind that dies at once: with room for it, a thread collects garbage a quarter as long. */
+/** Runs create much short-lived garbage. A large young generation cuts GC time to a quarter. */
 const resourceLimits = { maxYoungGenerationSizeMb: 192 };
 
 const nothingDone = { operations: 0, faults: 0, simulatedMs: 0 };
 
-/** Violations, failures and doubts kept when told to go on. */
+/** Maximum number of results kept per outcome. */
 const keptMax = 1_000;
 
 export function hunt(options: HuntOptions): Promise<HuntReport> {
@@ -181,7 +181,7 @@ class Hunt {
   }
 }
 
-/** By nearest rank. Throws for no numbers. */
+/** Percentiles by nearest rank. Throws for an empty list. */
 export function distributionOf(numbers: readonly number[]): Distribution {
   const sorted = numbers.toSorted((one, other) => one - other);
   const at = (share: number): number => {

@@ -1,4 +1,4 @@
-// The lists in a plan from which something can be left out, and plans with other lists.
+// Reads and replaces the lists of a plan that shrinking can shorten.
 import { nodeNames } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { Fault } from "../../nemesis/index.js";
@@ -22,7 +22,7 @@ export const scenesIn: ListIn<Scene> = {
   put: (plan, scenes) => withNemesis(plan, { scenes }),
 };
 
-/** Those of the hand-over at this place among the scenes. */
+/** The steps of the hand-over scene at this index. */
 export const stepsIn = (place: number): ListIn<HandOverStep> => ({
   of: (plan) => {
     const scene = scenesIn.of(plan)[place];
@@ -48,7 +48,7 @@ export const operationsIn: ListIn<ListedOperation> = {
   },
 };
 
-/** Null: a generator draws the plan's operations. */
+/** The plan's listed operations; null if a generator draws them. */
 export const listedIn = (plan: Plan): readonly ListedOperation[] | null =>
   parseOperations(plan.workload.options[listOption]);
 
@@ -56,11 +56,11 @@ export function withNemesis(plan: Plan, options: { readonly [name: string]: Json
   return { ...plan, nemesis: { ...plan.nemesis, options: { ...plan.nemesis.options, ...options } } };
 }
 
-/** All nodes in one group; what was aimed at any group is aimed at this one. */
+/** Resizes the plan to a single group, and aims all faults at that group. */
 export function withNodes(plan: Plan, nodes: number): Plan {
   const operations = operationsIn.of(plan).map((operation) => {
     const { node, ...rest } = operation;
-    // Of a thread that asked more than one node; a thread that did not asks the node that its number gives it.
+    // Only roaming threads name a node. The others derive it from their number.
     return node === undefined ? rest : { ...rest, node: nodeNames(nodes)[operation.thread % nodes] ?? node };
   });
   const faults = plan.nemesis.faults.map((fault) => {

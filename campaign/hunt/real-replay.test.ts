@@ -30,7 +30,7 @@ const events: readonly HistoryEvent[] = [
   fault(0, "heal-requested", 1_452_000_000, spec),
 ];
 
-test("a fault begins when it began in simulation, which may be later than it was planned; those that found no target are left out", () => {
+test("faults keep their simulated start times, and those without a target are dropped", () => {
   expect(faultsCarriedOut(events)).toEqual([
     { ...spec, at_ms: 650 },
     { ...struck, at_ms: 1_100 },

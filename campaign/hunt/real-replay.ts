@@ -6,7 +6,7 @@ import type { Verdict } from "../../checker/index.js";
 import type { ClusterChoice, Plan } from "../plan.js";
 import type { ReplayFile } from "./replay-file.js";
 
-/** The faults of a run that were carried out, at the times at which they began; times count from the beginning of the load. */
+/** The injected faults with their actual start times, counted from the start of the load. */
 export function faultsCarriedOut(events: readonly HistoryEvent[]): readonly Fault[] {
   const loadNs = events.find((event) => event.type === "phase" && event.phase === "load");
   const originNs = loadNs !== undefined && "time" in loadNs ? loadNs.time : 0;
@@ -21,7 +21,7 @@ export function faultsCarriedOut(events: readonly HistoryEvent[]): readonly Faul
   return parseFaults(specs);
 }
 
-/** `ratePerS`: null keeps the load. `seed` varies what clients ask, and which nodes random faults hit. */
+/** The plan for a real cluster. `seed` varies operations and targets; a null rate is kept. */
 export function realPlan(
   plan: Plan,
   faults: readonly Fault[],
@@ -31,7 +31,7 @@ export function realPlan(
   return { ...plan, name: "replay", on, seed, rate_per_s, nemesis: { name: "schedule", options: {}, faults } };
 }
 
-/** What became of the tries. */
+/** Counts the outcomes of the attempts. */
 export function reproductionOf(file: Pick<ReplayFile, "classes">, verdicts: readonly Verdict[]) {
   const violated = verdicts.filter(({ valid }) => valid === false);
   const same = violated.filter(({ violations }) => violations.some((one) => file.classes.includes(one.class)));

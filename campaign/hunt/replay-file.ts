@@ -1,4 +1,4 @@
-// A replay file: everything that repeats one simulated run, and what came of it.
+// A replay file holds the plan and the result of one simulated run.
 import { createHash } from "node:crypto";
 import { parseFaults } from "../../nemesis/index.js";
 import { quoted } from "../command-line.js";
@@ -15,9 +15,9 @@ export interface ReplayFile {
   readonly summary: string;
   readonly valid: boolean | "unknown";
   readonly classes: readonly string[];
-  /** Of its violations; files of before have none. */
+  /** Missing in older files. */
   readonly fingerprints?: readonly string[];
-  /** Of `history.jsonl`; a replay gives the same bytes. */
+  /** Hash of `history.jsonl`. A replay gives the same bytes. */
   readonly history_sha256: string;
 }
 

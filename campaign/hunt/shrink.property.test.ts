@@ -11,7 +11,7 @@ async function prepare(mutant: string | null) {
   return { system, deterministic };
 }
 
-test("a stale read is shown by fewer operations, with the fault that deposed the leader still among what is left", async () => {
+test("shrinking a stale read removes operations and keeps the fault that deposed the leader", async () => {
   const { system, deterministic } = await prepare("M14");
   const plan = huntPlan(3001, { system, deterministic, mutant: "M14", timeLimitMs: 10_000, ratePerS: 50 });
   const seen: number[] = [];
@@ -30,7 +30,7 @@ test("a stale read is shown by fewer operations, with the fault that deposed the
 });
 
 if (isNightly)
-test("of six nodes in two groups, three in one are enough for a stale read", async () => {
+test("a stale read shrinks from six nodes in two groups to three in one", async () => {
   const { system, deterministic } = await prepare("M14");
   const plan = huntPlan(4014, { system, deterministic, mutant: "M14", timeLimitMs: 10_000, ratePerS: 50 });
   expect([plan.nodes, plan.replication]).toEqual([6, 3]);

@@ -1,12 +1,9 @@
-// Makes a failing simulated run smaller while it still fails in the same way. Every candidate is
-// run.
+// Shrinks a failing simulated run while it still fails in the same way. Every candidate is run.
 //
-// What a generator drew becomes a list first, of operations and of the world's knobs: a candidate
-// that leaves something out then changes nothing else. Then fewer scenes, triggers and faults, a
-// calmer world, and fewer operations: by key, by thread, all but the last, and at last by delta
-// debugging (ddmin of Zeller and Hildebrandt, 2002). Whatever is left out still shifts the chance
-// of everything after it, so a smaller run that no longer fails is tried with other seeds: the same
-// faults may strike again in another world.
+// First, the generated operations and the world's knobs are pinned, so that removing one item
+// leaves the others unchanged. Then the shrinker removes scenes, triggers, faults, noise and
+// operations, finally by delta debugging (ddmin; Zeller and Hildebrandt, 2002). A removal still
+// shifts later random choices, so a candidate that passes is retried with other seeds.
 import { isAsBad, type Verdict } from "../../checker/index.js";
 import type { DeterministicSystem, SystemUnderTest } from "../../cluster/index.js";
 import type { Plan } from "../plan.js";
@@ -51,30 +48,30 @@ export interface Shrunk {
   readonly elapsedMs: number;
 }
 
-/** Candidates in all, whatever the time. */
+/** Maximum number of candidates. */
 const triesMax = 5_000;
 const seedStep = 104_729;
 /** A load shorter than this shows nothing. */
 const shortestLoadMs = 500;
-/** What comes after the violation in a load that is cut. */
+/** Load that is kept after the violation. */
 const tailMs = 200;
-/** A run no larger than this is read by a person as it is. */
+/** A run of this size is easy to read. */
 const smallOperations = 20;
 const smallFaults = 5;
-/** How much of the load's end may be enough. */
+/** Lengths of the load's end to try. */
 const lastMs = [1_000, 2_000, 4_000, 8_000];
-/** Fixes what a crash does to the batch under way, so that no chance is left. */
+/** Settings that make a crash's effect on the pending batch deterministic. */
 const crashes = [
   { keptAtCrashChance: 0, tornAtCrashChance: 1 },
   { keptAtCrashChance: 0, tornAtCrashChance: 0 },
   { keptAtCrashChance: 1, tornAtCrashChance: 0 },
 ];
-/** Fewer have no majority that loses one. */
+/** The smallest group that survives the loss of a node. */
 const fewestNodes = 3;
-/** Nothing in a calm world happens by itself. */
+/** Settings without spontaneous faults. */
 const calm = { resetEveryMs: 0, tailChance: 0, slowFsyncChance: 0, driftPpm: 1 };
 
-/** Null when the plan itself does not fail in that way. */
+/** Shrinks a plan. Returns null if the plan does not fail in the given way. */
 export async function shrink(options: ShrinkOptions): Promise<Shrunk | null> {
   return new Shrinker(options).perform();
 }
@@ -123,14 +120,14 @@ class Shrinker {
     return JSON.stringify(this.#plan);
   }
 
-  /** Another round with more seeds: as long as something changes, and longer where much is left. */
+  /** Whether to try another round with more seeds. Large runs get more rounds without progress. */
   #goesOn(before: string, seeds: number): boolean {
     const { run, verdict } = this.#best ?? {};
     const small = (verdict?.counts.operations ?? 0) <= smallOperations && (run?.faults ?? 0) <= smallFaults;
     return before !== this.#shape() || seeds <= (small ? 8 : 64);
   }
 
-  /** For one more candidate, as long as the longest of them took. */
+  /** Whether the slowest candidate so far would still fit into the limit. */
   #hasTime(): boolean {
     return this.#tried < triesMax && this.#nowMs() - this.#beganMs + this.#longestMs < this.options.limitMs;
   }
@@ -144,7 +141,7 @@ class Shrinker {
     try {
       hunted = await simulateAndJudge(plan, system, deterministic);
     } catch {
-      // A plan that cannot be run is no smaller failure.
+      // A plan that cannot run does not reproduce the failure.
       return false;
     } finally {
       this.#longestMs = Math.max(this.#longestMs, this.#nowMs() - beganMs);
@@ -155,7 +152,7 @@ class Shrinker {
     return true;
   }
 
-  /** What replicas or clients lost must not shrink to a group that only does not serve. */
+  /** Prevents data loss from shrinking to mere unavailability. */
   #isAsBad({ violations }: Verdict): boolean {
     const [worst] = violations;
     const [before] = this.#best?.verdict.violations ?? [];
@@ -179,7 +176,7 @@ class Shrinker {
     await this.#failsAnywhere(listed, 6);
   }
 
-  /** The load need not go on after the first violation, nor faults or operations begin after it. */
+  /** Removes load and faults after the first violation. */
   async #cutAfterViolation(): Promise<void> {
     const times = this.#best?.verdict.violations.flatMap(({ timeNs }) => (timeNs === null ? [] : [timeNs / 1e6])) ?? [];
     if (times.length === 0) return;
@@ -221,7 +218,7 @@ class Shrinker {
     await this.#failsAnywhere(withNodes(plan, fewestNodes), Math.min(seeds, 4));
   }
 
-  /** ddmin. */
+  /** Shortens a list with ddmin. */
   async #fewer<T>({ of, put }: ListIn<T>, seeds: number): Promise<void> {
     if (of(this.#plan).length > 0 && (await this.#failsAnywhere(put(this.#plan, []), seeds))) return;
     let parts = 2;
@@ -230,7 +227,7 @@ class Shrinker {
       if (items.length <= 1 || !this.#hasTime()) return;
       const size = Math.ceil(items.length / parts);
       let smaller = false;
-      // From the front: what is old is the least likely to matter.
+      // Start at the front: early items are the least likely to matter.
       for (let from = 0; from < of(this.#plan).length && this.#hasTime();) {
         const now = of(this.#plan);
         const left = [...now.slice(0, from), ...now.slice(from + size)];
@@ -259,7 +256,7 @@ class Shrinker {
     }
   }
 
-  /** A world in which nothing happens by itself: all at once, or one knob after the other. */
+  /** Turns off spontaneous faults: all at once, or one knob at a time. */
   async #calmer(): Promise<void> {
     const settings = this.#plan.nemesis.options[settingsOption] as { readonly [name: string]: number } | undefined;
     const pin = (more: { readonly [name: string]: number }): Plan =>
@@ -299,7 +296,7 @@ class Shrinker {
     await this.#fewer(operationsIn, seeds);
   }
 
-  /** Up to a little after the last operation and fault. */
+  /** Ends the load shortly after the last operation and fault. */
   async #shorterLoad(): Promise<void> {
     const { time_limit_ms: limitMs, nemesis } = this.#plan;
     const operations = listedIn(this.#plan);

@@ -1,4 +1,4 @@
-// Tells a hunt when its runs show nothing new any more.
+// Abstract protocol states, which show when a hunt stops finding new behaviour.
 import type { SimulatedRun } from "../run/simulated/simulate.js";
 
 /** The protocol states of a run: for each group and sample, the members' phases, how many are silent, and the number of leaders. */

@@ -1,5 +1,4 @@
-// Shows which runs a campaign file asks for, that whatever is wrong in one is told by file, line and field before anything runs, and that
-// the hash is equal for equal runs only.
+// Tests the runs, the error locations and the hash of campaign files.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -74,7 +73,7 @@ test("equal runs have one hash; another plan, run or order has another", () => {
   expect(new Set(all.map(hash)).size).toBe(all.length);
 });
 
-describe("what is wrong is told with its place", () => {
+describe("errors name their location", () => {
   test.each([
     ["name: x\n", /c\.yaml.*no matrix/],
     ["name: x\nmatrix:\n  workload: register\n", /c\.yaml:3: matrix\.workload: unknown field workload; use workloads/],

@@ -1,4 +1,4 @@
-// Campaign files: YAML, JSON or a module. Matrices of workloads × nemeses × clusters × mutants × seeds, with the plan that their runs start from.
+// Reads campaign files (YAML, JSON or a module): a base plan and matrices of runs.
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
@@ -22,7 +22,7 @@ const oneOrMore = <S extends v.GenericSchema>(one: S) => v.lazy((input) => (Arra
 const words = v.exactOptional(oneOrMore(v.string("expected words")));
 const planFields = v.exactOptional(v.record(v.string(), v.unknown(), "expected fields of a plan"));
 
-/** Every combination is a run; what is left out takes the plan's own. */
+/** Every combination is a run. Omitted fields come from the plan. */
 const matrixFile = fields.object({
   workloads: words,
   nemeses: words,
@@ -30,19 +30,19 @@ const matrixFile = fields.object({
   mutants: words,
   /** `"1..20"`, a list, or one seed. */
   seeds: v.exactOptional(oneOrMore(v.union([v.string(), v.number()], "expected seeds"))),
-  /** For the runs of this matrix; wins over the campaign's. */
+  /** Overrides the campaign's plan for this matrix. */
   plan: planFields,
 });
 
 const excluded = v.exactOptional(v.union([v.string(), v.number()], "expected a word or a seed"));
 const campaignFile = fields.object({
-  /** Of the campaign's folder. */
+  /** Names the campaign's folder. */
   name: v.exactOptional(
     v.pipe(v.string("expected a name"), v.regex(/^[a-z0-9][a-z0-9-]*$/, "expected lower-case letters, digits and -")),
   ),
   plan: planFields,
   matrix: oneOrMore(matrixFile),
-  /** Combinations that are not run: those that agree in all that is given. */
+  /** Skips the runs that match all fields of an entry. */
   exclude: v.exactOptional(
     v.array(
       fields.object({ workload: excluded, nemesis: excluded, on: excluded, mutant: excluded, seed: excluded }),
@@ -54,9 +54,9 @@ const campaignFile = fields.object({
   parallel: v.exactOptional(fields.whole(1)),
   budget: v.exactOptional(
     fields.object({
-      /** Of what the file asks for, at most so many runs: the first. */
+      /** Keeps only this many runs, from the start. */
       runs: v.exactOptional(fields.whole(1)),
-      /** Nothing is started after so long. */
+      /** No run starts after this time. */
       time: v.exactOptional(v.string('expected a duration such as "2h"')),
     }),
   ),
@@ -65,10 +65,10 @@ const campaignFile = fields.object({
 /** What a campaign file holds. */
 export type CampaignFile = fields.Frozen<v.InferOutput<typeof campaignFile>>;
 
-/** A campaign with its runs told one by one. */
+/** A campaign with its matrices expanded to runs. */
 export interface Campaign {
   readonly name: string;
-  /** By `Cell.entry`. */
+  /** Indexed by `Cell.entry`. */
   readonly plans: readonly PlanFields[];
   readonly cells: readonly Cell[];
   readonly canary: boolean;
@@ -78,21 +78,21 @@ export interface Campaign {
   readonly hash: string;
 }
 
-/** Types a campaign for an editor; gives back what it gets. */
+/** Returns its argument, so that an editor can check the campaign's type. */
 export function defineCampaign(file: CampaignFile): CampaignFile {
   return file;
 }
 
 const moduleEndings = /\.m?[jt]s$/;
 
-/** Reads YAML or JSON, or the default export of a module. Throws UsageError that names the file, and in YAML and JSON the line. */
+/** Reads YAML, JSON or a module's default export. Throws UsageError with the location. */
 export async function readCampaign(path: string): Promise<Campaign> {
   if (!moduleEndings.test(path)) return readCampaignFile(path);
   const { default: loaded } = await exportsOf(resolve(path), path);
   return campaignOf(loaded, () => path);
 }
 
-/** Throws UsageError with the file, and for a text that is not YAML the line and column. */
+/** Reads YAML or JSON. Throws UsageError with the file and line. */
 export function readCampaignFile(path: string): Campaign {
   let text: string;
   try {
@@ -111,7 +111,7 @@ export function readCampaignFile(path: string): Campaign {
   return campaignOf(document.toJS(), lineOf);
 }
 
-/** `place` names where a field (`matrix.0.seeds`) stands, for errors. */
+/** Validates and expands a campaign. `place` locates a field (`matrix.0.seeds`) for errors. */
 export function campaignOf(value: unknown, place: (field: string) => string = () => "campaign"): Campaign {
   if ((value as Partial<CampaignFile> | null)?.matrix === undefined)
     throw new UsageError(`${place("")}: no matrix: it says which runs there are`, "see docs/campaigns.md");
@@ -122,7 +122,7 @@ export function campaignOf(value: unknown, place: (field: string) => string = ()
     throw new UsageError(`${place(field)}: ${field}: ${issue.message}`);
   }
   const { name = "campaign", plan = {}, matrix, exclude = [], canary = false, parallel = null, budget } = read.output;
-  /** What is wrong with a value is told with its place. */
+  /** Adds the field's location to a UsageError. */
   const placed = <T>(field: string, parse: () => T): T => {
     try {
       return parse();
@@ -140,7 +140,7 @@ export function campaignOf(value: unknown, place: (field: string) => string = ()
   const cells = [matrix].flat().flatMap((one, entry): readonly Cell[] => {
     const where = Array.isArray(matrix) ? `matrix.${entry}` : "matrix";
     plans.push({ ...shared, ...checkedPlan(one.plan ?? {}, `${where}.plan`) });
-    // A system of one's own may bring workloads, which are known when it is loaded.
+    // A user's system may add workloads, which are unknown until it is loaded.
     const system = plans.at(-1)?.["system"];
     const brings = typeof system === "string" && isPath(system);
     const wordsOf = (field: "workloads" | "nemeses" | "clusters" | "mutants", name: KnobName): readonly string[] => {
@@ -173,7 +173,7 @@ export function campaignOf(value: unknown, place: (field: string) => string = ()
   for (const [at, one] of exclude.entries()) {
     const given = Object.entries(one);
     const agreeing = cells.filter((cell) => given.every(([field, word]) => cell[field as keyof typeof one] === word));
-    // A word that somebody got wrong.
+    // An entry without a match is probably a typo.
     if (given.length === 0 || agreeing.length === 0)
       throw new UsageError(`${place("exclude")}: exclude.${at}: no run of the matrix is ${JSON.stringify(one)}`);
     for (const cell of agreeing) isExcluded.add(cell);

@@ -1,5 +1,4 @@
-// Shows that a campaign's record, read again after whatever ended the campaign, says what is left to be run: what stands stands, a
-// violation above all, and what came to no verdict is made again.
+// A reopened record keeps verdicts, especially violations, and repeats runs without one.
 import { appendFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -23,7 +22,7 @@ function ended(exitCode: ExitCode, code?: string): Ended {
   return { exitCode, document: { unknown }, durationMs: 5, stderrTail: "" };
 }
 
-test("a verdict stands, a violation even of a run that was interrupted; what came to none is made again", () => {
+test("verdicts are final, even an interrupted run's violation; other runs are repeated", () => {
   const document = { valid: "unknown", unknown: [{ code: "starved", sentence: "" }] } as const;
   const starved = { exitCode: exitCodes.unknown, document };
   const finals = [
@@ -40,7 +39,7 @@ test("a verdict stands, a violation even of a run that was interrupted; what cam
   expect(finals).toEqual([true, true, true, false, false, false, false, false, false]);
 });
 
-test("what was recorded is there when the record is opened again, and a line that was cut off is not", () => {
+test("a reopened record keeps all lines except a torn one", () => {
   const record = create();
   record.started(0, 11);
   record.ended(0, ended(exitCodes.valid), false);
@@ -77,11 +76,11 @@ test("shards share the runs out: each run is in exactly one", () => {
   for (const shard of shards) shard.close();
 });
 
-test("a folder that is no campaign is refused", () => {
+test("a folder that is not a campaign is refused", () => {
   expect(() => CampaignRecord.open(store, join(store, "nowhere"))).toThrow("no campaign that can be resumed");
 });
 
-test("shards have one hash, whatever runs at a time; other flags or another build have another", () => {
+test("the hash depends on flags and build, but not on shard or parallelism", () => {
   const rest = { parallel: 1, shard: null, flags: ["--rate", "5"], words: {}, build: "a" };
   const hashOf = (other: Partial<typeof rest>): string => headerOf(asked, { ...rest, ...other }).hash;
   const shard = headerOf(asked, { ...rest, parallel: 2, shard: { index: 1, of: 2 } });

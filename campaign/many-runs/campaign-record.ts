@@ -20,7 +20,7 @@ import { isStarved } from "./parallel.js";
 import type { CellResult } from "./runs.js";
 import { createRunDirectory, writeJson } from "../stored-runs/store.js";
 
-/** Of n parts of a campaign, the one whose runs have the places index − 1, index − 1 + n, …; from 1. */
+/** One of n parts of a campaign, counted from 1. It has the runs index, index + n, … */
 export interface Shard {
   readonly index: number;
   readonly of: number;
@@ -41,38 +41,37 @@ export interface CampaignHeader {
   readonly shard: Shard | null;
   /** Flags that every run gets. */
   readonly flags: readonly string[];
-  /** The command's own words of which the flags were made. */
+  /** The command-line options behind `flags`. */
   readonly words: Readonly<Record<string, string>>;
-  /** Of the system: a campaign that is resumed with another would judge a mixture. */
+  /** The system's build. Resuming with another build would mix results. */
   readonly build: string | null;
 }
 
 export type Ended = Omit<CellResult, "cell">;
 
-/** What the record says of one run. */
+/** The recorded state of one run. */
 export interface CellState {
-  /** Times that it was begun. */
   readonly attempts: number;
   /** The process of an attempt whose end was not recorded. */
   readonly openPid: number | null;
   readonly last: Ended | null;
-  /** What is in `last` stands: it is not run again. */
+  /** The result in `last` stays, and the run is not repeated. */
   readonly final: boolean;
 }
 
 type Line =
-  /** A session begins. */
+  /** A session begins. Format version 1 calls it "sitting". */
   | { readonly type: "sitting"; readonly at: string }
   | { readonly type: "started"; readonly cell: number; readonly pid: number; readonly at: string }
   | ({ readonly type: "ended"; readonly cell: number; readonly final: boolean; readonly at: string } & Ended);
 
-/** A line longer than this is no line of ours. */
+/** Minos never writes longer lines. */
 const lineMax = 16_000_000;
 
 export class CampaignRecord {
   readonly #file: number;
   readonly #states = new Map<number, CellState>();
-  /** Up to the last line, without the time between two sessions. */
+  /** Working time up to the last line, without gaps between sessions. */
   #spentMs = 0;
   #lastLineMs: number | null = null;
 
@@ -93,7 +92,7 @@ export class CampaignRecord {
     return new CampaignRecord(path, header, []);
   }
 
-  /** `word`: the campaign's folder, or `latest`. Throws UsageError where there is none. */
+  /** Opens a campaign's folder, or `latest`. Throws UsageError if there is none. */
   static open(storeRoot: string, word: string): CampaignRecord {
     const path = word === "latest" ? join(storeRoot, "campaigns", "latest") : word;
     try {
@@ -109,7 +108,7 @@ export class CampaignRecord {
     }
   }
 
-  /** Places of the runs that this campaign is to make. */
+  /** Indexes of the runs in this shard. */
   get places(): readonly number[] {
     const { cells, shard } = this.header;
     const all = cells.map((_, place) => place);
@@ -120,7 +119,7 @@ export class CampaignRecord {
     return this.#states.get(place) ?? { attempts: 0, openPid: null, last: null, final: false };
   }
 
-  /** The campaign is begun or gone on with. */
+  /** Records that the campaign starts or resumes. */
   beginSession(now: Date): void {
     this.#append({ type: "sitting", at: now.toISOString() });
   }
@@ -160,14 +159,14 @@ export class CampaignRecord {
       return;
     }
     const { exitCode, document, durationMs, stderrTail, final } = line;
-    // What stood stands: nothing that comes later can take a violation back.
+    // A later line must not undo a violation.
     if (before.final) return;
     const last = { exitCode, document, durationMs, stderrTail };
     this.#states.set(line.cell, { ...before, openPid: null, last, final });
   }
 }
 
-/** Whether the result stays. Interrupted runs, and runs that the machine disturbed, are repeated; a violation always stays. */
+/** Whether a result stays. Interrupted or disturbed runs are repeated, except for violations. */
 export function isFinal({ exitCode, document }: Pick<Ended, "exitCode" | "document">, interrupted: boolean): boolean {
   if (exitCode === exitCodes.violation) return true;
   if (isStarved(document)) return false;
@@ -179,7 +178,7 @@ export function isFinal({ exitCode, document }: Pick<Ended, "exitCode" | "docume
 export const planFile = (directory: string, entry: number): string => join(directory, "plans", `${entry}.json`);
 const recordFile = (directory: string): string => join(directory, "record.ndjson");
 
-/** A last line that a crash cut off was never acted on. */
+/** Reads the record. Drops a torn last line, because nothing has acted on it. */
 function readLines(path: string): readonly Line[] {
   let text: string;
   try {
@@ -202,7 +201,7 @@ export function headerOf(
   rest: Pick<CampaignHeader, "parallel" | "shard" | "flags" | "words" | "build">,
 ): CampaignHeader {
   const { name, plans, cells, canary, timeMs } = campaign;
-  // Runs of equal plans under other flags, or of another build, are not of one campaign.
+  // Other flags or another build make it a different campaign.
   const hash = createHash("sha256")
     .update(JSON.stringify([campaign.hash, rest.flags, rest.build]))
     .digest("hex");

@@ -1,4 +1,4 @@
-// Makes the runs of a campaign that its record has not seen the end of, one process a run, and writes down what became of each.
+// Performs the unfinished runs of a campaign, one process each, and records their results.
 import { spawn } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -11,25 +11,25 @@ import { parseDocument, programWords, runCells, type CellResult, type RunDocumen
 export interface CampaignRunsOptions {
   readonly record: CampaignRecord;
   readonly parallel: Parallel;
-  /** Nothing is started after so long, over all sessions; null: no limit. */
+  /** No run starts after this time, summed over all sessions; null: no limit. */
   readonly timeMs: number | null;
   /** The `minos` program's file. */
   readonly program: string;
   readonly signal: AbortSignal;
   note(text: string): void;
-  /** `done` of `all` have an end that stands, or ended in this session. */
+  /** `done` counts final results and the runs that ended in this session. */
   onResult(result: CellResult, done: number, all: number, place: number): void;
   onStart?(cell: Cell, place: number): void;
-  /** It was asked to end before it had begun. */
+  /** The run was interrupted before it began. */
   onNothing?(cell: Cell): void;
 }
 
-/** So many runs in a row without a verdict mean that the machine is not fit, not that the system is wrong. */
+/** This many consecutive runs without a verdict point to a broken machine. */
 const failuresInARow = 3;
 const orphanMs = 60_000;
 const orphanLookMs = 100;
 
-/** Null: every run was begun; else why the campaign ended before. */
+/** Why the campaign ended early; null if every run was started. */
 export type StoppedEarly = string | null;
 
 export async function performCampaign(options: CampaignRunsOptions): Promise<StoppedEarly> {
@@ -59,7 +59,7 @@ export async function performCampaign(options: CampaignRunsOptions): Promise<Sto
     onFrozen: (cell, line) => options.note(`run ${(placeOf.get(cell) ?? 0) + 1} ${line}`),
     onResult: (result) => {
       const place = placeOf.get(result.cell) ?? 0;
-      // Asked to end before it had begun to listen: nothing was run.
+      // The process was interrupted during startup, so nothing ran.
       if (signal.aborted && (result.document === null || result.document.error?.code === "interrupted")) {
         options.note(`run ${place + 1} was ended before it began`);
         options.onNothing?.(result.cell);
@@ -86,14 +86,14 @@ function cellAt(record: CampaignRecord, place: number): Cell {
   return cell;
 }
 
-/** Its own folder below the campaign's, so that what a run left can be found again. */
+/** The flags of a run. Each run gets its own folder, so that a resume can find its files. */
 function flagsOf(record: CampaignRecord, cell: Cell, place: number): readonly string[] {
   const { header, directory } = record;
   const plan = cell.entry === undefined ? [] : ["--plan", planFile(directory, cell.entry)];
   return [...plan, ...header.flags, "--store", directory, "--name", runNameOf(place)];
 }
 
-/** Before a campaign resumes: ends runs that are still going, removes what they left, and keeps violations that they recorded. */
+/** Prepares a resume: ends orphaned runs, cleans up, and keeps the violations they recorded. */
 async function settle({ record, program, note }: CampaignRunsOptions): Promise<void> {
   const states = record.places.map((place) => ({ place, state: record.state(place) }));
   if (states.every(({ state }) => state.attempts === 0)) return;
@@ -114,7 +114,7 @@ async function settle({ record, program, note }: CampaignRunsOptions): Promise<v
   }
 }
 
-/** What a run that nobody waited for says, if it says violation: as it judged itself, or as its history is judged now. */
+/** The violation of an orphaned run, from its verdict or its history; null if there is none. */
 async function verdictLeft(record: CampaignRecord, program: string, place: number): Promise<RunDocument | null> {
   const folder = join(record.directory, runNameOf(place));
   const [latest] = existsSync(folder) ? readdirSync(folder).sort().reverse() : [];
@@ -132,7 +132,7 @@ async function verdictLeft(record: CampaignRecord, program: string, place: numbe
   return { ...(first ?? { valid: false }), directory };
 }
 
-/** Only if it is still that run: process numbers are given anew. */
+/** Ends the process only if it is still that run, because process ids are reused. */
 async function endProcess(pid: number, directory: string, name: string): Promise<void> {
   const isOurs = (): boolean => {
     try {

@@ -8,7 +8,7 @@ import { cellTitle, type Cell } from "./matrix.js";
 import { isStarved } from "./parallel.js";
 import type { RunDocument } from "./runs.js";
 
-/** Beside these all that the run's own document says. */
+/** One run of a summary. It also has all fields of the run's own document. */
 export interface SummaryRow extends Pick<RunDocument, "valid" | "summary" | "report" | "violations" | "unknown"> {
   /** Place in the campaign, from 1. */
   readonly run: number;
@@ -20,7 +20,7 @@ export interface SummaryRow extends Pick<RunDocument, "valid" | "summary" | "rep
   readonly on: string | null;
   /** Null: not run. */
   readonly exit_code: ExitCode | null;
-  /** More than one: earlier ones came to no verdict. */
+  /** Above 1 if earlier attempts had no verdict. */
   readonly attempts: number;
   readonly duration_ms: number;
   readonly coverage?: Coverage;
@@ -65,7 +65,7 @@ export function summarise(
   for (const { exit_code: code } of ran) if (code !== null) counts[wordOf[code]] = (counts[wordOf[code]] ?? 0) + 1;
   const notRun = results.length - ran.length;
   const codes: ExitCode[] = ran.flatMap(({ exit_code: code }) => (code === null ? [] : [code]));
-  // What was not run was not seen to be valid.
+  // A missing run cannot count as valid.
   if (notRun > 0 || ran.length === 0) codes.push(exitCodes.unknown);
   if (canary !== null) codes.push(canaryExitCode(canary));
   else if (campaign.canary && (shard === null || shard.index === 1)) codes.push(exitCodes.unknown);
@@ -81,7 +81,7 @@ export function summarise(
     runs: ran.length,
     not_run: notRun,
     counts,
-    /** Of the unknown ones, those for which the machine had no time. */
+    /** Runs that are unknown because the machine was overloaded. */
     starved: ran.filter((row) => isStarved(row)).length,
     results,
     pairs: sumCoverage(ran.flatMap(({ coverage }) => coverage ?? [])),
@@ -94,7 +94,7 @@ export function campaignOfHeader({ name, hash, cells, canary }: CampaignHeader) 
   return { name, hash, runs: cells.length, canary };
 }
 
-/** One summary of all shards. Throws UsageError when they are not all of one campaign, each once. */
+/** Merges shards. Throws UsageError unless each shard of one campaign occurs exactly once. */
 export function mergeSummaries(
   shards: readonly (readonly [file: string, summary: CampaignSummary])[],
 ): CampaignSummary {

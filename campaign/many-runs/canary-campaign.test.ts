@@ -1,5 +1,4 @@
-// Shows under which plans a campaign tells its lies, and what becomes of a lie's run that did not come to its end: it is neither a miss nor
-// a catch, and leaves the campaign unknown.
+// Tests the plans of canary runs. An unfinished run makes the campaign unknown.
 import { expect, test } from "vitest";
 import type { CanaryOutcome } from "../canary/canary.js";
 import { whyNotApplicable } from "../canary/lies.js";
@@ -43,7 +42,7 @@ test("a run that was never begun did not finish", () => {
   expect(summariseCanary([canaryResult("late-put", undefined)], [])).toMatchObject({ not_finished: ["late-put"] });
 });
 
-test("a run that ended without a word of its lie missed it, whatever else was unknown", () => {
+test("a finished run that did not find its lie missed it, even if it is unknown", () => {
   for (const summary of [
     ended(exitCodes.valid, { canary: outcome(false) }),
     ended(exitCodes.unknown, reason("weak")),
@@ -53,7 +52,7 @@ test("a run that ended without a word of its lie missed it, whatever else was un
   }
 });
 
-test("a lie that was caught before its run was interrupted was caught", () => {
+test("a caught lie counts even if its run is interrupted later", () => {
   const document = { ...reason("interrupted"), canary: outcome(true) };
   const summary = ended(exitCodes.violation, document);
   expect(summary).toMatchObject({ caught: 1, missed: [], not_finished: [] });

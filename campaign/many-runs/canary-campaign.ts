@@ -14,7 +14,7 @@ interface CanaryPlan<Cell> {
   readonly notApplicable: readonly NotApplicable[];
 }
 
-/** One run for each lie. Each uses another of the campaign's plans, as far as these allow the lie. */
+/** Plans one run per lie, rotating through the campaign's plans that allow the lie. */
 export function planCanary<Cell>(cells: readonly Cell[], usedBy: (cell: Cell) => readonly string[]): CanaryPlan<Cell> {
   const runs: { lie: LieName; cell: Cell }[] = [];
   const notApplicable: NotApplicable[] = [];
@@ -31,7 +31,7 @@ export function planCanary<Cell>(cells: readonly Cell[], usedBy: (cell: Cell) =>
   return { runs, notApplicable };
 }
 
-/** `prepared` completes what cells leave open. `before` is the summary of an earlier session; its finished lies are not repeated. */
+/** Runs the canary. Skips lies that are finished in `before`, an earlier session's summary. */
 export async function runCanary(
   options: RunCellsOptions,
   { plan, system }: Pick<PreparedRun, "plan" | "system">,
@@ -41,7 +41,7 @@ export async function runCanary(
     const workload = workloads.get(name ?? plan.workload.name);
     return workload === undefined ? [] : functionsOf(workload, system);
   });
-  // Every lie under the seed that it would have without: a run of the canary can be told from the campaign's own by the lie alone.
+  // Keep the seed, so that a canary run differs from the campaign's run only by the lie.
   const cells = runs.map(({ lie, cell }): Cell => ({ ...cell, seed: cell.seed ?? plan.seed, canary: lie }));
   const ended = (before?.lies ?? []).filter(({ lie }) => before?.not_finished.includes(lie) === false);
   const open = cells.filter((cell) => !ended.some(({ lie }) => lie === cell.canary));
@@ -56,10 +56,10 @@ export async function runCanary(
   );
 }
 
-/** Reasons for a verdict of unknown that say nothing of the lie. */
+/** Reasons for an unknown verdict that are unrelated to the lie. */
 const letDown: ReadonlySet<string> = new Set(["interrupted", "infrastructure", "starved"]);
 
-/** `result`: undefined where the run was never begun. */
+/** The result of one lie. `result` is undefined if its run never started. */
 export function canaryResult(lie: LieName, result: Omit<CellResult, "cell"> | undefined): CanaryResult {
   const document = result?.document ?? null;
   const outcome = (document?.["canary"] ?? null) as CanaryOutcome | null;

@@ -1,9 +1,9 @@
-// Shows that what a campaign says of its canary is so.
+// Tests the summary of a campaign's canary.
 import { expect, test } from "vitest";
 import { lieKinds, type LieName } from "../canary/lies.js";
 import { canaryHolds, canaryLines, summariseCanary } from "./canary-summary.js";
 
-test("a lie that was missed or never told is said, and the canary does not hold", () => {
+test("a missed or never injected lie is reported and fails the canary", () => {
   const outcome = (lie: LieName, told: number, caught: boolean) => {
     const { meaning, oneIn } = lieKinds[lie];
     const caughtBy = caught ? "linearizability" : null;
@@ -46,7 +46,7 @@ test("a lie that was missed or never told is said, and the canary does not hold"
 test.each([
   [10, "nine in ten or more from 10 ms of staleness on"],
   [null, "nine in ten at no staleness"],
-])("how stale a read must be is told with how many were tried: %s", (smallest, words) => {
+])("reports the detectable staleness and the number of stale reads: %s", (smallest, words) => {
   const bins = [
     { from_ms: 5, told: 3, caught: 1 },
     { from_ms: 10, told: 9, caught: 8 },

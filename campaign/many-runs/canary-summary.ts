@@ -1,4 +1,4 @@
-// Which lies a campaign found, missed, or never told.
+// Summarises which lies a campaign caught, missed, or never injected.
 import type { CanaryRow } from "../../reports/index.js";
 import type { CanaryOutcome } from "../canary/canary.js";
 import { lieKinds, type LieName } from "../canary/lies.js";
@@ -16,7 +16,7 @@ export interface CanaryResult {
   readonly lie: LieName;
   /** Null: the run gave no document. */
   readonly outcome: CanaryOutcome | null;
-  /** Why its run did not come to its end; absent: it did. */
+  /** Why the run did not finish; absent if it did. */
   readonly broken?: string;
   readonly exit_code: number;
   readonly report: string | null;
@@ -42,7 +42,7 @@ export function summariseCanary(results: readonly CanaryResult[], notApplicable:
   };
 }
 
-/** A lie that was caught was caught, whatever became of its run afterwards. */
+/** Why a lie's run did not finish. A caught lie counts as finished. */
 function whyUnfinished({ outcome, exit_code: exitCode, broken }: CanaryResult): string | null {
   if (outcome?.caught === true) return null;
   return broken ?? (outcome === null ? `its run gave no verdict (exit code ${exitCode})` : null);
@@ -55,7 +55,7 @@ export const canaryHolds = ({ caught, of }: CanarySummary): boolean => caught ==
 export const canaryExitCode = (summary: CanarySummary): ExitCode =>
   canaryHolds(summary) ? exitCodes.valid : exitCodes.unknown;
 
-/** How stale a read must be for the checker to find it. Some are never found, because an operation of unknown outcome may explain them. */
+/** Describes how stale a read must be to be caught. An `info` operation may excuse some reads. */
 function sharpness({ lies }: CanarySummary): string {
   const staleness = lies.find(({ lie }) => lie === "stale-read")?.outcome?.staleness ?? null;
   if (staleness === null || staleness.bins.length === 0) return "";
@@ -67,7 +67,7 @@ function sharpness({ lies }: CanarySummary): string {
   return `; of ${told} stale reads, each by itself, ${caught} are caught, ${from}`;
 }
 
-/** Each lie and what became of it, for a table. */
+/** One table row per lie. */
 export function canaryRows(summary: CanarySummary): readonly CanaryRow[] {
   const told = summary.lies.map((result): CanaryRow => {
     const { lie, outcome } = result;
@@ -88,7 +88,7 @@ export function canaryRows(summary: CanarySummary): readonly CanaryRow[] {
   return [...told, ...none];
 }
 
-/** For a terminal, a line each: what is no success stands in capitals. */
+/** One terminal line per lie. Bad outcomes are in capitals. */
 export function canaryLines(summary: CanarySummary): readonly string[] {
   const unfinished = summary.lies.filter((result) => whyUnfinished(result) !== null).length;
   const cut = unfinished === 0 ? "" : `; the canary did not finish: ${unfinished} of its runs came to no end`;

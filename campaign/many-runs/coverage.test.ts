@@ -1,4 +1,4 @@
-// Shows how the pairs of many runs are counted, and the bound by the figures of the rule.
+// Tests the coverage and the violation bound of many runs.
 import { expect, test } from "vitest";
 import { coverageLines, sumCoverage, violationBound } from "./coverage.js";
 
@@ -15,7 +15,7 @@ test("a campaign counts each pair once and names those never seen", () => {
   expect(coverageLines(sum, 58, 1)).toHaveLength(1);
 });
 
-test("n silent runs leave a rate whose n-fold silence has five per cent", () => {
+test("at the bound's rate, n runs are all silent with a probability of 5 %", () => {
   expect(violationBound(0)).toBeNull();
   expect(violationBound(1)).toBeCloseTo(0.95, 12);
   for (const runs of [2, 59, 200]) expect((1 - (violationBound(runs) ?? 0)) ** runs).toBeCloseTo(0.05, 12);

@@ -1,4 +1,4 @@
-// What a campaign struck, and how much its silence is worth.
+// The fault coverage of a campaign, and the bound on its violation rate.
 import type { Coverage } from "../run/coverage.js";
 
 export type CampaignCoverage = Readonly<ReturnType<typeof sumCoverage>>;
@@ -9,12 +9,12 @@ export function sumCoverage(runs: readonly Coverage[]) {
   return { seen: seen.size, possible: possible.size, never_seen: [...possible].filter((pair) => !seen.has(pair)) };
 }
 
-/** At 95 % confidence, fewer than this share of runs show a violation, if none of `runs` did. Null without runs. */
+/** Upper 95 % bound of the violation rate after `runs` valid runs; null without runs. */
 export function violationBound(runs: number): number | null {
   return runs === 0 ? null : 1 - 0.05 ** (1 / runs);
 }
 
-/** For a terminal. `valid` counts valid runs. With `violations` there is no bound. */
+/** Terminal lines for the coverage and, if there are no violations, the bound. */
 export function coverageLines(coverage: CampaignCoverage, valid: number, violations: number): readonly string[] {
   const { seen, possible, never_seen: never } = coverage;
   const some = never.slice(0, 5).join("; ");

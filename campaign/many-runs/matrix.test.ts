@@ -1,4 +1,4 @@
-// Shows that a campaign is exactly the combinations asked for, and that slips of the hand are refused.
+// A campaign has exactly the requested combinations, and typos are refused.
 import { expect, test } from "vitest";
 import { cellFlags, cellTitle, matrixOf, parseSeeds } from "./matrix.js";
 
@@ -6,7 +6,7 @@ test("seeds are numbers and ranges", () => {
   expect(parseSeeds("1,5,9..12")).toEqual([1, 5, 9, 10, 11, 12]);
 });
 
-test.each(["", "a", "3..1", "1..", "-1", "0..99999999"])("%j are no seeds", (text) => {
+test.each(["", "a", "3..1", "1..", "-1", "0..99999999"])("refuses %j as seeds", (text) => {
   expect(() => parseSeeds(text)).toThrow("--seeds");
 });
 
@@ -28,7 +28,7 @@ test("every combination once, seeds fastest", () => {
   ]);
 });
 
-test("nothing asked for is one run of the default plan", () => {
+test("an empty request is one run of the default plan", () => {
   const cells = matrixOf({ workloads: [], nemeses: [], mutants: [], seeds: [] });
   expect(cells.map(cellTitle)).toEqual(["default plan"]);
   expect(cells.flatMap(cellFlags)).toEqual([]);

@@ -8,11 +8,11 @@ export interface Cell {
   readonly nemesis: string | null;
   readonly mutant: string | null;
   readonly seed: number | null;
-  /** Where it runs; without, as its plan says. */
+  /** Overrides the plan's cluster. */
   readonly on?: string;
-  /** Of the campaign's plans, the one that it starts from. */
+  /** Index of the base plan among the campaign's plans. */
   readonly entry?: number;
-  /** A run of the canary: its clients tell this lie. */
+  /** The lie of a canary run. */
   readonly canary?: LieName;
 }
 
@@ -23,7 +23,7 @@ export interface MatrixRequest {
   readonly seeds: readonly number[];
 }
 
-/** More runs than this are surely a slip of the hand. */
+/** More runs than this are probably a typo. */
 const maxRuns = 100_000;
 
 /** Every combination; an empty list stands for the one default. Seeds vary fastest. */

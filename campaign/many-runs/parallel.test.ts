@@ -1,4 +1,4 @@
-// Shows with a machine made of numbers when a campaign makes more runs at a time, when fewer, and when it waits.
+// Tests the number of concurrent runs on a fake machine.
 import { expect, test } from "vitest";
 import {
   AdaptiveParallel,
@@ -46,7 +46,7 @@ test("calm runs make room for one more, up to the cores", () => {
   expect([limits[4], limits[5], limits[14], limits[39]]).toEqual([2, 3, 4, 4]);
 });
 
-test("a run that lagged takes one away, never the last, and calm is counted anew", () => {
+test("a lagging run lowers the limit, never below one, and resets the calm count", () => {
   const parallel = new AdaptiveParallel(roomOfCluster, machine(4, 32));
   for (let run = 0; run < 5; run += 1) parallel.ended(lagging(30));
   parallel.ended(lagging(1001));
@@ -59,7 +59,7 @@ test("a run that lagged takes one away, never the last, and calm is counted anew
   expect(parallel.limit).toBe(2);
 });
 
-test("while the machine is crowded or has no memory nothing is started beside others, and one always", () => {
+test("an overloaded or full machine allows only one run", () => {
   const allows = (one: Machine, room = roomOfCluster) => {
     const parallel = new AdaptiveParallel(room, { ...one, freeBytes: () => 9 * gibibyte });
     // It fills up later.

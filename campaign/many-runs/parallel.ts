@@ -1,56 +1,56 @@
-// How many runs of a campaign go on at a time. It starts with what cores and memory allow, adds one while runners keep up with their clocks, and
-// removes one when a runner lagged, because lag makes runs worthless.
+// Decides how many runs are concurrent. Cores and memory set the first limit. It rises while
+// runners keep up, and falls when one lags, because lag makes runs worthless.
 import { availableParallelism, freemem, loadavg } from "node:os";
 import { runnerStrain, strengthOf } from "../../checker/index.js";
 import type { RunDocument } from "./runs.js";
 
-/** Asked before each start and told each end. */
+/** A limit on concurrent runs. */
 export interface Parallel {
-  /** May one more be started beside `underWay`? With none under way always. */
+  /** Whether another run may start. Always true if none is under way. */
   allows(underWay: number): boolean;
   ended(document: RunDocument | null): void;
-  /** What it allows now, and why it may change. */
+  /** The current limit. */
   readonly limit: number;
 }
 
-/** What is free of a machine. */
+/** The free resources of a machine. */
 export interface Machine {
   readonly cores: number;
   freeBytes(): number;
-  /** Processes that want to run, on the average of the last minute. */
+  /** The one-minute load average. */
   load(): number;
 }
 
 const thisMachine: Machine = {
   cores: availableParallelism(),
-  // Of a container with a limit only the rest of it; see docs of process.availableMemory.
+  // `availableMemory` respects a container's memory limit.
   freeBytes: () => (typeof process.availableMemory === "function" ? process.availableMemory() : freemem()),
   load: () => loadavg()[0] ?? 0,
 };
 
 export interface RoomOfRun {
-  /** At the beginning so many for each run. */
+  /** Cores per run, for the initial limit. */
   readonly cores: number;
   readonly bytes: number;
 }
 
 const gibibyte = 2 ** 30;
-/** Six nodes, a proxy and a runner that keeps the history: a core when they are busy, and room for another. */
+/** Six nodes, a proxy and a runner need one core. The second is headroom. */
 export const roomOfCluster: RoomOfRun = { cores: 2, bytes: gibibyte };
-/** One process that is always busy, and has no clock to fall behind. */
+/** A simulation is one busy process, and cannot lag. */
 export const roomOfSimulation: RoomOfRun = { cores: 1, bytes: gibibyte / 2 };
 
 export function fixedParallel(limit: number): Parallel {
   return { limit, allows: (underWay) => underWay < limit, ended: () => undefined };
 }
 
-/** Of its limit; above this a run was not calm, and one less is under way. */
+/** If a run's lag exceeds this share of the allowed lag, the limit falls by one. */
 const strainedShare = 0.5;
-/** Below this one more could be. */
+/** A run with less lag counts as calm. */
 const calmShare = 0.25;
-/** So many calm runs in a row for each that is allowed. */
+/** Consecutive calm runs, per allowed run, that raise the limit. */
 const calmRuns = 3;
-/** For each core: more than this many wait for each other. */
+/** Load per core above which no further run starts. */
 const crowded = 1.5;
 
 export class AdaptiveParallel implements Parallel {
@@ -90,13 +90,13 @@ export class AdaptiveParallel implements Parallel {
   }
 }
 
-/** How much of what its plan allows a run's runner lagged: above 1 it was starved. Null without a document: it is unknown. */
+/** The runner's lag as a share of the allowed lag. Above 1, the run was starved. */
 function strainOf(document: RunDocument | null): number {
   if (document === null) return 0;
   return isStarved(document) ? Infinity : runnerStrain(strengthOf(document));
 }
 
-/** The machine had no time for the run: what it saw shows nothing of the system, except for a violation. */
+/** Whether the run is unknown because the machine was overloaded. */
 export function isStarved(document: Pick<RunDocument, "valid" | "unknown"> | null): boolean {
   if (document?.valid !== "unknown") return false;
   return runnerStrain(strengthOf(document)) > 1 || (document.unknown ?? []).some(({ code }) => code === "starved");

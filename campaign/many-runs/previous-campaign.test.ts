@@ -42,7 +42,7 @@ test("the newest earlier one that has a summary; none later, none that is torn o
   expect(before(join(store, "20250110T000000.000Z"))).toBeNull();
 });
 
-test("a part is compared with the same part, and what was merged elsewhere with nothing", () => {
+test("a shard is compared with the same shard, and a merged summary with nothing", () => {
   folder("20250110T000000.000Z", "summary-1-of-2.json");
   folder("20250111T000000.000Z", "summary-2-of-2.json");
   const own = folder("20250114T000000.000Z", null);

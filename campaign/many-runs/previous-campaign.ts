@@ -1,14 +1,14 @@
-// The campaign of the same name before one: its folder stands beside the other's, and both are named by when they began.
+// Finds the previous campaign of the same name, among sibling folders named by start time.
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import type { CampaignSummary } from "./campaign-summary.js";
 
-/** Folders that a campaign made itself; where `minos merge` writes to is anybody's choice. */
+/** Matches folders that a campaign created. `minos merge` can write anywhere. */
 const stampPattern = /^\d{8}T\d{6}/;
-/** Far enough back: whatever lies before was interrupted, again and again. */
+/** How many earlier folders are searched for a summary. */
 const foldersLooked = 50;
 
-/** Null: there is none, or none that came to a summary. A part of a campaign is compared with the same part. */
+/** The newest earlier summary of the same campaign and shard; null if there is none. */
 export function previousCampaign({ campaign, shard }: Pick<CampaignSummary, "campaign" | "shard">, directory: string) {
   const own = resolve(directory);
   if (!stampPattern.test(basename(own))) return null;
@@ -23,7 +23,6 @@ export function previousCampaign({ campaign, shard }: Pick<CampaignSummary, "cam
     const summary = readSummary(join(folder, `${name}.json`));
     if (summary?.campaign.name !== campaign.name) continue;
     const page = join(folder, `${name}.html`);
-    // `stamp`: the name of its folder, when it began.
     return { summary, page: existsSync(page) ? page : null, stamp };
   }
   return null;

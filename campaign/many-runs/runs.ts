@@ -1,4 +1,4 @@
-// Runs of a campaign, each in a process of its own: one run's garbage, crash or checker never delays another run's clients.
+// Starts each run in its own process, so that its GC, crash or checker cannot delay other runs.
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { Coverage } from "../run/coverage.js";
@@ -7,7 +7,7 @@ import { exitCodeOf, exitCodes, type ExitCode } from "../exit-code.js";
 import { cellFlags, type Cell } from "./matrix.js";
 import type { Parallel } from "./parallel.js";
 
-/** What a run's own `--json` document says, as far as a campaign reads it. */
+/** The fields of a run's `--json` output that a campaign reads. */
 export interface RunDocument {
   readonly valid?: boolean | "unknown";
   readonly summary?: string;
@@ -38,26 +38,26 @@ export interface RunCellsOptions {
   /** Flags that a run gets beside its cell's. */
   readonly flags: (cell: Cell) => readonly string[];
   readonly signal: AbortSignal;
-  /** False: nothing more is started; what runs goes on. */
+  /** False: start no more runs, and let current ones finish. */
   mayStart?(): boolean;
   onStart?(cell: Cell, pid: number): void;
   onResult(result: CellResult, done: number): void;
-  /** What a run says of nodes that it has frozen: somebody must hear it while they are. */
+  /** Receives a run's lines about frozen nodes at once, while the user can inspect them. */
   onFrozen?(cell: Cell, line: string): void;
 }
 
 const tailLength = 4000;
 
-/** Flags of this process that its children need to understand the same program, sources through a loader included. */
+/** Node.js arguments for a child process. It inherits our flags, such as a loader. */
 export function programWords(program: string): readonly string[] {
-  // A debugger's port is taken.
+  // The debugger's port is already in use.
   return [...process.execArgv.filter((flag) => !flag.startsWith("--inspect")), program];
 }
 
-/** The machine may have room again. */
+/** How often to check for free resources. */
 const lookAgainMs = 1_000;
 
-/** Runs all cells, as many at a time as `parallel` allows, in order. After an abort nothing more is started; runs under way end cleanly. */
+/** Runs the cells in order, as `parallel` allows. An abort ends current runs cleanly. */
 export async function runCells(options: RunCellsOptions): Promise<readonly CellResult[]> {
   const { cells, parallel, signal } = options;
   const results: CellResult[] = [];
@@ -98,7 +98,7 @@ async function anyEnd(underWay: ReadonlySet<Promise<void>>): Promise<void> {
 function runCell(cell: Cell, { program, flags, signal, onStart, onFrozen }: RunCellsOptions): Promise<CellResult> {
   const startedMs = performance.now();
   return new Promise((resolve) => {
-    // A group of its own: Ctrl-C at the terminal reaches it through us, once.
+    // In a separate process group, the child gets Ctrl-C only once, from us.
     const child = spawn(
       process.execPath,
       [...programWords(program), "run", ...flags(cell), ...cellFlags(cell), "--json"],
@@ -140,7 +140,7 @@ export function parseDocument(text: string): RunDocument | null {
   }
 }
 
-/** A process that died, that printed no document, or whose exit code is not its verdict's has crashed, whatever else it says. */
+/** The run's exit code. A missing document, or a code that contradicts it, means a crash. */
 function knownCode(code: number | null, document: RunDocument | null): ExitCode {
   if (document === null) return exitCodes.crash;
   const expected = document.valid === undefined ? null : exitCodeOf(document.valid);

@@ -1,9 +1,9 @@
-// On what the verdict on a recorded history rests: what its file says, what was asked for, and what was taken for granted.
+// The assumptions behind the verdict on a recorded history.
 import type { HistoryDocument, JsonValue, LeftOut } from "../../history/index.js";
 
 export type Assumed = Readonly<ReturnType<typeof assumedOf>>;
 
-/** `judgedBy`: null if no model fits, and nothing was judged. */
+/** Collects the assumptions. `judgedBy` is null if no model fits. */
 export function assumedOf(
   { format, operations, reading, initial }: HistoryDocument,
   judgedBy: { readonly model: string; readonly initial: JsonValue } | null,
@@ -12,7 +12,7 @@ export function assumedOf(
   return {
     format,
     model: judgedBy?.model ?? null,
-    /** Of every key; null where nothing was there. */
+    /** The initial value of every key; null: absent. */
     initial: judgedBy === null ? initial : judgedBy.initial,
     /** Null: the history is of one object. */
     keys: reading.keyed === "yes" ? new Set(operations.map(({ key }) => JSON.stringify(key))).size : null,
@@ -22,7 +22,7 @@ export function assumedOf(
   };
 }
 
-/** For people: `format edn`, `model cas-register`, `initial value null`, `2 keys`, `8 operations judged`, `1 line left out: …`. */
+/** Phrases for people, such as `format edn`, `2 keys` or `8 operations judged`. */
 export function describeAssumed(assumed: Assumed): readonly string[] {
   const { format, model, initial, keys, operations, left_out: leftOut } = assumed;
   const { judged, not_judged: notJudged } = operations;

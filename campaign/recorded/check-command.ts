@@ -1,4 +1,4 @@
-// The words that have a recorded history judged in another way, as they work when they are typed.
+// Formats `minos check` commands that the user can copy.
 import type { ReadOptions } from "../../history/index.js";
 import { quoted } from "../command-line.js";
 

@@ -1,14 +1,14 @@
-// What was there before a recorded history began, where its file does not say and the first reads show it.
+// Infers the initial value of a recorded history from its first reads.
 import type { JsonValue, Operation } from "../../history/index.js";
 
 /** Models whose reads show one written value. */
 const showsOneValue: readonly string[] = ["register", "cas-register", "kv"];
-/** Models whose reads show what all writes made of it, with what is there where nothing is told. */
+/** Models whose reads accumulate all writes, with their default initial values. */
 const showsWhole: Readonly<Record<string, JsonValue>> = { counter: 0, set: [], "kv-append": "" };
 
 const same = (one: JsonValue, other: JsonValue): boolean => JSON.stringify(one) === JSON.stringify(other);
 
-/** What an answer shows of the value that it met; undefined where it shows nothing. */
+/** The value that an operation observed, if any. */
 function observed({ function: name, input, output, outcome }: Operation): JsonValue | undefined {
   if (outcome !== "ok") return undefined;
   if (name === "get") return output;

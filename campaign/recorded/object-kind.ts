@@ -1,37 +1,37 @@
-// Finds out which kind of object a history records, because under a wrong model a correct system looks broken, or a broken one correct.
+// Detects which kind of object a history records, because a wrong model gives wrong verdicts.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { isCompound, isPart, isTransaction, listOf, mayMeet, shapeOf } from "./shapes.js";
 
-/** A model that may judge such a history, and what its reader must know to choose it. */
+/** A candidate model, and when it applies. */
 export interface ModelChoice {
   readonly model: string;
-  /** Goes after "if". */
+  /** A condition that follows the word "if". */
   readonly when: string;
-  /** What was there before, where the choice rests on it. */
+  /** The initial value, if the choice depends on it. */
   readonly initial?: JsonValue;
 }
 
 export interface ObjectKind {
-  /** What was found, as a sentence without its end. */
+  /** The finding, as a sentence without a full stop. */
   readonly found: string;
   /** An operation that shows it. */
   readonly example: Operation | null;
-  /** The one model that fits, whatever else is known. */
+  /** The model, if exactly one certainly fits. */
   readonly model: string | null;
-  /** Models of which one may fit; none: Minos has no model for it. */
+  /** Candidate models; empty if Minos has none. */
   readonly choices: readonly ModelChoice[];
-  /** Seen from the functions or from parts of values: it would be so with keys and without. */
+  /** The finding holds whether or not the history has keys. */
   readonly keyedOrNot: boolean;
 }
 
 interface Seen {
-  /** Without those that certainly did not happen. */
+  /** Excludes failed operations. */
   readonly operations: readonly Operation[];
   readonly names: ReadonlySet<string>;
   readonly initial: JsonValue;
 }
 
-/** Told by everything that may have happened. `initial`: what was there before, null where nothing was. */
+/** Detects the kind of object from all operations that may have happened. */
 export function objectKind(all: readonly Operation[], initial: JsonValue): ObjectKind {
   const operations = all.filter(({ outcome }) => outcome !== "fail");
   const seen: Seen = { operations, names: new Set(operations.map(({ function: name }) => name)), initial };
@@ -43,7 +43,7 @@ export function objectKind(all: readonly Operation[], initial: JsonValue): Objec
   return { ...unjudged(`no object that Minos knows has the functions ${names}`, operations[0]), keyedOrNot: true };
 }
 
-/** The functions of Jepsen's files by our names. */
+/** Translates our name of a function to Jepsen's. */
 export function nameInFile(name: string): string {
   return name === "get" ? "read" : name === "put" ? "write" : name;
 }
@@ -70,7 +70,7 @@ const shapesOf = (values: readonly JsonValue[]): ReadonlySet<string> =>
 const readsOf = ({ operations }: Seen): readonly Operation[] =>
   operations.filter(({ function: name, outcome, output }) => name === "get" && outcome === "ok" && output !== null);
 
-/** Objects that no model describes, by an operation that only they have. */
+/** Objects without a model, each recognised by a typical operation. */
 const withoutModel: readonly (readonly [found: string, isTheirs: (operation: Operation) => boolean])[] = [
   [
     "the operations send and poll messages",
@@ -110,7 +110,7 @@ function queueOrLock(seen: Seen): ObjectKind | null {
 const set: ModelChoice = { model: "set", when: "each read returns all that was added before it" };
 const counter: ModelChoice = { model: "counter", when: "each read returns the sum of all that was added before it" };
 
-/** `add` is said to sets and to counters: what is read tells them apart. */
+/** Both sets and counters have `add`. Their reads distinguish them. */
 function addedTo(seen: Seen): ObjectKind | null {
   const { names, operations } = seen;
   if (!["add", "remove", "contains"].some((name) => names.has(name))) return null;
@@ -125,7 +125,7 @@ function addedTo(seen: Seen): ObjectKind | null {
   return unjudged("the reads return something else than what was added", example);
 }
 
-/** Does every read return a set, or a list of different values that may have been written one by one? */
+/** Whether every read returns a set, or a list of distinct values shaped like written ones. */
 function showParts(reads: readonly Operation[], written: readonly JsonValue[]): boolean {
   const shapes = shapesOf(written);
   return reads.every(({ output }) => {
@@ -138,7 +138,7 @@ function showParts(reads: readonly Operation[], written: readonly JsonValue[]): 
 
 function texts(seen: Seen): ObjectKind | null {
   const values = seen.operations.flatMap(({ input, output }) => [input, output]);
-  // An empty text that nobody wrote was there from the start: an absent register reads as nil.
+  // An empty string suggests an initial value, because an absent register reads as nil.
   const grows = seen.names.has("append") || readsOf(seen).some(({ output }) => output === "");
   if (!grows || !within(seen, "get", "put", "append")) return null;
   if ([...shapesOf(values)].every((shape) => shape === "texts"))

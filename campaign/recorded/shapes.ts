@@ -1,7 +1,7 @@
-// What recorded values look like: enough to see that what was read cannot have come from what was written.
+// Classifies recorded values by shape, to notice reads that cannot come from the writes.
 import type { JsonValue } from "../../history/index.js";
 
-/** What EDN has and JSON has not travels as `{"edn": "<its text>"}`. */
+/** EDN values without a JSON form are stored as `{"edn": "<text>"}`. */
 function carriedEdn(value: JsonValue): string | null {
   if (value === null || typeof value !== "object" || Array.isArray(value)) return null;
   const { edn, ...rest } = value as { readonly [name: string]: JsonValue };
@@ -12,7 +12,7 @@ export function listOf(value: JsonValue): readonly JsonValue[] | null {
   return Array.isArray(value) ? (value as readonly JsonValue[]) : null;
 }
 
-/** The kind of a value, in the plural: `numbers`, `lists of numbers`; an empty list is one of `lists`. Null for nil. */
+/** The shape of a value: `numbers`, `lists of numbers`, or `lists` if empty. Null for nil. */
 export function shapeOf(value: JsonValue): string | null {
   if (value === null) return null;
   const items = listOf(value);
@@ -33,7 +33,7 @@ export function isCompound(shape: string): boolean {
   return shape.startsWith("lists") || shape === "maps" || shape === "sets";
 }
 
-/** Whether a value of one of these shapes may be one of those. */
+/** Whether one value can have a shape from both sets. */
 export function mayMeet(some: ReadonlySet<string>, others: ReadonlySet<string>): boolean {
   return [...some].some((shape) => others.has(shape) || [...others].some((other) => oneIsAnyList(shape, other)));
 }
@@ -42,7 +42,7 @@ function oneIsAnyList(one: string, other: string): boolean {
   return (one === "lists" && other.startsWith("lists")) || (other === "lists" && one.startsWith("lists"));
 }
 
-/** Names of what a transaction's parts do, where they are texts and not keywords. */
+/** Common names of the operations inside a transaction. */
 const partNames = "r|w|rw|read|write|append|get|put|set|cas|add|inc|insert|update|delete|del|send|poll";
 const partName = new RegExp(`^:?(?:${partNames})$`);
 const partMap = new RegExp(`:(?:f|fn|op|type|action) (?::|")(?:${partNames})[\\s,"}]`);
@@ -64,7 +64,7 @@ export function isPart(value: JsonValue): boolean {
   });
 }
 
-/** A list of such parts, or one part alone where its name is a known one. */
+/** Whether the value is a list of transaction parts, or one part with a known name. */
 export function isTransaction(value: JsonValue): boolean {
   const items = listOf(value);
   if (items === null || items.length === 0) return false;

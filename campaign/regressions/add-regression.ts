@@ -1,4 +1,4 @@
-// Makes a regression of a failed run or a recorded history, if it would work now.
+// Creates a regression from a failed run or a recorded history, after checking that it works.
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join, relative } from "node:path";
@@ -30,9 +30,9 @@ export interface AddInput extends CiSurroundings {
   readonly from: string;
   /** Null: the known-bad build and the seed, or the file's own name. */
   readonly name: string | null;
-  /** Null: what the planted bug does, or what the known-bad build is convicted of. */
+  /** Null: describe the planted bug, or the known-bad build's violation. */
   readonly title: string | null;
-  /** What an operation costs is to be watched, and not whether it is right. */
+  /** Makes it a performance regression with this measure. */
   readonly measure: MeasureName | null;
   /** How a history is read. */
   readonly reading: ReadingFields;
@@ -40,10 +40,9 @@ export interface AddInput extends CiSurroundings {
   readonly knownBad: string | null;
 }
 
-/** What a path leads to, by what lies there. */
 type Source = { readonly kind: "plan"; readonly plan: Plan } | { readonly kind: "history"; readonly file: string };
 
-/** Throws UsageError with the reason when it would not do its work. */
+/** Adds a regression. Throws UsageError if it would not detect its bug. */
 export async function addRegression(
   input: AddInput,
 ): Promise<{ readonly folder: string; readonly regression: RegressionFile }> {
@@ -59,7 +58,7 @@ export async function addRegression(
   return { folder, regression };
 }
 
-/** What a planted bug does, in its catalogue's first sentence: a person understands it sooner than what a checker says of one run. */
+/** The first sentence about a planted bug. It is a clearer title than a checker's finding. */
 function storyOf(knownBad: string | null): string | null {
   const story = knownBad === null ? undefined : mutants.get(knownBad)?.story;
   return story === undefined ? null : (/^[^]*?[.:](?= |$)/.exec(story)?.[0].replace(/:$/, ".") ?? story);
@@ -77,7 +76,7 @@ async function makeOfPlan(
       `${from} names no planted bug: nothing would show that the regression can still see its bug`,
       "fix the system, and give a patch that reverts the fix: --known-bad PATCH.json (docs/ci.md)",
     );
-  // A patch is copied into the folder; a module stays where the files that it needs are.
+  // A patch is copied into the folder. A module stays with its dependencies.
   const isPatch = isPath(knownBad) && !isModule(knownBad);
   const stored = isPatch ? basename(knownBad) : isPath(knownBad) ? relative(folder, knownBad) : knownBad;
   const patches = isPatch ? [{ name: stored, from: knownBad }] : [];
@@ -87,7 +86,7 @@ async function makeOfPlan(
     const { file, beside } = await makeSchedule(from, plan, { knownBad, stored });
     return { file, beside: [...patches, ...beside] };
   }
-  // What is run now is what will lie in the folder: nothing but the bug may differ.
+  // Run exactly the plan that will be stored.
   const temporary = mkdtempSync(join(tmpdir(), "minos-add-"));
   try {
     const planFile = join(temporary, "plan.json");

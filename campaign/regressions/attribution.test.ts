@@ -1,5 +1,4 @@
-// Shows that a violation of which nobody can say whether the change brought it is told as undecided, with the reason, and that nothing is told where
-// nobody asked. What is told of simulated runs is shown in test/attribution.e2e.test.ts, on a repository.
+// A violation that cannot be attributed is undecided. End-to-end tests cover simulated runs.
 import { expect, test } from "vitest";
 import type { Repository } from "../bisect/repository.js";
 import { withAttributions } from "./attribution.js";
@@ -15,7 +14,7 @@ const result: TrialResult = {
 const commit = { hash: "0123456789abcdef", author: "A. Tester", date: "", subject: "" };
 const limits = { leftMs: 1_000, signal: new AbortController().signal };
 
-test("a violation that no simulated run shows is undecided, and says why; without a base nothing is said", async () => {
+test("a violation of a real run is undecided; without a base there is no attribution", async () => {
   // No commit is looked at.
   const base = { repository: {} as Repository, commit };
   const [told] = await withAttributions([result], base, limits);

@@ -1,4 +1,4 @@
-// Checks whether a change introduced a violation: runs the same schedule, and other seeds, on the commit before the change.
+// Checks whether a change introduced a violation, by repeating runs on the base commit.
 import { availableParallelism } from "node:os";
 import { resolve } from "node:path";
 import { messageOf } from "../../history/index.js";
@@ -22,18 +22,18 @@ export interface Base {
 export interface Attribution {
   readonly kind: "introduced" | "pre-existing" | "undecided";
   readonly base: Commit;
-  /** Runs of the system as it is now, and how many show the violation; null: none were needed. */
+  /** The violation's rate on the current build; null: not measured. */
   readonly now: Shown | null;
   /** The same seeds on the base. */
   readonly before: Shown | null;
-  /** Fisher's exact test, one-sided: how likely chance alone makes the base look so much better; null: it was not asked. */
+  /** The p-value of Fisher's exact test, one-sided; null: not computed. */
   readonly p: number | null;
   readonly sentence: string;
 }
 
-/** Below it a violation counts as introduced. */
+/** Below this p-value a violation counts as introduced. */
 const surely = 0.01;
-/** Shown so often by the system of now, and never by as many runs of the base, it is no chance. */
+/** This many failures on the current build, and none on the base, are significant. */
 const shownEnough = 10;
 const seedsMax = 2_000;
 
@@ -60,7 +60,7 @@ export async function baseOf(word: string | undefined, environment: NodeJS.Proce
 }
 
 const threadsMax = 256;
-/** For all violations together, whatever is left of the command's own budget. */
+/** Time limit for all attributions together. */
 const limitMs = 120_000;
 
 interface Limits {
@@ -68,7 +68,7 @@ interface Limits {
   readonly signal: AbortSignal;
 }
 
-/** Tells of each violation whether the change brought it, as long as there is time. */
+/** Attributes each violation to the change or to its base, while time remains. */
 export async function withAttributions<Result extends TrialResult>(
   results: readonly Result[],
   base: Base | null,
@@ -104,13 +104,13 @@ const attributed = (
   seen: Partial<Attribution> = {},
 ): Attribution => ({ kind, base: commit, now: null, before: null, p: null, sentence: `${kind}: ${why}`, ...seen });
 
-/** What a comparison needs: runs of seeds until one shows the violation, or until several do. */
+/** Runs seeds until one shows the violation, or until several do. */
 interface Runs {
   readonly failure: Failure;
   run(system: SystemReference, seeds: readonly (number | null)[], until: "one" | "several"): Promise<SeedResult[]>;
 }
 
-/** Of the schedule that showed it. Never rejects: what cannot be told is undecided, with the reason. */
+/** Attributes one violation. Never rejects: an error makes the result undecided. */
 async function attribute(
   base: Base,
   { plan }: { readonly plan: Plan },
@@ -156,7 +156,7 @@ async function attribute(
   }
 }
 
-/** By other seeds, on the system of now and on that of then. */
+/** Compares the current build and the base with other seeds. */
 async function compare(base: Base, plan: Plan, then: SystemReference, { failure, run }: Runs): Promise<Attribution> {
   const name = short(base.commit);
   const seeds = Array.from({ length: seedsMax }, (_, at) => (plan.seed + 1 + at) % 2 ** 32);
@@ -166,7 +166,7 @@ async function compare(base: Base, plan: Plan, then: SystemReference, { failure,
     const why = `the schedule does not show it on ${name}, but no other seed shows it now either (${now.runs} runs), and a schedule may miss by chance`;
     return attributed("undecided", base, why, { now });
   }
-  // Those that show it first: where it is, they are the likeliest to show it again.
+  // Try failing seeds first: they are the most likely to fail on the base too.
   const shows = (result: SeedResult): number => withResult(nothingSeen, result, failure).shown;
   const same = runsNow.toSorted((one, other) => shows(other) - shows(one)).map(({ seed }) => seed);
   const before = ratedRuns(tallyOf(await run(then, same, "one"), failure));

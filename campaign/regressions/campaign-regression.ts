@@ -1,5 +1,5 @@
-// A regression that is a short campaign on a real cluster: all runs of your system must be valid, and the known-bad build must fail once. Such runs
-// depend on chance: one violation is enough, and the others only tell how often it shows.
+// A regression that is a short campaign on a real cluster. All runs of the current build must be
+// valid. Real runs depend on chance, so the known-bad build must fail only once.
 import { join } from "node:path";
 import { UsageError } from "../exit-code.js";
 import { runOnCluster, type ClusterRun } from "./cluster-runs.js";
@@ -35,7 +35,7 @@ export async function performCampaignRegression(
   };
 }
 
-/** Null: every run was valid. */
+/** Combines the outcomes of the current build; null if every run was valid. */
 export function outcomeOfNow(ended: readonly Outcome[]): Outcome | null {
   const all = ended.length;
   const violated = ended.filter((outcome) => outcome.kind === "violated");
@@ -51,11 +51,11 @@ export function outcomeOfNow(ended: readonly Outcome[]): Outcome | null {
   return { kind, why: `${open.length} of ${all} runs: ${reasonOf(one)}`, share: open.length / all, runs: all };
 }
 
-/** How often a known-bad build is run before it is relied on, and how often it must be convicted: less would fail by chance. */
+/** A known-bad build must fail in two of three runs, or the regression would be flaky. */
 const tries = 3;
 const leastConvicted = 2;
 
-/** Throws UsageError with the reason when it would not do its work. */
+/** Creates a campaign regression. Throws UsageError if it would not detect its bug. */
 export async function makeCampaign(
   from: string,
   { seed: first, ...run }: ClusterRun & { readonly knownBad: string },

@@ -1,4 +1,4 @@
-// The canary of minos ci: each lie that a client may tell, once, in simulation. What does not find these finds nothing else either.
+// The canary of `minos ci`: injects each lie in simulation, to show that the checker finds it.
 import { workloads } from "../../workloads/index.js";
 import { foundBy } from "../canary/canary.js";
 import { lieKinds, lieNames, whyNotApplicable, type LieName } from "../canary/lies.js";
@@ -9,14 +9,14 @@ import { functionsOf } from "../resolve-plan.js";
 import { seedPlan, type SimulatedSystem } from "./seed-trials.js";
 import type { Outcome, Trial } from "./trial.js";
 
-/** Of a lie's run, as measured for the store. */
+/** Duration of one run, measured with the store. */
 const needMs = 400;
 const loadMs = 5_000;
 const ratePerS = 100;
-/** One lie may be the truth by chance: a value that is stale may still be right for a read that was under way. */
+/** Several seeds, because a lie may be a legal answer by chance. */
 const seeds = [1, 2, 3] as const;
 
-/** Those lies that the system's functions allow. */
+/** One trial for each lie that the system's functions allow. */
 export function canaryTrials(simulated: SimulatedSystem): readonly Trial[] {
   const plan = planOf(simulated, 1);
   const workload = workloads.get(plan.workload.name);
@@ -33,7 +33,7 @@ export function canaryTrials(simulated: SimulatedSystem): readonly Trial[] {
     }));
 }
 
-/** Nothing breaks: only the lie can be found. */
+/** A plan without faults, so that only the lie can cause a violation. */
 function planOf(simulated: SimulatedSystem, seed: number): Plan {
   const drawn = seedPlan(simulated, seed, { timeLimitMs: loadMs, ratePerS });
   return { ...drawn, nemesis: { name: swarmName, options: {}, faults: [] } };

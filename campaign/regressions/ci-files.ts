@@ -1,4 +1,4 @@
-// What minos ci writes for machines: JUnit XML and SARIF 2.1.0. Whatever a system answered may stand in a sentence: nothing of it is markup.
+// JUnit XML and SARIF for `minos ci`. Messages may quote a system's answers, so they are escaped.
 import { againOf, isTold, labelOf, whyOf, type CiResult } from "./ci-report.js";
 import type { Outcome } from "./trial.js";
 
@@ -11,12 +11,12 @@ const entities: Readonly<Record<string, string>> = {
 };
 
 function escapeXml(text: string): string {
-  // Control characters, halves of pairs and non-characters may not stand in XML at all, not even escaped.
+  // XML forbids control characters, lone surrogates and non-characters, even when escaped.
   const allowed = text.replaceAll(/[^\n\u0020-\u007e\u00a0-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu, " ");
   return allowed.replaceAll(/[&<>"\n]/g, (one) => entities[one] ?? one);
 }
 
-/** A violation is a failure; what is unknown or crashed is an error. */
+/** JUnit XML. Violations are failures; unknown and crashed trials are errors. */
 export function junitOf(results: readonly CiResult[]): string {
   const cases = results.map((result) => {
     const { trial, outcome, tookMs } = result;
@@ -40,7 +40,7 @@ export function junitOf(results: readonly CiResult[]): string {
   return ['<?xml version="1.0" encoding="UTF-8"?>', "<testsuites>", ...suite, "</testsuites>", ""].join("\n");
 }
 
-/** Version 2.1.0; a result for each trial that did not hold. `toUri` gives its file relative to the repository. */
+/** SARIF 2.1.0 for the trials that did not hold. `toUri` makes paths repository-relative. */
 export function sarifOf(results: readonly CiResult[], version: string, toUri: (path: string) => string): unknown {
   const failed = results.filter(isTold);
   return {

@@ -1,4 +1,4 @@
-// What minos ci says to GitHub: annotations beside the files, and a summary of the job.
+// GitHub annotations and the job summary of `minos ci`.
 import { exitCodes } from "../exit-code.js";
 import { againOf, ciLines, exitCodeOfCi, inOrder, isTold, labelOf, whyOf, type CiResult } from "./ci-report.js";
 
@@ -35,7 +35,7 @@ export function jobSummaryOf(results: readonly CiResult[], allowed = 0): string 
   return ["### minos ci", "", `${fence}text`, ...lines, fence, "", ...(next === null ? [] : [next, ""])].join("\n");
 }
 
-/** What a stranger does next; null when there is nothing to do. */
+/** Advice for the reader; null if there is nothing to do. */
 function nextSteps(results: readonly CiResult[], holds: boolean): string | null {
   if (holds) return null;
   const kinds = new Set(results.map(({ outcome }) => outcome.kind));

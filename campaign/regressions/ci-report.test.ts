@@ -1,5 +1,4 @@
-// Shows that what a system answers, or a title says, cannot break out of any form of output of minos ci: lines, XML, SARIF, GitHub's commands
-// and Markdown; and that the fault told is the one in force when the violation became certain.
+// Hostile text cannot escape any output format of `minos ci`. Also tests which fault is reported.
 import { expect, test } from "vitest";
 import type { FaultEvent, HistoryEvent } from "../../history/index.js";
 import { junitOf, sarifOf } from "./ci-files.js";
@@ -53,7 +52,7 @@ test("SARIF names files as URIs", () => {
   expect(sarif).toContain('"uri":"a%20b/%C3%BC.json"');
 });
 
-test("the fault told is what was in force, else the last before it", () => {
+test("reports the active fault, or else the last one before the violation", () => {
   const fault = (time: number, index: number, stage: FaultEvent["stage"], kind: string): HistoryEvent => ({
     type: "fault",
     time,
@@ -95,7 +94,7 @@ test.each([
   expect(lines.join("\n")).toMatch(/^unknown {2}\d.* % of it without a verdict; .*--allow-unknown/m);
 });
 
-test("what the rest of a budget was for is told when it is left out, and is no doubt", () => {
+test("a skipped optional trial is reported and does not count as unknown", () => {
   const results = [...some(held, 1), ...some({ kind: "skipped", why: "1.0 s of the budget are left" }, 1, true)];
   expect(exitCodeOfCi(results)).toBe(0);
   expect(ciLines(results).at(-1)).toBe("  one: skipped: 1.0 s of the budget are left");

@@ -1,4 +1,4 @@
-// What minos ci says to a person: a few lines that say all. `ci-files.ts` says the same as JUnit XML and SARIF, `ci-github.ts` to GitHub.
+// The terminal output and exit code of `minos ci`.
 import type { HistoryEvent } from "../../history/index.js";
 import { combineExitCodes, exitCodes, type ExitCode } from "../exit-code.js";
 import { scenesIn, triggersIn } from "../hunt/plan-lists.js";
@@ -7,22 +7,22 @@ import type { Plan } from "../plan.js";
 import type { Attribution } from "./attribution.js";
 import { doubtOf, parts, reasonOf, type Outcome, type Part, type TrialResult } from "./trial.js";
 
-/** A violation with the place of its replay file, which the caller writes. */
+/** A trial's result, with the files that the caller wrote for a violation. */
 export interface CiResult extends TrialResult {
-  /** Null: there was no violation, or none of a simulated run. */
+  /** Null unless a simulated run had a violation. */
   readonly replayFile: string | null;
-  /** Of the violating run; null where there is none. */
+  /** The report of the violating run, if any. */
   readonly reportFile: string | null;
-  /** Whether the change brought the violation; null or absent: nobody asked. */
+  /** Whether the change introduced the violation; null or absent: not checked. */
   readonly attribution?: Attribution | null;
 }
 
-/** One line without control characters, so that a system's answer cannot inject commands for GitHub or a terminal. */
+/** Removes control characters, so that answers cannot inject GitHub or terminal commands. */
 function oneLine(text: string): string {
   return text.replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, " ").trim();
 }
 
-/** How much got no verdict, and how much may be: each trial counts the same, and of many runs the share that got none. */
+/** The actual and the allowed share without a verdict. All trials have equal weight. */
 interface Doubt {
   readonly share: number;
   readonly allowed: number;
@@ -34,14 +34,14 @@ export function doubtOfCi(results: readonly TrialResult[], allowed: number): Dou
   return { share: asked.length === 0 ? 1 : sum / asked.length, allowed };
 }
 
-/** Those of other outcomes depend on all results together. */
+/** The exit code of other outcomes depends on all results together. */
 const codes: Partial<Record<Outcome["kind"], ExitCode>> = {
   violated: exitCodes.violation,
   crashed: exitCodes.crash,
   ineffective: exitCodes.unknown,
 };
 
-/** What was not begun was not looked at: unknown, as is an ineffective regression. `allowed`: the share that may be without a verdict. */
+/** The exit code of `minos ci`. `allowed` is the share that may be skipped or undecided. */
 export function exitCodeOfCi(results: readonly TrialResult[], allowed = 0): ExitCode {
   const isDoubtful = doubtOfCi(results, allowed).share > allowed;
   const own = results.flatMap(({ outcome }) => codes[outcome.kind] ?? []);
@@ -56,7 +56,7 @@ export function whyOf(outcome: Outcome): string {
   return `${isOpen ? "unknown: " : ""}${outcome.kind}: ${reason}`;
 }
 
-/** What machines sort results by. */
+/** The category of a result in machine-readable output. */
 export const labelOf = (outcome: Outcome): string =>
   outcome.kind === "violated" ? outcome.violation.class : outcome.kind;
 
@@ -67,13 +67,13 @@ export function againOf({ trial, outcome, replayFile }: CiResult): string | null
   return outcome.again ?? `minos ci --only ${trial.name}`;
 }
 
-/** Whether machines are told of it: not of what held, nor of what the budget's rest was for. */
+/** Whether a result gets an annotation. Passed trials and skipped optional ones do not. */
 export const isTold = ({ trial, outcome }: TrialResult): boolean =>
   outcome.kind !== "held" && !(outcome.kind === "skipped" && trial.spare === true);
 
 const worstFirst = ["violated", "crashed", "ineffective", "undecided", "starved", "skipped", "held"] as const;
 
-/** Of violations the smallest run first: it is the soonest understood. */
+/** Sorts the worst outcome first, and then the smallest run, which is easiest to understand. */
 export const inOrder = (results: readonly CiResult[]): readonly CiResult[] =>
   results.toSorted(
     ({ outcome: one }, { outcome: other }) =>
@@ -83,7 +83,7 @@ export const inOrder = (results: readonly CiResult[]): readonly CiResult[] =>
 const operationsOf = (outcome: Outcome): number =>
   outcome.kind === "violated" ? (outcome.good?.verdict.counts.operations ?? 0) : 0;
 
-/** The first five say all; each trial that did not hold follows. */
+/** A short summary, followed by each trial that did not hold. */
 export function ciLines(results: readonly CiResult[], allowed = 0): readonly string[] {
   return linesOf(results, allowed).map(oneLineKeepingIndent);
 }
@@ -111,7 +111,7 @@ function linesOf(results: readonly CiResult[], allowed: number): readonly string
   return [...redLines(worst, worst.outcome), count, doubt, ...more.slice(1)];
 }
 
-/** What is to be said of it beside the others; nothing of what held as a whole. */
+/** The detail line of a trial, unless it held completely. */
 function notHeld({ trial, outcome, attribution }: CiResult): readonly string[] {
   if (outcome.kind !== "held")
     return [`  ${trial.name}: ${[whyOf(outcome), attribution?.sentence ?? []].flat().join(" ")}`];
@@ -163,7 +163,7 @@ function faultLine(timeNs: number | null, { plan, verdict, run }: JudgedSimulati
   return `${faultInForce(timeNs, run.events) ?? directedFaults(plan)}; the schedule: ${size}`;
 }
 
-/** What was on when it became certain, or what had been just before; null when the schedule held nothing until then. */
+/** Describes the faults active at `timeNs`, else the last one before; null if there was none. */
 export function faultInForce(timeNs: number | null, events: readonly HistoryEvent[]): string | null {
   const on = new Map<number, string>();
   let last: string | null = null;
@@ -177,7 +177,7 @@ export function faultInForce(timeNs: number | null, events: readonly HistoryEven
   return last === null ? null : `none in force any more, last ${last}`;
 }
 
-/** What strikes at an event of the protocol, or plays a scene, stands in no schedule. */
+/** Describes triggers and scenes, which are not part of the schedule. */
 function directedFaults(plan: Plan): string {
   const told = [
     ...triggersIn.of(plan).map(({ do: act, on, what }) => `${act} when ${on} is ${what}`),
@@ -192,7 +192,7 @@ function greenLines(results: readonly CiResult[], count: string): readonly strin
   const seconds = (results.reduce((sum, { tookMs }) => sum + tookMs, 0) / 1000).toFixed(1);
   const lies = held("canary") === 0 ? "" : `, and ${held("canary")} lies of clients were found`;
   return [
-    // Not "valid": that word is kept for runs that could have seen everything a verdict asks for.
+    // We reserve "valid" for runs that meet all requirements of a verdict.
     `HELD     ${held("regressions")} regressions in ${seconds} s, no violation`,
     count,
     `checked  each of these regressions still convicts its known-bad build, or damaged copies of its history${lies}`,

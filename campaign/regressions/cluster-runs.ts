@@ -1,4 +1,4 @@
-// Runs on real clusters for regressions: each a process of its own, after the plan in the regression's folder.
+// Runs a regression's plan on a real cluster, in a separate process.
 import type { Violation } from "../../checker/index.js";
 import { exitCodes } from "../exit-code.js";
 import { fixedParallel, isStarved } from "../many-runs/parallel.js";
@@ -11,14 +11,14 @@ export interface ClusterRun {
   readonly planFile: string;
   readonly on: "local" | "docker";
   readonly seed: number;
-  /** As `--mutant` takes it, or the path of a module; null: the build of now. */
+  /** A value of `--mutant`, or the path of a module; null: the current build. */
   readonly knownBad: string | null;
 }
 
 export interface EndedRun {
   /** `held`: it was valid. */
   readonly outcome: Outcome;
-  /** Of its violations. */
+  /** The classes of the run's violations. */
   readonly classes: readonly string[];
   readonly history: string | null;
 }

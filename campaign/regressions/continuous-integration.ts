@@ -1,8 +1,8 @@
-// What the surroundings of a job say: which commit it is of, and whether it belongs to a pull request.
+// Reads the environment of a CI job: its commit, and whether it tests a pull request.
 import { Repository } from "../bisect/repository.js";
 import { UsageError } from "../exit-code.js";
 
-/** The commit that is looked at; null outside of a repository. GitHub and GitLab say it themselves. */
+/** The commit under test, from GitHub, GitLab or git; null outside a repository. */
 export async function commitHere(): Promise<string | null> {
   const told = process.env["GITHUB_SHA"] ?? process.env["CI_COMMIT_SHA"];
   if (told !== undefined && told !== "") return told;
@@ -15,7 +15,7 @@ export async function commitHere(): Promise<string | null> {
   }
 }
 
-/** Somebody waits for a pull request, and is not to blame for what is unknown: it may have a little of it. */
+/** The default share without a verdict. A little noise should not block a pull request. */
 export function allowedUnknown(): number {
   const { GITHUB_EVENT_NAME: event = "", CI_MERGE_REQUEST_IID: mergeRequest = "" } = process.env;
   const isPullRequest = ["pull_request", "pull_request_target", "merge_group"].includes(event) || mergeRequest !== "";

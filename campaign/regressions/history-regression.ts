@@ -10,7 +10,7 @@ import { processorMsSince, type HistoryRegression, type MadeRegression, type Rea
 import type { Outcome } from "./trial.js";
 
 const budget = { timeMs: 60_000, memoryMb: 1_024 };
-/** Of the damaged copies that are convicted now, so many must be later: another engine may judge others within its budget. */
+/** Share of today's catch rate that later checks must reach. Engines differ within a budget. */
 const leastShare = 0.9;
 
 export async function performHistory(regression: HistoryRegression): Promise<Outcome> {
@@ -37,7 +37,7 @@ export async function performHistory(regression: HistoryRegression): Promise<Out
     : { kind: "ineffective", why: `it was ${wanted} (${fingerprint}), and is now ${found || "valid"}` };
 }
 
-/** The reason where there is no verdict. */
+/** Judges a file, or returns why it cannot be read. */
 function judged(file: string, reading: ReadingFields): Verdict | string {
   const { failed_cas: failedCas, ...rest } = reading;
   const options: ReadOptions = { format: "auto", ...rest, ...(failedCas === undefined ? {} : { failedCas }) };
@@ -49,7 +49,7 @@ function judged(file: string, reading: ReadingFields): Verdict | string {
 const shareCaught = ({ strength }: Verdict): number =>
   strength.find(({ id }) => id === "corruptions_caught_share")?.value ?? 0;
 
-/** Throws UsageError with the reason when it would not do its work. */
+/** Creates a history regression. Throws UsageError if it could not detect anything. */
 export function makeHistory(file: string, reading: ReadingFields): MadeRegression {
   const cpu = process.cpuUsage();
   const verdict = judged(file, reading);

@@ -1,6 +1,5 @@
-// Shows for each kind of regression but schedules what holds, what is a violation, what is ineffective, and what minos ci add refuses. Histories
-// come out of real simulated runs. In the place of a real cluster stands a program that answers as `minos run` does, by the seed and the build
-// that it is asked for; `test/ci.e2e.test.ts` has the cluster.
+// Tests the outcomes and refusals of history, campaign and performance regressions. Histories come
+// from simulated runs. A fake `minos run` replaces the real cluster.
 import { mkdtempSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -34,7 +33,7 @@ function only(root: string): Regression {
   return regression;
 }
 
-/** Of a run in simulation, with the bug or without. */
+/** Takes the history of a simulated run, with or without the bug. */
 async function historyFile(name: string, mutant: string | null): Promise<string> {
   const { plan } = readReplayFile(`regressions/${name}/replay.json`);
   const { hunted } = await tryPlan(plan, mutant, await systemNamed("store")(mutant));
@@ -67,7 +66,7 @@ test("a valid history has to stay valid, and damaged copies of it convicted", as
   expect(await performRegression({ ...regression, least_caught: 1 } as Regression, surroundings)).toMatchObject({
     kind: "ineffective",
   });
-  // A file that was changed by hand, so that a read answers what nobody wrote.
+  // An edited file, in which a read returns a value that was never written.
   const bad = await historyFile("m14", "M14");
   const changed = { ...regression, folder: join(bad, ".."), history: "m14.jsonl" } as Regression;
   expect(await performRegression(changed, surroundings)).toMatchObject({
@@ -128,7 +127,7 @@ test("runs on a cluster hold while all of them are valid and one of the known-ba
   expect(outcome).toEqual({ kind: "held", why: "M14 is still convicted, in run 2", runs: 3 });
 }, 120_000);
 
-test("of runs on a cluster one violation is enough, and the others only say how often it comes", async () => {
+test("one violating run on a cluster fails the regression; the others give its rate", async () => {
   const good = cluster((_, isBad) => (isBad ? "violated" : "valid"));
   const add = adding(good.from, { program: good.program });
   await addRegression(add);
@@ -145,7 +144,7 @@ test("of runs on a cluster one violation is enough, and the others only say how 
   expect(await perform(starved.program)).toMatchObject({ kind: "starved", share: 1 / 3 });
 }, 120_000);
 
-test("a run on a cluster is refused whose system has the bug, or whose known-bad build shows it too rarely", async () => {
+test("refuses a cluster run if the system has the bug, or the known-bad build rarely shows it", async () => {
   const refused = async (ends: Parameters<typeof cluster>[0]): Promise<void> => {
     const { from, program } = cluster(ends);
     await addRegression(adding(from, { program }));
@@ -165,7 +164,7 @@ test.each([
   expect(changeOf(figure, 10, 0.05)).toBe(change);
 });
 
-test("what an operation costs holds, is a violation of the class slower, or is undecided, by what it was", async () => {
+test("the baseline decides whether a cost holds, is slower, or is undecided", async () => {
   const found = readRegressions("regressions").find(({ name }) => name === "accept-after-own-fsync");
   if (found?.kind !== "performance") throw new Error("the regression is gone");
   const regression = { ...found, seeds: found.seeds.slice(-1) };

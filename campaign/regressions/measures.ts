@@ -1,9 +1,9 @@
-// What operations cost a system. In simulation the same build gives the same figure on every machine.
+// The cost of operations. In simulation, a build gives the same figures on every machine.
 import type { Operation } from "../../history/index.js";
 
 export interface MeasuredRun {
   readonly operations: readonly Operation[];
-  /** Between nodes, and to disks; null on a real cluster, where nobody counts them. */
+  /** Peer messages and disk writes; null on real clusters, which do not count them. */
   readonly counts: { readonly messages: number; readonly writes: number } | null;
 }
 
@@ -12,7 +12,7 @@ export type MeasureName = (typeof measureNames)[number];
 
 export interface Measure {
   readonly unit: string;
-  /** Of one run; null where nothing was answered, or nobody counted. */
+  /** The figure of one run; null without answers or counts. */
   readonly of: (run: MeasuredRun) => number | null;
 }
 
@@ -43,7 +43,7 @@ export const measures: Readonly<Record<MeasureName, Measure>> = {
   "slow-latency": { unit: "ms for 99 in 100 operations", of: latencyAt(0.99) },
 };
 
-/** The geometric mean over all runs: each has links and disks of its own, and a change by the same factor counts the same in all of them. */
+/** The geometric mean over runs, so that runs with fast and slow links weigh the same. */
 export function figureOf(name: MeasureName, runs: readonly MeasuredRun[]): number | null {
   const figures = runs.map((run) => measures[name].of(run));
   if (figures.length === 0) return null;

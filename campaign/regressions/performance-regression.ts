@@ -16,7 +16,7 @@ import { knownBadOf, processorMsSince, type PerformanceRegression, type Regressi
 import { buildNamed, type SystemBuild } from "./schedule-regression.js";
 import { reasonOf, type Outcome } from "./trial.js";
 
-/** More than the band is no noise; from twice as much on it is slower for certain. */
+/** `inside`: within the noise band. `slower`: at least twice the band above the baseline. */
 export type Change = "inside" | "between" | "slower";
 
 export function changeOf(figure: number, baseline: number, band: number): Change {
@@ -26,9 +26,9 @@ export function changeOf(figure: number, baseline: number, band: number): Change
 }
 
 interface Figures {
-  /** Of the build of now, in the unit of the baseline. */
+  /** The current build's figure, in the baseline's unit. */
   readonly now: number;
-  /** Of the known-bad build. */
+  /** The known-bad build's figure. */
   readonly bad: number;
 }
 
@@ -41,13 +41,13 @@ interface Comparison {
   readonly knownBad: string;
 }
 
-/** What became of it, where something had no figure. */
+/** Measures both builds. Returns an outcome instead if a run gives no figure. */
 async function figuresOf(comparison: Comparison, surroundings: CiSurroundings): Promise<Figures | Outcome> {
   const { on, measure, seeds, knownBad } = comparison;
   const now: MeasuredRun[] = [];
   const bad: MeasuredRun[] = [];
   const runner = await runnerOf(comparison, surroundings);
-  // In turns: what the machine does meanwhile strikes both.
+  // Alternate the builds, so that other load affects both.
   for (const seed of seeds)
     for (const [runs, build] of [
       [now, null],
@@ -64,7 +64,7 @@ async function figuresOf(comparison: Comparison, surroundings: CiSurroundings): 
   return on === "simulation" ? { now: costNow, bad: costBad } : { now: costNow / costBad, bad: 1 };
 }
 
-/** Whatever it does instead of being slow, nothing is known of the build of now by it. */
+/** A failure of the known-bad build says nothing about the current build. */
 function ofKnownBad(outcome: Outcome, knownBad: string): Outcome {
   const kind = outcome.kind === "starved" ? "starved" : "ineffective";
   return { kind, why: `the known-bad build ${knownBad}: ${reasonOf(outcome)}` };
@@ -142,11 +142,11 @@ const words = (figure: number, on: Plan["on"], measure: MeasureName): string =>
     ? `${figure.toFixed(2)} ${measures[measure].unit}`
     : `${figure.toFixed(2)} times what the slow build takes`;
 
-/** In simulation a change of the code still shifts who leads and when; several seeds even that out. */
+/** Even in simulation, code changes shift elections. Several seeds average that out. */
 const bands = { simulation: 0.05, real: 0.25 } as const;
 const seedCount = 5;
 
-/** Throws UsageError with the reason when it would not do its work. */
+/** Creates a performance regression. Throws UsageError if it would not detect its bug. */
 export async function makePerformance(
   from: string,
   { plan, planFile, knownBad, measure }: Pick<Comparison, "plan" | "planFile" | "knownBad" | "measure">,

@@ -1,4 +1,4 @@
-// What minos ci runs, in its order: the regressions, the canary, seeds that are always the same, and seeds of the commit until the time is up.
+// The trials of `minos ci`, in order: regressions, canary, fixed seeds, and the commit's seeds.
 import { join } from "node:path";
 import { canaryTrials } from "./canary-trials.js";
 import { performCampaignRegression } from "./campaign-regression.js";
@@ -29,7 +29,7 @@ export function regressionTrial(regression: Regression, surroundings: CiSurround
   };
 }
 
-/** May reject: then Minos failed, and not the system. */
+/** Performs a regression. A rejection means that Minos failed, not the system. */
 export function performRegression(regression: Regression, surroundings: CiSurroundings): Promise<Outcome> {
   switch (regression.kind) {
     case "schedule":

@@ -1,5 +1,5 @@
-// Shows on the repository's own regressions that minos ci tells a system that holds from one that has the bug, and both from a regression that
-// has gone to sleep; and that every form of its output says so. Builds are real ones, runs are real simulated runs.
+// `minos ci` distinguishes a correct system, a broken one and an ineffective regression, in every
+// output format. These tests use the repository's regressions with real builds.
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -57,7 +57,7 @@ test("there is a regression for each planted bug", () => {
   expect(guarded).toEqual(expect.arrayContaining(bugs));
 });
 
-test("a regression holds while the system comes through and its known-bad build is convicted", async () => {
+test("a regression holds while the system passes and its known-bad build fails", async () => {
   const result = await performed(m13());
   expect(result.outcome).toEqual({ kind: "held", why: "M13 is still convicted" });
   expect(exitCodeOfCi([result])).toBe(0);
@@ -80,7 +80,7 @@ test("a known-bad build that is not convicted, one of another class, and an even
   }
 }, 120_000);
 
-test("a violation is told by class, sentence, faults and replay line in every form of output, and outweighs what is unknown", async () => {
+test("every format shows a violation's class, sentence, faults and replay line, ahead of unknown results", async () => {
   const red = await violated(m13());
   const asleep: CiResult = { ...red, outcome: { kind: "ineffective", why: "a <reason>" }, replayFile: null };
   const results = [asleep, red];
@@ -104,7 +104,7 @@ test("a violation is told by class, sentence, faults and replay line in every fo
   });
 }, 60_000);
 
-test("a replay file becomes a regression that holds; one whose known-bad build is none, or whose system has the bug, is refused", async () => {
+test("a replay file becomes a regression, unless its known-bad build passes or the system fails", async () => {
   const root = folder();
   const add = { ...adding, root, from: "regressions/m13/replay.json", name: "again" };
   const made = await addRegression(add);
@@ -136,7 +136,7 @@ test("a regression that asks for no event, or is of no known kind, is refused as
   }
 });
 
-test("a file of before there were kinds holds a schedule", () => {
+test("an older file without a kind holds a schedule", () => {
   const root = folder();
   cpSync("regressions/m13", join(root, "m13"), { recursive: true });
   const path = join(root, "m13", "regression.json");

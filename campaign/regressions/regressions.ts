@@ -20,7 +20,7 @@ const common = {
   version: v.literal(1),
   /** What went wrong, in a sentence. */
   title: text,
-  /** Processor time that it took when it was made, for the budget. */
+  /** Processor time measured at creation, for the budget. */
   took_ms: v.pipe(v.number(), v.minValue(0)),
 };
 
@@ -28,20 +28,20 @@ const common = {
 const schedule = v.object({
   ...common,
   kind: v.literal("schedule"),
-  /** A planted bug's id, or the name of a file in the same folder: a patch (`docs/simulation.md` shows one) or a module with a system. */
+  /** A planted bug's id, or the relative path of a patch (`docs/simulation.md`) or a module. */
   known_bad: text,
   /** The known-bad build must show a violation of one of these. */
   classes: texts,
   /**
-   * What the build of now must be. A schedule made small leaves out much of what a verdict asks of a run (the final reads, every node),
-   * so that such a run is vacuous by itself: there the conviction of the known-bad build and the events show that it can see the bug.
+   * The verdict that the current build must get. A shrunk schedule is often vacuous, for example
+   * without final reads. Then the known-bad build and the events show that it can detect the bug.
    */
   expect: v.picklist(["valid", "no violation"]),
-  /** How often both builds must reach each event, at least. Without events, a regression would pass by doing nothing. */
+  /** Minimum count of each event in both builds, so that a run cannot pass by doing nothing. */
   events: v.pipe(v.record(v.string(), v.pipe(v.number(), v.safeInteger(), v.minValue(1))), v.minEntries(1)),
 });
 
-/** How `minos check` was told to read a history, where the file does not say it itself. */
+/** The options of `minos check` for reading the history. */
 const reading = v.object({
   model: v.exactOptional(v.string()),
   initial: v.exactOptional(v.custom<JsonValue>(() => true)),
@@ -49,11 +49,11 @@ const reading = v.object({
   failed_cas: v.exactOptional(v.picklist(["mismatch", "unknown-reason"])),
 });
 
-/** A recorded history: the checker must judge it as it did. */
+/** A recorded history whose verdict must stay the same. */
 const recorded = {
   ...common,
   kind: v.literal("history"),
-  /** The file in the same folder: a path would lead out of it. */
+  /** A file name without a path, so that it cannot leave the folder. */
   history: v.pipe(
     text,
     v.check((name) => basename(name) === name, "expected a file's name"),
@@ -61,23 +61,23 @@ const recorded = {
   reading,
 };
 const history = v.variant("expect", [
-  /** `least_caught`: of copies damaged in one place, the share that must be convicted. */
+  /** `least_caught`: the share of damaged copies that must fail. */
   v.object({ ...recorded, expect: v.literal("valid"), least_caught: v.pipe(positive, v.maxValue(1)) }),
   v.object({ ...recorded, expect: v.literal("violation"), class: text, fingerprint: text }),
 ]);
 
-/** Runs on a real cluster, after `plan.json`. */
+/** Runs of `plan.json` on a real cluster. */
 const campaign = v.object({
   ...common,
   kind: v.literal("campaign"),
   on: v.picklist(["local", "docker"]),
   known_bad: text,
   classes: texts,
-  /** The build of now must come through all of them; the known-bad build must be convicted under one. */
+  /** The current build must pass all seeds. The known-bad build must fail at least one. */
   seeds,
 });
 
-/** What operations cost the system, after `plan.json`. */
+/** The cost of operations under `plan.json`. */
 const performance = v.object({
   ...common,
   kind: v.literal("performance"),
@@ -85,14 +85,14 @@ const performance = v.object({
   on: v.picklist(["simulation", "local", "docker"]),
   measure: v.picklist(measureNames),
   /**
-   * What it was when this was made. In simulation in the measure's own unit; on a real cluster, where every machine has times of its own, as a
-   * share of what the known-bad build costs beside it in the same minutes.
+   * The figure at creation. In simulation it has the measure's unit. On real clusters it is the
+   * ratio to the known-bad build, because machines differ in speed.
    */
   baseline: positive,
-  /** Up to this much more, as a share, is no news; from twice as much on it is slower. */
+  /** The relative increase that counts as noise. Twice as much counts as slower. */
   band: positive,
   seeds,
-  /** A build that is slower: it must be found so. */
+  /** A build that must be detected as slower. */
   known_bad: text,
 });
 
@@ -114,7 +114,7 @@ export type Regression = ScheduleRegression | HistoryRegression | CampaignRegres
 const regressionsMax = 1_000;
 const nameForm = /^[a-z0-9][a-z0-9-]{0,79}$/;
 
-/** In order of their names. Throws UsageError naming the folder. */
+/** Reads all regressions, sorted by name. Throws UsageError naming the folder. */
 export function readRegressions(root: string): readonly Regression[] {
   const entries = existsSync(root) ? readdirSync(root, { withFileTypes: true }) : [];
   const names = entries.flatMap((entry) => (entry.isDirectory() ? [entry.name] : [])).toSorted();
@@ -124,7 +124,7 @@ export function readRegressions(root: string): readonly Regression[] {
   return names.map((name) => readRegression(root, name));
 }
 
-/** All of them, or the one of this name. Throws UsageError where there is none. */
+/** Selects the named regression, or all. Throws UsageError for an unknown name. */
 export function chosenRegressions(regressions: readonly Regression[], only: string | undefined): readonly Regression[] {
   if (only === undefined) return regressions;
   const found = regressions.filter(({ name }) => name === only);
@@ -140,7 +140,7 @@ export function chosenRegressions(regressions: readonly Regression[], only: stri
 function readRegression(root: string, name: string): Regression {
   const folder = join(root, name);
   const path = join(folder, "regression.json");
-  // Files of before there were kinds hold schedules.
+  // Older files have no kind and hold schedules.
   const read = v.safeParse(regression, { kind: "schedule", ...(readJson(path) as object) });
   if (!read.success) {
     const [issue] = read.issues;
@@ -154,7 +154,7 @@ function readRegression(root: string, name: string): Regression {
   return { ...file, name, folder, replay: readReplayFile(join(folder, "replay.json")) };
 }
 
-/** What `--mutant` would be given for its known-bad build. */
+/** The known-bad build as a value of `--mutant`. */
 export function knownBadOf({ known_bad: bad, folder }: Pick<CampaignRegression, "known_bad" | "folder">): string {
   return isPath(bad) ? join(folder, bad) : bad;
 }
@@ -167,7 +167,7 @@ export interface MadeRegression {
   readonly beside: readonly FileBeside[];
 }
 
-/** Into a folder that was not there. */
+/** Writes a regression's folder, and removes it on failure. */
 export function writeRegression(folder: string, { file, beside }: MadeRegression): void {
   mkdirSync(folder, { recursive: true });
   try {
@@ -176,7 +176,7 @@ export function writeRegression(folder: string, { file, beside }: MadeRegression
       if ("from" in one) copyFileSync(one.from, path);
       else writeJson(path, one.json);
     }
-    // Last: a folder without it is no regression.
+    // Written last, because this file makes the folder a regression.
     writeJson(join(folder, "regression.json"), file);
   } catch (error) {
     rmSync(folder, { recursive: true, force: true });
@@ -192,7 +192,7 @@ export function regressionFolder(root: string, name: string): string {
   return folder;
 }
 
-/** Processor time since then: on a busy machine it grows much less than the time on the wall. */
+/** Processor time since `before`. Other load affects it much less than wall time. */
 export function processorMsSince(before: NodeJS.CpuUsage): number {
   const { user, system } = process.cpuUsage(before);
   return Math.ceil((user + system) / 1000);

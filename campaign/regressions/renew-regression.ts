@@ -1,4 +1,4 @@
-// Renews a regression whose schedule no longer detects its bug, because timing changed: hunts the known-bad build again, and keeps what is found.
+// Renews a regression that no longer detects its bug, by hunting the known-bad build again.
 import { availableParallelism } from "node:os";
 import { UsageError } from "../exit-code.js";
 import { hunt } from "../hunt/hunt.js";
@@ -15,13 +15,13 @@ interface RenewOptions {
   readonly onProgress: (doing: string) => void;
 }
 
-/** Why it needs to be renewed; null: it does not. A violation is no reason: that is the system's. */
+/** Why the regression needs renewal, or null. A violation needs a fix of the system instead. */
 export async function whyRenew(regression: ScheduleRegression): Promise<string | null> {
   const outcome = await performSchedule(regression);
   return outcome.kind === "ineffective" ? outcome.why : null;
 }
 
-/** Throws UsageError when the bug is not found again, or the build of now does not come through what is found. */
+/** Renews a regression. Throws UsageError if the bug is not found, or the current build fails. */
 export async function renewRegression(regression: ScheduleRegression, options: RenewOptions): Promise<RegressionFile> {
   const { name, folder, replay, known_bad: stored, title } = regression;
   const { huntMs, shrinkMs, signal, onProgress } = options;

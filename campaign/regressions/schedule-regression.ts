@@ -18,17 +18,17 @@ export interface TriedPlan {
   readonly events: Events;
 }
 
-/** What happened in a run, by the names that regressions give it: `cut`, `receive Prepare`, `become leader, accept`. Clients are left out. */
+/** A run's node events by name, such as `cut`, `receive Prepare` or `become leader, accept`. */
 type Events = ReadonlyMap<string, CountedEvent>;
 
 interface CountedEvent {
   readonly count: number;
-  /** The kind of message, of what happens to one. */
+  /** The kind of message, if the event concerns one. */
   readonly message?: string;
   readonly isLoss?: boolean;
 }
 
-/** A plan on a build, with what happened inside. */
+/** Runs a plan on a build and counts the trace events. */
 export async function tryPlan(plan: Plan, mutant: string | null, system: SystemUnderTest): Promise<TriedPlan> {
   const deterministic = await deterministicOf(system);
   const trace = new Trace(deterministic);
@@ -44,14 +44,14 @@ export async function tryPlan(plan: Plan, mutant: string | null, system: SystemU
 
 const countIn = (events: Events, name: string): number => events.get(name)?.count ?? 0;
 
-/** The system, or a build that has the bug: with a planted bug or a patch, or a module that is such a system. */
+/** The current build or a known-bad one. */
 export interface SystemBuild {
   readonly system: SystemUnderTest;
-  /** As a plan names it; null for a module, which is a system of its own. */
+  /** Null for a module, which is a separate system. */
   readonly mutant: string | null;
 }
 
-/** Null: the build of now. */
+/** Loads the known-bad build, or the current one for null. */
 export async function buildNamed(system: string, knownBad: string | null): Promise<SystemBuild> {
   return knownBad !== null && isModule(knownBad)
     ? { system: await systemNamed(knownBad)(null), mutant: null }
@@ -83,10 +83,10 @@ function describe(event: TraceEvent): Omit<CountedEvent, "count"> & { readonly n
   }
 }
 
-/** Reasons that lie in how small a run is, and neither in the system nor in the machine. */
+/** Reasons for an unknown verdict that only mean that the run is small. */
 export const ofSmallness: readonly UnknownReason["code"][] = ["vacuous", "nothing-to-judge"];
 
-/** Nothing but the run's own smallness stood in the way of a verdict: no budget ended, no checker threw. */
+/** Whether the verdict is unknown only because the run is small. */
 function isOnlySmall({ valid, unknown }: Pick<Verdict, "valid" | "unknown">): boolean {
   return valid === "unknown" && unknown.length > 0 && unknown.every(({ code }) => ofSmallness.includes(code));
 }
@@ -132,10 +132,10 @@ function missing(who: string, reached: Events, wanted: ScheduleRegression["event
   return `${who} does not reach what it was kept for: ${words.join(", ")}`;
 }
 
-/** Of the commonest message; what comes as often goes on all the time, whatever happens. */
+/** Messages above this share of the most frequent one are background traffic. */
 const chatterShare = 0.1;
 
-/** Events that both builds reach, and that do not happen without the schedule's faults. If there are none: events that happen more often with them. */
+/** Events that both builds reach only with the faults, or else more often with them. */
 function eventsToReach(good: Events, bad: Events, calm: Events): ScheduleRegression["events"] {
   const received = new Map<string, number>();
   for (const { message, isLoss, count } of good.values())
@@ -148,14 +148,14 @@ function eventsToReach(good: Events, bad: Events, calm: Events): ScheduleRegress
   const told = (names: readonly string[], leastOf: (name: string) => number): ScheduleRegression["events"] =>
     Object.fromEntries(names.toSorted().map((name) => [name, leastOf(name)]));
   const own = telling.filter((name) => !calm.has(name));
-  // Which message a fault strikes is a matter of microseconds, and changes with any change of the system: asked for where there is nothing else.
+  // Use lost messages only as a last resort: any change of timing loses different ones.
   const lasting = own.filter((name) => bad.get(name)?.isLoss !== true);
   if (own.length > 0) return told(lasting.length > 0 ? lasting : own, () => 1);
   const more = telling.filter((name) => least(name) > countIn(calm, name));
   return more.length > 0 ? told(more, (name) => countIn(calm, name) + 1) : told(telling, () => 1);
 }
 
-/** The same run without its faults; one that needs none, without its load. */
+/** The plan without faults, or without load if it has no faults. */
 function calmed(plan: Plan): Plan {
   const { triggers, scenes, ...rest } = plan.nemesis.options;
   const isEmpty = (list: unknown): boolean => !Array.isArray(list) || list.length === 0;
@@ -169,7 +169,7 @@ function calmed(plan: Plan): Plan {
   };
 }
 
-/** `stored` names the known-bad build as the regression's folder does. Throws UsageError if the regression would be useless. */
+/** Creates a schedule regression, or throws UsageError. `stored` becomes its `known_bad`. */
 export async function makeSchedule(
   from: string,
   plan: Plan,
@@ -196,7 +196,7 @@ export async function makeSchedule(
   if (Object.keys(events).length === 0)
     throw new UsageError(`${from} reaches no event that both builds have in common`);
   const replay = replayOf(bad.hunted);
-  // A path would be true on one machine only.
+  // An absolute path would work on one machine only.
   const system = isPath(plan.system) ? relative(process.cwd(), plan.system) : plan.system;
   const mutant = build.mutant === null ? null : stored;
   return {

@@ -1,4 +1,4 @@
-// Simulated runs of minos ci: of fixed seeds, and of seeds that the commit decides, so that each commit tries new schedules and repeats them.
+// Simulated runs of `minos ci`: fixed seeds, and new but repeatable seeds for each commit.
 import { createHash } from "node:crypto";
 import { availableParallelism } from "node:os";
 import type { DeterministicSystem, SystemUnderTest } from "../../cluster/index.js";
@@ -17,11 +17,11 @@ export interface SimulatedSystem {
   readonly name: string;
   readonly system: SystemUnderTest;
   readonly deterministic: DeterministicSystem;
-  /** Tells trials of several systems apart. */
+  /** Distinguishes the trials of several systems. */
   readonly suffix: string;
 }
 
-/** Those of the systems that can be simulated. */
+/** Loads the named systems that can be simulated. */
 export async function simulatedSystems(names: readonly string[]): Promise<readonly SimulatedSystem[]> {
   const all: SimulatedSystem[] = [];
   for (const name of names) {
@@ -42,16 +42,15 @@ export function seedPlan(
   return huntPlan(seed, { system, deterministic, mutant: null, ...load });
 }
 
-/** Always looked at. */
 const fixedSeeds = { first: 1, count: 50 };
-/** In their place when there is a budget: as many as it has room for, and never more. */
+/** Upper limit of a commit's seeds. Usually the budget ends first. */
 const mostSeeds = 1_000_000;
 const shrinkMs = 30_000;
-/** For threads to start; less than this is not worth it. */
+/** Starting threads does not pay off for less time. */
 const shortestMs = 3_000;
-/** A run takes no longer than this on most machines; what it does take is seen soon. */
+/** Estimate until the first run has ended. */
 const expectedRunMs = 500;
-/** A run that hangs does not end by itself. */
+/** Time after the budget at which hanging runs are stopped. */
 const graceMs = 30_000;
 
 export const fixedSeedsTrial = (simulated: SimulatedSystem, signal: AbortSignal): Trial =>
@@ -62,7 +61,7 @@ export const fixedSeedsTrial = (simulated: SimulatedSystem, signal: AbortSignal)
     (leftMs) => runSeeds(simulated, fixedSeeds, leftMs, signal),
   );
 
-/** `share`: of what is left, where others come after it. */
+/** The trial of a commit's seeds. It may use `share` of the remaining budget. */
 export function commitSeedsTrial(
   simulated: SimulatedSystem,
   commit: string,
@@ -86,7 +85,7 @@ const seedsTrial = (part: Part, { suffix }: SimulatedSystem, title: string, perf
   perform,
 });
 
-/** Far from the fixed ones. */
+/** Derives a seed that is far from the fixed seeds. */
 function seedOf(text: string): number {
   return mostSeeds + (createHash("sha256").update(text).digest().readUInt32BE() % 2 ** 31);
 }
@@ -101,7 +100,7 @@ async function runSeeds(
   const threads = availableParallelism();
   const beganMs = performance.now();
   let ended = 0;
-  /** A run of usual length more ends in time. */
+  /** Whether another average run would end in time. */
   const mayStart = (): boolean => {
     const spentMs = performance.now() - beganMs;
     const eachMs = ended === 0 ? expectedRunMs : (spentMs * threads) / ended;
@@ -113,7 +112,7 @@ async function runSeeds(
     ...usualLoad,
     firstSeed: first,
     seeds: count,
-    // A timer takes no more than this.
+    // The maximum delay of a timer.
     limitMs: Math.min(leftMs + graceMs, 2 ** 31 - 1),
     threads,
     keepGoing: false,
@@ -127,13 +126,13 @@ async function runSeeds(
   return outcomeOfSeeds(report, count === mostSeeds ? null : count, threads);
 }
 
-/** `wanted`: null for as many as there is time for. */
+/** The outcome of seeds without a violation. `wanted` is null if only time limits them. */
 function outcomeOfSeeds(report: HuntReport, wanted: number | null, threads: number): Outcome {
   const { runs, firstSeed, failed, doubtful } = report;
   const [threw] = failed;
   if (threw !== undefined) return { kind: "crashed", why: `seed ${threw.seed}: ${threw.summary}` };
   if (runs === 0) return { kind: "skipped", why: "no run ended within the budget" };
-  // Some draws are too small to show anything, whoever runs them: they are neither for the system nor against it.
+  // Ignore runs that are too small to show anything.
   const open = doubtful.filter(({ unknown }) => unknown.some((code) => !ofSmallness.includes(code)));
   const [first] = open;
   if (first !== undefined) {
@@ -150,7 +149,7 @@ function outcomeOfSeeds(report: HuntReport, wanted: number | null, threads: numb
   };
 }
 
-/** Of the processors that the threads ask for: with less, the machine had little time for them. */
+/** Threads that got less than this share of their processors were starved. */
 const starvedShare = 0.5;
 
 const isOfTime = ({ unknown }: HuntResult): boolean =>

@@ -1,5 +1,4 @@
-// Shows with a clock of the test's own what minos ci begins within a budget, in which order, and how it tells a budget that was too small from a
-// machine that was too slow.
+// Tests with a fake clock which trials fit a budget, and when the machine counts as starved.
 import { expect, test } from "vitest";
 import { doubtOf, performTrials, type Outcome, type Trial, type TrialResult } from "./trial.js";
 
@@ -32,14 +31,14 @@ async function outcomes(
 
 const kinds = (results: readonly TrialResult[]): readonly string[] => results.map(({ outcome }) => outcome.kind);
 
-test("what would not end within the budget is not begun; what comes after it and is shorter is", async () => {
+test("skips a trial that would exceed the budget, but runs a shorter one after it", async () => {
   const results = await outcomes([{}, { needMs: 9_000 }, {}], 6_000);
   expect(kinds(results)).toEqual(["held", "skipped", "held"]);
   expect(results[1]?.outcome).toMatchObject({ why: "it may need 13.5 s, and 5.0 s of the budget are left" });
   expect(results.map(doubtOf)).toEqual([0, 1, 0]);
 });
 
-test("where a calm machine would have ended in time, the machine was starved, and that is said", async () => {
+test("reports starvation if an idle machine would have finished in time", async () => {
   const results = await outcomes([{}, {}, {}, {}], 8_000, 3);
   expect(kinds(results)).toEqual(["held", "held", "starved", "starved"]);
   expect(results[2]?.outcome).toMatchObject({
@@ -47,7 +46,7 @@ test("where a calm machine would have ended in time, the machine was starved, an
   });
 });
 
-test("without a budget everything is run, and what takes whatever is left is told how much", async () => {
+test("without a budget all trials run, and each receives the remaining time", async () => {
   const left: number[] = [];
   const rest: Partial<Trial> = {
     needMs: 0,

@@ -1,4 +1,4 @@
-// What minos ci runs one after the other: a regression, a lie of the canary, a batch of simulated seeds; and what can become of one.
+// Runs the trials of `minos ci` within a budget. A trial is a regression, a lie or a seed batch.
 import { messageOf } from "../../history/index.js";
 import type { Violation } from "../../checker/index.js";
 import type { JudgedSimulation } from "../run/simulated/simulate-and-judge.js";
@@ -9,25 +9,25 @@ export type Part = (typeof parts)[number];
 export interface Trial {
   readonly part: Part;
   readonly name: string;
-  /** What is looked at, in a sentence. */
+  /** One sentence about what it tests. */
   readonly title: string;
   /** The file that an annotation belongs to. */
   readonly file: string | null;
-  /** Processor time that it needs, as far as is known; 0: it makes do with what is left. */
+  /** Expected processor time; 0: it uses the remaining budget. */
   readonly needMs: number;
-  /** What the rest of a budget is for: left out, it is told, and nothing is unknown. */
+  /** An optional trial. Skipping it is reported, but does not make the result unknown. */
   readonly spare?: boolean;
-  /** `leftMs`: of the budget; Infinity without one. */
+  /** `leftMs`: the remaining budget, or Infinity. */
   perform(leftMs: number): Promise<Outcome>;
 }
 
-/** A violation as it is told; its class may be one of `minos ci`'s own, such as "slower". */
+/** A reported violation. `minos ci` adds its own classes, such as "slower". */
 export type FoundViolation = Pick<Violation, "sentence" | "fingerprint" | "timeNs"> & { readonly class: string };
 
 export type Outcome =
   /** `leftOut`: what there was no time for. */
   | { readonly kind: "held"; readonly why: string; readonly runs?: number; readonly leftOut?: string }
-  /** `good`: the run of the build of now that shows it, where it is a simulated one. */
+  /** `good`: the violating run of the current build, if it was simulated. */
   | {
       readonly kind: "violated";
       readonly violation: FoundViolation;
@@ -42,14 +42,14 @@ export type Outcome =
     }
   /** It would not have seen the bug. */
   | { readonly kind: "ineffective"; readonly why: string }
-  /** The build of now got no verdict, or a part of the runs got none: `share` of them. */
+  /** The current build got no verdict, in all runs or in `share` of them. */
   | { readonly kind: "undecided"; readonly why: string; readonly share?: number; readonly runs?: number }
   /** The machine had too little time for it. */
   | { readonly kind: "starved"; readonly why: string; readonly share?: number; readonly runs?: number }
   | { readonly kind: "skipped"; readonly why: string }
   | { readonly kind: "crashed"; readonly why: string };
 
-/** What a violation is, or why there is another outcome. */
+/** The violation's sentence, or the reason for another outcome. */
 export const reasonOf = (outcome: Outcome): string =>
   outcome.kind === "violated" ? outcome.violation.sentence : outcome.why;
 
@@ -72,10 +72,10 @@ interface TrialsInput {
 
 /** Room for a machine that is busier than a moment ago. */
 const reserve = 1.5;
-/** A machine that takes this many times as long as expected has little time for us. */
+/** A machine that is slower by this factor counts as starved. */
 const starvedFrom = 2;
 
-/** One after the other, in order. What would not end within the budget is not begun, and stands among the results. */
+/** Performs trials in order. A trial that would exceed the budget is reported but not started. */
 export async function performTrials(input: TrialsInput): Promise<readonly TrialResult[]> {
   const { trials, budgetMs, onBegin, onResult, signal, nowMs = () => performance.now() } = input;
   const beganMs = nowMs();
@@ -124,7 +124,7 @@ function notBegun({ needMs, spare }: Trial, slowness: number, leftMs: number, fi
   return { kind: "skipped", why: room };
 }
 
-/** How much of a trial has no verdict, from 0 to 1. An ineffective one fails whatever is allowed. */
+/** The share of a trial without a verdict. Ineffective trials fail regardless of this share. */
 export function doubtOf({ trial, outcome }: Pick<TrialResult, "trial" | "outcome">): number {
   if (outcome.kind === "undecided" || outcome.kind === "starved") return outcome.share ?? 1;
   return outcome.kind === "skipped" && trial.spare !== true ? 1 : 0;

@@ -1,4 +1,4 @@
-// Shows how long the end of a run waits for replicas: not at all where nobody is behind, and no longer than the bound and a sample.
+// A run waits only for lagging replicas, and at most for the bound plus one sample.
 import { expect, test } from "vitest";
 import type { GroupStatus, NodeName } from "../../cluster/index.js";
 import { waitForCatchUp } from "./catch-up.js";
@@ -14,7 +14,7 @@ async function waited(
   let nowMs = 0;
   const all = await waitForCatchUp({
     groups,
-    // The group goes on meanwhile, and nobody waits for that.
+    // The group keeps deciding, but that does not extend the wait.
     statusOf: (node) => {
       const decidedIndex = node === ahead ? 9 + nowMs : decided(nowMs);
       return typeof decidedIndex === "number" ? { decidedIndex } : decidedIndex;
@@ -29,23 +29,23 @@ async function waited(
   return { all, nowMs };
 }
 
-test("nobody is waited for who has what the group had", async () => {
+test("does not wait for replicas that are up to date", async () => {
   expect(await waited(() => 9)).toEqual({ all: true, nowMs: 0 });
 });
 
-test("who is behind is waited for until it has what the group had when the waiting began", async () => {
+test("waits until a lagging replica has what the group had at the start", async () => {
   expect(await waited((nowMs) => (nowMs < 500 ? 5 : 9))).toEqual({ all: true, nowMs: 500 });
 });
 
-test("who never gets there is given up a second after the bound, and so is a node that says nothing", async () => {
+test("gives up on a lagging or silent node one second after the bound", async () => {
   expect(await waited(() => 5)).toEqual({ all: false, nowMs: 3_000 });
   expect(await waited(() => null)).toEqual({ all: false, nowMs: 3_000 });
 });
 
-test("who tells no number of decisions owes none", async () => {
+test("ignores a node that reports no decided index", async () => {
   expect(await waited(() => ({}))).toEqual({ all: true, nowMs: 0 });
 });
 
-test("an interrupted run waits for nobody", async () => {
+test("an interrupted run does not wait", async () => {
   expect(await waited(() => 5, AbortSignal.abort())).toEqual({ all: false, nowMs: 0 });
 });

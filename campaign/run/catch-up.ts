@@ -1,22 +1,21 @@
-// The end of a run waits for replicas that are still behind: only with time to catch up can they be blamed for not doing it.
+// Gives lagging replicas time to catch up at the end of a run, before they are judged.
 import type { GroupLayout, GroupStatus, NodeName } from "../../cluster/index.js";
 
 export interface CatchUpOptions {
   readonly groups: readonly GroupLayout[];
-  /** What the node says of the group now; null while it says nothing. */
+  /** The node's current status in the group; null if it does not answer. */
   readonly statusOf: (node: NodeName, group: number) => Pick<GroupStatus, "decidedIndex"> | null;
-  /** So long each replica has, counted from the call. */
+  /** Time limit, counted from the call. */
   readonly boundMs: number;
   readonly nowMs: () => number;
   readonly pause: () => Promise<void>;
-  /** Ends the waiting. */
   readonly signal?: AbortSignal;
 }
 
-/** Resolves when every replica has what its group had decided at the call, or a little after the bound; true: all have. */
+/** Waits until all replicas have what their group has decided by now. False on time-out. */
 export async function waitForCatchUp(options: CatchUpOptions): Promise<boolean> {
   const { groups, statusOf, boundMs, nowMs, pause, signal } = options;
-  // A node that tells no such number owes nothing; one that says nothing at all is waited for.
+  // Skip nodes that report no index, but wait for nodes that do not answer.
   const decided = (node: NodeName, group: number): number | null => {
     const status = statusOf(node, group);
     return status === null ? 0 : (status.decidedIndex ?? null);

@@ -1,5 +1,5 @@
-// Shows what faults of clients strike and what they do not, fed by hand as the run loop feeds it; and, in simulated runs of the store, that each
-// is confirmed, that nothing but a death makes an outcome unknown, and that a store which forgets whom it has answered is convicted by copies.
+// Tests client faults by hand and in simulated runs. Each is confirmed, only a death makes an
+// outcome unknown, and repeated requests expose a store without deduplication.
 import { expect, test } from "vitest";
 import { nodeNames, type NodeName } from "../../cluster/index.js";
 import type { Fault } from "../../nemesis/index.js";
@@ -87,7 +87,7 @@ test.each(struck.map((fault) => [fault.kind, fault] as const))(
   },
 );
 
-test("a store that does not tell a repeated request from a new one is convicted by copies alone", async () => {
+test("repeated requests alone expose a store without deduplication", async () => {
   const { verdict } = await simulated([duplicates], "M33");
   expect(verdict.violations.map((violation) => violation.class)).toContain("resurrected write");
 });

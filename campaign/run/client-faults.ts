@@ -1,8 +1,8 @@
-// What faults do to the clients of a run, for the run loop to carry out. It knows neither sockets nor timers.
+// The state of client faults, which the run loop applies. It uses no sockets or timers.
 import type { NodeName, RequestRepeat } from "../../cluster/index.js";
 import type { ClientControl, ClientCounts, ClientTrouble } from "../../nemesis/index.js";
 
-/** In virtual time a client that dies does so this long after its request was handed over: sooner than most are answered. */
+/** Virtual time from a request to its client's death: shorter than most answers take. */
 export const deathAfterNs = 1e6;
 
 interface NodeClients {
@@ -19,12 +19,12 @@ interface NodeClients {
 
 export class ClientFaults implements ClientControl {
   readonly #nodes = new Map<NodeName, NodeClients>();
-  /** Of operations under way: the thread, and the node that it was asked of. */
+  /** The node of each thread's open operation. */
   readonly #underWay = new Map<number, NodeName>();
-  /** Threads whose client is to die, or has just died and has not said what became of its operation. */
+  /** Threads whose client dies and has not reported its operation's outcome yet. */
   readonly #dying = new Map<number, NodeName>();
 
-  /** `kill` ends the client of a thread a moment later, if its operation is still under way then, and says so by `dies`. */
+  /** `kill` must call `dies` a moment later, and close the thread's client if it returns true. */
   constructor(private readonly kill: (thread: number) => void) {}
 
   trouble(nodes: readonly NodeName[], trouble: ClientTrouble | null): void {
@@ -42,7 +42,7 @@ export class ClientFaults implements ClientControl {
     return { called, lost, copies, answeredAgain, unanswered: unanswered.size };
   }
 
-  /** How an operation that is asked of a node now is to be sent. */
+  /** How a request to this node must be repeated now, if at all. */
   repeatFor(node: NodeName): RequestRepeat | null {
     const { trouble } = this.#clients(node);
     return trouble?.how === "repeat" ? trouble.repeat : null;

@@ -1,11 +1,11 @@
-// Shows that what a cluster reports reaches the history with its meaning whole: an exit that nobody asked for stays one.
+// Cluster events keep their meaning in the history.
 import { expect, test } from "vitest";
 import { nodeName } from "../../cluster/index.js";
 import { recordOfClusterEvent } from "./cluster-records.js";
 
 const node = nodeName("n1");
 
-test("an exit that nobody asked for keeps the last words of the log, an asked-for one needs none", () => {
+test("only an unexpected exit keeps the end of the log", () => {
   const logTail = Array.from({ length: 30 }, (_, line) => `line ${line}`);
   const exited = { type: "exited", node, code: null, signal: "SIGKILL", logTail } as const;
   expect(recordOfClusterEvent({ ...exited, expected: false })).toEqual({

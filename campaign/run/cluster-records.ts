@@ -1,4 +1,4 @@
-// What a cluster reports, as the history keeps it and as the judge takes it.
+// Converts cluster events and statuses for the history and the checker.
 import type { JudgeInput } from "../../checker/index.js";
 import type { ClusterEvent, LeaderChange, StatusSample } from "../../cluster/index.js";
 import type { OtherRecord } from "../../history/index.js";
@@ -28,7 +28,7 @@ export function recordOfClusterEvent(event: ClusterEvent): OtherRecord {
   }
 }
 
-/** The first leader of a group is no change. */
+/** The record of a leader change; null for a group's first leader. */
 export function recordOfLeaderChange({ group, leader, ballot, previous }: LeaderChange): OtherRecord | null {
   if (previous === null) return null;
   const ballots = ballot === undefined ? {} : { from_ballot: previous.ballot ?? null, to_ballot: ballot };
@@ -36,7 +36,7 @@ export function recordOfLeaderChange({ group, leader, ballot, previous }: Leader
   return { type: "node", node: leader, what: "leader-change", expected: true, detail };
 }
 
-/** What nodes said of themselves, as far as the judge needs it. Of a node that does not count its starts, Minos saw which process answered. */
+/** Converts samples for the checker. The process stands in for a missing incarnation. */
 export function judgedStatuses(samples: readonly StatusSample[]): NonNullable<JudgeInput["statuses"]> {
   return samples.map(({ time_ns, node, status, process }) => ({
     timeNs: time_ns,

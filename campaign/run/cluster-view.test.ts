@@ -1,4 +1,4 @@
-// Shows what the run believes of leaders: a majority of fresh answers decides, silence decides nothing.
+// A majority of fresh statuses decides who leads.
 import { expect, test } from "vitest";
 import { nodeNames, type NodeName, type NodeStatus } from "../../cluster/index.js";
 import { ClusterView } from "./cluster-view.js";
@@ -18,7 +18,7 @@ function status(node: NodeName, leader: NodeName | null): NodeStatus {
   return { node, ready: true, incarnation: 1, groups: [group], suspected: [] };
 }
 
-test("one node's own belief is no leader, a majority's is", () => {
+test("a leader needs a majority, not only its own claim", () => {
   const view = new ClusterView();
   view.update(n1, status(n1, n1), 0);
   expect(view.leaderOf(0, 0)).toBeNull();
@@ -27,7 +27,7 @@ test("one node's own belief is no leader, a majority's is", () => {
   expect(view.groups).toEqual([{ group: 0, members: [n1, n2, n3] }]);
 });
 
-test("a system whose nodes tell of no leader has none to wait for", () => {
+test("a system that reports no leaders has none to wait for", () => {
   const view = new ClusterView();
   view.update(n1, { node: n1, ready: true, groups: [{ group: 0, members: [n1, n2, n3] }] }, 0);
   expect(view.tellsLeaders(0)).toBe(false);

@@ -1,4 +1,4 @@
-// The groups and leaders of a cluster, as recent statuses tell. Old ones do not count, because faults aim at the present leader.
+// The current groups and leaders according to recent statuses, for aiming faults.
 import type { GroupLayout, GroupStatus, NodeName, NodeStatus } from "../../cluster/index.js";
 
 interface Seen {
@@ -27,19 +27,19 @@ export class ClusterView {
     return this.#groups;
   }
 
-  /** What the node said last of the group; null when its last answer said nothing of it, or it gave none. */
+  /** The node's last status in the group; null if it reported none. */
   statusOf(node: NodeName, group: number): GroupStatus | null {
     return this.#latest.get(node)?.status.groups.find((entry) => entry.group === group) ?? null;
   }
 
-  /** Whether the system has leaders at all, by what its nodes say. */
+  /** Whether the nodes report leaders at all. */
   tellsLeaders(group: number): boolean {
     return [...this.#latest.values()].some(({ status }) =>
       status.groups.some((entry) => entry.group === group && entry.leader !== undefined),
     );
   }
 
-  /** The leader that a majority of the group's members name, by statuses that are fresh; null when none has one. */
+  /** The leader that a majority names in fresh statuses, or null. */
   leaderOf(group: number, nowMs: number): NodeName | null {
     const members = this.#groups.find((layout) => layout.group === group)?.members ?? [];
     const votes = new Map<NodeName, number>();

@@ -1,4 +1,4 @@
-// Which faults struck which operations of a run: pairs of a fault's kind and role, and a function of the workload.
+// Which faults struck which operations: pairs of a fault (kind and role) and a function.
 import { fieldOf, operationsOf, type HistoryEvent, type JsonValue } from "../../history/index.js";
 
 export interface Coverage {
@@ -6,14 +6,14 @@ export interface Coverage {
   readonly possible: readonly string[];
 }
 
-/** Whom a fault is aimed at: `leader`, `follower`, …; for partitions their shape. */
+/** The fault's target role, such as `leader`, or its shape. */
 function roleOf(spec: JsonValue): string {
   const by = fieldOf(fieldOf(spec, "target"), "by");
   const shape = fieldOf(spec, "shape");
   return typeof by === "string" ? by : typeof shape === "string" ? shape : "unknown";
 }
 
-/** A pair is seen if the fault was confirmed and the operation was open when the fault was requested. */
+/** Finds the pairs in which a confirmed fault was requested during an open operation. */
 export function coverageOf(events: readonly HistoryEvent[], functions: readonly string[]): Coverage {
   const [seen, possible] = [new Set<string>(), new Set<string>()];
   const confirmed = new Set(

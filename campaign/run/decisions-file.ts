@@ -1,10 +1,10 @@
-// What the nodes' logs have decided, as a run keeps it.
+// Stores the nodes' decided logs.
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { NodeDecisions } from "../../checker/index.js";
 import { writeText, type RunDirectory } from "../stored-runs/store.js";
 
-/** Into `nodes/<n>/decisions.jsonl`, a line for each decision. */
+/** Writes `nodes/<n>/decisions.jsonl`, one line per decision. */
 export function writeDecisions(directory: RunDirectory, collected: readonly NodeDecisions[]): void {
   for (const { node, decisions } of collected) {
     mkdirSync(join(directory.path, "nodes", node), { recursive: true });

@@ -1,4 +1,4 @@
-// What the run loop needs: time, and clients. The real driver uses timers and sockets, the simulated one virtual events.
+// A driver gives the run loop time and clients, either real or simulated.
 import type { ClientReply, ClientRequest, NodeName, RequestRepeat } from "../../cluster/index.js";
 import type { TimeNs } from "../../history/index.js";
 
@@ -12,22 +12,22 @@ export interface InvocationEvents {
 
 export interface Invocation extends ClientRequest {
   readonly thread: number;
-  /** The node that the thread is pinned to, or, for clients that roam, has gone to; then `retire` came before. */
+  /** The node to ask. Roaming clients call `retire` before they change it. */
   readonly node: NodeName;
   readonly timeoutMs: number;
-  /** What a fault asks for. */
+  /** Set by a fault that repeats requests. */
   readonly repeat?: RequestRepeat | null;
 }
 
 export interface Driver {
   /** Nanoseconds since the run began, monotonic. */
   now(): TimeNs;
-  /** Calls back once, not before `time`. The returned function takes it back. */
+  /** Calls back once, not before `time`. The returned function cancels the call. */
   at(time: TimeNs, callback: () => void): () => void;
-  /** Calls back after the current task, before any network event. Optional: callers use `at` without it. */
+  /** Calls back after the current task, before any network event. Callers fall back to `at`. */
   soon?(callback: () => void): void;
   /** Starts an operation with the thread's client; `done` is always called, exactly once. */
   invoke(invocation: Invocation, events: InvocationEvents): void;
-  /** Closes the thread's connection. An operation under way ends with `info`; the next invocation connects anew. */
+  /** Closes the thread's connection. An open operation ends with `info`; the next reconnects. */
   retire(thread: number): void;
 }

@@ -1,4 +1,4 @@
-// environment.json: versions and hashes of everything a run used, and every knob with where its value came from.
+// `environment.json`: the versions and hashes of a run, and each knob with its origin.
 import { arch, cpus, platform, release, totalmem } from "node:os";
 import type { BootReport, SystemUnderTest } from "../../cluster/index.js";
 import { packageInfo } from "../package-root.js";
@@ -16,7 +16,7 @@ export function describeEnvironment(system: SystemUnderTest, boot: BootReport | 
     system: { name: system.name, version: system.version, build: system.buildHash },
     cluster: boot?.details ?? {},
     boot_ms: boot === null ? null : Math.round(boot.bootMs),
-    /** Unix time of the run clock's zero, by the runner's steady clock; null before the load, and in virtual time. */
+    /** Unix time of the run clock's zero (steady clock); null before the load and in simulation. */
     clock_zero_unix_ms: null as number | null,
     knobs,
   };

@@ -1,4 +1,4 @@
-// From a stored run to its verdict and report. The stored history is read back, and must not contradict the live checker.
+// Judges a stored run and writes its report. The verdict must agree with the live checker.
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { CertificateMismatch, type Verdict } from "../../checker/index.js";
@@ -35,11 +35,11 @@ export type JudgedParts = Pick<RunResult, "verdict" | "coverage" | "canary">;
 export interface RunToJudge {
   readonly recorded: RecordedRun;
   readonly environment: Environment | null;
-  /** More that is to be known of the run, a sentence each. */
+  /** Additional warnings, one sentence each. */
   readonly warnings?: readonly string[];
 }
 
-/** Judges a run's stored history and writes the verdict, the faults, the EDN history and the report. */
+/** Judges the stored history, and writes the verdict, faults, EDN history and report. */
 export function judgeRun(input: RunInput, directory: RunDirectory, run: RunToJudge): JudgedParts {
   const { plan, system, observer, provenance } = input;
   const { recorded, environment, warnings = [] } = run;
@@ -104,7 +104,7 @@ export interface ReportOfRun {
 export function reportInputOf({ directory, plan, environment, judged, samples, rerun }: ReportOfRun): ReportInput {
   const { clock_zero_unix_ms: zeroMs = null } = (environment ?? {}) as Partial<Environment>;
   const causeNs = judged.verdict.violations.find(({ timeNs }) => timeNs !== null)?.timeNs ?? null;
-  // A simulated node's log is written by Minos itself and tells nothing.
+  // Minos itself writes the logs of simulated nodes, so they add nothing.
   const logs =
     plan.on === "simulation"
       ? []

@@ -22,7 +22,7 @@ test("a list gives each operation to its thread at its moment, or when the threa
   expect(load.next({ nowMs: 20, freeThreads: [0, 1] })).toEqual({ type: "done" });
 });
 
-test("what is wrong in a list is named", () => {
+test("errors name the wrong part of a list", () => {
   expect(parseOperations(undefined)).toBeNull();
   expect(() => parseOperations("all")).toThrow("operations: expected a list");
   expect(() => parseOperations([{ at_ms: 1, thread: 0 }])).toThrow(

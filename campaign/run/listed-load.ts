@@ -1,4 +1,4 @@
-// A load that is a list of operations. Shrinking uses it to leave out single operations without changing the others.
+// A load from a list of operations. Shrinking can remove one without changing the others.
 import type { GroupLayout, NodeName, SystemUnderTest } from "../../cluster/index.js";
 import type { HistoryEvent, JsonValue } from "../../history/index.js";
 import { finalReads, type Generator, type PlannedOperation, type WorkloadRun } from "../../workloads/index.js";
@@ -28,7 +28,7 @@ export function listOperations(events: readonly HistoryEvent[]): readonly Listed
   return events.flatMap((event): ListedOperation[] => {
     if (event.type !== "invoke" || event.phase === "final-read") return [];
     const { thread, key, input } = event;
-    // Half a nanosecond early, so that no rounding makes it the next one when the moment is waited for.
+    // Half a nanosecond early, so that rounding up gives the original time.
     const atMs = ((event.intended ?? event.time) - 0.5) / 1e6;
     const { node } = event;
     const where = node !== null && roaming.has(thread) ? { node: node as NodeName } : {};
@@ -49,7 +49,7 @@ function roamingThreads(events: readonly HistoryEvent[]): ReadonlySet<number> {
   return roaming;
 }
 
-/** Null when the plan lists none. Throws with the place of what is wrong. */
+/** Parses a plan's operations; null if it lists none. Errors name the wrong field. */
 export function parseOperations(value: JsonValue | undefined): readonly ListedOperation[] | null {
   if (value === undefined) return null;
   if (!Array.isArray(value) || value.length > operationsMax)
@@ -64,7 +64,7 @@ export function parseOperations(value: JsonValue | undefined): readonly ListedOp
   });
 }
 
-/** What clients do by a plan: what its workload draws, or, where the plan lists operations, these. */
+/** Creates the plan's load, from its listed operations or else from its workload. */
 export function createLoad(plan: Plan, system: SystemUnderTest, groups: readonly GroupLayout[]): WorkloadRun {
   const workload = workloadNamed(plan.workload.name);
   const options = workloadOptionsOf(plan, system, groups);

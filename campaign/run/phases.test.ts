@@ -1,5 +1,5 @@
-// Shows how a run ends, in whole simulated runs: clients go on after a node's return until the system has settled, so that what a node does only
-// some seconds later is seen, and a correct system that needs some seconds is not accused.
+// Clients continue after a node's return until the system has settled. So late bugs are found, and
+// a slow but correct system passes.
 import { expect, test } from "vitest";
 import type { Fault } from "../../nemesis/index.js";
 import { huntPlan } from "../hunt/hunt-plan.js";
@@ -37,7 +37,7 @@ test("a deposed leader that serves on for five seconds and then forgets is convi
   expect([...classes]).toContain("lost write");
 });
 
-test("a violation ends the load, and the silence before the last reads accuses nobody of being unavailable", async () => {
+test("a violation ends the load, and the gap before the final reads is not unavailability", async () => {
   const { classes, phase } = await run({ stepsDownAfterMs: 5_000 }, pause, 10_000);
   expect([...classes]).toEqual(["stale read"]);
   expect(phase("final-read") - phase("quiet")).toBeGreaterThan(9.5);
@@ -60,7 +60,7 @@ test("a correct system that refuses everything for six seconds after a start is 
   expect(phase("final-read")).toBeGreaterThan(9);
 });
 
-test("one that needs longer than the recovery bound is told as not settled, and loses nothing", async () => {
+test("a system that exceeds the recovery bound is reported as not settled, without lost writes", async () => {
   const { classes, unsettled } = await run({ stepsDownAfterMs: null, refusesMs: 60_000 }, kill, 500);
   expect([...classes]).toEqual(["unavailable"]);
   expect(unsettled).toMatchObject([{ detail: { nodes: ["n1", "n2", "n3"], groups: [0] } }]);
@@ -71,6 +71,6 @@ test("without a fault nothing is waited for", async () => {
     nemesis: { name: "none", options: {}, faults: [] },
   });
   expect(verdict.valid).toBe(true);
-  // Virtual time runs on a little before a promise is heard.
+  // Virtual time advances a little before a promise resolves.
   expect(phase("final-read")).toBeLessThan(4 + 10);
 });

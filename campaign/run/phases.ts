@@ -1,4 +1,4 @@
-// The phases of every run: load with faults, final heal, load until the system has settled, and reads of every key through every node.
+// The phases of every run: load with faults, final heal, settling, and final reads.
 import type { GroupLayout, GroupStatus, NodeName, SystemUnderTest } from "../../cluster/index.js";
 import type { Recorder } from "../../history/index.js";
 import type { HealReport, Nemesis } from "../../nemesis/index.js";
@@ -18,39 +18,41 @@ export interface PhasesOptions {
   readonly record: (record: Parameters<Recorder["record"]>[0]) => void;
   readonly loop: RunLoop;
   readonly run: WorkloadRun;
-  /** Clients beside the load, which end when they are told to. */
+  /** Runs additional clients until the signal aborts. */
   readonly beside?: (signal: AbortSignal) => Promise<void>;
   readonly nemesis: Nemesis;
-  /** Of the clock that stamps events. */
+  /** The clock that stamps events. */
   readonly nowNs: () => number;
   readonly pause: (ms: number) => Promise<void>;
   /** No further fault begins, and the load ends as soon as the system has settled. */
   readonly noMoreFaults: AbortSignal;
   /** The load ends at once. */
   readonly noMoreLoad: AbortSignal;
-  /** The run was interrupted, or the machine is not fit: the system is not judged by what it does from now on. */
+  /** Whether an interrupt or a machine failure ended the run. Later behaviour is not judged. */
   readonly isBrokenOff: () => boolean;
   /** Ends the final reads too. */
   readonly interrupted: AbortSignal;
-  /** Load or faults cannot go on; the other of the two has to end as well. */
+  /** Called if the load or the nemesis fails. It must stop the other one. */
   readonly failed: (error: unknown) => void;
   /** The faults are over. Resolves when the final heal may begin. */
   readonly faultsOver?: () => Promise<void>;
-  /** Everything was healed as far as it could be. Returns nodes that are refused for good, and so owe nothing. */
+  /** Called after the final heal. Returns the nodes that permanently refuse to serve. */
   readonly healed: (report: HealReport) => ReadonlySet<NodeName>;
   readonly loadOver: () => void;
 }
 
-/** Between two looks whether the system has settled. */
 const lookEveryMs = 20;
 
-/** A slow load asks some for nothing for long; after this time they are no longer waited for. */
+/** A slow load may not reach every node and group. After this time, unasked ones are ignored. */
 const unaskedMs = 1_000;
 
-/** Clients go on for so long after a return where a description says nothing. Redis loses writes 8 s after a deposed primary is back. */
+/** Default load after a node returns. Redis loses writes 8 s after a deposed primary is back. */
 const defaultAfterReturnMs = 10_000;
 
-/** Returns the groups, without nodes that are refused for good, and whether all replicas caught up; null: the run was broken off. */
+/**
+ * Performs all phases; returns null if the run was broken off. Else returns the groups without
+ * refusing nodes, and whether all replicas caught up.
+ */
 export async function performPhases(options: PhasesOptions) {
   const { recorder, record, loop, run, groups, statusOf, nowNs, pause, interrupted } = options;
   const settling = new Settling({
@@ -109,7 +111,7 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
   await nemesis.run(noMoreFaults).catch(fail);
   await options.faultsOver?.();
   record({ type: "phase", phase: "heal" });
-  // Healing is never interrupted by what interrupted the load: paused nodes and cut links must not be left behind.
+  // Never interrupt healing: it must not leave paused nodes or cut links.
   const report = await nemesis.finalHeal(new AbortController().signal);
   const quiet = { sinceNs: nowNs(), refused: options.healed(report) };
   // Whatever was still broken is back only now.
@@ -126,13 +128,13 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
   return quiet;
 }
 
-/** Everything is healed. */
+/** The state after the final heal. */
 interface Quiet {
   readonly sinceNs: number;
   readonly refused: ReadonlySet<NodeName>;
 }
 
-/** Clients go on until every node has answered and every group has accepted a write. Records what has not within the recovery bound. */
+/** Waits until every node answers and every group accepts a write, or records a time-out. */
 async function untilSettled(
   { nowNs, pause, isBrokenOff, record, plan }: PhasesOptions,
   settling: Settling,

@@ -15,7 +15,7 @@ const progress: Progress = {
   faultsPlanned: 15,
 };
 
-test("it tells the time, the operations and what is broken now, with its targets where there is room", () => {
+test("shows the time, the operations and the active faults, with targets if they fit", () => {
   expect(progressLine(progress)).toBe("6 of 60 s  13,247 operations (12,850 ok)  1 of 15 faults");
   expect(progressLine({ ...progress, active: ["kill n3"] })).toMatch(/ {2}now kill n3$/);
   const links = ["latency n1>n2,n2>n1,n1>n3,n3>n1", "kill n6"];

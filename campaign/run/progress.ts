@@ -1,7 +1,6 @@
-// What a run says of itself while it goes. Plain values; the command line draws them, tests read them.
+// The progress of a run, as plain values for the command line and tests.
 import type { Plan } from "../plan.js";
 
-/** A moment of a run. */
 export interface Progress {
   readonly phase: "boot" | "load" | "heal" | "quiet" | "final-read" | "collect" | "check" | "report" | "done";
   readonly elapsedMs: number;
@@ -17,7 +16,7 @@ export interface Progress {
 }
 
 export interface RunObserver {
-  /** A sentence worth a line of its own: boot details, a fault, trouble. */
+  /** Receives a line about the boot, a fault or a problem. */
   note(text: string): void;
   progress(progress: Progress): void;
 }
@@ -56,7 +55,7 @@ export function progressLine(progress: Progress): string {
   const unanswered = fail + info === 0 ? "" : ` (${count.format(ok)} ok)`;
   const head = `${clock}  ${count.format(done)} operations${unanswered}  ${faultsConfirmed} of ${faultsPlanned} faults`;
   if (active.length === 0) return head;
-  // Their targets where there is room, else their kinds, else how many.
+  // Show targets if they fit, else kinds, else the count.
   const kinds = active.map((fault) => fault.split(" ")[0]);
   const ways = [active.join(", "), kinds.join(", "), `${active.length} faults`].map((now) => `${head}  now ${now}`);
   return ways.find((way) => way.length <= columns) ?? head;

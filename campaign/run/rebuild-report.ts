@@ -1,4 +1,4 @@
-// Builds a stored run's report again from its directory: plan, environment, history, verdict and status samples.
+// Rebuilds the report of a stored run from its directory.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { readVerdict } from "../../checker/index.js";
@@ -10,7 +10,7 @@ import type { Plan } from "../plan.js";
 import { rerunLine } from "../prepare.js";
 import { readJsonLines, type RunDirectory } from "../stored-runs/store.js";
 
-/** Writes the report, and gives what stands in it for other pictures of the run. */
+/** Writes the report and returns its input, for other pictures of the run. */
 export function rebuildReport(directory: RunDirectory): ReportInput & { readonly plan: Plan } {
   const plan = readJson(directory.planFile) as Plan;
   const verdict = readVerdict(readJson(directory.verdictFile));
@@ -23,7 +23,7 @@ export function rebuildReport(directory: RunDirectory): ReportInput & { readonly
   return { ...input, plan };
 }
 
-/** What a run's nodes said of themselves. */
+/** Reads the stored status samples of all nodes. */
 export function readStatuses(directory: RunDirectory, nodes: number): readonly StatusSample[] {
   return nodeNames(nodes).flatMap(
     (node) => readJsonLines(join(directory.path, "nodes", node, "status.jsonl")) as readonly StatusSample[],

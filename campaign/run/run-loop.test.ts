@@ -1,5 +1,4 @@
-// Shows that the run loop never waits for a moment that comes before the one that a generator asked for, whatever rounding does, and
-// that clients which roam leave one node before they ask another, and that operations are counted as under way as the history shows them.
+// Tests the run loop's rounding of waits, roaming clients, and its count of open operations.
 import { expect, test } from "vitest";
 import { nodeNames } from "../../cluster/index.js";
 import { createRandom, Recorder } from "../../history/index.js";
@@ -7,7 +6,7 @@ import type { Generator } from "../../workloads/index.js";
 import type { Driver } from "./driver.js";
 import { nanosecondsUntil, RunLoop } from "./run-loop.js";
 
-test("a wait ends when its moment has come, and not a hair before, so that virtual time never stands still", () => {
+test("a wait never ends early, so virtual time never stalls", () => {
   const random = createRandom(1, "moments");
   let early = 0;
   let wrong = 0;
@@ -22,7 +21,7 @@ test("a wait ends when its moment has come, and not a hair before, so that virtu
   expect(early).toBeGreaterThan(0);
 });
 
-test("a client that is sent to another node gives up its connection first, and goes home when it is sent nowhere", async () => {
+test("a roaming client disconnects before it changes nodes, and defaults to its own node", async () => {
   const [n1, n2] = nodeNames(2);
   if (n1 === undefined || n2 === undefined) throw new Error("two nodes");
   const seen: string[] = [];
@@ -96,7 +95,7 @@ test("an operation is under way from its call to its return, as the history show
   expect(seen).toEqual([0, 1, 0, 0]);
 });
 
-test("where a run has several loops, no two of their processes ever have one number", async () => {
+test("several loops of a run never share a process number", async () => {
   const nodes = nodeNames(1);
   const spoke: number[] = [];
   const header = { model: "cas-register", initial: null, keyed: true, plan: "p", run: "r", build: null, startedAt: "" };

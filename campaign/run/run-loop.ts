@@ -1,4 +1,4 @@
-// The run loop: asks a generator for operations, sends them through a driver and records them. Real and simulated clusters use the same loop.
+// The loop of real and simulated runs: sends generated operations to a driver and records them.
 import { neverCalled, type NodeName } from "../../cluster/index.js";
 import type { Recorder, Ticket } from "../../history/index.js";
 import type { Generator, PlannedOperation } from "../../workloads/index.js";
@@ -9,9 +9,9 @@ export interface RunLoopOptions {
   readonly driver: Driver;
   readonly recorder: Recorder;
   readonly nodes: readonly NodeName[];
-  /** How many threads it has, by default 0 … concurrency - 1; thread t is pinned to node t mod n. */
+  /** Number of threads. Thread t is pinned to node t mod n. */
   readonly concurrency: number;
-  /** Where a run has several loops: the number of this one's first thread, and how many threads all of them have. */
+  /** For runs with several loops: this loop's first thread, and the total number of threads. */
   readonly among?: { readonly firstThread: number; readonly threads: number };
   readonly operationTimeoutMs: number;
 }
@@ -26,12 +26,12 @@ export interface LoopCounts {
 interface Thread {
   readonly thread: number;
   readonly node: NodeName;
-  /** The sequential client that speaks for this thread now; never the same again after an `info`. */
+  /** The thread's current process. It changes after each `info`. */
   process: number;
   /** Where its client is connected, if it has one: its own node unless it roams. */
   connected: NodeName;
   open: PlannedOperation | null;
-  /** Its call is stamped and its return is not: what the history will show as open now. */
+  /** The call is stamped and the return is not. */
   isUnderWay: boolean;
 }
 
@@ -71,20 +71,20 @@ export class RunLoop {
     return this.#counts.called;
   }
 
-  /** Operations that the history will show as open now: fewer than are in flight while clients still connect. */
+  /** Operations that are open in the history. Excludes clients that are still connecting. */
   get operationsUnderWay(): number {
     return this.#threads.filter((thread) => thread.isUnderWay).length;
   }
 
-  /** Nobody waits any longer for what is under way: it ends with an unknown outcome. */
+  /** Ends all open operations with an unknown outcome. */
   hangUp(): void {
     for (const { thread, open } of this.#threads) if (open !== null) this.options.driver.retire(thread);
   }
 
   /**
-   * Drives one generator to its end: until it says done, or `signal` aborts (nothing more is started), and every open
-   * operation has completed. `keepGoing` is passed on to it: faults that run late are still under load. Rejects when the
-   * recorder cannot write: nothing may go on unrecorded.
+   * Runs a generator until it is done or `signal` aborts, then waits for open operations.
+   * The generator receives `keepGoing`, so that late faults still happen under load. Rejects if the
+   * recorder cannot write.
    */
   drive(generator: Generator, signal: AbortSignal, keepGoing: () => boolean = () => false): Promise<void> {
     const busy = this.#threads.find((thread) => thread.open !== null);
@@ -101,7 +101,7 @@ export class RunLoop {
   }
 }
 
-/** What belongs to the loop, whichever generator it drives. */
+/** The loop's state that all generators share. */
 interface Shared extends RunLoopOptions {
   readonly threads: readonly Thread[];
   readonly clients: ClientFaults;
@@ -142,8 +142,7 @@ class Drive {
     this.#cancelTimer?.();
     this.#cancelTimer = null;
     if (this.signal.aborted || this.#failure !== null) this.#exhausted = true;
-    // Each turn starts an operation on a free thread, so there are at most as many as threads. While none is free only a completion
-    // can change that: under full load a timer for every arrival in between would be most of what happens.
+    // If no thread is free, wait for a completion. Timers for each arrival would only waste time.
     while (!this.#exhausted && this.#free.length > 0) {
       const keepGoing = this.keepGoing();
       const step = this.generator.next({ nowMs: this.#nowMs(), freeThreads: this.#free, keepGoing });
@@ -259,7 +258,7 @@ class Drive {
     this.loop.counts[reply.outcome] += 1;
     this.loop.clients.completed(thread.thread, reply.outcome);
     if (reply.outcome === "info") {
-      // The process never speaks again: nobody knows when its last operation takes effect.
+      // Never reuse the process: its last operation may take effect at any time.
       thread.process += this.loop.among?.threads ?? this.loop.concurrency;
       this.loop.driver.retire(thread.thread);
     }
@@ -273,13 +272,13 @@ class Drive {
   }
 }
 
-/** Rounds up to a nanosecond that is not before `untilMs` when converted back. Otherwise virtual time could stand still. */
+/** Rounds up to nanoseconds despite floating-point errors, or virtual time could stall. */
 export function nanosecondsUntil(untilMs: number): number {
   const nanoseconds = Math.ceil(untilMs * 1e6);
   return nanoseconds / 1e6 < untilMs ? nanoseconds + 1 : nanoseconds;
 }
 
-/** Where a number stands among ascending ones, or belongs. */
+/** The insertion index of a number in a sorted list. */
 function placeIn(ascending: readonly number[], wanted: number): number {
   let [low, high] = [0, ascending.length];
   while (low < high) {

@@ -1,4 +1,4 @@
-// The entry to every run. Everything learned is in the run's directory, so that it can be judged even if this process dies.
+// Starts a run. All results go to its directory, so it can be judged even if this process dies.
 import type { Verdict } from "../../checker/index.js";
 import type { Cluster, ClusterOptions, SystemUnderTest } from "../../cluster/index.js";
 import type { CanaryOutcome } from "../canary/canary.js";
@@ -22,7 +22,7 @@ export interface RunInput {
   readonly observer: RunObserver;
   /** Aborted by Ctrl-C: heal, stop, save, judge what there is. */
   readonly signal: AbortSignal;
-  /** The command line that does this run again; null: it is told from the plan. */
+  /** The command that repeats this run; null: derive it from the plan. */
   readonly rerun: string | null;
   /** On a violation, freeze all nodes for this long after copying their data; null: end the run. */
   readonly freezeForMs?: number | null;
@@ -35,11 +35,11 @@ export interface RunResult {
   readonly teardownMs: number;
   /** What teardown could not remove. */
   readonly leftBehind: readonly string[];
-  /** Of a run whose clients lied: whether it was found. */
+  /** Whether the lie of a canary run was found. */
   readonly canary: CanaryOutcome | null;
   /** Which faults struck which operations. */
   readonly coverage: Coverage;
-  /** Of a run that was frozen when a violation was seen. */
+  /** Set if a violation froze the cluster. */
   readonly frozen?: FrozenReport | null;
 }
 
@@ -55,7 +55,7 @@ export function runIdOf(directory: RunDirectory, seed: number): string {
   return `${stamp.toLowerCase().replaceAll(/[^a-z0-9]/g, "")}-${seed.toString(36)}-${process.pid.toString(36)}`;
 }
 
-/** Runs a plan. Rejects with ClusterError if the machine is not fit for it; everything else ends in a verdict. */
+/** Runs a plan to its verdict. Rejects with ClusterError if the machine cannot run it. */
 export async function run(input: RunInput): Promise<RunResult> {
   const { plan, system, provenance, observer } = input;
   const startedAt = new Date();

@@ -1,4 +1,4 @@
-// Shows which answers tell that a system has settled after its faults: those to what was asked long enough after the last return, and no others.
+// Only requests sent long enough after the last return show that a system has settled.
 import { expect, test } from "vitest";
 import { nodeNames } from "../../cluster/index.js";
 import type { JsonValue, Outcome } from "../../history/index.js";
@@ -57,7 +57,7 @@ test("answers count from some time after a return on, and the next return begins
   expect(missing()).toEqual({ nodes: ["n1", "n2"], groups: [0] });
 });
 
-test("only an accepted write tells that a group accepts writes, and only an answer that a node answers", () => {
+test("a group needs an accepted write, and a node needs an answer", () => {
   const { ask, fault, missing } = settling();
   fault("confirmed-off", 0);
   ask("n1", "get", [6, 7], "ok");
@@ -69,7 +69,7 @@ test("only an accepted write tells that a group accepts writes, and only an answ
   expect(missing()).toEqual({ nodes: ["n2"], groups: [] });
 });
 
-test("who was asked for nothing is missing, but not for want of an answer", () => {
+test("an unasked node is missing, unless only asked nodes count", () => {
   const { ask, fault, missing } = settling();
   fault("confirmed-off", 0);
   ask("n2", "get", [6, 7], "info");

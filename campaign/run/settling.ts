@@ -7,7 +7,7 @@ export interface SettlingOptions {
   readonly nodes: readonly NodeName[];
   readonly groups: () => readonly GroupLayout[];
   readonly groupOfKey: (key: JsonValue) => number;
-  /** Clients go on for so long after the last return of a node. */
+  /** How long clients continue after the last node returns. */
   readonly afterReturnMs: number;
 }
 
@@ -25,13 +25,13 @@ interface Heard<T> {
 export class Settling {
   readonly #calls = new Map<number, InvokeEvent>();
   readonly #nodes: Heard<NodeName> = { asked: new Set(), answered: new Set() };
-  /** Only of what writes. */
+  /** Counts only writes. */
   readonly #groups: Heard<number> = { asked: new Set(), answered: new Set() };
   #returnedNs: TimeNs | null = null;
 
   constructor(private readonly options: SettlingOptions) {}
 
-  /** From then on answers count; null while no fault has ended. */
+  /** The time from which answers count; null while no fault has ended. */
   get countsFromNs(): TimeNs | null {
     return this.#returnedNs === null ? null : this.#returnedNs + this.options.afterReturnMs * 1e6;
   }
@@ -56,7 +56,7 @@ export class Settling {
         this.#completed(event);
         return;
       case "fault":
-        // What was not seen to end is healed once more in the end.
+        // The final heal retries faults whose end was not confirmed.
         if (event.stage === "confirmed-off" || event.stage === "unconfirmed") this.returned(event.time);
         return;
       case "node":
@@ -67,7 +67,7 @@ export class Settling {
     }
   }
 
-  /** What has not answered yet; with `asked`, only what was asked. `without` names nodes that are refused for good. */
+  /** Nodes and groups without an answer, except `without`. `asked` ignores unasked ones. */
   missing({ asked, without }: { readonly asked: boolean; readonly without: ReadonlySet<NodeName> }): Unsettled {
     const isMissing = <T>(heard: Heard<T>, one: T): boolean =>
       !heard.answered.has(one) && (!asked || heard.asked.has(one));
@@ -97,7 +97,7 @@ export class Settling {
   }
 }
 
-/** A cas that was told "mismatch" has written nothing. */
+/** A cas with a mismatch has written nothing. */
 function isAccepted(output: JsonValue): boolean {
   if (output === null || typeof output !== "object" || !("status" in output)) return true;
   return output["status"] === "ok";

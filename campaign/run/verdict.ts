@@ -1,4 +1,4 @@
-// The verdict on a run: on its history, on what was checked meanwhile, and by the workload's own judge.
+// Combines the history's verdict, the checks during the run, and the workload's own judge.
 import {
   judge,
   withChecker,
@@ -15,7 +15,7 @@ import type { LyingDriver } from "../canary/lying-driver.js";
 import type { Plan } from "../plan.js";
 import { judgedStatuses } from "./cluster-records.js";
 
-/** What a run leaves for its judge beside the history. */
+/** The judge's input besides the history. */
 export interface RecordedRun {
   readonly groups: readonly GroupLayout[];
   /** Null: the run ended before its load began. */
@@ -30,13 +30,13 @@ export interface RecordedRun {
   readonly seenLive: string | null;
   /** Why the run ended before its time, if it did. */
   readonly cutShort: string | null;
-  /** Whether a violation ended the run. Other reasons to end early make the verdict unknown at best. */
+  /** Whether a violation ended the run. Any other early end prevents a valid verdict. */
   readonly endedByViolation: boolean;
-  /** What told the lies, in a run with a canary. */
+  /** The driver of a canary run. */
   readonly lying: LyingDriver | null;
 }
 
-/** `more`: what not every run is judged by; it wins over the plan. */
+/** Judges a run. `more` adds to or overrides the settings from the plan. */
 export function verdictOf(
   run: RecordedRun,
   { plan, system }: { readonly plan: Plan; readonly system: SystemUnderTest },
@@ -76,7 +76,7 @@ export class CheckersDisagree extends Error {
   override readonly name = "CheckersDisagree";
 }
 
-/** Throws CheckersDisagree if the live checker saw a violation that the batch checker does not find. */
+/** Throws CheckersDisagree if only the live checker found a violation. */
 export function demandAgreement({ seenLive }: RecordedRun, verdict: Verdict, directory?: string): void {
   const batch = verdict.checkers.find(({ checker }) => checker === "linearizability")?.valid;
   if (seenLive === null || batch !== true) return;
@@ -95,7 +95,7 @@ function withOwnJudge(verdict: Verdict, ownJudge: OwnJudge, history: WorkloadHis
   return own.valid === true ? { ...judged, summary: `${judged.summary}${sentenceIn(own)}` } : judged;
 }
 
-/** What a workload says that it judged, to follow the verdict's own sentence. */
+/** The workload's addition to the verdict's summary. */
 function sentenceIn({ details }: CheckerResult): string {
   const told = details !== null && typeof details === "object" && "sentence" in details ? details.sentence : null;
   return typeof told === "string" ? ` ${told}` : "";

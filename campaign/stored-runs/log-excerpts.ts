@@ -1,4 +1,4 @@
-// The part of each node's log for the report: around the violation if its time is known, else the last lines.
+// Log excerpts for the report: the lines around the violation, or else the last lines.
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { logFile, logTimesFile, type LogMark } from "../../cluster/index.js";
@@ -15,7 +15,7 @@ export interface ExcerptInput {
   readonly node: string;
   /** Unix time in ms of the run clock's zero; null: logs and runner have no common clock. */
   readonly zeroMs: number | null;
-  /** Null: nothing went wrong, the end of the log is as good as any other part. */
+  /** The time of the violation; null: take the end of the log. */
   readonly causeNs: number | null;
 }
 
@@ -48,7 +48,7 @@ function timesOf(lines: readonly string[], marks: readonly LogMark[], zeroMs: nu
   return lines.map((line) => {
     endByte += Buffer.byteLength(line) + 1;
     while ((marks[at]?.[0] ?? Infinity) < endByte) at++;
-    // Written when the runner no longer looked: some time after it did.
+    // Lines without a mark were written after the runner's last poll.
     const mark = marks[at] ?? ([Infinity, last, Infinity] as const);
     lastNs = Math.max(lastNs, Math.round((timeOfLine(line, mark).atMs - zeroMs) * 1e6));
     return lastNs;

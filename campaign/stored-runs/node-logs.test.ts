@@ -58,13 +58,13 @@ const told = (entries: readonly LogEntry[]): readonly string[] =>
       : `${entry.timeNs / 1e6} ${entry.event.type}`,
   );
 
-test("lines of two nodes are told in order of their own times where these agree with the runner's", async () => {
+test("lines of two nodes are ordered by their own times if these agree with the runner's", async () => {
   writeNode("n1", [{ seenMs: 100, text: `${stamp(10)} a\n${stamp(30)} c\n` }]);
   writeNode("n2", [{ seenMs: 90, text: `${stamp(20)} b\n${stamp(40)} d\n` }]);
   expect(told(await read())).toEqual(["10 n1 node a", "20 n2 node b", "30 n1 node c", "40 n2 node d"]);
 });
 
-test("under a clock that was turned, and without a time, a line counts when the runner saw it", async () => {
+test("a line with a skewed or missing time counts when the runner saw it", async () => {
   writeNode("n1", [
     { seenMs: 100, text: `${stamp(10)} true\n` },
     { seenMs: 200, text: `${stamp(-60_000)} an hour behind\n` },
@@ -95,7 +95,7 @@ test("a line in several pieces is whole, and comes when its end was seen", async
   expect(told(await read({ fromNs: 250e6 }))).toEqual(["300 n1 runner two three", "300 n1 runner last, not ended"]);
 });
 
-test("every window tells exactly the lines of the whole that lie in it", async () => {
+test("every window returns exactly its lines", async () => {
   const pieces = Array.from({ length: 60 }, (_, at) => ({
     seenMs: at * 100,
     text: Array.from({ length: at % 4 }, (_line, line) =>
@@ -119,7 +119,7 @@ test("what came after the runner's last look is not lost", async () => {
   expect(told(await read())).toEqual(["100 n1 runner seen", "400 n1 node later", "400 n1 runner last"]);
 });
 
-test("faults stand among the lines, errors of clients where asked for, neither where not", async () => {
+test("faults and client errors appear among the lines only on request", async () => {
   writeNode("n1", [{ seenMs: 10, text: "a\n" }]);
   const fault = { fault: 0, stage: "requested", kind: "kill", spec: {}, targets: ["n1"], evidence: null };
   const error = { process: 1, function: "put", key: "k", output: null, error: "timeout" };
@@ -161,14 +161,14 @@ test("a run that does not say when its clock began is refused", async () => {
   await expect(read()).rejects.toThrow("does not say when its clock began");
 });
 
-test("a line gives itself a time only with its zone, near its beginning", () => {
+test("a timestamp needs a time zone and must be near the start of the line", () => {
   expect(ownTimeMs('{"time":"2026-01-01T00:00:01.500Z"}')).toBe(zeroMs + 1500);
   expect(ownTimeMs("2026-01-01 01:00:01,5+0100 started")).toBe(zeroMs + 1500);
   expect(ownTimeMs("2026-01-01T00:00:01 no zone")).toBeNull();
   expect(ownTimeMs(`${"x".repeat(200)}2026-01-01T00:00:01Z`)).toBeNull();
 });
 
-test("a line without end is cut, and the lines after it are told", async () => {
+test("an overlong line is truncated, and later lines are kept", async () => {
   const path = join(directory.path, "long.txt");
   writeFileSync(path, `${"x".repeat(300_000)}\nafter\n`);
   const lines: string[] = [];

@@ -1,4 +1,4 @@
-// The logs of all nodes in order of time, with the runner's own records between them. Files are read as streams, from the first line that is asked for.
+// Merges the nodes' logs and the runner's events by time, streaming only the requested window.
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { logFile, logTimesFile, type LogMark } from "../../cluster/index.js";
@@ -8,7 +8,7 @@ import { UsageError } from "../exit-code.js";
 import { lineStart, readLines } from "../read-lines.js";
 import type { RunDirectory } from "./store.js";
 
-/** A line of a node's log. `clock`: whose time it has; the node's own counts only if it agrees with when the runner saw the line. */
+/** A log line. It uses the node's clock only if that agrees with when the runner saw it. */
 export interface LogLine {
   readonly kind: "line";
   readonly timeNs: number;
@@ -17,7 +17,7 @@ export interface LogLine {
   readonly clock: "node" | "runner";
 }
 
-/** What the runner recorded: faults, starts and ends of nodes, its own trouble, operations that failed or whose outcome is unknown. */
+/** An event from the run's history. */
 export interface LogEvent {
   readonly kind: "event";
   readonly timeNs: number;
@@ -38,7 +38,7 @@ export interface LogQuery {
   readonly errors: boolean;
 }
 
-/** Unix time in ms of the run clock's zero. Throws UsageError where logs and runner have no common clock. */
+/** Unix time in ms of the run clock's zero. Throws UsageError if the run did not store it. */
 function clockZeroOf(directory: RunDirectory): number {
   if (!existsSync(directory.environmentFile)) throw new UsageError(`${directory.path} has no environment.json`);
   const environment = JSON.parse(readFileSync(directory.environmentFile, "utf8")) as Partial<Environment>;
@@ -51,7 +51,7 @@ function clockZeroOf(directory: RunDirectory): number {
   return zeroMs;
 }
 
-/** In order of time. */
+/** Streams the matching log lines and events in order of time. */
 export async function* mergedLogs(directory: RunDirectory, query: LogQuery): AsyncGenerator<LogEntry> {
   const zeroMs = clockZeroOf(directory);
   const streams: AsyncGenerator<LogEntry>[] = query.nodes.map((node) => linesOf(directory, node, zeroMs, query));
@@ -59,7 +59,7 @@ export async function* mergedLogs(directory: RunDirectory, query: LogQuery): Asy
   yield* merge(streams);
 }
 
-/** Always the earliest head; where two are equal, the earlier stream's. */
+/** Merges sorted streams. Ties go to the earlier stream. */
 async function* merge(streams: readonly AsyncGenerator<LogEntry>[]): AsyncGenerator<LogEntry> {
   try {
     const heads = await Promise.all(streams.map((stream) => stream.next()));
@@ -81,7 +81,7 @@ async function* merge(streams: readonly AsyncGenerator<LogEntry>[]): AsyncGenera
   }
 }
 
-/** Of a file with one value a line; a last line cut short by a kill is left out. */
+/** Streams a JSON Lines file, without a torn last line. */
 async function* valuesIn<T>(path: string): AsyncGenerator<T> {
   for await (const { text } of readLines(path, 0)) {
     try {
@@ -114,7 +114,7 @@ async function* linesOf(
     for await (const line of readLines(log, await lineStart(log, skipped))) {
       while (line.endByte > known[0]) {
         const next = await marks.next();
-        // Written when the runner no longer looked: some time after it did.
+        // Lines without a mark were written after the runner's last poll.
         known = next.done === true ? [Infinity, known[2], Infinity] : next.value;
       }
       const { atMs, clock } = timeOfLine(line.text, known);
@@ -129,7 +129,7 @@ async function* linesOf(
   }
 }
 
-/** When a line was written: its own time where that can be, else when the runner saw it come. */
+/** A line's own timestamp if it is plausible, else the time when the runner saw the line. */
 export function timeOfLine(
   text: string,
   [, sinceMs, seenMs]: LogMark,
@@ -142,10 +142,10 @@ export function timeOfLine(
 /** Times are written in whole milliseconds. */
 const slackMs = 1;
 const isoTime = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d{1,9})?(?:Z|[+-]\d\d:?\d\d)/;
-/** Where a line names its own time: not deep inside of what it tells. */
+/** A timestamp counts only within this many leading characters. */
 const stampWithin = 120;
 
-/** The time that a line gives itself, with its zone, in Unix milliseconds. */
+/** Parses a line's timestamp to Unix milliseconds. It must have a time zone. */
 export function ownTimeMs(text: string): number | null {
   const match = isoTime.exec(text.slice(0, stampWithin));
   if (match === null) return null;
@@ -176,7 +176,7 @@ async function* eventsOf(directory: RunDirectory, query: LogQuery): AsyncGenerat
   }
 }
 
-/** When operation `index` was called and answered; null where there is none. An operation without an answer ends with its call. */
+/** An operation's call and return times, or null. An unanswered one ends at its call. */
 export async function operationTime(
   directory: RunDirectory,
   index: number,

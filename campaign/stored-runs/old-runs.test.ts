@@ -17,7 +17,7 @@ function keep(folder: string, date: number, file: string | null, ending = ""): v
   if (file !== null) writeFileSync(join(path, file), "12345");
 }
 
-test("a name tells when a run began, to the millisecond, and other names tell nothing", () => {
+test("only a timestamp name gives a start time, to the millisecond", () => {
   const date = new Date(Date.UTC(2026, 10, 3, 4, 5, 6, 78));
   expect(timeOfStamp(timestampName(date))).toBe(date.getTime());
   expect(timeOfStamp(`${timestampName(date)}-2`)).toBe(date.getTime());
@@ -25,7 +25,7 @@ test("a name tells when a run began, to the millisecond, and other names tell no
     expect(timeOfStamp(name)).toBeNull();
 });
 
-test("what is over and began before is old; what goes on, what is newer and what a link leads to is not", () => {
+test("finished earlier runs are old; unfinished, newer and linked ones are not", () => {
   keep("register", 1, "verdict.json");
   keep("register", 1, "verdict.json", "-2");
   keep("register", 2, null);

@@ -1,4 +1,4 @@
-// What of a store is old enough to be removed: runs and campaigns, whole. A run under way has no verdict yet and is never old.
+// Finds old runs and campaigns to remove. Runs without a verdict may be active, and are kept.
 import { existsSync, lstatSync, readdirSync, rmSync, unlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
 
@@ -16,9 +16,7 @@ export function timeOfStamp(name: string): number | null {
   return iso === name ? null : Date.parse(iso);
 }
 
-/**
- * Runs (`NAME/TIME`) and campaigns (`campaigns/NAME/TIME`) of a store that began before `beforeMs`, since 1970. `unfinished` are not known to be over.
- */
+/** Lists the runs and campaigns that began before the Unix time `beforeMs`. */
 export function oldRuns(storeRoot: string, beforeMs: number) {
   const old: OldRun[] = [];
   const unfinished: string[] = [];
@@ -42,7 +40,7 @@ export function removeRun({ path }: OldRun): void {
   rmSync(path, { recursive: true });
 }
 
-/** `latest` may have pointed at what was removed: a link that leads nowhere says nothing. */
+/** Removes `latest` links whose targets are gone. */
 export function removeDeadLinks(storeRoot: string): void {
   for (const folder of [storeRoot, join(storeRoot, "campaigns")]) {
     const link = join(resolve(folder), "latest");
@@ -50,7 +48,7 @@ export function removeDeadLinks(storeRoot: string): void {
   }
 }
 
-/** Not what links lead to. */
+/** Lists subfolders, without following links. */
 function foldersIn(path: string): readonly string[] {
   if (!existsSync(path)) return [];
   return readdirSync(path, { withFileTypes: true }).flatMap((entry) => (entry.isDirectory() ? [entry.name] : []));

@@ -1,4 +1,4 @@
-// What a store holds, as far as a list of runs needs it: read from each run's plan and verdict, and read again only when these changed.
+// An index of stored runs. It rereads a plan and verdict only when they change.
 import { createReadStream, type Dirent } from "node:fs";
 import { lstat, readdir, readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
@@ -33,7 +33,7 @@ export interface StoredRunDetails {
 }
 
 interface Cached {
-  /** Of plan and verdict: when they were written, and how long they are. */
+  /** Modification time and size of the plan and the verdict. */
   readonly state: string;
   readonly run: StoredRun;
 }
@@ -54,7 +54,7 @@ export class StoreIndex {
     this.#root = resolve(root);
   }
 
-  /** Newest first. Asked again within a second, it looks again only for the next question. */
+  /** All runs, newest first. The list is cached for a second. */
   async runs(): Promise<readonly StoredRun[]> {
     return (await this.#list()).runs;
   }
@@ -119,7 +119,7 @@ interface Found {
   readonly campaigns: string[];
 }
 
-/** Links are not followed: `latest` would be counted twice, and another might lead out of the store. */
+/** Finds runs and campaigns. Skips links, which could count twice or leave the store. */
 export async function foldersBelow(root: string): Promise<Found> {
   const found: Found = { runs: [], campaigns: [] };
   const visit = async (id: string, depth: number): Promise<void> => {
@@ -226,7 +226,7 @@ async function filesBelow(path: string, below: string): Promise<StoredRunDetails
   return files;
 }
 
-/** The file at an untrusted path below the store; null if it is no plain file there. Links, `..` and hidden names are refused. */
+/** Finds a regular file by an untrusted path. Returns null for links, `..` and hidden names. */
 export async function storedFile(root: string, path: string) {
   const parts = path.split("/");
   if (!parts.every(isPlainName)) return null;
@@ -241,7 +241,7 @@ export async function storedFile(root: string, path: string) {
         const [file, bytes] = [at, status.size];
         return {
           bytes,
-          /** Reads so many bytes, however the file grows meanwhile. */
+          /** Reads exactly `bytes` bytes, even if the file grows. */
           open: () => (bytes === 0 ? Readable.from([]) : createReadStream(file, { start: 0, end: bytes - 1 })),
         };
       }
@@ -255,7 +255,7 @@ export async function storedFile(root: string, path: string) {
 // A name with a backslash or a NUL would mean something else to another system.
 const isPlainName = (part: string): boolean => part !== "" && !part.startsWith(".") && !/[\\\0]/.test(part);
 
-/** Of the checker `stats`: what was answered, and how quickly, by function. */
+/** Counts and latencies by function, from the checker `stats`. */
 export function latenciesOf(verdict: Verdict | null): Readonly<Record<string, Readonly<Record<string, number>>>> {
   const stats: CheckerResult | undefined = verdict?.checkers.find(({ checker }) => checker === "stats");
   const details = stats?.details;

@@ -85,7 +85,7 @@ interface Answer {
   readonly body: Buffer;
 }
 
-/** As it stands: `fetch` would mend the path. */
+/** Sends the raw path, which `fetch` would normalise. */
 function ask(path: string, options: { readonly method?: string; readonly host?: string } = {}): Promise<Answer> {
   const { port, host } = new URL(server.url);
   return new Promise((resolve, reject) => {
@@ -113,7 +113,7 @@ test("runs are listed newest first, each once, whatever links lead to them", asy
   expect(page).toContain("3 of 3 runs: 1 valid, 1 violation, 0 unknown, 1 no verdict");
 });
 
-test("what is asked for filters pages and JSON alike", async () => {
+test("the query filters both pages and JSON", async () => {
   expect(await idsOf("?verdict=violation")).toEqual([bad]);
   expect(await idsOf("?mutant=none&seed=6")).toEqual(["register/20260103T000000.000Z"]);
   expect(await textOf("/?verdict=violation")).toContain("1 of 3 runs");
@@ -186,7 +186,7 @@ test.each([
   expect(body.toString()).not.toContain("secret\n");
 });
 
-test("it is for reading, and for whoever names it as the host", async () => {
+test("the server only reads, and requires its own host name", async () => {
   for (const method of ["POST", "PUT", "DELETE"]) expect((await ask("/", { method })).status).toBe(405);
   const { port } = new URL(server.url);
   expect((await ask("/", { host: `localhost:${port}` })).status).toBe(200);
@@ -194,7 +194,7 @@ test("it is for reading, and for whoever names it as the host", async () => {
     expect((await ask("/", { host })).status).toBeGreaterThanOrEqual(400);
 });
 
-test("a port that is taken is an error, and an end is at once", async () => {
+test("a port in use is an error, and closing is immediate", async () => {
   const port = Number(new URL(server.url).port);
   await expect(serveStore({ store, port, onError: () => {} })).rejects.toThrow(/EADDRINUSE/);
   const other = await serveStore({ store, port: 0, onError: () => {} });

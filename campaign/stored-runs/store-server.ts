@@ -20,24 +20,24 @@ import { readRuns, triage } from "./triage.js";
 
 export interface StoreServerOptions {
   readonly store: string;
-  /** 0: any that is free. */
+  /** 0: any free port. */
   readonly port: number;
-  /** Hears of answers that failed, for they are nobody's request. */
+  /** Receives errors from handling requests. */
   readonly onError: (error: unknown) => void;
 }
 
 export interface StoreServer {
   readonly url: string;
-  /** Ends it at once, answers under way included. */
+  /** Stops the server and aborts open responses. */
   close(): Promise<void>;
 }
 
-/** Rejects where the port is taken. */
+/** Starts the server. Rejects if the port is in use. */
 export async function serveStore({ store, port, onError }: StoreServerOptions): Promise<StoreServer> {
   const index = new StoreIndex(store);
   const server = createServer((request, response) => {
     answer(request, response, { store, index, port: portOf(server) }).catch((error: unknown) => {
-      // A reader who went away is no error.
+      // A client that disconnects is not an error.
       if (!response.destroyed && !isGone(error)) onError(error);
       if (response.headersSent) response.destroy();
       else send(response, 500, html, messagePage("It failed", "The answer could not be made; see the terminal."));
@@ -71,7 +71,7 @@ const types: Readonly<Record<string, string>> = {
   ".txt": "text/plain; charset=utf-8",
   ".yaml": "text/plain; charset=utf-8",
 };
-/** Our own pages need styles and forms; a report needs its scripts, and may reach nothing of this server or of any other. */
+/** Our pages need styles and forms. A report needs scripts, but gets no network access. */
 const policies = {
   page: "default-src 'none'; style-src 'unsafe-inline'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'",
   file: "sandbox allow-scripts allow-downloads allow-popups; default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; img-src data: blob:; font-src data:; base-uri 'none'",
@@ -115,7 +115,7 @@ async function answer(request: IncomingMessage, response: ServerResponse, room: 
   }
 }
 
-/** Null: it is no text. */
+/** Decodes a URL path; null if it is malformed. */
 function decoded(parts: readonly string[]): string | null {
   try {
     return parts.map((part) => decodeURIComponent(part)).join("/");
@@ -199,7 +199,7 @@ async function zip(response: ServerResponse, { run, files }: StoredRunDetails, {
   const archive = new ZipFile();
   const top = run.id.split("/").slice(-2).join("/");
   for (const { path } of files) {
-    // By the same rules as a file by itself: none but plain ones.
+    // Apply the same rules as for a single download.
     const found = await storedFile(store, `${run.id}/${path}`);
     if (found !== null) archive.addReadStreamLazy(`${top}/${path}`, (use) => use(null, found.open()));
   }

@@ -1,4 +1,4 @@
-// The store: `store/<name>/<UTC timestamp>/…`, one directory for each run; `store/latest` is the newest.
+// Each run has a directory `store/<name>/<UTC timestamp>`. `store/latest` links to the newest.
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { messageOf } from "../../history/index.js";
@@ -38,7 +38,7 @@ export function timestampName(date: Date): string {
   return date.toISOString().replaceAll(/[-:]/g, "");
 }
 
-/** As `mkdir -p` does. `mkdirSync` with `recursive` never returns where a folder is there and takes no others, as /proc. */
+/** Like `mkdir -p`. Recursive `mkdirSync` hangs below folders such as /proc. */
 export function makeFolder(path: string): void {
   if (existsSync(path)) return;
   makeFolder(dirname(path));
@@ -68,7 +68,7 @@ export function createRunDirectory(storeRoot: string, name: string, startedAt: D
   throw new Error(`no free run directory under ${parent}`);
 }
 
-/** Atomic, so that two campaigns side by side never see half a link. A platform without symlinks does without. */
+/** Replaces the link atomically, for concurrent campaigns. Does nothing without symlinks. */
 function pointLatestAt(storeRoot: string, path: string): void {
   const temporary = join(storeRoot, `.latest-${process.pid}-${Math.random().toString(36).slice(2)}`);
   try {
@@ -88,7 +88,7 @@ export function readJson(path: string): unknown {
   }
 }
 
-/** A value a line; none where there is no file. A line cut short by a kill is left out. */
+/** Reads a JSON Lines file, without torn lines. A missing file has none. */
 export function readJsonLines(path: string): readonly unknown[] {
   if (!existsSync(path)) return [];
   return readFileSync(path, "utf8")
@@ -102,7 +102,7 @@ export function readJsonLines(path: string): readonly unknown[] {
     });
 }
 
-/** Written whole or not at all. */
+/** Writes JSON atomically. */
 export function writeJson(path: string, value: unknown): void {
   writeText(path, `${JSON.stringify(value, null, 2)}\n`);
 }

@@ -40,7 +40,7 @@ describe("a violation is", () => {
   });
 });
 
-test("a group tells how often, since when, and the cheapest run; new ones come first", () => {
+test("a group has its count, first time and cheapest run; new groups come first", () => {
   const runs = [
     run("a", ["x"], { operations: 900 }),
     run("a", ["x", "x"], { operations: 30 }),

@@ -10,30 +10,33 @@ import { readJson } from "./store.js";
 
 export interface TriagedRun {
   readonly path: string;
-  /** When it began; in order. */
+  /** The start time, as a sortable string. */
   readonly stamp: string;
   /** System and planted bug. */
   readonly subject: string;
   readonly build: string;
-  /** Workload, nemesis and cluster: only such runs could have shown what one of them showed. */
+  /** Workload, nemesis and cluster. Only runs of the same kind are compared. */
   readonly kind: string;
   readonly operations: number;
   readonly violations: readonly { readonly fingerprint: string; readonly sentence: string }[];
 }
 
 /**
- * `new`: with the present build only. `ongoing`: with it and with earlier ones. `resolved`: not with it, in so many runs that it would
- * have shown with 95 % probability at its earlier rate. `rare`: not with it, in fewer.
+ * The state of a violation.
+ * - `new`: only the current build shows it.
+ * - `ongoing`: earlier builds showed it too.
+ * - `resolved`: absent from enough current runs for 95 % confidence, at its earlier rate.
+ * - `rare`: absent from the current runs, but they are too few.
  */
 export type TriageState = "new" | "ongoing" | "resolved" | "rare";
 
 export type TriageGroup = Readonly<ReturnType<typeof groupOf>>;
 
 const order: readonly TriageState[] = ["new", "ongoing", "rare", "resolved"];
-/** A violation that would not have shown with this probability is gone. */
+/** A violation is resolved if the chance of missing it is below this. */
 const doubt = 0.05;
 
-/** New ones first, then by how often they were seen. */
+/** Groups violations: new ones first, then the most frequent. */
 export function triage(runs: readonly TriagedRun[]): readonly TriageGroup[] {
   const inOrder = runs.toSorted((one, other) => compare(one.stamp, other.stamp));
   const groups = new Map<string, TriagedRun[]>();
@@ -95,7 +98,7 @@ function stateOf(now: Counts, before: Counts): TriageState {
 
 const compare = (one: string, other: string): number => (one < other ? -1 : one > other ? 1 : 0);
 
-/** Every judged run below a store; runs whose clients lied are left out, for theirs are no violations of the system. */
+/** Reads all judged runs, except canary runs, whose violations are not the system's. */
 export async function readRuns(storeRoot: string): Promise<readonly TriagedRun[]> {
   const { runs } = await foldersBelow(storeRoot);
   return runs.flatMap((id) => readRun(join(storeRoot, id)) ?? []);
@@ -117,7 +120,7 @@ function readRun(path: string): TriagedRun | null {
   };
 }
 
-/** A module's path differs from machine to machine: its folder and file name it. A patch in a file is named by the file. */
+/** Names the system and its bug without absolute paths, which differ between machines. */
 function subjectOf({ system, mutant }: Pick<Plan, "system" | "mutant">): string {
   const name = isPath(system) ? join(basename(dirname(system)), basename(system)) : system;
   if (mutant === null) return name;

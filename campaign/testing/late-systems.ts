@@ -1,5 +1,6 @@
-// Two small systems of three nodes that say that they are ready at once after a fault, in virtual time. One is correct and refuses everything for
-// some seconds after its start. The other one's old leader serves what it has for some seconds after its return, and forgets it when it steps down.
+// Two simulated systems that claim to be ready at once after a fault. The correct one refuses
+// requests for some seconds. In the broken one, an old leader keeps serving and then forgets its
+// writes.
 import type {
   DeterministicClient,
   DeterministicClientEffect,
@@ -34,13 +35,13 @@ const tickMs = 50;
 const electionTicks = 10;
 
 export interface Lateness {
-  /** After its start a node refuses everything for so long. */
+  /** How long a node refuses requests after its start. */
   readonly refusesMs?: number;
-  /** A leader that hears of a newer one leads on for so long; null: no other ever takes its place. */
+  /** How long a deposed leader keeps leading; null: leaders never change. */
   readonly stepsDownAfterMs: number | null;
 }
 
-/** The leader answers by what it has, and tells the others with each tick; they pass on to it what they are asked. */
+/** The leader answers from its state and replicates it each tick. Followers forward requests. */
 class LateNode implements DeterministicNode {
   readonly #options: DeterministicNodeOptions;
   readonly #late: Lateness;
@@ -49,7 +50,7 @@ class LateNode implements DeterministicNode {
   #leader = 1;
   #ticks = 0;
   #heardAt = 0;
-  /** Of a leader: the first word of a newer one. */
+  /** When a leader first heard of a newer one. */
   #deposedAt: number | null = null;
   #writes = 0;
   #waiting: { readonly write: number; readonly send: (output: MutableOutput) => void }[] = [];
@@ -161,7 +162,7 @@ interface MutableOutput extends NodeOutput {
   readonly answers: { readonly connection: number; readonly response: Response }[];
 }
 
-/** One operation at a time. What was never sent has failed, and what was refused; else nobody knows. */
+/** A sequential client. Unsent and refused requests fail; other errors are unknown. */
 class LateClient implements DeterministicClient {
   #id = 0;
   #asked: Request | null = null;

@@ -3,10 +3,10 @@ import type { NodeDecisions } from "../../../checker/index.js";
 import type { Address, Cluster, Decision, GroupLayout, SystemUnderTest } from "../../../cluster/index.js";
 
 const pageTimeoutMs = 5000;
-/** A node that never comes to an end is cut off. */
+/** Limits an endless log. */
 const maxPages = 10_000;
 
-/** A node that does not answer is told of and left out: its log then takes no part in the comparison. */
+/** Fetches all decided logs. A node that does not answer is reported and skipped. */
 export async function collectDecisions(
   system: SystemUnderTest,
   cluster: Cluster,
@@ -36,6 +36,6 @@ async function allDecisions(system: SystemUnderTest, admin: Address, group: numb
     if (more.length === 0) return decisions;
     decisions.push(...more);
   }
-  // Half a log must not pass for a whole one: what it lacks would look lost.
+  // A truncated log would look like lost writes.
   throw new Error(`it has more than ${decisions.length} decisions`);
 }

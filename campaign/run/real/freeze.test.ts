@@ -1,6 +1,5 @@
-// Shows that a violation freezes every node at once and measures when each was seen paused; that nothing can be changed while all is frozen; that it ends
-// after its time, at once where nobody waits, and when it is asked to; and that nodes which were down stay down. The cluster is made up; the real ones are in
-// test/freeze.e2e.test.ts.
+// Tests freezing on a fake cluster: all nodes pause at once, nothing changes meanwhile, and a
+// time-out or interrupt releases them.
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -69,7 +68,7 @@ function freezeOf(made: Made, waitMs: number, signal = new AbortController().sig
 const stored = (): FrozenReport =>
   JSON.parse(readFileSync(join(directory, "frozen", "frozen.json"), "utf8")) as FrozenReport;
 
-test("every node is paused, copied, told how to get at, and runs again after the release", async () => {
+test("every node is paused, copied, given an attach line, and resumed after the release", async () => {
   const made = madeUp(running());
   const notes: string[] = [];
   const report = await freezeOf(made, 0, undefined, notes).begin();
@@ -87,7 +86,7 @@ test("every node is paused, copied, told how to get at, and runs again after the
   expect(stored()).toEqual(report);
 });
 
-test("where a pause takes long all nodes are held still before any is paused, and that is when they were seen to stand", async () => {
+test("if pausing is slow, all nodes are halted first, and that time is reported", async () => {
   const made = madeUp(running());
   const pauseMs = 60;
   const cluster: Cluster = {
@@ -139,7 +138,7 @@ test(
   },
 );
 
-test("while all is frozen nothing can be changed, timers and patience stand still; Ctrl-C ends it", async () => {
+test("a freeze blocks changes and stops timers and the clock; Ctrl-C ends it", async () => {
   const made = madeUp(running());
   const asked = new AbortController();
   const freeze = freezeOf(made, 3_600_000, asked.signal);

@@ -1,4 +1,4 @@
-// Freezes a cluster at a violation: pauses all nodes, copies their data and says how to inspect them. Then the run ends as usual.
+// Freezes a cluster at a violation: pauses all nodes, copies their data, and waits for inspection.
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
@@ -19,16 +19,15 @@ export interface FreezeOptions {
   note(text: string): void;
 }
 
-/** What became of one node. */
 export interface FrozenNode {
   readonly node: string;
   /** `down`: it did not run. */
   readonly state: "paused" | "down" | "not paused";
-  /** From the detection of the violation until the pause was carried out: the signal sent, the engine's answer. */
+  /** Time from the detection until the signal was sent or the container engine answered. */
   readonly asked_after_ms: number | null;
-  /** From the detection until the kernel, or the engine, was seen to say that it is paused. */
+  /** Time from the detection until the kernel or the engine confirmed the pause. */
   readonly confirmed_after_ms: number | null;
-  /** How to get at it. */
+  /** How to inspect the node. */
   readonly attach: string | null;
   /** Relative to the run's directory; null where it could not be copied. */
   readonly data: string | null;
@@ -43,17 +42,16 @@ export interface FrozenReport {
   readonly nodes: readonly FrozenNode[];
   readonly copied_ms: number;
   readonly held_ms: number;
-  /** Null while it lasts. */
+  /** Null while the nodes are frozen. The values belong to format version 1. */
   readonly released: "nobody waits" | "the time was over" | "asked to" | null;
 }
 
-/** A pause that is not seen within this time is told as such. */
 const confirmWithinMs = 5_000;
 const confirmPollMs = 2;
 const thawPollMs = 50;
 const remindEveryMs = 60_000;
 
-/** What changes a cluster; asked for while everything is frozen, it is refused. */
+/** Methods that change a cluster. They are refused while it is frozen. */
 const changing: ReadonlySet<string | symbol> = new Set<keyof Cluster>([
   "start",
   "kill",
@@ -81,7 +79,7 @@ export class Freeze {
   report: FrozenReport | null = null;
 
   constructor(private readonly options: FreezeOptions) {
-    // Everything here comes before whatever else is done at an interruption: healing must find the cluster open.
+    // This listener must run first on an interrupt, because healing needs an unfrozen cluster.
     options.signal.addEventListener("abort", () => this.#open(), { once: true });
   }
 
@@ -89,10 +87,10 @@ export class Freeze {
     return this.#done !== null;
   }
 
-  /** Milliseconds of a clock that stands still while everything is frozen: nobody's patience runs out meanwhile. */
+  /** A clock that stops while the cluster is frozen, so that no time-out expires. */
   nowMs = (): number => (this.#frozen ? this.#frozenAtMs : performance.now()) - this.#heldMs;
 
-  /** As a timer, but it does not end while everything is frozen. */
+  /** A delay that does not end while the cluster is frozen. */
   delay = async (ms: number, signal: AbortSignal): Promise<void> => {
     await elapse(ms, signal);
     while (this.#frozen && !signal.aborted) await elapse(thawPollMs, signal);
@@ -112,7 +110,7 @@ export class Freeze {
     });
   }
 
-  /** Pauses every node at once. Resolves after the release, when the nodes run again; the first call counts. */
+  /** Freezes all nodes, at most once. Resolves when they run again. */
   begin(): Promise<FrozenReport> {
     this.#done ??= this.#freeze(performance.now());
     return this.#done;
@@ -132,7 +130,7 @@ export class Freeze {
     const { cluster, note, directory, signal, waitMs } = this.options;
     this.#frozenAtMs = detectedMs;
     this.#frozen = !signal.aborted;
-    // First all stand still, then all are paused: what a pause costs the machine keeps no other node running.
+    // Halt all nodes first, so that none keeps running during another's slow pause.
     const still = await Promise.all(cluster.nodes.map((node) => this.#holdStill(node, detectedMs)));
     const paused = await Promise.all(cluster.nodes.map((node, at) => this.#pause(node, detectedMs, still[at] ?? null)));
     const after = paused.map(({ confirmed_after_ms: ms }) => ms).filter((ms) => ms !== null);
@@ -174,7 +172,7 @@ export class Freeze {
     writeJson(join(this.options.directory, "frozen", "frozen.json"), report);
   }
 
-  /** When all processes of the node were seen stopped; null: its cluster pauses at once, or it could not be done. */
+  /** Halts a node's processes and returns the delay; null if this failed or is not needed. */
   async #holdStill(name: NodeName, detectedMs: number): Promise<number | null> {
     const still = await this.options.cluster.suspendNow?.(name).catch(() => false);
     return still === true ? sinceMs(detectedMs) : null;
@@ -191,7 +189,7 @@ export class Freeze {
       data: null,
       problem: null,
     };
-    // One that a fault has paused already, or ended, cannot be paused: what counts is what is seen.
+    // Pausing fails if a fault has already stopped the node, so the observed state decides.
     const problem = await cluster.pause(name).then(() => null, messageOf);
     const asked_after_ms = problem === null ? (stillAfterMs ?? sinceMs(detectedMs)) : null;
     const giveUpMs = performance.now() + confirmWithinMs;
@@ -208,7 +206,7 @@ export class Freeze {
     }
   }
 
-  /** Its data directory and its last status, in `frozen/<node>`. */
+  /** Copies a node's data directory and last status to `frozen/<node>`. */
   async #keep(frozen: FrozenNode): Promise<FrozenNode> {
     const { cluster, directory, statusOf } = this.options;
     const node = cluster.nodes.find((name) => name === frozen.node);
@@ -238,7 +236,7 @@ export class Freeze {
     return signal.aborted ? "asked to" : "the time was over";
   }
 
-  /** A node that a fault had paused is resumed too: the run is over for every fault. */
+  /** Resumes all paused nodes, including those that a fault paused: all faults are over. */
   async #resume(nodes: readonly FrozenNode[]): Promise<void> {
     const { cluster, note } = this.options;
     await Promise.all(

@@ -1,18 +1,18 @@
-// Measures how late this process's own event loop is. A runner that stalls makes operations look longer than they were, and a
-// run in which it stalled for long shows little: the verdict must know.
+// Measures the lag of the event loop. A stalled runner makes operations look longer, which weakens
+// the verdict.
 //
-// Two measures. A timer of its own tells the worst delay. For percentiles timers are too coarse, for they are due at whole milliseconds
-// and answers take a few; so another thread rings a hundred times a second, and what counts is the time from the ring to its
-// handler here: as long as an answer of a client waits between its socket and its stamp, waiting for a processor included.
+// A timer measures the worst delay. Timers are too coarse for percentiles, so another thread sends
+// 100 messages ("rings") per second. A ring waits for its handler as long as a client's answer
+// waits for its timestamp, including the wait for a processor.
 import { createHistogram } from "node:perf_hooks";
 import { Worker } from "node:worker_threads";
 
 export interface LagMonitor {
   /** The longest delay seen so far, in milliseconds. */
   readonly worstMs: number;
-  /** Of the rings so far, 99 in a hundred were heard within this; of the timer's delays where no other thread could be started. */
+  /** The 99th percentile of the rings' delays, or of the timer's if the thread failed. */
   readonly p99Ms: number;
-  /** How many rings of the other thread were heard. */
+  /** Number of rings received. */
   readonly rings: number;
   stop(): void;
 }
@@ -20,7 +20,7 @@ export interface LagMonitor {
 const everyMs = 20;
 const ringEveryMs = 10;
 
-/** Plain JavaScript, so that it needs no loader. The wait is not bound to milliseconds as timers are. */
+/** Plain JavaScript, so that it needs no loader. `Atomics.wait` is finer than timers. */
 const ringing = `
 const { parentPort, workerData } = require("node:worker_threads");
 const never = new Int32Array(new SharedArrayBuffer(4));
@@ -46,7 +46,7 @@ export function startLagMonitor(thresholdMs: number, report: (lagMs: number) => 
   const ringer = new Worker(ringing, { eval: true, workerData: ringEveryMs, stdout: true, stderr: true });
   ringer.unref();
   ringer.on("message", (rangAt: bigint) => rings.record(Math.max(1, Number(process.hrtime.bigint() - rangAt))));
-  // Without rings the timer's delays stand in: they say more than there was, never less.
+  // Fall back to the timer's delays, which can only overstate the lag.
   ringer.on("error", () => rings.reset());
   return {
     get worstMs() {
@@ -66,7 +66,7 @@ export function startLagMonitor(thresholdMs: number, report: (lagMs: number) => 
   };
 }
 
-/** What a histogram takes: a whole number of at least 1. */
+/** A histogram accepts only integers of at least 1. */
 function asNanoseconds(ms: number): number {
   return Math.max(1, Math.round(ms * 1e6));
 }

@@ -10,7 +10,7 @@ import { runPatientClients } from "./patient-clients.js";
 const answer: ClientReply = { outcome: "ok", output: 1, error: null, attempts: 1, systemIndex: null };
 const closed: ClientReply = { ...answer, outcome: "info", output: null, error: "closed" };
 
-/** Nodes that answer after a millisecond, but for a time in which they are silent; what was asked then is answered at its end, or never. */
+/** Nodes that answer within 1 ms, except in a silent period. Those answers come late or never. */
 async function played(silent: readonly [fromMs: number, toMs: number], endMs: number) {
   let nowNs = 0;
   const agenda: { readonly at: number; readonly act: () => void }[] = [];
@@ -77,7 +77,7 @@ test("it waits for the node that does not answer, and then reads again and again
   expect(within(9_000, 10_000)).toBeLessThan(6);
 });
 
-test("in the end it is waited for as long as for any other client, and its last outcome is unknown", async () => {
+test("at the end it gets an ordinary time-out, and its last outcome is unknown", async () => {
   const { operations, endedMs } = await played([1_000, Infinity], 3_000);
   expect(endedMs).toBe(3_500);
   expect(operations.filter(({ outcome }) => outcome === "info").map(({ process }) => process)).toEqual([6, 7]);

@@ -1,5 +1,6 @@
-// One patient client for each node: it reads, keeps its connection through every fault, and reads more often after a wait. Ordinary clients reconnect,
-// and some systems give old values on old connections only, as ZooKeeper does after a pause.
+// One patient client per node reads through every fault on the same connection. Ordinary clients
+// reconnect, but some systems serve stale values only on old connections, as ZooKeeper does after a
+// pause.
 import type { NodeName } from "../../../cluster/index.js";
 import type { JsonValue, Recorder } from "../../../history/index.js";
 import type { Generator, Workload } from "../../../workloads/index.js";
@@ -7,18 +8,18 @@ import type { Plan } from "../../plan.js";
 import type { Driver } from "../driver.js";
 import { RunLoop } from "../run-loop.js";
 
-/** Rare enough to be no load beside the others'. */
+/** Rare enough to add no noticeable load. */
 const calmEveryMs = 500;
-/** After a node's return, when old values are served for a second or a few. */
+/** Reads are frequent after a node returns, because stale values last only seconds. */
 const quickEveryMs = 20;
 const quickForMs = 3_000;
 
-/** One for each node, but none in scripted, lying or simulated runs: there another thread would change what all others do. */
+/** One per node, except in scripted, canary or simulated runs, which extra threads would alter. */
 export function patientCount(plan: Pick<Plan, "on" | "nodes" | "canary">, workload: Workload): number {
   return plan.on === "simulation" || plan.canary !== undefined || workload.floors !== undefined ? 0 : plan.nodes;
 }
 
-/** Reads by each free thread when it is due; it ends when its signal aborts. `waitedMs`: who waited longer was answered by a node that returned. */
+/** Generates endless reads. An answer slower than `waitedMs` means that the node has returned. */
 function patientReads(keys: () => readonly JsonValue[], waitedMs: number): Generator {
   const due = new Map<number, { readonly atMs: number; readonly quickUntilMs: number }>();
   let turn = 0;
@@ -53,7 +54,7 @@ export interface PatientOptions {
   readonly keys: () => readonly JsonValue[];
 }
 
-/** Resolves some time after `signal` aborts: what is not answered within an ordinary time-out then is waited for no longer. */
+/** Runs the clients until `signal` aborts. Open reads then get one ordinary time-out. */
 export async function runPatientClients(options: PatientOptions, signal: AbortSignal): Promise<void> {
   const { plan, driver, recorder, nodes, keys } = options;
   const { concurrency, operation_timeout_ms: waitedMs, recovery_bound_ms: boundMs } = plan;

@@ -1,4 +1,4 @@
-// Shows that clients which connect at once, or forget to stamp their calls, are taken for what they are.
+// Tests clients that connect eagerly or forget to stamp their calls.
 import { expect, test } from "vitest";
 import {
   nodeNames,

@@ -20,11 +20,11 @@ export interface RealDriverOptions {
   readonly signal: AbortSignal;
 }
 
-/** One client a thread, made at its first operation and again after each `retire`. */
+/** Creates a driver with one client per thread. Clients connect on demand. */
 export function createRealDriver(options: RealDriverOptions): RealDriver {
   const clients = new Map<number, Promise<Client>>();
   const timers = new Set<NodeJS.Timeout>();
-  /** Of threads with an operation under way: aborted when its client is closed. */
+  /** One controller per open operation. Closing the client aborts it. */
   const closings = new Map<number, AbortController>();
 
   function clientOf(thread: number, node: NodeName): Promise<Client> {
@@ -32,7 +32,7 @@ export function createRealDriver(options: RealDriverOptions): RealDriver {
     if (existing !== undefined) return existing;
     const made = options.system.connect(options.clientAddress(node), options.signal);
     clients.set(thread, made);
-    // One that connects at once may find its node away: the next operation tries again.
+    // If connecting fails, the next operation tries again.
     made.catch(() => clients.get(thread) === made && clients.delete(thread));
     return made;
   }
@@ -61,7 +61,7 @@ export function createRealDriver(options: RealDriverOptions): RealDriver {
         timers.delete(timer);
       };
     },
-    // No answer is heard before microtasks have run, however quick the system.
+    // Microtasks run before any answer can arrive.
     soon: (callback) => queueMicrotask(callback),
     invoke(invocation, events) {
       void perform(invocation, events);

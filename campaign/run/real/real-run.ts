@@ -67,7 +67,7 @@ export async function realRun(input: RunInput, begun: BegunRun): Promise<RunResu
     bootMs = await execution.boot();
     await execution.perform();
   } catch (error) {
-    // Nodes do not come up where the module that describes them has failed.
+    // A broken description is the module's error.
     if (error instanceof DescriptionError && isModule(system.name)) failed ??= new ModuleError(system.name, error);
     throw failed ?? error;
   } finally {
@@ -264,7 +264,7 @@ class Execution {
         pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
         noMoreFaults: this.#recording.stop.signal,
         noMoreLoad: this.#recording.stopLoad.signal,
-        // After a violation the final reads still tell which of two contradicting values lasted.
+        // After a violation, the final reads still show which conflicting value survived.
         isBrokenOff: () => this.#recording.brokenOff !== null,
         interrupted: this.input.signal,
         failed: (error) => this.#recording.cutByError(error),
@@ -286,7 +286,7 @@ class Execution {
     }
   }
 
-  /** Everything stands still until it is released; then the run ends as after any violation. */
+  /** Freezes the cluster until its release, then ends the run as after any violation. */
   async #holdStill(freeze: Freeze): Promise<void> {
     const frozen = freeze.begin();
     const reason = "a violation was seen";
@@ -300,7 +300,7 @@ class Execution {
     this.#recording.cut({ reason, cause: "violation" });
   }
 
-  /** Returns nodes that refuse to serve after disk damage, as they must: nobody waits for them. */
+  /** Returns the nodes that correctly refuse to serve after disk damage. */
   #healed({ problems, linksHealed, refused }: HealReport): ReadonlySet<NodeName> {
     for (const problem of problems) this.input.observer.note(`heal: ${problem}`);
     if (!linksHealed)
@@ -346,7 +346,7 @@ class Execution {
     for (const thing of report.leftBehind) this.input.observer.note(`left behind: ${thing}`);
   }
 
-  /** Throws ClusterError if the disk was full: nodes share it, so the run says nothing about the system. */
+  /** Judges the run. Throws ClusterError if the disk was full, because the nodes share it. */
   judge(): JudgedParts {
     let { diskFull } = this.#recording;
     try {

@@ -1,11 +1,11 @@
 // Records a run, and why it ended early. A full disk ends the run without a crash.
 import { messageOf, SinkError, type Recorder } from "../../../history/index.js";
 
-/** Why a run ended before its time; the verdict is then unknown at best, but for a violation. */
+/** Why a run ended early. Unless it has a violation, its verdict is unknown. */
 export type CutShort = { readonly reason: string; readonly cause: "interrupted" | "infrastructure" | "violation" };
 
 export class Recording {
-  /** Ends the faults: the user, a violation seen live, or broken infrastructure. After a violation clients go on until the system has settled. */
+  /** Ends the faults. After a violation, clients continue until the system has settled. */
   readonly stop = new AbortController();
   /** Ends the load at once. */
   readonly stopLoad = new AbortController();
@@ -15,12 +15,11 @@ export class Recording {
 
   constructor(private readonly note: (text: string) => void) {}
 
-  /** Why the run is no whole one; null also where it ended because it had shown what it was for, a violation. */
+  /** Why the run is incomplete; null if it finished or a violation ended it. */
   get brokenOff(): string | null {
     return this.#cutShort === null || this.#cutShort.cause === "violation" ? null : this.#cutShort.reason;
   }
 
-  /** A violation was seen, and the run ended for it. */
   get endedByViolation(): boolean {
     return this.#cutShort?.cause === "violation";
   }
@@ -59,7 +58,7 @@ export class Recording {
     this.cut({ reason, cause: "infrastructure" });
   }
 
-  /** The first reason stands. */
+  /** Ends the run early. Keeps the first reason. */
   cut(cut: CutShort): void {
     if (this.#cutShort === null) {
       this.#cutShort = cut;
@@ -69,7 +68,7 @@ export class Recording {
     if (cut.cause !== "violation") this.stopLoad.abort();
   }
 
-  /** Ends the load and lets the faults be, until `cut` ends them too. */
+  /** Ends only the load. Faults continue until `cut`. */
   cutLoad(cut: CutShort): void {
     this.#cutShort ??= cut;
     this.stopLoad.abort();

@@ -3,7 +3,7 @@ import type { OtherRecord } from "../../../history/index.js";
 import { startLagMonitor } from "./lag-monitor.js";
 import { readThrottling, throttledSince } from "./throttling.js";
 
-/** Lag of the event loop from which on it is recorded. */
+/** Shorter lags of the event loop are not recorded. */
 const lagThresholdMs = 100;
 
 /** Call `loadOver` when the load has ended, and `stop` at the end of the run. */

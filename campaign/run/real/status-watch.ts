@@ -1,4 +1,4 @@
-// What the nodes say of themselves while a run lasts, and who leads which group by it.
+// Samples the nodes' statuses during a run and tracks the leaders.
 import { ClusterError, sampleStatus, type Cluster, type StatusSample } from "../../../cluster/index.js";
 import type { TimeNs } from "../../../history/index.js";
 import { recordOfLeaderChange } from "../cluster-records.js";
@@ -11,7 +11,7 @@ const statusEveryMs = 100;
 export interface StatusWatchOptions {
   readonly input: Pick<RunInput, "plan" | "system" | "signal" | "observer">;
   readonly cluster: Cluster;
-  /** The run's. */
+  /** The run's directory. */
   readonly directory: string;
   readonly recording: Recording;
   readonly now: () => TimeNs;
@@ -19,14 +19,14 @@ export interface StatusWatchOptions {
 
 export class StatusWatch {
   readonly view = new ClusterView();
-  /** Those that were taken while the run was recorded. */
+  /** The samples taken during the recording. */
   readonly samples: StatusSample[] = [];
   readonly #stop = new AbortController();
   #sampling: Promise<void> = Promise.resolve();
 
   constructor(private readonly options: StatusWatchOptions) {}
 
-  /** Resolves when every group is known and led: nothing that happens before counts. */
+  /** Starts sampling. Resolves when every group is known and has a leader. */
   async start(): Promise<void> {
     const { cluster, directory, input, now, recording } = this.options;
     const { plan, system, signal, observer } = input;
@@ -60,7 +60,7 @@ export class StatusWatch {
     await this.#sampling.catch(() => undefined);
   }
 
-  /** If the groups are known, the load begins without a leader, and the judge decides. Without groups there is nothing to judge. */
+  /** Reports groups without a leader; the load starts anyway. Throws if groups are unknown. */
   #tellUnled(expected: number): void {
     const { system, observer } = this.options.input;
     const { groups } = this.view;

@@ -26,7 +26,7 @@ test("the group's own file comes first, then the root that is mounted in a conta
   expect(statFiles("")).toEqual([]);
 });
 
-test("what came to it since is told only where it was readable before", () => {
+test("reports a difference only if the earlier count was readable", () => {
   expect(throttledSince(null)).toBeNull();
   const now = readThrottling();
   if (now !== null)

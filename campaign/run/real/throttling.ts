@@ -1,4 +1,4 @@
-// How long the kernel held this process back for using up its processor quota, as in containers of CI. A slow runner looks like a slow system.
+// Reads CPU throttling from the cgroup, because a throttled runner looks like a slow system.
 import { readFileSync } from "node:fs";
 
 export interface Throttling {
@@ -6,7 +6,7 @@ export interface Throttling {
   readonly ms: number;
 }
 
-/** Since the group was made; null where the kernel does not tell. */
+/** The cgroup's total throttling; null if the kernel does not report it. */
 export function readThrottling(): Throttling | null {
   const groups = readText("/proc/self/cgroup");
   for (const path of groups === null ? [] : statFiles(groups)) {
@@ -17,7 +17,7 @@ export function readThrottling(): Throttling | null {
   return null;
 }
 
-/** For the history: what came to it since; nothing where the kernel does not tell. */
+/** The throttling since `before`, as history fields; null if unknown. */
 export function throttledSince(
   before: Throttling | null,
 ): { readonly throttled_ms: number; readonly throttled_periods: number } | null {
@@ -26,7 +26,7 @@ export function throttledSince(
   return { throttled_ms: Math.round(now.ms - before.ms), throttled_periods: now.periods - before.periods };
 }
 
-/** Where the counts of this process's own group may be, from the text of /proc/self/cgroup; version 1 first. */
+/** Candidate `cpu.stat` files for the text of /proc/self/cgroup, version 1 first. */
 export function statFiles(groups: string): readonly string[] {
   const of = (wanted: (controllers: readonly string[]) => boolean): readonly string[] =>
     groups.split("\n").flatMap((line) => {
@@ -35,7 +35,7 @@ export function statFiles(groups: string): readonly string[] {
       return [path === "/" ? "" : path];
     });
   return [
-    // Inside a container the path may be the host's: then the root that is mounted there is the container's own group.
+    // In a container the path may be the host's. The mounted root is then the container's group.
     ...of((names) => names.includes("cpu")).flatMap((path) =>
       ["cpu", "cpu,cpuacct"].flatMap((folder) => own(`/sys/fs/cgroup/${folder}`, path)),
     ),

@@ -1,4 +1,4 @@
-// Looks at a run while it goes: the live verdict, on a thread of its own, and the progress line.
+// Watches a run: checks it live on another thread, and reports progress.
 import { watchInWorker, type LiveVerdict, type LiveViolation } from "../../../checker/index.js";
 import type { SystemUnderTest } from "../../../cluster/index.js";
 import type { HistoryEvent, JsonValue, MonotonicClock, Recorder } from "../../../history/index.js";
@@ -18,24 +18,24 @@ export interface WatchOptions {
   readonly clock: MonotonicClock;
   /** Called once, as soon as a violation is seen. */
   onViolation(seen: SeenLive): void;
-  /** Called once, some time later, when enough was seen of what followed. */
+  /** Called once, `evidenceMs` after the violation. */
   onEvidence(): void;
 }
 
-/** A violation seen while the run went, and how soon. */
+/** A violation found by the live checker, with its detection delays. */
 export interface SeenLive {
   readonly violation: LiveViolation;
-  /** After the last event that the verdict had to wait for: a later one than the return where older operations were still open. */
+  /** Time since the deciding event. Older open operations can put that after the return. */
   readonly delayMs: number;
-  /** After the return that nothing explains. */
+  /** Time since the return of the violating operation. */
   readonly afterReturnMs: number;
 }
 
 const everyMs = 100;
-/** Load goes on this long after a violation: what others see next tells a stale read from a lost or a resurrected write. */
+/** Load after a violation. Later reads distinguish stale reads from lost or resurrected writes. */
 const evidenceMs = 3000;
 
-/** Returns how to stop. */
+/** Starts watching. Returns a function that stops it. */
 export function watchRun(options: WatchOptions): () => void {
   const { plan, system, observer, recorder, loop, nemesis } = options;
   let evidence: NodeJS.Timeout | undefined;
@@ -51,7 +51,7 @@ export function watchRun(options: WatchOptions): () => void {
       evidence = setTimeout(() => options.onEvidence(), evidenceMs);
     },
   });
-  // The live verdict waits for the outcome of every operation: one that outlasts a fault would hold it up.
+  // Skip patient clients: the live verdict would wait for their long operations.
   const threads = recorder.events.find((event) => event.type === "header")?.concurrency ?? plan.concurrency;
   const feed = (event: HistoryEvent): void => {
     if (!("process" in event) || event.process % threads < plan.concurrency) live.feed(event);
@@ -88,14 +88,14 @@ function seenLive(violation: LiveViolation, nowNs: number, decidedByNs: number |
   return { violation, delayMs: decidedByNs === null ? afterReturnMs : since(decidedByNs), afterReturnMs };
 }
 
-/** As the history keeps it. */
+/** The history's record of a live violation. */
 export function detailOfSeen({ violation, delayMs, afterReturnMs }: SeenLive): JsonValue {
   const { key, operation, sentence } = violation;
   const delays = { delay_ms: delayMs, after_return_ms: afterReturnMs };
   return { live_violation: { key, operation: operation.index, sentence, ...delays } };
 }
 
-/** How soon the violation was seen while the run went. */
+/** Describes the detection delays. */
 export function howSoon({ delayMs, afterReturnMs, violation }: SeenLive): string {
   return `the live verdict saw a violation ${delayMs.toFixed(1)} ms after the last event that it had to wait for, ${afterReturnMs.toFixed(1)} ms after the return of operation ${violation.operation.index}`;
 }

@@ -9,7 +9,7 @@ export function collectDecisions(
   world: World,
   groups: readonly GroupLayout[],
 ): readonly NodeDecisions[] {
-  // Without a log there is nothing to be held against: an empty one would accuse every write of being lost.
+  // An empty log in place of a missing one would make every write look lost.
   if (system.decisions === undefined) return [];
   return groups.flatMap(({ group, members }) => {
     const known = new Map<string, NodeDecisions["decisions"]>();
@@ -18,7 +18,7 @@ export function collectDecisions(
       const view = node?.status().groups.find((one) => one.group === group);
       if (node === null || view === undefined) return [];
       const { decidedIndex, logHash = "" } = view;
-      // Without a hash it is unknown whether two logs of one length are one log.
+      // Without a hash, logs of equal length may differ.
       const state = logHash === "" ? name : `${decidedIndex} ${logHash}`;
       const decisions = known.get(state) ?? allDecisions(node);
       known.set(state, decisions);

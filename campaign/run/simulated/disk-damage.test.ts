@@ -1,6 +1,5 @@
-// Shows that damage to disks is found by the store as shipped and by nobody else's leave: a node with a flipped bit, an unreadable sector or
-// an empty disk is refused for good, the others serve on, and a run that lost a minority so is valid. Stores that miss the damage are
-// convicted under the same faults.
+// The store detects disk damage: the node refuses permanently, the others serve, and the run is
+// valid. Stores that miss the damage fail under the same faults.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -65,7 +64,7 @@ describe.each(kinds)("%s", (kind) => {
   );
 });
 
-test("never more than a minority of a group is harmed: what would be more is skipped", async () => {
+test("damage beyond a minority of a group is skipped", async () => {
   const faults = [faultOf("wipe-disk", "n1"), faultOf("bit-flip", "n2", 2_500), faultOf("latent-error", "n3", 3_500)];
   const hunted = await runWith(faults, "swarm");
   expect(refusedIn(hunted)).toEqual(["n1"]);

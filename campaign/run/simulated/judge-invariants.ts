@@ -1,4 +1,4 @@
-// What the invariants of a simulated world found, as a checker's result.
+// Converts the invariant violations of a simulated world to a checker's result.
 import type { CheckerResult, ViolationClass } from "../../../checker/index.js";
 import type { InvariantName, InvariantViolation } from "../../../simulation/index.js";
 

@@ -1,5 +1,5 @@
-// Shows that a group which elects nobody before the first fault is the system's violation, of its own invariant and class, and no failure of
-// the simulation. The store is the system, with nodes that never say who leads.
+// A group without a leader before the first fault is a violation, not a failure of the simulation.
+// These tests use a store whose nodes never report a leader.
 import { expect, test } from "vitest";
 import type { DeterministicSystem } from "../../../cluster/index.js";
 import { huntPlan } from "../../hunt/hunt-plan.js";
@@ -36,7 +36,7 @@ test("a group without a leader before the first fault is a violation: unavailabl
   expect(run.faults).toBe(0);
 });
 
-test("without invariants nobody could say so, and the run fails", async () => {
+test("without invariants the run fails with an error", async () => {
   const { system, silent, plan } = await leaderless();
   await expect(simulate({ plan, system, deterministic: silent, sink: null, invariants: false })).rejects.toThrow(
     "had no leader",

@@ -1,4 +1,4 @@
-// Shows that a simulated run is judged by all who have a say: what its workload expects of it counts as the model and the invariants do.
+// A simulated run is judged by its workload, as well as by the model and the invariants.
 import { expect, test } from "vitest";
 import { deterministicOf } from "../../systems.js";
 import { prepareRun } from "../../prepare.js";

@@ -1,4 +1,4 @@
-// Plays the scenes of a plan: waits for a healthy group, strikes step by step, and demands service while some node hears a majority.
+// Plays scenes: waits for a healthy group, strikes step by step, and checks availability.
 import { linkName, type GroupLayout, type NodeName } from "../../../cluster/index.js";
 import type { HistoryEvent, JsonValue, Random } from "../../../history/index.js";
 import { planFault, type ClusterView } from "../../../nemesis/index.js";
@@ -6,7 +6,7 @@ import type { SimulatedNode, World, WorldSettings } from "../../../simulation/in
 import { isConnectivity, type ConnectivityScene, type HandOverScene, type HandOverStep, type Scene } from "./scenes.js";
 import { cutLinks, linksOf, strikeNode, type Strike } from "./strike.js";
 
-/** Carries a fault out and records it; the answer ends it, once. */
+/** Starts and records a fault. The returned function ends it. */
 export type Begin = (strike: Strike, cause: JsonValue) => () => void;
 
 export interface ScenePlayerOptions {
@@ -19,12 +19,12 @@ export interface ScenePlayerOptions {
   readonly serving: ServingWatch;
 }
 
-/** Between two looks at the group. */
+/** The polling interval. */
 const lookMs = 10;
 /** A group with a majority must serve a request within this many election timeouts. */
 const servingBoundTimeouts = 2;
 
-/** In a world of slow disks and links what is slow may come on top, several times over. */
+/** The time within which a group must serve, with allowance for slow disks and links. */
 function servingBoundMs(electionTimeoutMs: number, settings: WorldSettings): number {
   const { slowFsyncChance, slowFsyncNs, latencyNs, tailChance, tailFactor } = settings;
   const fsyncNs = slowFsyncChance > 0 ? slowFsyncNs : 0;
@@ -36,8 +36,8 @@ function servingBoundMs(electionTimeoutMs: number, settings: WorldSettings): num
 const askedLeast = 3;
 
 /**
- * The members through which a client must be served while these links are cut: those that are connected, both ways, with everybody who
- * hears a majority, for any of these may be the one that leads, and a node that does not reach the leader has nobody to ask.
+ * The members that must serve clients while these links are cut.
+ * Any node that hears a majority may lead, so a member must reach all of them, both ways.
  */
 export function membersThatServe(members: readonly NodeName[], cut: ReadonlySet<string>): ReadonlySet<NodeName> {
   const whole = (from: NodeName, to: NodeName): boolean => from === to || !cut.has(linkName({ from, to }));
@@ -45,15 +45,15 @@ export function membersThatServe(members: readonly NodeName[], cut: ReadonlySet<
   return new Set(members.filter((node) => hearing.every((one) => whole(one, node) && whole(node, one))));
 }
 
-/** Measures how long a group has served nothing, and how much clients of some nodes asked for meanwhile. */
+/** Measures how long a group has served nothing, and counts the requests in that time. */
 export class ServingWatch {
   readonly #calls = new Map<number, number>();
   #group: number | null = null;
   #nodes: ReadonlySet<string> = new Set();
   sinceNs = 0;
-  /** By clients of those nodes, since the last service. */
+  /** Requests to the watched nodes since the last success. */
   asked = 0;
-  /** By them, since it began to watch. */
+  /** Whether they got any request since `begin`. */
   everAsked = false;
 
   constructor(private readonly groupOf: (key: JsonValue) => number) {}
@@ -88,7 +88,7 @@ export class ServingWatch {
   }
 }
 
-/** Who leads the group as its members see themselves: of those that lead and run, the one with the greatest ballot. */
+/** The running member that claims to lead with the highest ballot. */
 function leaderAmong(
   members: readonly SimulatedNode[],
 ): { readonly node: SimulatedNode; readonly decided: number } | null {
@@ -105,7 +105,7 @@ function leaderAmong(
 export class ScenePlayer {
   constructor(private readonly options: ScenePlayerOptions) {}
 
-  /** False when the group was never in peace while there was time. */
+  /** Plays a scene. Returns false if the group was not healthy in time. */
   async play(scene: Scene, at: number, signal: AbortSignal): Promise<boolean> {
     const { world, random } = this.options;
     await world.delay(scene.at_ms, signal);
@@ -126,7 +126,7 @@ export class ScenePlayer {
     return (groups().find((layout) => layout.group === group)?.members ?? []).map((name) => world.nodeNamed(name));
   }
 
-  /** The leader, once every member runs, no link among them is cut, and one leads. */
+  /** Waits until all members run, all links work, and one member leads. Returns the leader. */
   async #peace(scene: Scene, signal: AbortSignal): Promise<NodeName | null> {
     const { world, endMs } = this.options;
     while (!signal.aborted && this.#nowMs + scene.for_ms <= endMs) {
@@ -180,7 +180,7 @@ export class ScenePlayer {
     for (const end of ends) end();
   }
 
-  /** As long as nothing else goes wrong in the group. */
+  /** Checks that the group serves, as long as no other fault affects it. */
   async #demandService(scene: ConnectivityScene, cut: ReadonlySet<string>, signal: AbortSignal): Promise<void> {
     const { world, serving, originNs, endMs } = this.options;
     const members = this.#membersOf(scene.group);
@@ -199,7 +199,7 @@ export class ScenePlayer {
       const idleMs = this.#nowMs - serving.sinceNs / 1e6;
       const [node] = members;
       if (!pure || node === undefined || !serving.everAsked) continue;
-      // Too few have asked to say that it should have served: no check, and not counted as one.
+      // Too few requests prove nothing, so this does not count as a check.
       if (idleMs > boundMs && serving.asked < askedLeast) continue;
       world.invariants?.serves(
         node,
@@ -249,7 +249,7 @@ export class ScenePlayer {
     return begin(strikeNode(name, step, place), cause(scene, `strikes the ${step.strikes}`));
   }
 
-  /** Until a leader that nobody keeps away has decided more, or the step has lasted long enough. */
+  /** Waits until a reachable leader has decided more, or the step times out. */
   async #newDecisions(
     scene: HandOverScene,
     step: HandOverStep,

@@ -1,5 +1,5 @@
-// Shows that scenes survive being written and read, follow the protocol as they say, and demand service exactly where somebody hears a
-// majority.
+// Scenes survive serialisation, follow the protocol, and demand service exactly if some node hears
+// a majority.
 import { expect, test } from "vitest";
 import { nodeNames } from "../../../cluster/index.js";
 import { createRandom, type JsonValue } from "../../../history/index.js";
@@ -73,7 +73,7 @@ test("candidates that hear no majority outbid the one that does, and the group i
   );
 });
 
-test("service is demanded for clients of nodes that are connected with whoever may lead", () => {
+test("service is demanded only of nodes connected to every possible leader", () => {
   const names = nodeNames(5);
   const serving = (cut: readonly string[]): string => [...membersThatServe(names, new Set(cut))].join(" ");
   const both = (...pairs: readonly string[]): readonly string[] =>
@@ -82,19 +82,19 @@ test("service is demanded for clients of nodes that are connected with whoever m
       return [`${left}>${right}`, `${right}>${left}`];
     });
   expect(serving([])).toBe("n1 n2 n3 n4 n5");
-  // Everybody hears n2 only.
+  // All nodes hear only n2.
   expect(serving(both("n1-n3", "n1-n4", "n1-n5", "n3-n4", "n3-n5", "n4-n5"))).toBe("n1 n2 n3 n4 n5");
   // The same without n1: its clients are owed nothing.
   expect(serving(both("n1-n2", "n1-n3", "n1-n4", "n1-n5", "n3-n4", "n3-n5", "n4-n5"))).toBe("n2 n3 n4 n5");
   // A row: the middle and its neighbours hear three, and only the middle reaches all of them.
   expect(serving(both("n1-n3", "n1-n4", "n1-n5", "n2-n4", "n2-n5", "n3-n5"))).toBe("n3");
-  // n1 hears nobody and is heard: nothing comes to it.
+  // n1 can send, but receives nothing.
   expect(serving(["n2>n1", "n3>n1", "n4>n1", "n5>n1"])).toBe("n2 n3 n4 n5");
 });
 
-// Each was a false alarm once, in a load of a minute: a promise that told of the acceptance that left after it, in one turn; and a group that
-// served nobody because only clients had asked of the node that was cut off, or of one that did not reach the leader.
-test.each([1_000_279, 1_001_714, 1_003_143])("seed %i of the store is no violation", async (seed) => {
+// These seeds once caused false alarms. In one, a promise reported an acceptance sent later in the
+// same turn. In the others, clients had asked only nodes that could not reach the leader.
+test.each([1_000_279, 1_001_714, 1_003_143])("seed %i of the store has no violation", async (seed) => {
   const system = await systemNamed("store")(null);
   const deterministic = await deterministicOf(system);
   const plan = huntPlan(seed, { system, deterministic, mutant: null, timeLimitMs: 60_000, ratePerS: 20 });

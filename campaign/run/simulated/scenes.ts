@@ -1,12 +1,13 @@
-// Scenes: directed faults that follow the protocol through several steps, for what faults at random times hardly ever set up. Two kinds.
+// Scenes are faults of several steps that follow the protocol. Random faults rarely reach these
+// situations. There are two kinds.
 //
-// - Partial connectivity (Ng, Haridi, Carbone: Omni-Paxos, EuroSys 2023, section 2): quorum loss, constrained election, chained. In each
-//   of them somebody still hears a majority, so the group must go on serving, and that is demanded while the links are cut.
-// - Hand-over: leadership is taken from node to node by cutting off, stopping or killing whoever leads or follows as soon as the leader
-//   before has decided something, and the node struck before comes back at that very moment. `leads-twice` goes on until the first leader
-//   leads again.
+// Partial connectivity (Ng, Haridi, Carbone: Omni-Paxos, EuroSys 2023, section 2): quorum loss,
+// constrained election, chained. Some node still hears a majority, so the group must keep serving.
 //
-// They name events of the protocol, never a planted bug. `campaign/hunt/draw-scenes.ts` draws them.
+// Hand-over: after each new decision, a leader or follower is isolated, paused or killed, and the
+// previous target returns. `leads-twice` continues until the first leader leads again.
+//
+// Scenes name protocol events, never a planted bug. `campaign/hunt/draw-scenes.ts` draws them.
 import * as v from "valibot";
 import type { JsonValue } from "../../../history/index.js";
 import { fields } from "../../../nemesis/index.js";
@@ -20,9 +21,9 @@ const stepsMax = 12;
 
 const timed = {
   group: fields.number(0),
-  /** Not before, in ms since the load began; it waits for a group in peace. */
+  /** Earliest start, in ms since the load began. The scene waits for a healthy group. */
   at_ms: fields.number(0),
-  /** Of a hand-over: of each step at most. */
+  /** The duration; in a hand-over, the limit of each step. */
   for_ms: fields.number(0),
 };
 
@@ -30,7 +31,7 @@ const connectivity = fields.object({
   scene: v.picklist(connectivityCases),
   ...timed,
   mode: fields.oneOf(modes),
-  /** Of `constrained-election`: how long the one node misses the log's end before all the other links are cut. */
+  /** For `constrained-election`: how long one node lags before the other links are cut. */
   lag_ms: fields.number(0),
 });
 
@@ -38,9 +39,9 @@ const step = fields.object({
   strikes: fields.oneOf(struck),
   do: fields.oneOf(deeds),
   mode: fields.oneOf(modes),
-  /** The next step comes when the group has decided so many commands more. */
+  /** The next step starts after this many new decisions. */
   decides: fields.number(0),
-  /** How long the node struck before stays away once this one is struck; 0: it is back at the same moment. */
+  /** How long the previous target stays away after this strike. */
   overlap_ms: fields.number(0),
 });
 
@@ -60,7 +61,7 @@ export type Scene = ConnectivityScene | HandOverScene;
 
 export const isConnectivity = (one: Scene): one is ConnectivityScene => "lag_ms" in one;
 
-/** Reads them back from a plan. Throws with the place of what is wrong. */
+/** Parses a plan's scenes. Errors name the wrong field. */
 export function parseScenes(value: JsonValue = []): readonly Scene[] {
   return fields.read(fields.listOf(scene, scenesMax), value, "scenes");
 }

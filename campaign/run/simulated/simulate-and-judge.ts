@@ -12,7 +12,7 @@ export interface JudgedSimulation {
   readonly verdict: Verdict;
 }
 
-/** Throws CheckersDisagree if the live checker saw a violation that the batch checker does not find. */
+/** Judges a simulated run. Throws CheckersDisagree if only the live checker finds a violation. */
 export function judgeSimulated(run: SimulatedRun, plan: Plan, system: SystemUnderTest): Verdict {
   const verdict = verdictOf(run, { plan, system }, run.events, { corruptions: { count: 0 } });
   demandAgreement(run, verdict);

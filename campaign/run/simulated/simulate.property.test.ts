@@ -29,7 +29,7 @@ test("the same seed gives the same history and trace, byte for byte, here and in
   expect(here.every(({ bytes }) => bytes > 10_000)).toBe(true);
 });
 
-// The controls look like planted bugs and are none.
+// The controls look like planted bugs but are harmless.
 test.each([
   ["the store as shipped", null, cases(40)],
   ["control C1", "C1", cases(20)],

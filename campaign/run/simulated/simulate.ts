@@ -38,7 +38,7 @@ export interface SimulateInput {
   readonly plan: Plan;
   readonly system: SystemUnderTest;
   readonly deterministic: DeterministicSystem;
-  /** Null: nothing is written, and the run's events are all there is. */
+  /** Null: keep events only in memory. */
   readonly sink: AppendSink | null;
   /** Default true. */
   readonly invariants?: boolean;
@@ -155,7 +155,7 @@ class SimulatedExecution {
       recorder.close();
       signal?.removeEventListener("abort", onInterrupt);
     }
-    // In the time of the history, as every other violation.
+    // Convert to the history's clock.
     const violations = (world.invariants?.violations ?? []).map((one) => ({
       ...one,
       timeNs: one.timeNs - this.#originNs,
@@ -197,7 +197,7 @@ class SimulatedExecution {
       const { key, sentence } = live.verdict.violation;
       unsubscribe();
       this.#seenLive = sentence;
-      // Not amid the writing of the event that showed it.
+      // Defer, because the recorder is still writing the violating event.
       this.#world.queue.after(0, () => {
         this.#record({ type: "runner", what: "note", detail: { live_violation: { key, sentence } } });
         if (!goesOnAfterViolation(this.input.plan)) this.#cut(sentence, true);
@@ -232,7 +232,7 @@ class SimulatedExecution {
       nowNs: () => world.queue.nowNs - this.#originNs,
       pause: (ms) => world.delay(ms, new AbortController().signal),
       noMoreFaults: this.#stop.signal,
-      // What comes after a violation is time alone: a virtual run can be had again, and a short one is easier to read.
+      // End the load at a violation: a simulated run can be repeated, and a short one reads better.
       noMoreLoad: this.#stop.signal,
       isBrokenOff: () => this.#cutShort !== null && !this.#cutShort.violation,
       interrupted: new AbortController().signal,

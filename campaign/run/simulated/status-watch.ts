@@ -1,4 +1,4 @@
-// What the nodes of a simulated world say of themselves, and who leads which group by it.
+// Samples the statuses of simulated nodes and tracks the leaders.
 import {
   LeaderWatch,
   type GroupLayout,
@@ -17,7 +17,7 @@ const sampleEveryNs = 100_000_000;
 
 export class SimulatedStatusWatch {
   readonly view = new ClusterView();
-  /** Those that were taken while the run was recorded. */
+  /** The samples taken during the recording. */
   readonly samples: StatusSample[] = [];
   readonly #latest = new Map<NodeName, StatusSample>();
   readonly #leaders: LeaderWatch;
@@ -45,7 +45,7 @@ export class SimulatedStatusWatch {
     this.#originNs = originNs;
   }
 
-  /** Runs the world until every group is known and led, or time is up. Returns a group without a leader. */
+  /** Runs the world until all groups have leaders. On time-out, returns a group without one. */
   waitForLeaders(plan: Plan, system: SystemUnderTest): GroupLayout | null {
     const { queue } = this.world;
     const expected = Math.max(1, Math.floor(plan.nodes / plan.replication));

@@ -4,12 +4,12 @@ import type { Fault, FaultAction, Target } from "../../../nemesis/index.js";
 import type { DiskTrouble } from "../../../simulation/index.js";
 import type { Trigger } from "./triggers.js";
 
-/** A disk that fails or is slow: nothing that the nemesis can do to real machines. */
+/** A failing or slow disk, which exists only in simulation. */
 type DiskFault = Pick<Fault, "at_ms" | "for_ms" | "glitch"> & { readonly kind: DiskTrouble; readonly target: Target };
 type DiskAction = { readonly type: "disk"; readonly how: DiskTrouble; readonly nodes: readonly NodeName[] };
 
 const worldActions = ["stop", "restart", "pause", "damage", "cut", "delay", "narrow"] as const;
-/** What a simulated world can do. A plan with anything else is refused before a world is made. */
+/** The actions that a simulation supports. Plans with others are refused before they start. */
 export type WorldAction = Extract<FaultAction, { readonly type: (typeof worldActions)[number] }>;
 export const isOfWorld = (action: FaultAction): action is WorldAction =>
   worldActions.some((type) => type === action.type);
@@ -20,7 +20,7 @@ export interface Strike {
   readonly action: WorldAction | DiskAction;
 }
 
-/** Both ways between a node and the other members of its group. */
+/** The links between a node and the other members, in both directions. */
 export const linksOf = (node: NodeName, members: readonly NodeName[]): readonly DirectedLink[] =>
   members
     .filter((other) => other !== node)
@@ -35,7 +35,7 @@ export const cutLinks = (spec: Fault, mode: Trigger["mode"], links: readonly Dir
   action: { type: "cut", mode, links },
 });
 
-/** `links`: those that `cut` cuts. */
+/** Builds a strike against one node. `links` matters only for `cut`. */
 export function strikeNode(
   node: NodeName,
   { do: deed, mode }: Pick<Trigger, "do" | "mode">,

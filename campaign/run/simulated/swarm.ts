@@ -1,4 +1,4 @@
-// Carries out a swarm's overlapping faults, and those of scenes and triggers. Only a simulation can confirm so many at once.
+// Injects the overlapping faults, scenes and triggers of a swarm into a simulated world.
 import { linkName, type GroupLayout, type NodeName } from "../../../cluster/index.js";
 import type { FaultStage, JsonValue, Random } from "../../../history/index.js";
 import {
@@ -18,7 +18,7 @@ import type { Scene } from "./scenes.js";
 import { isOfWorld, linksOf, strikeNode, type Strike, type WorldAction } from "./strike.js";
 import type { Trigger } from "./triggers.js";
 
-/** The nemesis by whose name a plan asks for the swarm. */
+/** The name of this nemesis in a plan. */
 export const swarmName = "swarm";
 
 export interface SwarmNemesisOptions {
@@ -40,7 +40,7 @@ interface OpenFault extends Strike {
   readonly fault: number;
 }
 
-/** Between two looks for a target: soon at first, then ever more rarely. */
+/** Backoff while a fault waits for a target. */
 const retryMs = 20;
 const retryMaxMs = 250;
 
@@ -112,7 +112,7 @@ export class SwarmNemesis implements Nemesis {
     });
   }
 
-  /** The same fault as the nemesis would make of it, at the node that the event names. */
+  /** Injects a trigger's fault at the given node. */
   async #strike(trigger: Trigger, node: SimulatedNode, originNs: number, signal: AbortSignal): Promise<void> {
     const { world, groups, endMs } = this.options;
     await world.delay(trigger.delay_ms, signal);
@@ -134,7 +134,7 @@ export class SwarmNemesis implements Nemesis {
   async #one(spec: Fault, signal: AbortSignal): Promise<void> {
     const { world, random } = this.options;
     await world.delay(spec.at_ms, signal);
-    // By its moment, not its place in the list: what it draws stays the same when shrinking takes away others.
+    // Fork by time, not by index, so that the draws survive the removal of other faults.
     const action = await this.#begin(spec, random.fork(`swarm ${spec.kind} at ${spec.at_ms}`), signal);
     if (action === null) {
       this.skipped += 1;
@@ -184,9 +184,9 @@ export class SwarmNemesis implements Nemesis {
 
   #view(spec: Fault): ClusterView {
     const { world, groups, leaderOf } = this.options;
-    // A link may be cut while a node at its end is down: what it misses when it comes back is worth seeing.
+    // Links of a dead node may be cut too, to test what it misses after its return.
     const ofLinks = touchesLinks(spec.kind);
-    // A node that is refused for good is no target any more, so that faults of the others go on.
+    // Skip nodes that permanently refuse to serve, so that faults hit the others.
     const there = (name: NodeName): boolean => ofLinks || world.nodeNamed(name).lost === null;
     const layouts = groups().map(({ group, members }) => ({ group, members: members.filter(there) }));
     return {
@@ -218,7 +218,7 @@ export class SwarmNemesis implements Nemesis {
       }
   }
 
-  /** The disk changes under a process that dies with it: the next one reads what is there. */
+  /** Damages the disk and kills the process, so that the next process reads the damage. */
   #damage({ how, bits, nodes }: Extract<FaultAction, { readonly type: "damage" }>): void {
     const { world, random } = this.options;
     for (const node of nodes) {
@@ -243,7 +243,7 @@ export class SwarmNemesis implements Nemesis {
     });
   }
 
-  /** As the world shows it, not as it was asked for. */
+  /** The observed state of the fault's targets. */
   #evidence(action: Strike["action"]): JsonValue {
     const { world } = this.options;
     if ("links" in action)
@@ -274,7 +274,7 @@ export class SwarmNemesis implements Nemesis {
         if (action.type === "disk") world.healDisk(node);
         const { alive, state } = world.nodeNamed(node);
         if (state === "paused" && action.type === "pause") world.resume(node);
-        // Whom the disk has ended is started again, on what the disk holds.
+        // Also restarts a node that died of a disk error.
         else if (!alive && action.type !== "pause") world.start(node);
       }
     this.#record(open, "confirmed-off", this.#evidence(action));

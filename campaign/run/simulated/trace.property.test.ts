@@ -1,6 +1,5 @@
-// Shows on simulated runs what a trace is worth: it changes nothing of the run that it records, it is the same each time, the rules of
-// agreement that a report reads from it convict no run of the store as shipped, and of planted bugs they name the cause. Seeds are fixed; a
-// failure names its own.
+// A trace is deterministic and does not change its run. Its agreement rules accept the shipped
+// store and name the cause of planted bugs. Seeds are fixed.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Ajv2020 } from "ajv/dist/2020.js";
@@ -98,7 +97,7 @@ test.each([
   }
 });
 
-test("the trace of a stale read tells its story: who asked, who answered wrongly, and who knew better", async () => {
+test("the trace of a stale read shows the client, the stale node and an up-to-date node", async () => {
   const { run, verdict, trace } = await traced("M15", 1000);
   const operations = run.events.flatMap((event) => (event.type === "invoke" ? [{ call: event, end: null }] : []));
   expect(verdict.valid).toBe(false);

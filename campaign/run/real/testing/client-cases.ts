@@ -1,5 +1,5 @@
-// What faults of clients must show on every real cluster, with the store and its own clients under a small load: each is confirmed on and
-// off from what the load recorded, the history says `info` of what died and of nothing else, and no write takes effect twice.
+// Shared tests of client faults on real clusters. Each fault is confirmed, only dead clients cause
+// `info`, and no write takes effect twice.
 import { randomUUID } from "node:crypto";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -27,7 +27,7 @@ export const clientFaults: readonly (readonly [name: string, fault: Fault])[] = 
   ["a retry storm", { kind: "retry-storm", target: { by: "all" }, every_ms: 1, ...timed }],
 ];
 
-/** Puts, each of another value, and gets, in turn, of keys that nobody asked for before, until it is told to stop. */
+/** Alternates unique puts and gets on fresh keys until it is stopped. */
 function puttingAndGetting(): Generator & { stop(): void } {
   const keys = randomUUID().slice(0, 8);
   let [asked, stopped, nextMs] = [0, false, 0];
@@ -54,10 +54,10 @@ function puttingAndGetting(): Generator & { stop(): void } {
   };
 }
 
-/** So many operations succeed before the load ends. */
+/** Successful operations needed before the load ends. */
 const leastOk = 20;
 
-/** Boots three nodes; `carryOut` drives the load, lets one fault come and go, and tells what was recorded. */
+/** Boots three nodes. `carryOut` runs the load with one fault and returns the records. */
 export async function withClients(
   create: (options: ClusterOptions) => Cluster,
   system: SystemUnderTest,
@@ -110,7 +110,7 @@ async function carryOut(
   const load = puttingAndGetting();
   const loading = loop.drive(load, signal);
   await nemesis.run(signal);
-  // On a slow machine a fault comes and goes within a handful of operations, of which a verdict would say little.
+  // On a slow machine a fault spans too few operations for a meaningful verdict.
   while (loop.counts.ok < leastOk && !signal.aborted) await setTimeout(10);
   load.stop();
   await loading;
@@ -135,7 +135,7 @@ export async function showClientFaults(
         `${name}: ${JSON.stringify(records)}`,
       ).toEqual(stages);
       expect(outcomes.ok, name).toBeGreaterThanOrEqual(leastOk);
-      // Of a healthy system nothing but what died is unknown.
+      // In a healthy system only operations of dead clients are unknown.
       expect({ name, info: outcomes.info, valid }).toEqual({ name, info: lost, valid: true });
       expect(lost > 0, name).toBe(fault.kind === "client-death");
     }

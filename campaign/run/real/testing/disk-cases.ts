@@ -1,5 +1,5 @@
-// What damage to a disk must show on every real cluster, with the store as shipped: it is confirmed on and off, the others serve while it
-// lasts, the damaged node refuses for good and says why, and is named as refused; nothing of that is taken for a crash.
+// Shared tests of disk damage on real clusters. The fault is confirmed, the others keep serving,
+// and the damaged node refuses with a reason. This does not count as a crash.
 import { randomUUID } from "node:crypto";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -63,7 +63,7 @@ export async function withStore(
     await cluster.boot(AbortSignal.timeout(60_000));
     const damaged = over(cluster, system, events, directory);
     for (let index = 0; index < 20; index += 1) await damaged.put(`k${index % 4}`, index);
-    // A node that came late has all of that in one batch, which nobody may damage: each must have written several.
+    // A late node has everything in one batch, which must not be damaged. Each needs several.
     for (let round = 0; round < 3; round += 1) {
       await damaged.put("k0", `round ${round}`);
       await allDecided(cluster);
@@ -76,7 +76,7 @@ export async function withStore(
   }
 }
 
-/** Until every node has decided what the foremost has. */
+/** Waits until all nodes have caught up. */
 async function allDecided(cluster: Cluster): Promise<void> {
   const indices = async (): Promise<ReadonlySet<number>> => {
     const statuses = await Promise.all(cluster.nodes.map((node) => cluster.status(node, AbortSignal.timeout(5_000))));
