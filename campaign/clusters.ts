@@ -1,6 +1,6 @@
 // Loads each kind of cluster on demand, so that a local run does not load the Docker client.
-import type { Cluster, ClusterOptions } from "../cluster/index.js";
-import type { ClusterChoice } from "./plan.js";
+import { nodeNames, type Cluster, type ClusterOptions, type SystemUnderTest } from "../cluster/index.js";
+import type { ClusterChoice, Plan } from "./plan.js";
 
 export interface ClusterSettings {
   /**
@@ -13,6 +13,16 @@ export interface ClusterSettings {
 }
 
 export type ClusterFactory = (options: ClusterOptions) => Cluster;
+
+/** What such a cluster can do. Creating one without booting it is free. */
+export function capabilitiesOf(
+  create: ClusterFactory,
+  system: SystemUnderTest,
+  size: Pick<Plan, "nodes" | "replication">,
+) {
+  const { nodes, replication } = size;
+  return create({ system, nodes: nodeNames(nodes), replication, runId: "capabilities", directory: "." }).capabilities;
+}
 
 export async function clusterFactory(on: ClusterChoice, settings: ClusterSettings): Promise<ClusterFactory> {
   switch (on) {

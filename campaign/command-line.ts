@@ -1,8 +1,8 @@
 // Rewrites `minos run …` to a command that works here: through `npx`, the PATH, or the file. Where
 // Minos is not installed, `npx minos` would fetch another package.
 import { existsSync, realpathSync } from "node:fs";
-import { delimiter, dirname, join, relative } from "node:path";
-import { packageInfo } from "./package-root.js";
+import { delimiter, join, relative } from "node:path";
+import { packageInfo, upwards } from "./package-root.js";
 
 export interface Surroundings {
   readonly directory: string;
@@ -10,13 +10,6 @@ export interface Surroundings {
 }
 
 const here = (): Surroundings => ({ directory: process.cwd(), environment: process.env });
-
-/** Every folder from this one up to the root. */
-function* upwards(directory: string): Generator<string> {
-  yield directory;
-  const above = dirname(directory);
-  if (above !== directory) yield* upwards(above);
-}
 
 const isSame = (path: string, other: string): boolean => existsSync(path) && realpathSync(path) === realpathSync(other);
 
@@ -28,8 +21,8 @@ export function isInstalledFor(directory: string): boolean {
 
 /** `npx minos`, `minos`, or `node path/to/main.js`. Wrappers override it with `MINOS_COMMAND`. */
 export function minosCommand({ directory, environment }: Surroundings = here()): string {
-  const told = environment["MINOS_COMMAND"];
-  if (told !== undefined && told !== "") return told;
+  const override = environment["MINOS_COMMAND"];
+  if (override !== undefined && override !== "") return override;
   const program = join(packageInfo().root, "dist", "cli", "main.js");
   const linked = [...upwards(directory)]
     .map((folder) => join(folder, "node_modules", ".bin", "minos"))

@@ -9,7 +9,7 @@ test("durations carry a unit", () => {
 });
 
 test.each(["60", "", "s", "-1s", "1 s", "1d"])("%j is refused by name", (text) => {
-  expect(() => parseDuration(text, "--time-limit")).toThrow(`--time-limit: "${text}" is no duration`);
+  expect(() => parseDuration(text, "--time-limit")).toThrow(`--time-limit: "${text}" is not a duration`);
 });
 
 test("durations are printed for people", () => {

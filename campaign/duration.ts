@@ -8,7 +8,7 @@ export function parseDuration(text: string, what: string): number {
   const match = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(text);
   const unit = match?.[2] as keyof typeof unitMs | undefined;
   if (match?.[1] === undefined || unit === undefined) {
-    throw new UsageError(`${what}: "${text}" is no duration`, 'write "60s", "500ms", "2m"');
+    throw new UsageError(`${what}: "${text}" is not a duration`, 'write "60s", "500ms", "2m"');
   }
   return Math.round(Number(match[1]) * unitMs[unit]);
 }

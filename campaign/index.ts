@@ -52,7 +52,7 @@ export { readStoredHistory, readTrace } from "./run/judge-run.js";
 export { knobByName, knobs, parseKnob, type Knob, type KnobName, type KnobValues } from "./knobs.js";
 export { cellFlags, cellTitle, matrixOf, parseSeeds, type Cell } from "./many-runs/matrix.js";
 export { mergedLogs, operationTime, type LogEntry, type LogQuery } from "./stored-runs/node-logs.js";
-export { catchAll, ModuleError, moduleErrorOf, onModuleError, tellModuleError } from "./module-errors.js";
+export { catchAll, ModuleError, moduleErrorOf, onModuleError, reportModuleError } from "./module-errors.js";
 export { packageInfo } from "./package-root.js";
 export {
   AdaptiveParallel,
@@ -80,6 +80,7 @@ export {
 } from "./regressions/regressions.js";
 export { readReplayFile, replayOf, rerunOfReplay, type ReplayFile } from "./hunt/replay-file.js";
 export type { RunAddresses } from "./run/real/real-run.js";
+export { historyHeader } from "./run/cluster-records.js";
 export { run, runIdOf, type RunResult } from "./run/run.js";
 export { previousCampaign } from "./many-runs/previous-campaign.js";
 export { parseDocument, runCells, type CellResult, type RunDocument } from "./many-runs/runs.js";

@@ -78,7 +78,7 @@ describe("without a model, only registers are judged as registers", () => {
     ],
     ["a set", ["0 add 1 -> 1", "1 read nil -> #{1}"], /of a set/, ["--model set"]],
     ["a set read as a list", ["0 add 1 -> 1", "1 read nil -> [1]"], /of a set/, ["--model set"]],
-    ["a set that nobody read", ["0 add 1 -> 1"], /a set or a counter/, ["--model set", "--model counter"]],
+    ["a set without reads", ["0 add 1 -> 1"], /a set or a counter/, ["--model set", "--model counter"]],
     [
       "writes that are read together",
       ["0 write 1 -> 1", "0 write 2 -> 2", "1 read nil -> #{1 2}"],
@@ -222,13 +222,13 @@ describe("the initial value", () => {
     },
   );
 
-  const still: readonly (readonly [string, readonly string[], ReadOptions])[] = [
+  const violating: readonly (readonly [string, readonly string[], ReadOptions])[] = [
     ["a violation from there too", ["0 read nil -> 0", "0 write 3 -> 3", "1 read nil -> 0"], {}],
     ["keys that disagree", ["0 read [1 nil] -> [1 0]", "0 read [2 nil] -> [2 nil]"], { keyed: true }],
     ["a value that was named", ["0 read nil -> 0"], { initial: 1 }],
     ["a failed write that was read", ["0 write 3 -:fail-> 3", "0 read nil -> 3"], {}],
   ];
-  test.each(still)("%s: a violation", (_, steps, asked) => {
+  test.each(violating)("%s: a violation", (_, steps, asked) => {
     expect(judged(edn(...steps), asked).verdict.valid).toBe(false);
   });
 });

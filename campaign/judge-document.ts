@@ -61,26 +61,20 @@ export function judgeDocument(given: HistoryDocument, settings: DocumentSettings
     return { document, verdict: notJudged(document, why), assumed: assumedOf(document, null), advice };
   }
   const { model } = chosen;
-  const told = document.header !== null || settings.asked.initial !== undefined;
-  const initial = told ? undefined : valueBefore(document.operations, model, chosen.initial);
+  const isInitialGiven = document.header !== null || settings.asked.initial !== undefined;
+  const initial = isInitialGiven ? undefined : valueBefore(document.operations, model, chosen.initial);
   if (initial === undefined)
     return { document, verdict: judgeBy(document, settings, chosen), assumed: assumedOf(document, chosen), advice: [] };
   // With the contradicted initial value, even a correct system would show a violation.
   const verdict = judgeBy(document, settings, { model, initial });
   const options = { initial };
   const found = `the first reads returned ${JSON.stringify(initial)}, which no operation had written`;
+  const words = optionWords(options);
+  const warnings = [`${found}: it was taken for the initial value, as by ${words}`, ...verdict.warnings];
+  const doubt = `${found}; if it was there from the start the history is valid: say ${words}`;
   return {
     document,
-    verdict:
-      verdict.valid === true
-        ? doubted(verdict, `${found}; if it was there from the start the history is valid: say ${optionWords(options)}`)
-        : {
-            ...verdict,
-            warnings: [
-              `${found}: it was taken for the initial value, as by ${optionWords(options)}`,
-              ...verdict.warnings,
-            ],
-          },
+    verdict: verdict.valid === true ? doubted(verdict, doubt) : { ...verdict, warnings },
     assumed: assumedOf(document, { model, initial }),
     advice: [{ when: "this was the initial value", options }],
   };

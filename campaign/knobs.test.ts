@@ -18,7 +18,7 @@ test("3n means three per node and is the default; a plain number stays", () => {
 });
 
 test("other knobs refuse values per node, and limits still apply", () => {
-  expect(() => parseKnob(keys, "3n", "--keys")).toThrow('--keys: "3n" is no whole number');
-  expect(() => parseKnob(concurrency, "0n", "--concurrency")).toThrow("no whole number");
+  expect(() => parseKnob(keys, "3n", "--keys")).toThrow('--keys: "3n" is not a whole number');
+  expect(() => parseKnob(concurrency, "0n", "--concurrency")).toThrow("not a whole number");
   expect(() => ofNodes("concurrency", "900n", 5)).toThrow("--concurrency 900n: 4500 is outside 1 … 1000");
 });

@@ -222,7 +222,7 @@ function within(value: number, minimum: number, maximum: number, what: string, u
 
 function parseNumber(text: string, what: string, whole: boolean): number {
   const pattern = whole ? /^\d+$/ : /^\d+(\.\d+)?$/;
-  if (!pattern.test(text)) throw new UsageError(`${what}: "${text}" is no ${whole ? "whole number" : "number"}`);
+  if (!pattern.test(text)) throw new UsageError(`${what}: "${text}" is not a ${whole ? "whole number" : "number"}`);
   return Number(text);
 }
 

@@ -26,9 +26,9 @@ test.each<readonly [string, (act: () => void) => void]>([
   ["in a timer", (act) => void setTimeout(act, 1)],
   ["in an event's handler", (act) => void setImmediate(() => new EventEmitter().on("x", act).emit("x"))],
 ])("what a module does %s is its own; what Minos does there is not", async (_, later) => {
-  const told = (): Promise<string | null> =>
+  const report = (): Promise<string | null> =>
     new Promise((resolve) => later(() => resolve(moduleErrorOf(new Error("boom"))?.module ?? null)));
-  expect(await Promise.all([actAs(module, told), told()])).toEqual([module, null]);
+  expect(await Promise.all([actAs(module, report), report()])).toEqual([module, null]);
 });
 
 test("without a context the stack decides, and a dependency does not count as the module", () => {
@@ -52,8 +52,8 @@ const boom = (): never => {
 };
 
 test("a description's error reaches the run at once; a client's rejection stays an answer", async () => {
-  const told = vi.fn();
-  onTestFinished(onModuleError(told));
+  const report = vi.fn();
+  onTestFinished(onModuleError(report));
   class Description {
     readonly name = "kept";
     launch = boom;
@@ -72,14 +72,14 @@ test("a description's error reaches the run at once; a client's rejection stays 
   const system = systemOf(module, new Description() as unknown as SystemUnderTest);
   expect([system.name, system.groupOfKey("k", [])]).toEqual(["kept", 4]);
   expect(() => system.launch({} as Parameters<SystemUnderTest["launch"]>[0])).toThrow("system.mts failed: boom");
-  expect(told).toHaveBeenCalledOnce();
+  expect(report).toHaveBeenCalledOnce();
   const client = await system.connect({ host: "", port: 0 }, new AbortController().signal);
   const seen: unknown[] = [];
   const hooks: ClientHooks = { called: () => seen.push(moduleErrorOf(new Error("ours"))), returned: () => undefined };
   const invocation = { function: "get", key: "k", input: null, timeoutMs: 1 };
   await expect(client.invoke(invocation, hooks)).rejects.toThrow(/^refused$/);
   expect(seen).toEqual([null]);
-  expect(told).toHaveBeenCalledOnce();
+  expect(report).toHaveBeenCalledOnce();
 });
 
 test("a thread reports a module's error to the current run, or keeps it once", () => {
@@ -96,10 +96,10 @@ test("a thread reports a module's error to the current run, or keeps it once", (
   const [caught] = listeners;
   caught?.(error);
   expect([left(), left()]).toEqual([error, null]);
-  const told = vi.fn();
-  onTestFinished(onModuleError(told));
+  const report = vi.fn();
+  onTestFinished(onModuleError(report));
   caught?.(error);
-  expect([left(), told.mock.calls]).toEqual([null, [[error]]]);
+  expect([left(), report.mock.calls]).toEqual([null, [[error]]]);
   expect(() => caught?.(new Error("ours"))).toThrow("ours");
 });
 

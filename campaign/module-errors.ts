@@ -23,8 +23,8 @@ const acting = new AsyncLocalStorage<string | null>();
 const loaded = new Set<string>();
 
 /** Runs `work` in the module's async context. */
-export function actAs<T>(module: string, work: () => T): T {
-  loaded.add(module);
+export function actAs<T>(module: string | null, work: () => T): T {
+  if (module !== null) loaded.add(module);
   return acting.run(module, work);
 }
 
@@ -45,7 +45,7 @@ export function onModuleError(listener: Listener): () => void {
 }
 
 /** Reports the error to the current runs. Returns false if there is none. */
-export function tellModuleError(error: ModuleError): boolean {
+export function reportModuleError(error: ModuleError): boolean {
   for (const listener of listeners) listener(error);
   return listeners.size > 0;
 }
@@ -65,18 +65,8 @@ function clientOf(module: string, client: Client): Client {
   return replaceCalls(client, (name, call) => {
     if (name !== "invoke") return named(module, call);
     // The hooks are code of Minos.
-    return (invocation, hooks) =>
-      actAs(module, () =>
-        call(
-          invocation,
-          replaceCalls(
-            hooks as object,
-            (_, hook) =>
-              (...given) =>
-                acting.run(null, () => hook(...given)),
-          ),
-        ),
-      );
+    const asMinos = (hooks: unknown): object => replaceCalls(hooks as object, (_, hook) => named(null, hook));
+    return (invocation, hooks) => actAs(module, () => call(invocation, asMinos(hooks)));
   });
 }
 
@@ -91,7 +81,7 @@ export function workloadOf(module: string, definition: WorkloadDefinition): Work
 type Call = (...given: readonly unknown[]) => unknown;
 
 const named =
-  (module: string, call: Call): Call =>
+  (module: string | null, call: Call): Call =>
   (...given) =>
     actAs(module, () => call(...given));
 
@@ -100,9 +90,9 @@ const blamed =
   (module: string, call: Call): Call =>
   (...given) => {
     const raise = (error: unknown): never => {
-      const told = new ModuleError(module, error);
-      tellModuleError(told);
-      throw told;
+      const wrapped = new ModuleError(module, error);
+      reportModuleError(wrapped);
+      throw wrapped;
     };
     try {
       const result = actAs(module, () => call(...given));
@@ -115,11 +105,7 @@ const blamed =
 /** Copies an object, including inherited methods, and wraps each function. They keep `this`. */
 function replaceCalls<T extends object>(from: T, replace: (name: string, call: Call) => Call): T {
   const entries = new Map<string, unknown>();
-  for (
-    let level: object | null = from;
-    level !== null && level !== Object.prototype;
-    level = Object.getPrototypeOf(level) as object | null
-  )
+  for (let level: object | null = from; level && level !== Object.prototype; level = Reflect.getPrototypeOf(level))
     for (const name of Object.getOwnPropertyNames(level)) {
       if (entries.has(name) || name === "constructor") continue;
       const value: unknown = Reflect.get(from, name);
@@ -145,12 +131,12 @@ export function wasThrownBy(module: string, thrown: unknown): boolean {
 }
 
 /** Reports uncaught errors and `process.exit` calls instead of exiting. Returns the real exit. */
-export function catchAll(tell: (thrown: unknown) => void): (code: number) => never {
-  process.on("uncaughtException", tell);
+export function catchAll(report: (thrown: unknown) => void): (code: number) => never {
+  process.on("uncaughtException", report);
   const exit = process.exit.bind(process);
   process.exit = (code) => {
     const error = new Error(`process.exit(${code ?? ""}) was called`);
-    tell(error);
+    report(error);
     throw error;
   };
   return exit;
@@ -162,7 +148,7 @@ export function keepModuleErrors(): () => ModuleError | null {
   catchAll((thrown) => {
     const error = moduleErrorOf(thrown);
     if (error === null) throw thrown;
-    if (!tellModuleError(error)) kept ??= error;
+    if (!reportModuleError(error)) kept ??= error;
   });
   return () => {
     const error = kept;

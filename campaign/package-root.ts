@@ -10,19 +10,20 @@ export interface PackageInfo {
 
 let found: PackageInfo | null = null;
 
+/** Every folder from this one up to the root. */
+export function* upwards(directory: string): Generator<string> {
+  yield directory;
+  const above = dirname(directory);
+  if (above !== directory) yield* upwards(above);
+}
+
 export function packageInfo(): PackageInfo {
   if (found !== null) return found;
-  let folder = dirname(fileURLToPath(import.meta.url));
-  for (let depth = 0; depth < 10; depth++) {
-    const file = join(folder, "package.json");
-    if (existsSync(file)) {
-      const manifest = JSON.parse(readFileSync(file, "utf8")) as { name?: string; version?: string };
-      if (manifest.name === "minos-suite") {
-        found = { root: folder, version: manifest.version ?? "0" };
-        return found;
-      }
-    }
-    folder = dirname(folder);
+  for (const root of upwards(dirname(fileURLToPath(import.meta.url)))) {
+    const file = join(root, "package.json");
+    if (!existsSync(file)) continue;
+    const { name, version = "0" } = JSON.parse(readFileSync(file, "utf8")) as { name?: string; version?: string };
+    if (name === "minos-suite") return (found = { root, version });
   }
   throw new Error("the package minos-suite was not found above its own code");
 }

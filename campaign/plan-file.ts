@@ -1,6 +1,5 @@
 // Plan files: YAML or JSON with any fields of a plan; a stored plan.json is one too. Unknown fields are errors, because a misspelt one would
 // silently take its default.
-import { readFileSync } from "node:fs";
 import { parse } from "yaml";
 import { messageOf } from "../history/index.js";
 import { furtherFloorNames } from "../checker/index.js";
@@ -9,6 +8,7 @@ import { UsageError } from "./exit-code.js";
 import { knobByName, parseKnob, type KnobName, type KnobValues } from "./knobs.js";
 import type { Floors, Plan } from "./plan.js";
 import type { PlanFile } from "./resolve-plan.js";
+import { readText } from "./stored-runs/store.js";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -25,7 +25,7 @@ export const floorNames = [
 ] as const satisfies readonly (keyof Floors)[];
 
 /** Informational fields of a stored plan. A rerun ignores them. */
-const told = new Set(["version", "build", "floors_not_asked"]);
+const ignored = new Set(["version", "build", "floors_not_asked"]);
 
 export function readPlanFile(path: string): PlanFile {
   return parsePlanFile(textOf(path), path);
@@ -38,13 +38,7 @@ export function readPlanFields(path: string): Fields {
   return parse(text) as Fields;
 }
 
-function textOf(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch (error) {
-    throw new UsageError(`the plan ${path} cannot be read: ${messageOf(error)}`);
-  }
-}
+const textOf = (path: string): string => readText(path, `the plan ${path}`);
 
 /** Throws UsageError naming the file and the field. */
 export function parsePlanFile(text: string, path: string): PlanFile {
@@ -61,7 +55,7 @@ export function parsePlanFile(text: string, path: string): PlanFile {
   let workloadOptions: Plan["workload"]["options"] = {};
   for (const [name, given] of Object.entries(fields)) {
     const what = `${path}: ${name}`;
-    if (told.has(name)) continue;
+    if (ignored.has(name)) continue;
     if (name === "faults") faults = faultsFrom(given, what);
     else if (name === "floors") floors = floorsFrom(given, what);
     else if (name === "checker") readChecker(given, what, knobs);

@@ -18,6 +18,15 @@ export interface Floors extends FurtherFloors {
   readonly max_runner_lag_ms: number;
 }
 
+/** For runs whose own test strength does not matter, such as one of a hunt's many. */
+export const noFloors: Floors = {
+  completed_operations: 0,
+  confirmed_faults: 0,
+  operations_per_node: 0,
+  max_info_share: 1,
+  max_runner_lag_ms: 2000,
+};
+
 export interface Plan {
   readonly version: 1;
   readonly name: string;

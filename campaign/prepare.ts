@@ -1,14 +1,13 @@
 // Prepares a run, and finds every reason to refuse it before anything starts.
 import { relative } from "node:path";
-import { nodeNames } from "../cluster/index.js";
-import { clusterFactory, type ClusterFactory, type ClusterSettings } from "./clusters.js";
+import type { SystemUnderTest } from "../cluster/index.js";
+import { capabilitiesOf, clusterFactory, type ClusterFactory, type ClusterSettings } from "./clusters.js";
 import { quoted } from "./command-line.js";
 import { knobs } from "./knobs.js";
 import { refuseTooFewFiles } from "./open-files.js";
 import type { Plan } from "./plan.js";
 import { resolveKnobs, resolvePlan, type PlanRequest, type Provenance } from "./resolve-plan.js";
 import { isPath, systemNamed } from "./systems.js";
-import type { SystemUnderTest } from "../cluster/index.js";
 
 export interface PreparedRun {
   readonly plan: Plan;
@@ -27,15 +26,8 @@ export async function prepareRun(request: PlanRequest, settings: ClusterSettings
   const mutant = values.mutant === null ? null : String(values.mutant);
   const system = await systemNamed(String(values.system))(mutant);
   const createCluster = await clusterFactory(values.on as Plan["on"], settings);
-  // Creating a cluster without booting it is free, and gives its capabilities.
-  const { capabilities } = createCluster({
-    system,
-    nodes: nodeNames(Number(values.nodes)),
-    replication: Number(values.replication),
-    runId: "capabilities",
-    directory: ".",
-  });
-  const plan = resolvePlan(request, resolved, { system, build: system.buildHash, capabilities });
+  const size = { nodes: Number(values.nodes), replication: Number(values.replication) };
+  const plan = resolvePlan(request, resolved, { system, capabilities: capabilitiesOf(createCluster, system, size) });
   refuseTooFewFiles(plan);
   return { plan, provenance: resolved.provenance, system, createCluster };
 }

@@ -32,10 +32,10 @@ test("a load is exempt only from the floors that it names", () => {
   const floors = floorsOfPreset({ ...usual, beyondLoad: { mean_concurrency: "one after the other" } });
   expect(floors.notAsked.mean_concurrency).toBe("one after the other");
   expect(Object.keys(floors.asked)).toHaveLength(every.length - 1);
-  const told = [...workloads.values()].flatMap(({ name, floorsBeyond = {} }) =>
+  const exempt = [...workloads.values()].flatMap(({ name, floorsBeyond = {} }) =>
     Object.keys(floorsBeyond).map((floor) => `${name}: ${floor}`),
   );
-  expect(told).toEqual([
+  expect(exempt).toEqual([
     "set: mean_concurrency",
     "counter: mean_concurrency",
     "mutex: mean_concurrency",

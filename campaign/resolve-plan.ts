@@ -88,7 +88,6 @@ function preferencesOf(request: PlanRequest): KnobValues {
 /** The system and cluster that will run the plan. */
 export interface PlanSurroundings {
   readonly system: SystemUnderTest;
-  readonly build: string | null;
   readonly capabilities: Capabilities;
 }
 
@@ -183,7 +182,7 @@ export function resolvePlan(request: PlanRequest, resolved: ResolvedKnobs, aroun
     version: 1,
     name: String(values.name),
     system: system.name,
-    build: around.build,
+    build: system.buildHash,
     mutant: values.mutant === null ? null : String(values.mutant),
     ...(lie === null ? {} : { canary: lie }),
     ...(onViolation === "continue" || onViolation === "freeze" ? { on_violation: onViolation } : {}),
@@ -225,7 +224,7 @@ type Sized = Omit<Plan, "nemesis" | "floors" | "checker" | "version" | "name" | 
 /** What a schedule of faults must respect. */
 export const scheduleLimits = (
   plan: Pick<Sized, "nodes" | "replication" | "time_limit_ms" | "operation_timeout_ms">,
-  { system, capabilities }: Pick<PlanSurroundings, "system" | "capabilities">,
+  { system, capabilities }: PlanSurroundings,
 ): Drawing["limits"] => ({
   nodes: nodeNames(plan.nodes),
   groups: expectedGroups(plan.nodes, plan.replication),

@@ -43,11 +43,14 @@ export async function deterministicOf(system: SystemUnderTest): Promise<Determin
 
 async function systemOfModule(path: string, mutant: string | null): Promise<SystemUnderTest> {
   if (mutant !== null)
-    throw new UsageError("--mutant patches the store's sources", "a system of your own is changed where it is");
+    throw new UsageError("--mutant patches the store's sources", "to change your own system, edit its sources");
   const file = resolve(path);
   const { default: system, workloads: own = [] } = await exportsOf(file, `--system ${path}`);
   if (typeof system !== "object" || system === null || !("deterministic" in system || "launch" in system))
-    throw new UsageError(`--system ${path}: its default export is no system`, "docs/own-system.md shows how one looks");
+    throw new UsageError(
+      `--system ${path}: its default export is not a system`,
+      "docs/own-system.md shows how one looks",
+    );
   addWorkloads(path, own, file);
   // Plans identify the module by its path, and its version by its content.
   const buildHash = createHash("sha256").update(readFileSync(file)).digest("hex");
@@ -58,7 +61,7 @@ async function systemOfModule(path: string, mutant: string | null): Promise<Syst
 /** Registers the workloads that a user's module exports. */
 function addWorkloads(path: string, own: unknown, file: string): void {
   if (!Array.isArray(own))
-    throw new UsageError(`--system ${path}: its export "workloads" is no list`, "docs/own-workload.md shows one");
+    throw new UsageError(`--system ${path}: its export "workloads" is not a list`, "docs/own-workload.md shows one");
   for (const definition of own as readonly WorkloadDefinition[]) {
     try {
       addWorkload(workloadOf(file, definition));
@@ -84,7 +87,7 @@ async function store(mutantId: string | null): Promise<SystemUnderTest> {
   if (mutantId === null) return storeSystem(await shippedBuild());
   const mutant = mutantOf(mutantId);
   if (mutant === undefined) throw unknownWord("planted bug", mutantId, mutants.keys());
-  const outDirectory = join(buildCache(), `${mutant.id}-${process.pid}`);
+  const outDirectory = join(tmpdir(), `minos-builds-${process.getuid?.() ?? 0}`, `${mutant.id}-${process.pid}`);
   const build = (from: string, to: string) => buildSystem({ sourceDirectory: from, outDirectory: to });
   try {
     return storeSystem(await buildMutant({ mutant, sourceDirectory: shippedSources(), outDirectory, build }));
@@ -102,8 +105,4 @@ export async function buildStoreFrom(sourceDirectory: string, outDirectory: stri
 /** Loads the store from a build directory. */
 export async function storeBuiltIn(directory: string): Promise<SystemUnderTest> {
   return storeSystem(await readBuild(directory));
-}
-
-function buildCache(): string {
-  return join(tmpdir(), `minos-builds-${process.getuid?.() ?? 0}`);
 }

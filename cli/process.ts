@@ -1,5 +1,12 @@
 // Wraps a command, so that it always ends with a documented exit code and a whole --json document.
-import { catchAll, exitCodes, ModuleError, moduleErrorOf, tellModuleError, type ExitCode } from "../campaign/index.js";
+import {
+  catchAll,
+  exitCodes,
+  ModuleError,
+  moduleErrorOf,
+  reportModuleError,
+  type ExitCode,
+} from "../campaign/index.js";
 import { runCli, wantsJson } from "./cli.js";
 import { endOnSignals, interruptAll, LeftAtOnce } from "./interrupt.js";
 import { printError } from "./print-error.js";
@@ -32,7 +39,7 @@ export async function performInProcess(words: readonly string[]): Promise<void> 
   let failed: ExitCode | null = null;
   const onThrown = (thrown: unknown): void => {
     const error = moduleErrorOf(thrown) ?? thrown;
-    if (error instanceof ModuleError && tellModuleError(error)) return;
+    if (error instanceof ModuleError && reportModuleError(error)) return;
     if (failed !== null) return;
     failed = printError(error, terminal);
     if (error instanceof LeftAtOnce || !interruptAll()) void leave(failed);

@@ -8,9 +8,9 @@ import { folderWith, perform } from "./testing/perform.js";
 describe("wrong arguments", () => {
   test.each([
     [["run", "--frobnicate"], "--frobnicate"],
-    [["run", "--nodes", "many"], '--nodes: "many" is no whole number'],
+    [["run", "--nodes", "many"], '--nodes: "many" is not a whole number'],
     [["run", "--nodes", "7"], "7 nodes"],
-    [["run", "--time-limit", "60"], '--time-limit: "60" is no duration'],
+    [["run", "--time-limit", "60"], '--time-limit: "60" is not a duration'],
     [["run", "--on", "moon"], '--on: unknown value "moon"; use auto, local, docker, or simulation'],
     [["run", "--workload", "knitting"], 'unknown workload "knitting"; use register, '],
     [["run", "--nemesis", "earthquake"], 'unknown preset or kind of fault "earthquake"; use '],

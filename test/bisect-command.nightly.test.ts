@@ -71,7 +71,7 @@ test("what is asked wrongly is refused before anything is built, and Ctrl-C says
   };
   const told = (pattern: RegExp): unknown => [254, expect.stringMatching(pattern)];
   expect(await refused(replay, "--good", "no-such")).toEqual(told(/--good no-such: .* has no such commit/));
-  expect(await refused(replay, "--good", last, "--bad", first)).toEqual(told(/is no ancestor of --bad/));
+  expect(await refused(replay, "--good", last, "--bad", first)).toEqual(told(/is not an ancestor of --bad/));
   expect(await refused(join(cwd, "none.json"), "--good", first)).toEqual(told(/none\.json cannot be read/));
   writeFileSync(join(cwd, "plan.json"), "{}");
   expect(await refused(cwd, "--good", first)).toEqual(told(/has no verdict/));

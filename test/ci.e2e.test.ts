@@ -52,7 +52,7 @@ if (isNightly)
     const nemesis = { ...replay.plan.nemesis, faults: [], options: {} };
     writeFileSync(path, JSON.stringify({ ...replay, plan: { ...replay.plan, nemesis } }));
     const ended = await minos(["ci", "--only", "m03"], { cwd, environment: { GITHUB_ACTIONS: "true" } });
-    expect(ended.out).toMatch(/^UNKNOWN {2}m03: .*\nunknown: ineffective: .*does not reach what it was kept for/);
+    expect(ended.out).toMatch(/^UNKNOWN {2}m03: .*\nunknown: ineffective: .*does not reach the required events/);
     expect(ended.err).toMatch(/^::warning file=regressions\/m03\/regression.json,title=m03%3A ineffective::/m);
     expect(ended.code).toBe(2);
   }, 120_000);

@@ -3,6 +3,7 @@ import { rmSync } from "node:fs";
 import {
   createRunDirectory,
   describeEnvironment,
+  historyHeader,
   parsePlanFile,
   prepareRun,
   rebuildReport,
@@ -25,8 +26,6 @@ import {
 import { createRandom, FileSink, Recorder, systemClock, type HistoryEvent, type Random } from "../history/index.js";
 import { TestClient } from "./test-client.js";
 
-export { TestClient } from "./test-client.js";
-
 export interface ClusterFixture {
   /** From `MINOS_SEED`, or drawn. */
   readonly seed: number;
@@ -45,15 +44,6 @@ export interface ClusterFixture {
   history(): readonly HistoryEvent[];
 }
 
-export interface BootedFixture {
-  readonly fixture: ClusterFixture;
-  /** Tears the cluster down and returns its problems. Call it only once. */
-  end(): Promise<readonly string[]>;
-  /** Judges the history and writes the report. Returns its path, or null on failure. */
-  keep(): string | null;
-  discard(): void;
-}
-
 export interface BootInput {
   readonly plan: PlanFields;
   readonly store: string;
@@ -70,15 +60,11 @@ const lookEveryMs = 20;
 export async function bootFixture({ plan: fields, store, seed, signal }: BootInput): Promise<BootedFixture> {
   const file = parsePlanFile(JSON.stringify(fields), "the plan of clusterTest");
   const flags = { nemesis: "none", name: "vitest", ...(seed === null ? {} : { seed }) };
-  const {
-    plan: prepared,
-    provenance,
-    system,
-    createCluster,
-  } = await prepareRun({ flags, file }, { toxiproxy: null, baseImage: null });
-  if (prepared.on === "simulation")
-    throw new UsageError("clusterTest: a simulated cluster has a time of its own", "campaign(…) runs in simulation");
-  const plan: Plan = { ...prepared, concurrency: clientsMax };
+  const prepared = await prepareRun({ flags, file }, { toxiproxy: null, baseImage: null });
+  const { provenance, system, createCluster } = prepared;
+  if (prepared.plan.on === "simulation")
+    throw new UsageError("clusterTest: a simulated cluster runs in virtual time", "campaign(…) runs in simulation");
+  const plan: Plan = { ...prepared.plan, concurrency: clientsMax };
   const directory = createRunDirectory(store, plan.name, new Date());
   const runId = runIdOf(directory, plan.seed);
   const cluster = createCluster({
@@ -98,7 +84,7 @@ export async function bootFixture({ plan: fields, store, seed, signal }: BootInp
     await cluster.teardown();
     throw error;
   }
-  return new Booted({ plan, system, cluster, directory, runId, trouble });
+  return new BootedFixture({ plan, system, cluster, directory, runId, trouble });
 }
 
 /** Describes an unexpected event. */
@@ -126,7 +112,7 @@ interface BootedInput {
   readonly trouble: readonly string[];
 }
 
-class Booted implements BootedFixture {
+class BootedFixture {
   readonly fixture: ClusterFixture;
   readonly #input: BootedInput;
   readonly #recorder: Recorder;
@@ -139,16 +125,7 @@ class Booted implements BootedFixture {
     this.#recorder = new Recorder({
       clock: systemClock(),
       sink: new FileSink(directory.historyFile),
-      header: {
-        model: system.model,
-        initial: system.initialValue,
-        keyed: true,
-        plan: plan.name,
-        run: runId,
-        build: system.buildHash,
-        concurrency: clientsMax,
-        startedAt: new Date().toISOString(),
-      },
+      header: historyHeader(plan, system, runId, new Date()),
     });
     this.fixture = {
       seed: plan.seed,
@@ -204,6 +181,7 @@ class Booted implements BootedFixture {
     if (!(await holdsWithin(withinMs, ask))) throw new Error(readiness.sentence(node, withinMs));
   }
 
+  /** Tears the cluster down and returns its problems. Call it only once. */
   async end(): Promise<readonly string[]> {
     this.#stop.abort();
     for (const client of this.#clients) client.close();
@@ -212,6 +190,7 @@ class Booted implements BootedFixture {
     return [...this.#input.trouble, ...leftBehind.map((what) => `left behind: ${what}`)];
   }
 
+  /** Judges the history and writes the report. Returns its path, or null on failure. */
   keep(): string | null {
     const { directory, system, trouble } = this.#input;
     const verdict = judge({

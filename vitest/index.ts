@@ -17,7 +17,8 @@ import { matchPredicate } from "./predicate.js";
 
 export { campaign, type CampaignTests } from "./campaign.js";
 export { clusterTest, type ClusterTestOptions } from "./cluster-test.js";
-export type { ClusterFixture, TestClient } from "./cluster-fixture.js";
+export type { ClusterFixture } from "./cluster-fixture.js";
+export type { TestClient } from "./test-client.js";
 export type { RunAttachment } from "./attach.js";
 export type { HistoryChecker, LinearizableOptions } from "./matchers.js";
 

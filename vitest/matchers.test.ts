@@ -44,8 +44,8 @@ test.each([
 ] as const)("a history that %s fails the assertion and its negation", (_, history) => {
   const sure = messageOf(() => expect(history).toBeLinearizable("cas-register"));
   const negated = messageOf(() => expect(history).not.toBeLinearizable("cas-register"));
-  expect(sure).toMatch(/that cannot be told\n\nunknown \((nothing-to-judge|malformed)\): /);
-  expect(negated).toMatch(/that cannot be told/);
+  expect(sure).toMatch(/the result is unknown\n\nunknown \((nothing-to-judge|malformed)\): /);
+  expect(negated).toMatch(/the result is unknown/);
 });
 
 test("what a checker leaves unknown fails both ways", () => {

@@ -8,7 +8,6 @@ import {
   type BudgetLimits,
   type CheckerResult,
   type GivenHistory,
-  type Validity,
   type Violation,
 } from "../checker/index.js";
 import type { JsonValue, Operation } from "../history/index.js";
@@ -36,13 +35,12 @@ export interface Matched {
 const shownViolations = 3;
 
 /** An unknown result proves nothing, so it fails both the assertion and its negation. */
-function matched(what: string, valid: Validity, isNot: boolean, told: () => readonly string[]): Matched {
+function matched(what: string, result: Judged, isNot: boolean): Matched {
+  const { valid } = result;
   const pass = valid === "unknown" ? isNot : valid;
-  const words = valid === "unknown" ? "that cannot be told" : isNot ? "it is" : "it is not";
-  return {
-    pass,
-    message: () => [`expected the history ${isNot ? "not " : ""}to ${what}: ${words}`, "", ...told()].join("\n"),
-  };
+  const words = valid === "unknown" ? "the result is unknown" : isNot ? "it is" : "it is not";
+  const headline = `expected the history ${isNot ? "not " : ""}to ${what}: ${words}`;
+  return { pass, message: () => [headline, "", ...detailLines(result)].join("\n") };
 }
 
 /**
@@ -62,13 +60,13 @@ export function matchLinearizable(
       ...(options.budget === undefined ? {} : { budget: options.budget }),
     }),
   );
-  return matched(`be linearizable by ${name}`, result.valid, isNot, () => told(result));
+  return matched(`be linearizable by ${name}`, result, isNot);
 }
 
 /** Checks a history with a custom checker. */
 export function matchChecker(received: unknown, checker: HistoryChecker, isNot: boolean): Matched {
   const result = judged(received, (operations) => resultOf(checker, checker.check(operations)));
-  return matched(`satisfy ${checker.name}`, result.valid, isNot, () => told(result));
+  return matched(`satisfy ${checker.name}`, result, isNot);
 }
 
 export function isHistoryChecker(value: unknown): value is HistoryChecker {
@@ -113,7 +111,7 @@ function isHistory(value: unknown): value is GivenHistory {
   return typeof value === "object" && value !== null && "kind" in value && value.kind === "history";
 }
 
-function told({ valid, violations, unknown: reasons }: Judged): readonly string[] {
+function detailLines({ valid, violations, unknown: reasons }: Judged): readonly string[] {
   if (valid === true) return ["every answer has its place in one order"];
   const lines = violations.slice(0, shownViolations).flatMap(violationLines);
   const more = violations.length - shownViolations;

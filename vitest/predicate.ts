@@ -16,9 +16,7 @@ export function matchPredicate(
   if (typeof expected !== "function") throw new TypeError("toSatisfy takes a function, or a checker { name, check }");
   const answer: unknown = expected(received);
   if (typeof answer === "object" && answer !== null)
-    throw new TypeError(
-      "toSatisfy: the function gave an object, which is no yes or no; give a checker as { name, check }",
-    );
+    throw new TypeError("toSatisfy: the function gave an object, not a boolean; give a checker as { name, check }");
   return {
     pass: Boolean(answer),
     message: () =>

@@ -12,6 +12,7 @@ import {
   isHopeless,
   nothingSeen,
   ratedRuns,
+  shows,
   tallyOf,
   withFingerprints,
   withResult,
@@ -144,7 +145,7 @@ class Bisection {
   /** Lower bounds of the rates that were measured. */
   readonly #bounds: number[] = [];
   /** Seeds that showed the failure on some commit. Other commits try them first. */
-  readonly #telling: number[] = [];
+  readonly #failingSeeds: number[] = [];
 
   constructor(private readonly input: BisectInput) {
     this.#line = input.line.map((commit) => new Suspect(commit));
@@ -186,14 +187,11 @@ class Bisection {
     if (bad.state === "untestable") return not(`the bad commit ${name(bad)} cannot be tested: ${bad.reason ?? ""}`);
     const { shown, silent, recorded } = bad.tally;
     if (shown === 0) {
-      const runs = `${silent} other seeds are silent`;
-      return recorded === true
-        ? not(
-            `the bad commit ${name(bad)} shows it in the recorded schedule only, and ${runs}: nothing would tell a good commit`,
-          )
-        : not(
-            `the bad commit ${name(bad)} is not bad: the recorded schedule does not show the failure there, and ${runs}`,
-          );
+      const why =
+        recorded === true
+          ? "shows the failure only in the recorded schedule, which cannot prove a commit good"
+          : "is not bad: the recorded schedule does not show the failure there";
+      return not(`the bad commit ${name(bad)} ${why}, and ${silent} other seeds are silent`);
     }
     await this.#decide(good);
     if (good.state === "untestable") return not(`the good commit ${name(good)} cannot be tested: ${good.reason ?? ""}`);
@@ -245,19 +243,18 @@ class Bisection {
     else if (isHopeless(suspect.tally, this.#patience)) this.#giveUp(suspect);
     suspect.measured = rate;
     if (rate.shown > 0) this.#bounds.push(surelyAtLeast(rate, doubtOfRate));
-    const shows = (one: SeedResult): boolean => withResult(nothingSeen, one, this.#failure).shown > 0;
-    this.#telling.unshift(...drawn.filter(shows).flatMap(({ seed }) => seed ?? []));
-    this.#tell(suspect);
+    this.#failingSeeds.unshift(...drawn.filter((one) => shows(one, this.#failure)).flatMap(({ seed }) => seed ?? []));
+    this.#report(suspect);
   }
 
   /** Runs seeds until one shows the failure, or enough were silent. */
   async #decide(suspect: Suspect): Promise<void> {
-    const telling = [...new Set(this.#telling)].filter((seed) => !suspect.has(seed));
+    const failingSeeds = [...new Set(this.#failingSeeds)].filter((seed) => !suspect.has(seed));
     const fresh = (): number => (this.input.firstSeed + seedsApart + suspect.nextFresh++) % seedsEnd;
     // The reserve avoids a second visit if a later rate is slightly lower.
     const needed = this.#needed(reserve);
     const looked = await this.#look(suspect, "deciding", {
-      nextSeed: () => telling.shift() ?? fresh(),
+      nextSeed: () => failingSeeds.shift() ?? fresh(),
       enough: () => {
         const { tally } = suspect;
         return isBad(tally) ? "at once" : tally.silent >= needed || isHopeless(tally, this.#patience);
@@ -269,7 +266,7 @@ class Bisection {
     else if (tally.silent >= needed) suspect.state = "good";
     else if (isHopeless(tally, this.#patience)) this.#giveUp(suspect);
     else throw new OutOfTime();
-    this.#tell(suspect);
+    this.#report(suspect);
   }
 
   #giveUp(suspect: Suspect): void {
@@ -311,7 +308,7 @@ class Bisection {
     if (looked.kind === "done") return true;
     suspect.state = "untestable";
     suspect.reason = looked.reason;
-    this.#tell(suspect);
+    this.#report(suspect);
     return false;
   }
 
@@ -350,12 +347,11 @@ class Bisection {
     return all.slice(good + 1, bad + 1);
   }
 
-  #entry(suspect: Suspect): CommitEntry {
-    const { commit, state, reason, tookMs } = suspect;
-    return { commit, state, reason, tookMs, tally: suspect.tally };
+  #entry({ commit, state, reason, tookMs, tally }: Suspect): CommitEntry {
+    return { commit, state, reason, tookMs, tally };
   }
 
-  #tell(suspect: Suspect): void {
+  #report(suspect: Suspect): void {
     this.input.observer.decided(this.#entry(suspect));
   }
 

@@ -5,10 +5,10 @@ export type CommitState = "good" | "bad" | "untestable" | "open";
 
 export type Step =
   | { readonly kind: "look"; readonly at: number }
-  /** `first` has the failure, and the commit before it has not. */
-  | { readonly kind: "found"; readonly first: number }
-  /** The suspects from `from` to `to` cannot be tested. */
-  | { readonly kind: "cannot narrow"; readonly from: number; readonly to: number };
+  /** The first bad commit directly follows a good one. */
+  | { readonly kind: "found" }
+  /** The remaining suspects cannot be tested. */
+  | { readonly kind: "cannot narrow" };
 
 /** The oldest bad commit, and the newest good commit before it. */
 export function rangeOf(states: readonly CommitState[]): { readonly good: number; readonly bad: number } {
@@ -21,14 +21,14 @@ export function rangeOf(states: readonly CommitState[]): { readonly good: number
 /** Chooses the next step. `states` lists the oldest commit first. */
 export function nextStep(states: readonly CommitState[]): Step {
   const { good, bad } = rangeOf(states);
-  if (bad === good + 1) return { kind: "found", first: bad };
+  if (bad === good + 1) return { kind: "found" };
   const middle = (good + bad) / 2;
   const between = Array.from({ length: bad - good - 1 }, (_, at) => good + 1 + at);
   const open = between
     .filter((at) => states[at] === "open")
     .toSorted((one, other) => Math.abs(one - middle) - Math.abs(other - middle));
   const last = open.at(-1);
-  if (last === undefined) return { kind: "cannot narrow", from: good + 1, to: bad };
+  if (last === undefined) return { kind: "cannot narrow" };
   // Broken commits are usually adjacent, so each skip doubles the distance from the middle.
   const skipped = between.filter((at) => states[at] === "untestable").length;
   const away = skipped === 0 ? 0 : 2 ** (skipped - 1);

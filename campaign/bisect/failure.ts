@@ -1,7 +1,7 @@
 // The failure to look for. A run with another failure is inconclusive: it may have ended too early.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { readVerdict, type Validity } from "../../checker/index.js";
+import { readVerdict } from "../../checker/index.js";
 import { UsageError } from "../exit-code.js";
 import { readReplayFile } from "../hunt/replay-file.js";
 import type { Plan } from "../plan.js";
@@ -22,21 +22,6 @@ export interface RecordedFailure {
 export interface SeenViolation {
   readonly class: string;
   readonly fingerprint: string;
-}
-
-/** `other`: a different failure. `unknown`: no verdict. `threw`: the run itself failed. */
-export type Sign = "shown" | "silent" | "other" | "unknown" | "threw";
-
-export function signOf(
-  valid: Validity | "threw",
-  violations: readonly SeenViolation[],
-  { classes, fingerprints }: Failure,
-): Sign {
-  if (valid === "threw") return "threw";
-  const isOurs = (one: SeenViolation): boolean =>
-    fingerprints === null ? classes.includes(one.class) : fingerprints.includes(one.fingerprint);
-  if (valid === false) return violations.some(isOurs) ? "shown" : "other";
-  return valid === true ? "silent" : "unknown";
 }
 
 /** Reads a replay file, or the folder of a stored run or regression. Throws UsageError. */

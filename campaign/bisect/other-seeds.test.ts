@@ -6,9 +6,10 @@ import type { Plan } from "../plan.js";
 import { prepareRun } from "../prepare.js";
 import { systemNamed } from "../systems.js";
 import { readFailure } from "./failure.js";
-import { otherSeed, sameSeed, type Surroundings } from "./other-seeds.js";
+import type { PlanSurroundings } from "../resolve-plan.js";
+import { otherSeed, sameSeed } from "./other-seeds.js";
 
-async function around(): Promise<Surroundings> {
+async function around(): Promise<PlanSurroundings> {
   const system = await systemNamed("store")(null);
   const createCluster = await clusterFactory("simulation", { toxiproxy: null, baseImage: null });
   const place = { system, nodes: nodeNames(3), replication: 3, runId: "capabilities", directory: "." };

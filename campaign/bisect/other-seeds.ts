@@ -1,28 +1,22 @@
 // Varies a recorded run: redraws what its seed decided, and keeps what the user specified.
 import { isDeepStrictEqual } from "node:util";
-import type { Capabilities, SystemUnderTest } from "../../cluster/index.js";
 import { drawSchedule } from "../../nemesis/index.js";
-import { huntPlan, noFloors, usualLoad } from "../hunt/hunt-plan.js";
+import { huntPlan, usualLoad } from "../hunt/hunt-plan.js";
 import { swarmName } from "../run/simulated/swarm.js";
-import type { Plan } from "../plan.js";
-import { parseNemesis, scheduleLimits } from "../resolve-plan.js";
+import { noFloors, type Plan } from "../plan.js";
+import { parseNemesis, scheduleLimits, type PlanSurroundings } from "../resolve-plan.js";
 import { deterministicOf } from "../systems.js";
 
 /** Runs on busy machines count despite their lag. */
 const floors: Plan["floors"] = { ...noFloors, max_runner_lag_ms: 600_000 };
 
-export interface Surroundings {
-  readonly system: SystemUnderTest;
-  readonly capabilities: Capabilities;
-}
-
 /** The recorded plan for the given system, without a planted bug. */
-export function sameSeed(plan: Plan, { system }: Pick<Surroundings, "system">): Plan {
+export function sameSeed(plan: Plan, { system }: Pick<PlanSurroundings, "system">): Plan {
   const { floors_not_asked: _, ...rest } = plan;
   return { ...rest, system: system.name, build: system.buildHash, mutant: null, floors };
 }
 
-export async function otherSeed(plan: Plan, seed: number, around: Surroundings): Promise<Plan> {
+export async function otherSeed(plan: Plan, seed: number, around: PlanSurroundings): Promise<Plan> {
   const same = sameSeed(plan, around);
   if (plan.nemesis.name !== swarmName)
     return { ...same, seed, nemesis: { ...plan.nemesis, faults: scheduleOf(plan, seed, around) } };
@@ -34,7 +28,7 @@ export async function otherSeed(plan: Plan, seed: number, around: Surroundings):
 }
 
 /** Redraws the schedule if the old seed generated it. Keeps a schedule that the user wrote. */
-function scheduleOf(plan: Plan, seed: number, around: Surroundings): Plan["nemesis"]["faults"] {
+function scheduleOf(plan: Plan, seed: number, around: PlanSurroundings): Plan["nemesis"]["faults"] {
   const { faults, name } = plan.nemesis;
   let drawn: ReturnType<typeof parseNemesis>;
   try {

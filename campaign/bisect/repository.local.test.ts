@@ -19,7 +19,7 @@ function repository(): { readonly root: string; readonly git: (...words: readonl
   return { root, git };
 }
 
-test("a merge stands for all that it brought, and a good commit that is no ancestor is refused", async () => {
+test("a merge stands for all that it brought, and a good commit that is not an ancestor is refused", async () => {
   const { root, git } = repository();
   const commit = (name: string): string => git("commit", "--quiet", "--allow-empty", "--message", name);
   commit("begin");
@@ -34,9 +34,9 @@ test("a merge stands for all that it brought, and a good commit that is no ances
   const line = async (good: string, bad: string): Promise<readonly string[]> =>
     (await made.line(await made.commit(good, "--good"), await made.commit(bad, "--bad"))).map(({ subject }) => subject);
   expect(await line("HEAD~3", "HEAD")).toEqual(["begin", "main 1", "merge", "end"]);
-  // What the side had already is no suspect, and the line begins at the commit before the merge.
+  // Commits of the side branch are not suspects, and the line begins at the commit before the merge.
   expect(await line("side", "HEAD")).toEqual(["begin", "main 1", "merge", "end"]);
-  await expect(line("side", "HEAD~2")).rejects.toThrow(/is no ancestor/);
+  await expect(line("side", "HEAD~2")).rejects.toThrow(/is not an ancestor/);
 });
 
 test("a module is made anew in the files of its commit, with the packages of the working copy, and nothing else changes", async () => {

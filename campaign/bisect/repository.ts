@@ -19,17 +19,13 @@ const commitsMax = 100_000;
 const gitTimeoutMs = 120_000;
 
 export class Repository {
-  readonly #signal: AbortSignal | undefined;
-
   private constructor(
     /** The top of the working copy. */
     readonly root: string,
     /** The folder that the user named. The store's sources are below it. */
     readonly folder: string,
-    signal: AbortSignal | undefined,
-  ) {
-    this.#signal = signal;
-  }
+    private readonly signal: AbortSignal | undefined,
+  ) {}
 
   /** Opens the repository that contains `folder`. Throws UsageError if there is none. */
   static async at(folder: string, signal?: AbortSignal): Promise<Repository> {
@@ -39,7 +35,7 @@ export class Repository {
       return new Repository(root.trim(), absolute, signal);
     } catch (error) {
       throw new UsageError(
-        `${absolute} is in no git repository: ${messageOf(error)}`,
+        `${absolute} is not in a git repository: ${messageOf(error)}`,
         "--repository names a folder of one",
       );
     }
@@ -52,7 +48,7 @@ export class Repository {
       const [commit] = parseCommits(await this.#git(["show", "--no-patch", format, hash.trim()]));
       return commit ?? null;
     } catch (error) {
-      this.#signal?.throwIfAborted();
+      this.signal?.throwIfAborted();
       if (error instanceof GitFailed) return null;
       throw error;
     }
@@ -83,8 +79,10 @@ export class Repository {
     const base = await this.mergeBase(good.hash, bad.hash);
     if (base?.hash !== good.hash)
       throw new UsageError(
-        `--good ${short(good)} is no ancestor of --bad ${short(bad)}`,
-        base === null ? "they share no commit" : `they parted at ${short(base)}: give that as --good if it is`,
+        `--good ${short(good)} is not an ancestor of --bad ${short(bad)}`,
+        base === null
+          ? "they share no commit"
+          : `they parted at ${short(base)}: if that commit is good, pass it as --good`,
       );
     const words = ["log", "--first-parent", "--reverse", `--max-count=${commitsMax + 1}`, format];
     const since = parseCommits(await this.#git([...words, `${good.hash}..${bad.hash}`]));
@@ -101,15 +99,15 @@ export class Repository {
     const environment = { GIT_INDEX_FILE: index };
     try {
       const tree = part === null ? commit.hash : `${commit.hash}:./${part}`;
-      await git(this.folder, ["read-tree", tree], this.#signal, environment);
-      await git(this.root, ["checkout-index", "--all", `--prefix=${join(target, "/")}`], this.#signal, environment);
+      await git(this.folder, ["read-tree", tree], this.signal, environment);
+      await git(this.root, ["checkout-index", "--all", `--prefix=${join(target, "/")}`], this.signal, environment);
     } finally {
       rmSync(index, { force: true });
     }
   }
 
   #git(words: readonly string[]): Promise<string> {
-    return git(this.folder, words, this.#signal);
+    return git(this.folder, words, this.signal);
   }
 }
 

@@ -1,6 +1,7 @@
 // A pool of threads that run seeds. It is reused from commit to commit.
 import type { Worker } from "node:worker_threads";
 import { startWorker } from "../../checker/index.js";
+import { resourceLimits } from "../hunt/hunt.js";
 import type { Plan } from "../plan.js";
 import { isPath } from "../systems.js";
 import type { LookAtCommit } from "./bisect.js";
@@ -25,8 +26,6 @@ export interface SeedThreadsOptions extends SeedThreadData {
   readonly signal: AbortSignal;
 }
 
-/** Runs create much short-lived garbage. A large young generation cuts GC time to a quarter. */
-const resourceLimits = { maxYoungGenerationSizeMb: 192 };
 /** A simulated run takes hundredths of a second; one that takes this long hangs. */
 const simulatedLimitMs = 180_000;
 /** Time for the boot, quiet phase and check of a real run. */
@@ -109,14 +108,14 @@ async function runSeeds(
   const busy = new Map<Worker, number>();
   const cleanUps: (() => void)[] = [];
   let isEnough = false;
-  const tell = (port: Worker, message: ToSeedThread): void => port.postMessage(message);
+  const send = (port: Worker, message: ToSeedThread): void => port.postMessage(message);
   const ask = (worker: Worker, message: ToSeedThread): void => {
     busy.set(worker, performance.now());
-    tell(worker, message);
+    send(worker, message);
   };
   try {
     return await new Promise<Looked>((end, fail) => {
-      const hear = (worker: Worker, message: FromSeedThread): void => {
+      const receive = (worker: Worker, message: FromSeedThread): void => {
         if (message.look !== look) return;
         if (message.kind === "unfit") return end({ kind: "unfit", reason: message.reason });
         busy.delete(worker);
@@ -128,7 +127,7 @@ async function runSeeds(
         if (busy.size === 0) end({ kind: "done" });
       };
       for (const worker of workers) {
-        const onMessage = (message: FromSeedThread): void => hear(worker, message);
+        const onMessage = (message: FromSeedThread): void => receive(worker, message);
         worker.on("error", fail).on("message", onMessage);
         cleanUps.push(() => worker.off("error", fail).off("message", onMessage));
         ask(worker, { kind: "load", look, system: options.system });
@@ -140,7 +139,7 @@ async function runSeeds(
       const onAbort = (): void => {
         isEnough = true;
         if (isSimulated) return end({ kind: "done" });
-        for (const worker of workers) tell(worker, { kind: "stop" });
+        for (const worker of workers) send(worker, { kind: "stop" });
         setTimeout(() => end({ kind: "done" }), stopWithinMs).unref();
       };
       signal.addEventListener("abort", onAbort, { once: true });

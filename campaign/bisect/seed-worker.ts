@@ -5,8 +5,7 @@ import { join } from "node:path";
 import { parentPort, workerData } from "node:worker_threads";
 import { messageOf } from "../../history/index.js";
 import type { Verdict } from "../../checker/index.js";
-import { nodeNames } from "../../cluster/index.js";
-import { clusterFactory } from "../clusters.js";
+import { capabilitiesOf, clusterFactory } from "../clusters.js";
 import { simulateAndJudge } from "../run/simulated/simulate-and-judge.js";
 import { keepModuleErrors } from "../module-errors.js";
 import type { Plan } from "../plan.js";
@@ -21,7 +20,6 @@ if (port === null) throw new Error("this file runs in a worker thread only");
 const { plan: recorded } = workerData as SeedThreadData;
 const stop = new AbortController();
 const leftByModule = keepModuleErrors();
-const tell = (message: FromSeedThread): void => port.postMessage(message);
 
 type Prepared = Awaited<ReturnType<typeof prepare>>;
 let preparing: Promise<Prepared> | null = null;
@@ -34,8 +32,7 @@ async function prepare(reference: SystemReference) {
   const { nodes, replication } = recorded;
   const refusal = system.refuses(nodes, replication);
   if (refusal !== null) throw new Error(refusal);
-  const place = { system, nodes: nodeNames(nodes), replication, runId: "capabilities", directory: "." };
-  return { system, deterministic, createCluster, capabilities: createCluster(place).capabilities };
+  return { system, deterministic, createCluster, capabilities: capabilitiesOf(createCluster, system, recorded) };
 }
 
 async function verdictOf(plan: Plan, { system, deterministic, createCluster }: Prepared): Promise<Verdict> {
@@ -71,22 +68,16 @@ async function answer(message: Exclude<ToSeedThread, { readonly kind: "stop" }>)
     );
   }
   const { seed } = message;
-  return perform(seed).then(
-    (result) => ({ kind: "ran", look, result }),
-    (error: unknown) => {
-      return { kind: "ran", look, result: { seed, valid: "threw", violations: [], summary: messageOf(error) } };
-    },
-  );
+  const result = await perform(seed).catch((error: unknown): SeedResult => ({
+    seed,
+    valid: "threw",
+    violations: [],
+    summary: messageOf(error),
+  }));
+  return { kind: "ran", look, result };
 }
 
 port.on("message", (message: ToSeedThread) => {
-  if (message.kind === "stop") {
-    stop.abort();
-    return;
-  }
-  answer(message)
-    .then(tell)
-    .catch((error: unknown) => {
-      throw error;
-    });
+  if (message.kind === "stop") stop.abort();
+  else void answer(message).then((reply) => port.postMessage(reply));
 });

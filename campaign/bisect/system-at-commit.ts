@@ -93,7 +93,10 @@ async function make(input: SystemAtCommitInput, folder: string): Promise<SystemA
 function pathWithin({ root }: Pick<Repository, "root">, system: string): string {
   const path = relative(root, system);
   if (path.startsWith("..") || path === "")
-    throw new UsageError(`the system ${system} is not in the repository ${root}`, "--system names it as it lies there");
+    throw new UsageError(
+      `the system ${system} is not in the repository ${root}`,
+      "pass --system a path inside the repository",
+    );
   return path;
 }
 

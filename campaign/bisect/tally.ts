@@ -1,5 +1,5 @@
 // Counts the results of one commit. Pure.
-import { signOf, type Failure } from "./failure.js";
+import type { Failure } from "./failure.js";
 import type { Shown } from "./rates.js";
 import type { SeedResult } from "./seed-messages.js";
 
@@ -19,10 +19,17 @@ export interface Tally {
 
 export const nothingSeen: Tally = { shown: 0, silent: 0, other: 0, unknown: 0, recorded: null };
 
-export function withResult(tally: Tally, { seed, valid, violations }: SeedResult, failure: Failure): Tally {
-  const sign = signOf(valid, violations, failure);
-  if (seed === null) return { ...tally, recorded: sign === "shown" };
-  const kind = sign === "threw" ? "unknown" : sign;
+/** Whether a run shows this particular failure. */
+export function shows({ valid, violations }: SeedResult, { classes, fingerprints }: Failure): boolean {
+  if (valid !== false) return false;
+  return violations.some((one) => fingerprints?.includes(one.fingerprint) ?? classes.includes(one.class));
+}
+
+export function withResult(tally: Tally, result: SeedResult, failure: Failure): Tally {
+  const isShown = shows(result, failure);
+  if (result.seed === null) return { ...tally, recorded: isShown };
+  if (typeof result.valid !== "boolean") return { ...tally, unknown: tally.unknown + 1 };
+  const kind = result.valid ? "silent" : isShown ? "shown" : "other";
   return { ...tally, [kind]: tally[kind] + 1 };
 }
 
@@ -48,13 +55,12 @@ export function isHopeless({ shown, silent, other, unknown }: Tally, patience: n
  */
 export function withFingerprints(failure: Failure, results: readonly SeedResult[]): Failure {
   if (failure.fingerprints !== null) return failure;
-  const shows = ({ valid, violations }: SeedResult): boolean => signOf(valid, violations, failure) === "shown";
   const ofClasses = ({ violations }: SeedResult): Failure => {
     const ours = violations.filter((one) => failure.classes.includes(one.class));
     return { ...failure, fingerprints: [...new Set(ours.map(({ fingerprint }) => fingerprint))] };
   };
   const candidates = results
-    .filter(shows)
+    .filter((one) => shows(one, failure))
     .toSorted((one, other) => Number(one.seed !== null) - Number(other.seed !== null));
   const chosen = candidates.map(ofClasses).find((candidate) => tallyOf(results, candidate).shown > 0);
   return chosen ?? failure;

@@ -7,7 +7,7 @@ import type { Driver } from "../run/driver.js";
 import type { JudgedRun } from "../run/judge-run.js";
 import { writeJson, type RunDirectory } from "../stored-runs/store.js";
 import { lieKinds } from "./lies.js";
-import { lyingDriver, type LyingDriver, type ToldLie } from "./lying-driver.js";
+import { lyingDriver, type LyingDriver, type InjectedLie } from "./lying-driver.js";
 
 /** Wraps the driver if the plan has a canary; else null. */
 export function lyingDriverOf({ canary, seed, concurrency }: Plan, driver: Driver): LyingDriver | null {
@@ -66,7 +66,7 @@ const notFromHistory: ReadonlySet<string> = new Set([
 ]);
 
 /** The checker that found a lie in what the clients saw; null: none did. */
-export function foundBy(told: readonly ToldLie[], { violations }: Pick<Verdict, "violations">): string | null {
+export function foundBy(told: readonly InjectedLie[], { violations }: Pick<Verdict, "violations">): string | null {
   const found = violations.find(({ checker }) => !notFromHistory.has(checker));
   return told.length > 0 && found !== undefined ? found.checker : null;
 }
@@ -78,7 +78,7 @@ const budget = { timeMs: 2_000, configurations: 200_000 };
 
 /** How many stale answers the checker finds, each judged alone, by their age. */
 export function stalenessOf(
-  told: readonly ToldLie[],
+  told: readonly InjectedLie[],
   operations: readonly Operation[],
   { model, initial }: Pick<HistoryDocument, "model" | "initial">,
 ) {

@@ -4,7 +4,7 @@ import { createRandom, type JsonValue, type TimeNs } from "../../history/index.j
 import type { Driver, Invocation, InvocationEvents } from "../run/driver.js";
 import { createLie, type Lie, type LieEffect, type LieName, type LiedCall } from "./lies.js";
 
-export interface ToldLie {
+export interface InjectedLie {
   /** Operation.index in the run's history. */
   readonly operation: number;
   readonly time_ns: TimeNs;
@@ -21,7 +21,7 @@ export interface ToldLie {
 export interface LyingDriver extends Driver {
   readonly name: LieName;
   readonly opportunities: number;
-  readonly told: readonly ToldLie[];
+  readonly told: readonly InjectedLie[];
   /** Stops lying when the load is over. */
   beHonest(): void;
 }
@@ -32,8 +32,6 @@ interface Open {
   readonly events: InvocationEvents;
   /** The client stamped the return, and the answer has not been delivered yet. */
   returned: boolean;
-  called: boolean;
-  operation: number | null;
 }
 
 const secretTimeoutMs = 1_000;
@@ -42,11 +40,10 @@ const secretTimeoutMs = 1_000;
 export function lyingDriver(driver: Driver, name: LieName, seed: number, secretThread: number): LyingDriver {
   const lie: Lie = createLie(name, createRandom(seed, `canary ${name}`));
   const open = new Map<number, Open>();
-  /** Indexes of answered operations, for lies that come later. */
-  const settled = new Map<number, number>();
-  const told: ToldLie[] = [];
+  /** The history index of each call. */
+  const indexes = new Map<number, number>();
+  const told: InjectedLie[] = [];
   let calls = 0;
-  let operations = 0;
   let honest = false;
   let secrets = secretThread;
   const nowMs = (): number => driver.now() / 1e6;
@@ -56,7 +53,7 @@ export function lyingDriver(driver: Driver, name: LieName, seed: number, secretT
       if (effect.type === "answer") pass(openOf(effect.call), effect.reply);
       else if (honest) continue;
       else if (effect.type === "ask") ask(openOf(effect.call), effect.request);
-      else if (effect.type === "told") tell(effect);
+      else if (effect.type === "told") recordLie(effect);
       else if (effect.type === "wake") {
         const { token } = effect;
         driver.at(Math.ceil(effect.atMs * 1e6), () => carryOut(lie.handle({ type: "wake", token }, nowMs())));
@@ -75,9 +72,7 @@ export function lyingDriver(driver: Driver, name: LieName, seed: number, secretT
       { ...one.invocation, function: asked, key, input },
       {
         called: () => {
-          one.called = true;
-          one.operation = operations;
-          operations += 1;
+          indexes.set(one.call.id, indexes.size);
           one.events.called();
         },
         returned: () => {
@@ -94,18 +89,14 @@ export function lyingDriver(driver: Driver, name: LieName, seed: number, secretT
   /** Delivers an answer and stamps its return only now, when the caller gets it. */
   function pass(one: Open, reply: ClientReply): void {
     open.delete(one.call.id);
-    if (!one.called) {
-      one.operation = operations;
-      operations += 1;
-    }
-    if (one.operation !== null) settled.set(one.call.id, one.operation);
+    if (!indexes.has(one.call.id)) indexes.set(one.call.id, indexes.size);
     if (one.returned) one.events.returned();
     one.events.done(reply);
   }
 
-  function tell({ call, truth, staleMs }: Extract<LieEffect, { type: "told" }>): void {
-    const operation = open.get(call.id)?.operation ?? settled.get(call.id);
-    if (operation === undefined || operation === null) throw new Error("invariant: a lie about no operation");
+  function recordLie({ call, truth, staleMs }: Extract<LieEffect, { type: "told" }>): void {
+    const operation = indexes.get(call.id);
+    if (operation === undefined) throw new Error("invariant: a lie about no operation");
     const { thread, node, function: asked, key } = call;
     const time_ns = driver.now();
     told.push({ operation, time_ns, thread, node, function: asked, key, truth, stale_ms: staleMs });
@@ -132,7 +123,7 @@ export function lyingDriver(driver: Driver, name: LieName, seed: number, secretT
       const { thread, node, function: asked, key, input } = invocation;
       const call: LiedCall = { id: calls, thread, node, function: asked, key, input };
       calls += 1;
-      const one: Open = { call, invocation, events, returned: false, called: false, operation: null };
+      const one: Open = { call, invocation, events, returned: false };
       open.set(call.id, one);
       if (honest) ask(one, call);
       else carryOut(lie.handle({ type: "call", call }, nowMs()));

@@ -62,13 +62,15 @@ function samplesOf(status: (node: NodeName, atS: number) => Partial<NodeStatus> 
   return nodes.flatMap((node) =>
     Array.from({ length: 200 }, (_, at): StatusSample => {
       const atS = at / 10;
-      const told = status(node, atS);
+      const reported = status(node, atS);
       return {
         time_ns: atS * second,
         node,
         status:
-          told === null ? null : { node, ready: true, groups: [{ group: 0, members: nodes, leader: n1 }], ...told },
-        error: told === null ? "status() threw `field start is missing`" : null,
+          reported === null
+            ? null
+            : { node, ready: true, groups: [{ group: 0, members: nodes, leader: n1 }], ...reported },
+        error: reported === null ? "status() threw `field start is missing`" : null,
         process: node === n1 && atS > 7 ? "b" : "a",
         cpu_time_ms: null,
         resident_bytes: null,
@@ -190,7 +192,7 @@ test("outcomes and functions that never occur", () => {
   expect(tried({ events })).toEqual([
     "unused: no write was of unknown outcome (`info`), though nodes were stopped",
     "unused: no operation failed for certain (`fail`)",
-    "unused: no `cas` was ever told that another value was there",
+    "unused: no `cas` ever reported a mismatch",
   ]);
   const functions = ["get", "put", "cas", "append"];
   expect(tried({ system: { timing: { electionTimeoutMs: 500, bootTimeoutMs: 10_000 }, functions } })).toEqual([

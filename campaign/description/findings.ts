@@ -1,7 +1,7 @@
 // Finds what is wrong, missing or unused in a system's description, from a trial run. Pure.
 import { faultSpans, type FaultSpan, type Verdict } from "../../checker/index.js";
 import { brokenContractIn, type StatusSample, type SystemUnderTest } from "../../cluster/index.js";
-import { operationsOf, ReasonTally, type HistoryEvent, type JsonValue, type Operation } from "../../history/index.js";
+import { fieldOf, operationsOf, ReasonTally, type HistoryEvent, type Operation } from "../../history/index.js";
 
 export interface Finding {
   /** `wrong`: runs would misjudge the system. `missing`, `unused`: they would detect less. */
@@ -102,16 +102,16 @@ function* ofStatus(seen: Seen): Generator<Finding> {
 
 /** Checks the reported leaders and logs over the whole run. */
 function* ofGroups({ system, events, samples, operations, verdict }: Seen): Generator<Finding> {
-  const told = samples.flatMap(({ node, status }) => (status?.groups ?? []).map((group) => ({ node, ...group })));
+  const views = samples.flatMap(({ node, status }) => (status?.groups ?? []).map((group) => ({ node, ...group })));
   const distinct = (values: readonly unknown[]): number => new Set(values.filter((value) => value != null)).size;
-  const leaders = told.map(({ leader }) => leader);
-  const ballots = told.map(({ ballot }) => (ballot === "" ? undefined : ballot));
-  const lengths = told.map(({ decidedIndex }) => decidedIndex);
-  const hashes = told.map(({ logHash }) => (logHash === "" ? undefined : logHash));
+  const leaders = views.map(({ leader }) => leader);
+  const ballots = views.map(({ ballot }) => (ballot === "" ? undefined : ballot));
+  const lengths = views.map(({ decidedIndex }) => decidedIndex);
+  const hashes = views.map(({ logHash }) => (logHash === "" ? undefined : logHash));
   const changes = events.filter((event) => event.type === "node" && event.what === "leader-change").length;
   const writes = operations.filter(
     ({ outcome, function: name, output }) =>
-      outcome === "ok" && name !== "get" && (name !== "cas" || statusOf(output) === "ok"),
+      outcome === "ok" && name !== "get" && (name !== "cas" || fieldOf(output, "status") === "ok"),
   ).length;
   if (distinct(leaders) === 0)
     yield system.electsLeaders === true
@@ -125,15 +125,18 @@ function* ofGroups({ system, events, samples, operations, verdict }: Seen): Gene
   if (distinct(ballots) === 1 && distinct(leaders) > 1)
     yield wrong(
       `\`ballot\` stayed ${JSON.stringify(ballots.find((ballot) => ballot !== undefined))} while the leader changed`,
-      "tell the term or epoch there, or leave it out: two leaders under one ballot are a violation",
+      "report the term or epoch there, or leave it out: two leaders under one ballot are a violation",
     );
   if (distinct(lengths) === 1 && writes >= 20)
     yield wrong(
       `\`decidedIndex\` stayed ${lengths.find((length) => length !== undefined)} while ${plural(writes, "write")} were answered`,
-      "tell how many entries the node's log has decided, or leave it out",
+      "report how many entries the node's log has decided, or leave it out",
     );
   if (distinct(hashes) === 1 && distinct(lengths) > 1)
-    yield wrong("`logHash` stayed the same while `decidedIndex` grew", "tell a hash of these entries, or leave it out");
+    yield wrong(
+      "`logHash` stayed the same while `decidedIndex` grew",
+      "report a hash of these entries, or leave it out",
+    );
   for (const { checker, sentence } of verdict.violations) {
     const field = { ballots: "ballot", agreement: "logHash", "catch-up": "decidedIndex" }[checker];
     if (field === undefined) continue;
@@ -230,18 +233,11 @@ function* ofFunctions(operations: readonly Operation[], { functions }: Seen["sys
     yield operations.some((operation) => operation.function === name)
       ? wrong(`no \`${name}\` was ever answered`, "correct the client, or take it out of `functions`")
       : unused(`\`${name}\` was never asked for`, "a workload of your own can ask for it: docs/own-workload.md");
-  const swaps = new Set(answered.flatMap(({ function: name, output }) => (name === "cas" ? [statusOf(output)] : [])));
+  const swaps = new Set(answered.filter((one) => one.function === "cas").map((one) => fieldOf(one.output, "status")));
   if (swaps.size > 0 && !swaps.has("ok"))
     yield wrong("no `cas` ever succeeded", 'answer `{ status: "ok", observed }` when the value was swapped');
   if (swaps.size > 0 && !swaps.has("mismatch"))
-    yield unused(
-      "no `cas` was ever told that another value was there",
-      'answer `{ status: "mismatch", observed }` then, as an `ok`',
-    );
-}
-
-function statusOf(output: JsonValue): JsonValue {
-  return output !== null && typeof output === "object" && "status" in output ? (output["status"] ?? null) : null;
+    yield unused("no `cas` ever reported a mismatch", 'answer `{ status: "mismatch", observed }` then, as an `ok`');
 }
 
 const adviceOf: Readonly<Record<string, string>> = {

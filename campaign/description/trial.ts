@@ -3,6 +3,7 @@ import type { SystemUnderTest } from "../../cluster/index.js";
 import { workloads } from "../../workloads/index.js";
 import { UsageError } from "../exit-code.js";
 import type { KnobValues } from "../knobs.js";
+import { noFloors } from "../plan.js";
 import type { PlanRequest } from "../resolve-plan.js";
 
 const calmMs = 5_000;
@@ -37,13 +38,7 @@ export function trialOf(name: string, system: SystemUnderTest, flags: KnobValues
       },
       faults,
       // The trial tests the description, so test strength does not matter.
-      floors: {
-        completed_operations: 0,
-        confirmed_faults: 0,
-        operations_per_node: 0,
-        max_info_share: 1,
-        leaders_deposed: 0,
-      },
+      floors: { ...noFloors, leaders_deposed: 0 },
       workloadOptions: {},
     },
   };

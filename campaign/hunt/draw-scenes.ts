@@ -2,7 +2,7 @@
 import type { Random } from "../../history/index.js";
 import {
   connectivityCases,
-  deeds,
+  stepActions,
   scenesMax,
   struck,
   type ConnectivityScene,
@@ -55,7 +55,7 @@ function drawConnectivity(random: Random, { group, fromMs, partMs, electionTimeo
 }
 
 function drawHandOver(random: Random, { group, fromMs, partMs, electionTimeoutMs }: ScenePlace): HandOverScene {
-  const one = random.chance(0.5) ? random.pick(deeds) : null;
+  const one = random.chance(0.5) ? random.pick(stepActions) : null;
   const drawStep = (): HandOverStep => ({
     strikes: random.pick(struck),
     do:

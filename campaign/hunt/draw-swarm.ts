@@ -22,10 +22,10 @@ const shapes: readonly PartitionShape[] = [
 /** More faults than this in one schedule say nothing new. */
 const faultsMax = 400;
 /** Includes faults that find no target. */
-const leastFaultsAMinute = 10;
+const leastFaultsPerMinute = 10;
 
 export function leastFaultsOf(timeLimitMs: number): number {
-  return Math.floor(timeLimitMs / 60_000) * leastFaultsAMinute;
+  return Math.floor(timeLimitMs / 60_000) * leastFaultsPerMinute;
 }
 
 /** Draws the schedule. A fault lasts from 0.1 to 20 election timeouts, log-uniformly. */

@@ -2,7 +2,7 @@
 import type { DeterministicSystem, SystemUnderTest } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
 import { parseFaults } from "../../nemesis/index.js";
-import type { Plan } from "../plan.js";
+import { noFloors, type Plan } from "../plan.js";
 import { isConnectivity } from "../run/simulated/scenes.js";
 import { swarmName } from "../run/simulated/swarm.js";
 import { drawRests, putRests, restMs } from "./calm.js";
@@ -21,15 +21,6 @@ export interface HuntBase {
 }
 
 export const usualLoad = { timeLimitMs: 10_000, ratePerS: 50 } as const;
-
-/** A hunt compares many runs, so that a single one needs no floors. */
-export const noFloors: Plan["floors"] = {
-  completed_operations: 0,
-  confirmed_faults: 0,
-  operations_per_node: 0,
-  max_info_share: 1,
-  max_runner_lag_ms: 2000,
-};
 
 /** Sizes that a hunt draws from: one group of three, one of five, two of three. */
 const sizes = [

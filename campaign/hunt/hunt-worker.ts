@@ -12,13 +12,12 @@ if (port === null) throw new Error("this file runs in a worker thread only");
 const data = workerData as HuntThreadData;
 const leftByModule = keepModuleErrors();
 
+const preparing = prepare();
+
 async function prepare() {
   const system = await systemNamed(data.system)(data.mutant);
-  const deterministic = await deterministicOf(system);
-  return { system, deterministic };
+  return { system, deterministic: await deterministicOf(system) };
 }
-
-const preparing = prepare();
 
 async function hunt(seed: number): Promise<HuntResult> {
   const { system, deterministic } = await preparing;
@@ -45,16 +44,13 @@ async function hunt(seed: number): Promise<HuntResult> {
 }
 
 port.on("message", (seed: number) => {
-  hunt(seed)
+  void hunt(seed)
     .catch((error: unknown): HuntResult => {
       const ofModule = moduleErrorOf(error);
       const summary = error instanceof Error ? (error.stack ?? error.message) : String(error);
       return { ...threw, seed, byModule: ofModule !== null, summary: ofModule?.message ?? summary };
     })
-    .then((result) => port.postMessage(result))
-    .catch((error: unknown) => {
-      throw error;
-    });
+    .then((result) => port.postMessage(result));
 });
 
 const threw: Omit<HuntResult, "seed" | "summary"> = {

@@ -63,7 +63,7 @@ const sizeNames = ["operations", "completed", "faults", "skippedFaults", "simula
 type SizeName = (typeof sizeNames)[number];
 
 /** Runs create much short-lived garbage. A large young generation cuts GC time to a quarter. */
-const resourceLimits = { maxYoungGenerationSizeMb: 192 };
+export const resourceLimits = { maxYoungGenerationSizeMb: 192 };
 
 const nothingDone = { operations: 0, faults: 0, simulatedMs: 0 };
 

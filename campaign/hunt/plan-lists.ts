@@ -42,10 +42,7 @@ export const triggersIn: ListIn<Trigger> = {
 
 export const operationsIn: ListIn<ListedOperation> = {
   of: (plan) => listedIn(plan) ?? [],
-  put: (plan, operations) => {
-    const list = operations.map((operation) => ({ ...operation }));
-    return { ...plan, workload: { ...plan.workload, options: { ...plan.workload.options, [listOption]: list } } };
-  },
+  put: (plan, operations) => withWorkload(plan, { [listOption]: operations }),
 };
 
 /** The plan's listed operations; null if a generator draws them. */
@@ -54,6 +51,10 @@ export const listedIn = (plan: Plan): readonly ListedOperation[] | null =>
 
 export function withNemesis(plan: Plan, options: { readonly [name: string]: JsonValue }): Plan {
   return { ...plan, nemesis: { ...plan.nemesis, options: { ...plan.nemesis.options, ...options } } };
+}
+
+export function withWorkload(plan: Plan, options: { readonly [name: string]: JsonValue }): Plan {
+  return { ...plan, workload: { ...plan.workload, options: { ...plan.workload.options, ...options } } };
 }
 
 /** Resizes the plan to a single group, and aims all faults at that group. */

@@ -25,7 +25,7 @@ export interface ReplayFile {
 export function readReplayFile(path: string): ReplayFile {
   const file = readJson(path) as Partial<ReplayFile> | null;
   if (typeof file !== "object" || file?.format !== "minos-replay" || file.version !== 1 || file.plan === undefined)
-    throw new UsageError(`${path} is no replay file`, "minos hunt writes one when it finds a violation");
+    throw new UsageError(`${path} is not a replay file`, "minos hunt writes one when it finds a violation");
   const { plan } = file;
   if (plan.on !== "simulation" || !Number.isSafeInteger(plan.seed) || typeof file.history_sha256 !== "string")
     throw new UsageError(`${path} is damaged: its plan is not one of a simulated run`);

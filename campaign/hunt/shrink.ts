@@ -20,6 +20,7 @@ import {
   triggersIn,
   withNemesis,
   withNodes,
+  withWorkload,
   type ListIn,
 } from "./plan-lists.js";
 
@@ -146,7 +147,8 @@ class Shrinker {
     } finally {
       this.#longestMs = Math.max(this.#longestMs, this.#nowMs() - beganMs);
     }
-    if (!isAmong(hunted.verdict, classes) || !this.#isAsBad(hunted.verdict)) return false;
+    const isSameClass = hunted.verdict.violations.some((violation) => classes.includes(violation.class));
+    if (!isSameClass || !this.#isAsBad(hunted.verdict)) return false;
     this.#best = hunted;
     onProgress({ tried: this.#tried, faults: hunted.run.faults, operations: hunted.verdict.counts.operations });
     return true;
@@ -159,6 +161,7 @@ class Shrinker {
     return worst !== undefined && (before === undefined || isAsBad(worst.class, before.class));
   }
 
+  /** Tries a candidate with several seeds, while time remains. */
   async #failsAnywhere(plan: Plan, seeds: number): Promise<boolean> {
     for (let other = 0; other < seeds && this.#hasTime(); other += 1)
       if (await this.#fails({ ...plan, seed: (plan.seed + other * seedStep) % 2 ** 32 })) return true;
@@ -171,8 +174,7 @@ class Shrinker {
     if (run === undefined || !this.#hasTime()) return;
     const pinned = withNemesis(this.#plan, { [settingsOption]: { ...run.knobs } });
     const listed = operationsIn.put(pinned, listOperations(run.events));
-    const options = { ...listed.workload.options, [finalReadsOption]: false };
-    if (await this.#failsAnywhere({ ...listed, workload: { ...listed.workload, options } }, 3)) return;
+    if (await this.#failsAnywhere(withWorkload(listed, { [finalReadsOption]: false }), 3)) return;
     await this.#failsAnywhere(listed, 6);
   }
 
@@ -258,24 +260,19 @@ class Shrinker {
 
   /** Turns off spontaneous faults: all at once, or one knob at a time. */
   async #calmer(): Promise<void> {
-    const settings = this.#plan.nemesis.options[settingsOption] as { readonly [name: string]: number } | undefined;
-    const pin = (more: { readonly [name: string]: number }): Plan =>
-      withNemesis(this.#plan, {
-        [settingsOption]: {
-          ...(this.#plan.nemesis.options[settingsOption] as { readonly [name: string]: number }),
-          ...more,
-        },
-      });
+    type Knobs = Readonly<Record<string, number>>;
+    const pinned = () => this.#plan.nemesis.options[settingsOption] as Knobs | undefined;
+    const pin = (more: Knobs): Plan => withNemesis(this.#plan, { [settingsOption]: { ...pinned(), ...more } });
+    const settings = pinned();
     if (settings === undefined) return;
     const certain = (): boolean => {
-      const { keptAtCrashChance: kept, tornAtCrashChance: torn } = (this.#best?.run.knobs ??
-        settings) as typeof settings;
+      const { keptAtCrashChance: kept, tornAtCrashChance: torn } = this.#best?.run.knobs ?? settings;
       return kept === 1 || torn === 1 || (kept === 0 && torn === 0);
     };
-    for (const crash of crashes) if (!certain() && this.#hasTime()) await this.#failsAnywhere(pin(crash), 3);
+    for (const crash of crashes) if (!certain()) await this.#failsAnywhere(pin(crash), 3);
     const rough = Object.entries(calm).filter(([name, value]) => settings[name] !== value);
-    if (rough.length === 0 || !this.#hasTime() || (await this.#failsAnywhere(pin(calm), 3))) return;
-    for (const [name, value] of rough) if (this.#hasTime()) await this.#failsAnywhere(pin({ [name]: value }), 2);
+    if (rough.length === 0 || (await this.#failsAnywhere(pin(calm), 3))) return;
+    for (const [name, value] of rough) await this.#failsAnywhere(pin({ [name]: value }), 2);
   }
 
   async #fewerOperations(seeds: number): Promise<void> {
@@ -326,8 +323,4 @@ class Shrinker {
       }
     }
   }
-}
-
-function isAmong(verdict: Verdict, classes: readonly string[]): boolean {
-  return verdict.violations.some((violation) => classes.includes(violation.class));
 }

@@ -80,7 +80,7 @@ describe("errors name their location", () => {
     ["matrix:\n  workloads: [registr]\n", /c\.yaml:2: matrix\.workloads: unknown workload "registr"; use register, /],
     ["matrix:\n  clusters: [moon]\n", /c\.yaml:2: matrix\.clusters.*moon/],
     ["matrix:\n  nemeses: [gentle, brutl]\n", /c\.yaml:2: matrix\.nemeses: unknown preset or kind of fault "brutl"/],
-    ["matrix:\n  seeds: 5..1\n", /c\.yaml:2: matrix\.seeds.*no range/],
+    ["matrix:\n  seeds: 5..1\n", /c\.yaml:2: matrix\.seeds.*not a range/],
     ["matrix: {}\nplan:\n  nodez: 3\n", /c\.yaml:3: plan: nodez: no plan has this field/],
     ["matrix: {}\nname: Big\n", /c\.yaml:2: name: expected lower-case/],
     ["matrix: {}\nbudget: {runs: 0}\n", /c\.yaml:2: budget\.runs: expected a whole number of at least 1/],

@@ -1,10 +1,8 @@
 // Reads campaign files (YAML, JSON or a module): a base plan and matrices of runs.
 import { createHash } from "node:crypto";
-import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import * as v from "valibot";
 import { LineCounter, parseDocument } from "yaml";
-import { messageOf } from "../../history/index.js";
 import { fields } from "../../nemesis/index.js";
 import { parseDuration } from "../duration.js";
 import { UsageError } from "../exit-code.js";
@@ -13,6 +11,7 @@ import { knobByName, parseKnob, type KnobName } from "../knobs.js";
 import { matrixOf, parseSeeds, type Cell } from "./matrix.js";
 import { parsePlanFile } from "../plan-file.js";
 import { parseNemesis, workloadNamed } from "../resolve-plan.js";
+import { readText } from "../stored-runs/store.js";
 import { isPath } from "../systems.js";
 
 /** A plan's fields as a plan file has them; see docs/plans.md. */
@@ -94,12 +93,7 @@ export async function readCampaign(path: string): Promise<Campaign> {
 
 /** Reads YAML or JSON. Throws UsageError with the file and line. */
 export function readCampaignFile(path: string): Campaign {
-  let text: string;
-  try {
-    text = readFileSync(path, "utf8");
-  } catch (error) {
-    throw new UsageError(`the campaign ${path} cannot be read: ${messageOf(error)}`);
-  }
+  const text = readText(path, `the campaign ${path}`);
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines });
   const [wrong] = document.errors;

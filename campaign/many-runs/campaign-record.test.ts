@@ -77,7 +77,7 @@ test("shards share the runs out: each run is in exactly one", () => {
 });
 
 test("a folder that is not a campaign is refused", () => {
-  expect(() => CampaignRecord.open(store, join(store, "nowhere"))).toThrow("no campaign that can be resumed");
+  expect(() => CampaignRecord.open(store, join(store, "nowhere"))).toThrow("not a campaign that can be resumed");
 });
 
 test("the hash depends on flags and build, but not on shard or parallelism", () => {

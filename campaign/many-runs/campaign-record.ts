@@ -13,9 +13,8 @@ import {
 } from "node:fs";
 import { join, resolve } from "node:path";
 import { messageOf } from "../../history/index.js";
-import type { Campaign, PlanFields } from "./campaign-file.js";
+import type { Campaign } from "./campaign-file.js";
 import { exitCodes, UsageError } from "../exit-code.js";
-import type { Cell } from "./matrix.js";
 import { isStarved } from "./parallel.js";
 import type { CellResult } from "./runs.js";
 import { createRunDirectory, writeJson } from "../stored-runs/store.js";
@@ -27,14 +26,10 @@ export interface Shard {
 }
 
 /** `campaign.json`. */
-export interface CampaignHeader {
+export interface CampaignHeader extends Pick<Campaign, "name" | "plans" | "cells" | "canary"> {
   readonly version: 1;
-  readonly name: string;
   /** Equal for equal runs, flags and builds: shards that are to be merged must have it. */
   readonly hash: string;
-  readonly plans: readonly PlanFields[];
-  readonly cells: readonly Cell[];
-  readonly canary: boolean;
   /** Null: as many as the machine has room for. */
   readonly parallel: number | null;
   readonly time_ms: number | null;
@@ -102,7 +97,7 @@ export class CampaignRecord {
       return new CampaignRecord(directory, header, readLines(recordFile(directory)));
     } catch (error) {
       throw new UsageError(
-        `${path} is no campaign that can be resumed: ${messageOf(error)}`,
+        `${path} is not a campaign that can be resumed: ${messageOf(error)}`,
         "name the folder that holds campaign.json, or latest",
       );
     }

@@ -2,6 +2,7 @@
 import { spawn } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { planFile, type CampaignRecord } from "./campaign-record.js";
 import { exitCodes } from "../exit-code.js";
 import type { Cell } from "./matrix.js";
@@ -145,7 +146,7 @@ async function endProcess(pid: number, directory: string, name: string): Promise
   if (!isOurs()) return;
   process.kill(pid, "SIGINT");
   const limit = performance.now() + orphanMs;
-  while (isOurs() && performance.now() < limit) await new Promise((resolve) => setTimeout(resolve, orphanLookMs));
+  while (isOurs() && performance.now() < limit) await setTimeout(orphanLookMs);
   if (isOurs()) process.kill(pid, "SIGKILL");
 }
 

@@ -61,9 +61,9 @@ describe("shards", () => {
   test.each([
     ["one that is missing", [shard(1)], "missing: 2"],
     ["one that comes twice", [shard(1), shard(1)], "are both shard 1"],
-    ["another campaign's", [shard(1), shard(2, 2, { ...about, hash: "x" })], "of another campaign"],
+    ["another campaign's", [shard(1), shard(2, 2, { ...about, hash: "x" })], "a different campaign"],
     ["another division's", [shard(1), shard(2, 3)], "one of 3 shards"],
-    ["a whole campaign", [["all.json", summarise(about, rowsOf(codes), alone)] as const], "is no shard"],
+    ["a whole campaign", [["all.json", summarise(about, rowsOf(codes), alone)] as const], "is not a shard"],
     ["none", [], "nothing to merge"],
   ])("refuses %s", (_, shards, message) => {
     expect(() => mergeSummaries(shards)).toThrow(message);

@@ -1,7 +1,6 @@
 // The summary of a campaign, from its record or from the summaries of its shards.
 import type { CampaignHeader, CellState, Shard } from "./campaign-record.js";
 import { canaryExitCode, type CanarySummary } from "./canary-summary.js";
-import type { Coverage } from "../run/coverage.js";
 import { sumCoverage, violationBound } from "./coverage.js";
 import { combineExitCodes, exitCodes, UsageError, type ExitCode } from "../exit-code.js";
 import { cellTitle, type Cell } from "./matrix.js";
@@ -9,21 +8,19 @@ import { isStarved } from "./parallel.js";
 import type { RunDocument } from "./runs.js";
 
 /** One run of a summary. It also has all fields of the run's own document. */
-export interface SummaryRow extends Pick<RunDocument, "valid" | "summary" | "report" | "violations" | "unknown"> {
+export interface SummaryRow
+  extends
+    Pick<RunDocument, "valid" | "summary" | "report" | "violations" | "unknown" | "coverage">,
+    Pick<Cell, "workload" | "nemesis" | "mutant" | "seed"> {
   /** Place in the campaign, from 1. */
   readonly run: number;
   readonly title: string;
-  readonly workload: string | null;
-  readonly nemesis: string | null;
-  readonly mutant: string | null;
-  readonly seed: number | null;
   readonly on: string | null;
   /** Null: not run. */
   readonly exit_code: ExitCode | null;
   /** Above 1 if earlier attempts had no verdict. */
   readonly attempts: number;
   readonly duration_ms: number;
-  readonly coverage?: Coverage;
   readonly [more: string]: unknown;
 }
 
@@ -102,10 +99,12 @@ export function mergeSummaries(
   if (first === undefined) throw new UsageError("nothing to merge");
   const seen = new Map<number, string>();
   for (const [file, { version, campaign, shard }] of shards) {
-    if (version !== 1) throw new UsageError(`${file} is no summary of a campaign`);
-    if (shard === null) throw new UsageError(`${file} is no shard: it is the summary of a whole campaign`);
+    if (version !== 1) throw new UsageError(`${file} is not a summary of a campaign`);
+    if (shard === null) throw new UsageError(`${file} is not a shard: it is the summary of a whole campaign`);
     if (campaign.hash !== first[1].campaign.hash)
-      throw new UsageError(`${file} is of another campaign than ${first[0]}: their runs, flags or builds differ`);
+      throw new UsageError(
+        `${file} belongs to a different campaign than ${first[0]}: their runs, flags or builds differ`,
+      );
     if (shard.of !== first[1].shard?.of)
       throw new UsageError(`${file} is one of ${shard.of} shards, ${first[0]} one of ${first[1].shard?.of ?? 0}`);
     const other = seen.get(shard.index);

@@ -6,16 +6,10 @@ import { exitCodes, type ExitCode } from "../exit-code.js";
 import type { PreparedRun } from "../prepare.js";
 import { functionsOf } from "../resolve-plan.js";
 import { summariseCanary, type CanaryResult, type CanarySummary, type NotApplicable } from "./canary-summary.js";
-import type { Cell } from "./matrix.js";
 import { runCells, type CellResult, type RunCellsOptions } from "./runs.js";
 
-interface CanaryPlan<Cell> {
-  readonly runs: readonly { readonly lie: LieName; readonly cell: Cell }[];
-  readonly notApplicable: readonly NotApplicable[];
-}
-
 /** Plans one run per lie, rotating through the campaign's plans that allow the lie. */
-export function planCanary<Cell>(cells: readonly Cell[], usedBy: (cell: Cell) => readonly string[]): CanaryPlan<Cell> {
+export function planCanary<Cell>(cells: readonly Cell[], usedBy: (cell: Cell) => readonly string[]) {
   const runs: { lie: LieName; cell: Cell }[] = [];
   const notApplicable: NotApplicable[] = [];
   for (const [place, lie] of lieNames.entries()) {
@@ -42,22 +36,19 @@ export async function runCanary(
     return workload === undefined ? [] : functionsOf(workload, system);
   });
   // Keep the seed, so that a canary run differs from the campaign's run only by the lie.
-  const cells = runs.map(({ lie, cell }): Cell => ({ ...cell, seed: cell.seed ?? plan.seed, canary: lie }));
+  const cells = runs.map(({ lie, cell }) => ({ ...cell, seed: cell.seed ?? plan.seed, canary: lie }));
   const ended = (before?.lies ?? []).filter(({ lie }) => before?.not_finished.includes(lie) === false);
   const open = cells.filter((cell) => !ended.some(({ lie }) => lie === cell.canary));
   const results = await runCells({ ...options, cells: open });
-  return summariseCanary(
-    cells.flatMap(({ canary: lie }): readonly CanaryResult[] => {
-      if (lie === undefined) return [];
-      const result = results.find(({ cell }) => cell.canary === lie);
-      return [ended.find((one) => one.lie === lie) ?? canaryResult(lie, result)];
-    }),
-    notApplicable,
-  );
+  const lies = runs.map(({ lie }) => {
+    const result = results.find(({ cell }) => cell.canary === lie);
+    return ended.find((one) => one.lie === lie) ?? canaryResult(lie, result);
+  });
+  return summariseCanary(lies, notApplicable);
 }
 
 /** Reasons for an unknown verdict that are unrelated to the lie. */
-const letDown: ReadonlySet<string> = new Set(["interrupted", "infrastructure", "starved"]);
+const unrelatedCodes: ReadonlySet<string> = new Set(["interrupted", "infrastructure", "starved"]);
 
 /** The result of one lie. `result` is undefined if its run never started. */
 export function canaryResult(lie: LieName, result: Omit<CellResult, "cell"> | undefined): CanaryResult {
@@ -77,6 +68,6 @@ export function canaryResult(lie: LieName, result: Omit<CellResult, "cell"> | un
 function whyBroken(result: Omit<CellResult, "cell"> | undefined, code: ExitCode): string | null {
   if (result === undefined) return "its run was not begun";
   if (code === exitCodes.crash || code === exitCodes.usage) return `its run crashed (exit code ${code})`;
-  const reason = result.document?.unknown?.find((one) => letDown.has(one.code));
-  return reason === undefined ? null : `its run was let down: ${reason.sentence}`;
+  const reason = result.document?.unknown?.find((one) => unrelatedCodes.has(one.code));
+  return reason === undefined ? null : `its run was disturbed: ${reason.sentence}`;
 }

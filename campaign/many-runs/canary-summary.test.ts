@@ -40,12 +40,12 @@ test("a missed or never injected lie is reported and fails the canary", () => {
     "  NOT FINISHED dropped-put",
     "  caught failed-but-applie",
   ]);
-  expect(canaryLines(some)[0]).toContain("the canary did not finish: 2 of its runs came to no end");
+  expect(canaryLines(some)[0]).toContain("the canary did not finish: 2 of its runs are incomplete");
 });
 
 test.each([
-  [10, "nine in ten or more from 10 ms of staleness on"],
-  [null, "nine in ten at no staleness"],
+  [10, "at least 90 % from 10 ms of staleness on"],
+  [null, "under 90 % at every staleness"],
 ])("reports the detectable staleness and the number of stale reads: %s", (smallest, words) => {
   const bins = [
     { from_ms: 5, told: 3, caught: 1 },
@@ -55,7 +55,7 @@ test.each([
   const outcome = { lie: "stale-read", meaning: "", one_in: 20, opportunities: 9, told: 12, caught: true } as const;
   const result = { lie: "stale-read", exit_code: 1, report: null } as const;
   const lies = summariseCanary([{ ...result, outcome: { ...outcome, caught_by: "linearizability", staleness } }], []);
-  const counts = "1 of 1 lies caught; of 12 stale reads, each by itself, 9 are caught";
+  const counts = "1 of 1 lies caught; 9 of 12 stale reads are caught on their own";
   expect(canaryLines(lies)[0]).toBe(`canary   ${counts}, ${words}`);
   expect(lies.smallest_staleness_caught_ms).toBe(smallest);
 });

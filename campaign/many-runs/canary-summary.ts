@@ -63,8 +63,8 @@ function sharpness({ lies }: CanarySummary): string {
   const told = bins.reduce((sum, bin) => sum + bin.told, 0);
   const caught = bins.reduce((sum, bin) => sum + bin.caught, 0);
   const from =
-    smallest === null ? "nine in ten at no staleness" : `nine in ten or more from ${smallest} ms of staleness on`;
-  return `; of ${told} stale reads, each by itself, ${caught} are caught, ${from}`;
+    smallest === null ? "under 90 % at every staleness" : `at least 90 % from ${smallest} ms of staleness on`;
+  return `; ${caught} of ${told} stale reads are caught on their own, ${from}`;
 }
 
 /** One table row per lie. */
@@ -91,7 +91,7 @@ export function canaryRows(summary: CanarySummary): readonly CanaryRow[] {
 /** One terminal line per lie. Bad outcomes are in capitals. */
 export function canaryLines(summary: CanarySummary): readonly string[] {
   const unfinished = summary.lies.filter((result) => whyUnfinished(result) !== null).length;
-  const cut = unfinished === 0 ? "" : `; the canary did not finish: ${unfinished} of its runs came to no end`;
+  const cut = unfinished === 0 ? "" : `; the canary did not finish: ${unfinished} of its runs are incomplete`;
   return [
     `canary   ${summary.caught} of ${summary.of} lies caught${sharpness(summary)}${cut}`,
     ...canaryRows(summary).map(({ lie, outcome, detail }) => {

@@ -44,24 +44,18 @@ export function matrixOf(request: MatrixRequest): readonly Cell[] {
 export function parseSeeds(text: string, what = "--seeds"): readonly number[] {
   return text.split(",").flatMap((part) => {
     const range = /^(\d+)(?:\.\.(\d+))?$/.exec(part.trim());
-    if (range?.[1] === undefined) throw new UsageError(`${what}: "${part}" is no seed`, 'write "1..100" or "1,2,7"');
+    if (range?.[1] === undefined) throw new UsageError(`${what}: "${part}" is not a seed`, 'write "1..100" or "1,2,7"');
     const first = Number(range[1]);
     const last = Number(range[2] ?? range[1]);
-    if (last < first || last >= 2 ** 32) throw new UsageError(`${what}: "${part}" is no range of seeds`);
+    if (last < first || last >= 2 ** 32) throw new UsageError(`${what}: "${part}" is not a range of seeds`);
     if (last - first >= maxRuns) throw new UsageError(`${what}: "${part}" are more than ${maxRuns} runs`);
     return Array.from({ length: last - first + 1 }, (_, offset) => first + offset);
   });
 }
 
 export function cellFlags(cell: Cell): readonly string[] {
-  return [
-    ...(cell.workload === null ? [] : ["--workload", cell.workload]),
-    ...(cell.nemesis === null ? [] : ["--nemesis", cell.nemesis]),
-    ...(cell.mutant === null ? [] : ["--mutant", cell.mutant]),
-    ...(cell.seed === null ? [] : ["--seed", String(cell.seed)]),
-    ...(cell.on === undefined ? [] : ["--on", cell.on]),
-    ...(cell.canary === undefined ? [] : ["--canary", cell.canary]),
-  ];
+  const flags = ["workload", "nemesis", "mutant", "seed", "on", "canary"] as const;
+  return flags.flatMap((flag) => (cell[flag] == null ? [] : [`--${flag}`, String(cell[flag])]));
 }
 
 /** `register standard M14 seed 3`. */

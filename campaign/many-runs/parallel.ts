@@ -1,6 +1,6 @@
 // Decides how many runs are concurrent. Cores and memory set the first limit. It rises while
 // runners keep up, and falls when one lags, because lag makes runs worthless.
-import { availableParallelism, freemem, loadavg } from "node:os";
+import { availableParallelism, loadavg } from "node:os";
 import { runnerStrain, strengthOf } from "../../checker/index.js";
 import type { RunDocument } from "./runs.js";
 
@@ -24,7 +24,7 @@ export interface Machine {
 const thisMachine: Machine = {
   cores: availableParallelism(),
   // `availableMemory` respects a container's memory limit.
-  freeBytes: () => (typeof process.availableMemory === "function" ? process.availableMemory() : freemem()),
+  freeBytes: () => process.availableMemory(),
   load: () => loadavg()[0] ?? 0,
 };
 

@@ -29,7 +29,6 @@ export function previousCampaign({ campaign, shard }: Pick<CampaignSummary, "cam
 }
 
 function readSummary(path: string): CampaignSummary | null {
-  if (!existsSync(path)) return null;
   try {
     const summary = JSON.parse(readFileSync(path, "utf8")) as Partial<CampaignSummary> | null;
     return summary?.version === 1 && Array.isArray(summary.results) ? (summary as CampaignSummary) : null;

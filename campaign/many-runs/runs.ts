@@ -97,16 +97,10 @@ async function anyEnd(underWay: ReadonlySet<Promise<void>>): Promise<void> {
 
 function runCell(cell: Cell, { program, flags, signal, onStart, onFrozen }: RunCellsOptions): Promise<CellResult> {
   const startedMs = performance.now();
+  const words = [...programWords(program), "run", ...flags(cell), ...cellFlags(cell), "--json"];
   return new Promise((resolve) => {
     // In a separate process group, the child gets Ctrl-C only once, from us.
-    const child = spawn(
-      process.execPath,
-      [...programWords(program), "run", ...flags(cell), ...cellFlags(cell), "--json"],
-      {
-        stdio: ["ignore", "pipe", "pipe"],
-        detached: true,
-      },
-    );
+    const child = spawn(process.execPath, words, { stdio: ["ignore", "pipe", "pipe"], detached: true });
     if (child.pid !== undefined) onStart?.(cell, child.pid);
     let out = "";
     let err = "";

@@ -1,5 +1,5 @@
 // Infers the initial value of a recorded history from its first reads.
-import type { JsonValue, Operation } from "../../history/index.js";
+import { fieldOf, type JsonValue, type Operation } from "../../history/index.js";
 
 /** Models whose reads show one written value. */
 const showsOneValue: readonly string[] = ["register", "cas-register", "kv"];
@@ -13,14 +13,13 @@ function observed({ function: name, input, output, outcome }: Operation): JsonVa
   if (outcome !== "ok") return undefined;
   if (name === "get") return output;
   if (name !== "cas") return undefined;
-  const { status, observed: met } = (output ?? {}) as { readonly [field: string]: JsonValue };
-  return status === "ok" ? (input as { readonly [field: string]: JsonValue })["expected"] : met;
+  return fieldOf(output, "status") === "ok" ? fieldOf(input, "expected") : fieldOf(output, "observed");
 }
 
 function mayHaveLeft({ function: name, input }: Operation, value: JsonValue, model: string): boolean {
   if (name === "get" || name === "contains") return false;
   if (!showsOneValue.includes(model)) return true;
-  if (name === "cas") return same((input as { readonly [field: string]: JsonValue })["new"] ?? null, value);
+  if (name === "cas") return same(fieldOf(input, "new") ?? null, value);
   return same(name === "delete" ? null : input, value);
 }
 

@@ -35,7 +35,7 @@ interface Seen {
 export function objectKind(all: readonly Operation[], initial: JsonValue): ObjectKind {
   const operations = all.filter(({ outcome }) => outcome !== "fail");
   const seen: Seen = { operations, names: new Set(operations.map(({ function: name }) => name)), initial };
-  for (const look of [notModelled, queueOrLock, addedTo, texts, registers]) {
+  for (const look of [notModelled, queueOrLock, addedTo, strings, registers]) {
     const kind = look(seen);
     if (kind !== null) return kind;
   }
@@ -131,12 +131,12 @@ function showParts(reads: readonly Operation[], written: readonly JsonValue[]): 
   return reads.every(({ output }) => {
     const items = listOf(output);
     if (items === null) return shapeOf(output) === "sets";
-    const texts = new Set(items.map((item) => JSON.stringify(item)));
-    return texts.size === items.length && items.every((item) => shapes.has(shapeOf(item) ?? ""));
+    const distinct = new Set(items.map((item) => JSON.stringify(item)));
+    return distinct.size === items.length && items.every((item) => shapes.has(shapeOf(item) ?? ""));
   });
 }
 
-function texts(seen: Seen): ObjectKind | null {
+function strings(seen: Seen): ObjectKind | null {
   const values = seen.operations.flatMap(({ input, output }) => [input, output]);
   // An empty string suggests an initial value, because an absent register reads as nil.
   const grows = seen.names.has("append") || readsOf(seen).some(({ output }) => output === "");

@@ -1,5 +1,5 @@
 // Classifies recorded values by shape, to notice reads that cannot come from the writes.
-import type { JsonValue } from "../../history/index.js";
+import { fieldOf, type JsonValue } from "../../history/index.js";
 
 /** EDN values without a JSON form are stored as `{"edn": "<text>"}`. */
 function carriedEdn(value: JsonValue): string | null {
@@ -56,10 +56,8 @@ export function isPart(value: JsonValue): boolean {
   }
   const edn = carriedEdn(value);
   if (edn !== null) return edn.startsWith("{") && partMap.test(edn);
-  if (value === null || typeof value !== "object") return false;
-  const fields = value as { readonly [name: string]: JsonValue };
   return ["f", "fn", "op", "type", "action"].some((field) => {
-    const name = fields[field];
+    const name = fieldOf(value, field);
     return typeof name === "string" && partName.test(name);
   });
 }

@@ -17,8 +17,8 @@ const limits = { leftMs: 1_000, signal: new AbortController().signal };
 test("a violation of a real run is undecided; without a base there is no attribution", async () => {
   // No commit is looked at.
   const base = { repository: {} as Repository, commit };
-  const [told] = await withAttributions([result], base, limits);
-  expect(told?.attribution).toMatchObject({
+  const [attributed] = await withAttributions([result], base, limits);
+  expect(attributed?.attribution).toMatchObject({
     kind: "undecided",
     sentence: expect.stringMatching(/^undecided: only simulated runs/) as unknown,
   });

@@ -8,11 +8,11 @@ import { Repository, short, type Commit } from "../bisect/repository.js";
 import type { SeedResult } from "../bisect/seed-messages.js";
 import { SeedThreads } from "../bisect/seed-threads.js";
 import { withSystemAt, type SystemReference } from "../bisect/system-at-commit.js";
-import { isBad, nothingSeen, ratedRuns, tallyOf, withResult } from "../bisect/tally.js";
+import { isBad, nothingSeen, ratedRuns, shows, tallyOf, withResult } from "../bisect/tally.js";
 import { UsageError } from "../exit-code.js";
 import type { Plan } from "../plan.js";
 import { isPath } from "../systems.js";
-import type { FoundViolation, TrialResult } from "./trial.js";
+import type { Outcome, TrialResult } from "./trial.js";
 
 export interface Base {
   readonly repository: Repository;
@@ -63,38 +63,20 @@ const threadsMax = 256;
 /** Time limit for all attributions together. */
 const limitMs = 120_000;
 
-interface Limits {
-  readonly leftMs: number;
-  readonly signal: AbortSignal;
-}
-
 /** Attributes each violation to the change or to its base, while time remains. */
 export async function withAttributions<Result extends TrialResult>(
   results: readonly Result[],
   base: Base | null,
-  { leftMs, signal }: Limits,
+  { leftMs, signal }: { readonly leftMs: number; readonly signal: AbortSignal },
 ): Promise<readonly (Result & { readonly attribution: Attribution | null })[]> {
   const untilMs = performance.now() + Math.min(limitMs, leftMs);
-  const told: (Result & { readonly attribution: Attribution | null })[] = [];
+  const all: (Result & { readonly attribution: Attribution | null })[] = [];
   for (const result of results) {
     const { outcome } = result;
-    let attribution: Attribution | null = null;
-    if (base !== null && outcome.kind === "violated") {
-      const { violation, good } = outcome;
-      const left = untilMs - performance.now();
-      if (good === null)
-        attribution = attributed(
-          "undecided",
-          base,
-          "only simulated runs can be repeated on the commit before the change",
-        );
-      else if (left <= 0)
-        attribution = attributed("undecided", base, "no time was left for the commit before the change");
-      else attribution = await attribute(base, good, violation, { leftMs: left, signal });
-    }
-    told.push({ ...result, attribution });
+    const isAsked = base !== null && outcome.kind === "violated";
+    all.push({ ...result, attribution: isAsked ? await attribute(base, outcome, untilMs, signal) : null });
   }
-  return told;
+  return all;
 }
 
 const attributed = (
@@ -113,11 +95,14 @@ interface Runs {
 /** Attributes one violation. Never rejects: an error makes the result undecided. */
 async function attribute(
   base: Base,
-  { plan }: { readonly plan: Plan },
-  violation: FoundViolation,
-  { leftMs, signal }: Limits,
+  { good, violation }: Extract<Outcome, { kind: "violated" }>,
+  untilMs: number,
+  signal: AbortSignal,
 ): Promise<Attribution> {
-  const untilMs = performance.now() + leftMs;
+  const undecided = (why: string): Attribution => attributed("undecided", base, why);
+  if (good === null) return undecided("only simulated runs can be repeated on the commit before the change");
+  if (performance.now() >= untilMs) return undecided("no time was left for the commit before the change");
+  const { plan } = good;
   const threads = new SeedThreads({ plan, signal, threads: Math.min(threadsMax, availableParallelism()) });
   const failure = failureOf([violation]);
   const run: Runs["run"] = async (system, seeds, until) => {
@@ -143,14 +128,13 @@ async function attribute(
   try {
     return await withSystemAt({ repository, commit, system, prepare: null, signal }, async (made) => {
       const name = short(commit);
-      if (made.kind === "does not build")
-        return attributed("undecided", base, `${name} does not build: ${made.reason}`);
+      if (made.kind === "does not build") return undecided(`${name} does not build: ${made.reason}`);
       if (isBad(tallyOf(await run(made.reference, [null], "one"), failure)))
         return attributed("pre-existing", base, `the same schedule shows it on ${name}, which the change began from`);
       return compare(base, plan, made.reference, { failure, run });
     });
   } catch (error) {
-    return attributed("undecided", base, messageOf(error).split("\n")[0] ?? "");
+    return undecided(messageOf(error).split("\n")[0] ?? "");
   } finally {
     await threads.close();
   }
@@ -167,8 +151,8 @@ async function compare(base: Base, plan: Plan, then: SystemReference, { failure,
     return attributed("undecided", base, why, { now });
   }
   // Try failing seeds first: they are the most likely to fail on the base too.
-  const shows = (result: SeedResult): number => withResult(nothingSeen, result, failure).shown;
-  const same = runsNow.toSorted((one, other) => shows(other) - shows(one)).map(({ seed }) => seed);
+  const rank = (result: SeedResult): number => (shows(result, failure) ? 0 : 1);
+  const same = runsNow.toSorted((one, other) => rank(one) - rank(other)).map(({ seed }) => seed);
   const before = ratedRuns(tallyOf(await run(then, same, "one"), failure));
   const counts = `${now.shown} of ${now.runs} seeds show it now, ${before.shown} of ${before.runs} on ${name}, which the change began from`;
   if (before.shown > 0) return attributed("pre-existing", base, counts, { now, before });

@@ -16,8 +16,8 @@ export async function performCampaignRegression(
   const now: Outcome[] = [];
   for (const seed of seeds)
     now.push((await runOnCluster({ planFile, on, seed, knownBad: null }, surroundings)).outcome);
-  const told = outcomeOfNow(now);
-  if (told !== null) return told;
+  const current = outcomeOfCurrent(now);
+  if (current !== null) return current;
   const bad: Outcome[] = [];
   for (const seed of seeds) {
     const ended = await runOnCluster({ planFile, on, seed, knownBad: knownBadOf(regression) }, surroundings);
@@ -36,7 +36,7 @@ export async function performCampaignRegression(
 }
 
 /** Combines the outcomes of the current build; null if every run was valid. */
-export function outcomeOfNow(ended: readonly Outcome[]): Outcome | null {
+export function outcomeOfCurrent(ended: readonly Outcome[]): Outcome | null {
   const all = ended.length;
   const violated = ended.filter((outcome) => outcome.kind === "violated");
   const [first] = violated;
@@ -69,7 +69,7 @@ export async function makeCampaign(
   let title = "";
   for (const seed of seeds) {
     const now = await runOnCluster({ ...run, seed, knownBad: null }, surroundings);
-    if (now.outcome.kind !== "held") throw new UsageError(...whyNotNow(from, now.outcome));
+    if (now.outcome.kind !== "held") throw new UsageError(...whyCurrentFails(from, now.outcome));
     const { outcome, classes: shown } = await runOnCluster({ ...run, seed }, surroundings);
     if (outcome.kind !== "violated") continue;
     convicted += 1;
@@ -95,9 +95,9 @@ export async function makeCampaign(
   };
 }
 
-function whyNotNow(from: string, outcome: Outcome): [string, string] {
+function whyCurrentFails(from: string, outcome: Outcome): [string, string] {
   return [
-    `the system does not come through ${from}: ${reasonOf(outcome)}`,
+    `the system does not pass ${from}: ${reasonOf(outcome)}`,
     outcome.kind === "violated"
       ? `fix it first: a regression shows that a bug has not come back; the report: ${outcome.report ?? "none"}`
       : "a run that leaves the system without a verdict shows nothing",

@@ -29,7 +29,7 @@ export function canaryTrials(simulated: SimulatedSystem): readonly Trial[] {
       title: `a client lies: ${lieKinds[lie].meaning}`,
       file: null,
       needMs,
-      perform: () => tellLie(simulated, lie),
+      perform: () => injectLie(simulated, lie),
     }));
 }
 
@@ -39,15 +39,11 @@ function planOf(simulated: SimulatedSystem, seed: number): Plan {
   return { ...drawn, nemesis: { name: swarmName, options: {}, faults: [] } };
 }
 
-async function tellLie(simulated: SimulatedSystem, lie: LieName): Promise<Outcome> {
+async function injectLie(simulated: SimulatedSystem, lie: LieName): Promise<Outcome> {
   let told = 0;
   for (const seed of seeds) {
-    const plan = planOf(simulated, seed);
-    const { run, verdict } = await simulateAndJudge(
-      { ...plan, canary: lie },
-      simulated.system,
-      simulated.deterministic,
-    );
+    const plan = { ...planOf(simulated, seed), canary: lie };
+    const { run, verdict } = await simulateAndJudge(plan, simulated.system, simulated.deterministic);
     const lies = run.lying?.told ?? [];
     const checker = foundBy(lies, verdict);
     if (checker !== null) return { kind: "held", why: `found by ${checker}` };

@@ -1,5 +1,5 @@
 // JUnit XML and SARIF for `minos ci`. Messages may quote a system's answers, so they are escaped.
-import { againOf, isTold, labelOf, whyOf, type CiResult } from "./ci-report.js";
+import { againOf, needsAnnotation, labelOf, whyOf, type CiResult } from "./ci-report.js";
 import type { Outcome } from "./trial.js";
 
 const entities: Readonly<Record<string, string>> = {
@@ -42,7 +42,7 @@ export function junitOf(results: readonly CiResult[]): string {
 
 /** SARIF 2.1.0 for the trials that did not hold. `toUri` makes paths repository-relative. */
 export function sarifOf(results: readonly CiResult[], version: string, toUri: (path: string) => string): unknown {
-  const failed = results.filter(isTold);
+  const failed = results.filter(needsAnnotation);
   return {
     $schema: "https://json.schemastore.org/sarif-2.1.0.json",
     version: "2.1.0",

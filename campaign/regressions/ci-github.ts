@@ -1,6 +1,15 @@
 // GitHub annotations and the job summary of `minos ci`.
 import { exitCodes } from "../exit-code.js";
-import { againOf, ciLines, exitCodeOfCi, inOrder, isTold, labelOf, whyOf, type CiResult } from "./ci-report.js";
+import {
+  againOf,
+  ciLines,
+  exitCodeOfCi,
+  inOrder,
+  needsAnnotation,
+  labelOf,
+  whyOf,
+  type CiResult,
+} from "./ci-report.js";
 
 const escapeData = (text: string): string =>
   text.replaceAll("%", "%25").replaceAll("\r", "%0D").replaceAll("\n", "%0A");
@@ -9,7 +18,7 @@ const escapeProperty = (text: string): string => escapeData(text).replaceAll(":"
 /** Workflow commands that GitHub shows beside the files. */
 export function annotationsOf(results: readonly CiResult[], toUri: (path: string) => string): readonly string[] {
   return inOrder(results)
-    .filter(isTold)
+    .filter(needsAnnotation)
     .map((result) => {
       const { trial, outcome, attribution } = result;
       const level = outcome.kind === "violated" || outcome.kind === "crashed" ? "error" : "warning";

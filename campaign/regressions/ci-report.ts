@@ -68,7 +68,7 @@ export function againOf({ trial, outcome, replayFile }: CiResult): string | null
 }
 
 /** Whether a result gets an annotation. Passed trials and skipped optional ones do not. */
-export const isTold = ({ trial, outcome }: TrialResult): boolean =>
+export const needsAnnotation = ({ trial, outcome }: TrialResult): boolean =>
   outcome.kind !== "held" && !(outcome.kind === "skipped" && trial.spare === true);
 
 const worstFirst = ["violated", "crashed", "ineffective", "undecided", "starved", "skipped", "held"] as const;
@@ -179,11 +179,11 @@ export function faultInForce(timeNs: number | null, events: readonly HistoryEven
 
 /** Describes triggers and scenes, which are not part of the schedule. */
 function directedFaults(plan: Plan): string {
-  const told = [
+  const phrases = [
     ...triggersIn.of(plan).map(({ do: act, on, what }) => `${act} when ${on} is ${what}`),
     ...scenesIn.of(plan).map(({ scene }) => `the scene ${scene}`),
   ];
-  return told.length === 0 ? "none is needed" : told.join("; ");
+  return phrases.length === 0 ? "none is needed" : phrases.join("; ");
 }
 
 function greenLines(results: readonly CiResult[], count: string): readonly string[] {

@@ -4,8 +4,8 @@ import { UsageError } from "../exit-code.js";
 
 /** The commit under test, from GitHub, GitLab or git; null outside a repository. */
 export async function commitHere(): Promise<string | null> {
-  const told = process.env["GITHUB_SHA"] ?? process.env["CI_COMMIT_SHA"];
-  if (told !== undefined && told !== "") return told;
+  const given = process.env["GITHUB_SHA"] ?? process.env["CI_COMMIT_SHA"];
+  if (given !== undefined && given !== "") return given;
   try {
     const head = await (await Repository.at(".")).find("HEAD");
     return head?.hash ?? null;

@@ -149,7 +149,7 @@ test("refuses a cluster run if the system has the bug, or the known-bad build ra
     const { from, program } = cluster(ends);
     await addRegression(adding(from, { program }));
   };
-  await expect(refused(() => "violated")).rejects.toThrow(/the system does not come through .*: It was stale/);
+  await expect(refused(() => "violated")).rejects.toThrow(/the system does not pass .*: It was stale/);
   await expect(refused((seed, isBad) => (isBad && seed === 5 ? "violated" : "valid"))).rejects.toThrow(
     /in 1 of 3 runs .* too rarely/,
   );

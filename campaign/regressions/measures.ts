@@ -19,7 +19,7 @@ export interface Measure {
 const answered = ({ operations }: MeasuredRun): readonly Operation[] =>
   operations.filter(({ outcome }) => outcome === "ok");
 
-function anOperation(name: "messages" | "writes"): Measure["of"] {
+function perOperation(name: "messages" | "writes"): Measure["of"] {
   return (run) => {
     const done = answered(run).length;
     return done === 0 || run.counts === null ? null : run.counts[name] / done;
@@ -37,10 +37,10 @@ function latencyAt(share: number): Measure["of"] {
 }
 
 export const measures: Readonly<Record<MeasureName, Measure>> = {
-  messages: { unit: "messages between nodes an operation", of: anOperation("messages") },
-  "disk-writes": { unit: "disk writes an operation", of: anOperation("writes") },
-  latency: { unit: "ms for half of the operations", of: latencyAt(0.5) },
-  "slow-latency": { unit: "ms for 99 in 100 operations", of: latencyAt(0.99) },
+  messages: { unit: "messages between nodes per operation", of: perOperation("messages") },
+  "disk-writes": { unit: "disk writes per operation", of: perOperation("writes") },
+  latency: { unit: "ms median latency", of: latencyAt(0.5) },
+  "slow-latency": { unit: "ms p99 latency", of: latencyAt(0.99) },
 };
 
 /** The geometric mean over runs, so that runs with fast and slow links weigh the same. */

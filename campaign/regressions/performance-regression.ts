@@ -8,7 +8,7 @@ import { UsageError } from "../exit-code.js";
 import { simulateAndJudge } from "../run/simulated/simulate-and-judge.js";
 import type { Plan } from "../plan.js";
 import { deterministicOf } from "../systems.js";
-import { outcomeOfNow } from "./campaign-regression.js";
+import { outcomeOfCurrent } from "./campaign-regression.js";
 import { runOnCluster, type ClusterRun } from "./cluster-runs.js";
 import { figureOf, measures, type MeasuredRun, type MeasureName } from "./measures.js";
 import type { CiSurroundings } from "./regression-run.js";
@@ -97,7 +97,7 @@ async function simulated(plan: Plan, build: SimulatedBuild): Promise<MeasuredRun
 
 async function real(run: ClusterRun, surroundings: CiSurroundings): Promise<MeasuredRun | Outcome> {
   const ended = await runOnCluster(run, surroundings);
-  const bad = outcomeOfNow([ended.outcome]);
+  const bad = outcomeOfCurrent([ended.outcome]);
   if (bad !== null) return bad;
   const document = ended.history === null ? null : readHistory(readFileSync(ended.history));
   if (document === null || document instanceof Error)
@@ -116,24 +116,27 @@ export async function performPerformance(
   const figures = await figuresOf(compared, surroundings);
   if ("kind" in figures) return figures;
   const { now, bad } = figures;
-  const told = `${words(now, on, measure)}, and was ${words(baseline, on, measure)}: ${percent(now / baseline - 1)}`;
+  const comparison = `${words(now, on, measure)}, and was ${words(baseline, on, measure)}: ${percent(now / baseline - 1)}`;
   const change = changeOf(now, baseline, band);
   if (change === "slower")
     return {
       kind: "violated",
-      violation: { class: "slower", fingerprint: `slower/${measure}`, sentence: `It is ${told}.`, timeNs: null },
+      violation: { class: "slower", fingerprint: `slower/${measure}`, sentence: `It is ${comparison}.`, timeNs: null },
       good: null,
       remarks: [`the band is ${percent(band)}, and ${percent(2 * band)} or more is slower`],
       runs: seeds.length,
     };
   if (change === "between")
-    return { kind: "undecided", why: `${told}; between ${percent(band)} and ${percent(2 * band)} nobody knows` };
+    return {
+      kind: "undecided",
+      why: `${comparison}; between ${percent(band)} and ${percent(2 * band)} the result is inconclusive`,
+    };
   if (changeOf(bad, baseline, band) !== "slower")
     return {
       kind: "ineffective",
       why: `its known-bad build ${regression.known_bad} is not slower any more: ${words(bad, on, measure)}`,
     };
-  return { kind: "held", why: told, runs: seeds.length };
+  return { kind: "held", why: comparison, runs: seeds.length };
 }
 
 const percent = (share: number): string => `${share > 0 ? "+" : ""}${(share * 100).toFixed(1)} %`;

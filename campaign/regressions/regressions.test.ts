@@ -131,7 +131,7 @@ test("a regression that asks for no event, or is of no known kind, is refused as
     const file = JSON.parse(readFileSync(path, "utf8")) as object;
     writeFileSync(path, JSON.stringify({ ...file, ...change }));
     expect(() => readRegressions(root), JSON.stringify(change)).toThrow(
-      /is no valid regression: (?:events|kind|known_bad): /,
+      /is not a valid regression: (?:events|kind|known_bad): /,
     );
   }
 });

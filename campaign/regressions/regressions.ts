@@ -11,7 +11,7 @@ import { isPath } from "../systems.js";
 import { measureNames } from "./measures.js";
 
 const text = v.pipe(v.string(), v.nonEmpty());
-const texts = v.pipe(v.array(text), v.minLength(1));
+const strings = v.pipe(v.array(text), v.minLength(1));
 const seeds = v.pipe(v.array(v.pipe(v.number(), v.safeInteger(), v.minValue(0))), v.minLength(1));
 const positive = v.pipe(v.number(), v.finite(), v.gtValue(0));
 
@@ -31,7 +31,7 @@ const schedule = v.object({
   /** A planted bug's id, or the relative path of a patch (`docs/simulation.md`) or a module. */
   known_bad: text,
   /** The known-bad build must show a violation of one of these. */
-  classes: texts,
+  classes: strings,
   /**
    * The verdict that the current build must get. A shrunk schedule is often vacuous, for example
    * without final reads. Then the known-bad build and the events show that it can detect the bug.
@@ -72,7 +72,7 @@ const campaign = v.object({
   kind: v.literal("campaign"),
   on: v.picklist(["local", "docker"]),
   known_bad: text,
-  classes: texts,
+  classes: strings,
   /** The current build must pass all seeds. The known-bad build must fail at least one. */
   seeds,
 });
@@ -145,7 +145,7 @@ function readRegression(root: string, name: string): Regression {
   if (!read.success) {
     const [issue] = read.issues;
     throw new UsageError(
-      `${path} is no valid regression: ${v.getDotPath(issue) ?? "file"}: ${issue.message}`,
+      `${path} is not a valid regression: ${v.getDotPath(issue) ?? "file"}: ${issue.message}`,
       "docs/ci.md shows one of each kind",
     );
   }

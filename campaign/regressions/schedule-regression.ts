@@ -6,6 +6,7 @@ import type { UnknownReason, Verdict } from "../../checker/index.js";
 import { Trace } from "../../simulation/index.js";
 import { UsageError } from "../exit-code.js";
 import { simulateAndJudge, type JudgedSimulation } from "../run/simulated/simulate-and-judge.js";
+import { scenesIn, triggersIn, withWorkload } from "../hunt/plan-lists.js";
 import { replayOf } from "../hunt/replay-file.js";
 import type { Plan } from "../plan.js";
 import { finalReadsOption, listOption } from "../run/listed-load.js";
@@ -84,11 +85,11 @@ function describe(event: TraceEvent): Omit<CountedEvent, "count"> & { readonly n
 }
 
 /** Reasons for an unknown verdict that only mean that the run is small. */
-export const ofSmallness: readonly UnknownReason["code"][] = ["vacuous", "nothing-to-judge"];
+export const smallRunCodes: readonly UnknownReason["code"][] = ["vacuous", "nothing-to-judge"];
 
 /** Whether the verdict is unknown only because the run is small. */
 function isOnlySmall({ valid, unknown }: Pick<Verdict, "valid" | "unknown">): boolean {
-  return valid === "unknown" && unknown.length > 0 && unknown.every(({ code }) => ofSmallness.includes(code));
+  return valid === "unknown" && unknown.length > 0 && unknown.every(({ code }) => smallRunCodes.includes(code));
 }
 
 export async function performSchedule(regression: ScheduleRegression): Promise<Outcome> {
@@ -97,12 +98,12 @@ export async function performSchedule(regression: ScheduleRegression): Promise<O
   const { verdict } = good.hunted;
   const [violation] = verdict.violations;
   if (verdict.valid === false) {
-    if (violation === undefined) throw new Error("a violation that nothing tells of");
+    if (violation === undefined) throw new Error("an invalid verdict without a violation");
     return { kind: "violated", violation, good: good.hunted };
   }
   if (verdict.valid === "unknown" && !(regression.expect === "no violation" && isOnlySmall(verdict)))
     return { kind: "undecided", why: verdict.summary };
-  const why = missing("the build of now", good.events, regression.events) ?? (await whyNotRed(regression));
+  const why = missing("the current build", good.events, regression.events) ?? (await whyNotRed(regression));
   return why === null
     ? { kind: "held", why: `${regression.known_bad} is still convicted` }
     : { kind: "ineffective", why };
@@ -129,7 +130,7 @@ function missing(who: string, reached: Events, wanted: ScheduleRegression["event
   const lacking = Object.entries(wanted).filter(([name, least]) => countIn(reached, name) < least);
   if (lacking.length === 0) return null;
   const words = lacking.map(([name, least]) => `"${name}" ${countIn(reached, name)} of ${least} times`);
-  return `${who} does not reach what it was kept for: ${words.join(", ")}`;
+  return `${who} does not reach the required events: ${words.join(", ")}`;
 }
 
 /** Messages above this share of the most frequent one are background traffic. */
@@ -142,31 +143,25 @@ function eventsToReach(good: Events, bad: Events, calm: Events): ScheduleRegress
     if (message !== undefined && isLoss !== true) received.set(message, count);
   const chatter = chatterShare * Math.max(0, ...received.values());
   const least = (name: string): number => Math.min(countIn(good, name), countIn(bad, name));
-  const telling = [...bad.keys()].filter(
+  const relevant = [...bad.keys()].filter(
     (name) => least(name) > 0 && (received.get(bad.get(name)?.message ?? "") ?? 0) <= chatter,
   );
-  const told = (names: readonly string[], leastOf: (name: string) => number): ScheduleRegression["events"] =>
+  const required = (names: readonly string[], leastOf: (name: string) => number): ScheduleRegression["events"] =>
     Object.fromEntries(names.toSorted().map((name) => [name, leastOf(name)]));
-  const own = telling.filter((name) => !calm.has(name));
+  const own = relevant.filter((name) => !calm.has(name));
   // Use lost messages only as a last resort: any change of timing loses different ones.
   const lasting = own.filter((name) => bad.get(name)?.isLoss !== true);
-  if (own.length > 0) return told(lasting.length > 0 ? lasting : own, () => 1);
-  const more = telling.filter((name) => least(name) > countIn(calm, name));
-  return more.length > 0 ? told(more, (name) => countIn(calm, name) + 1) : told(telling, () => 1);
+  if (own.length > 0) return required(lasting.length > 0 ? lasting : own, () => 1);
+  const more = relevant.filter((name) => least(name) > countIn(calm, name));
+  return more.length > 0 ? required(more, (name) => countIn(calm, name) + 1) : required(relevant, () => 1);
 }
 
 /** The plan without faults, or without load if it has no faults. */
 function calmed(plan: Plan): Plan {
-  const { triggers, scenes, ...rest } = plan.nemesis.options;
-  const isEmpty = (list: unknown): boolean => !Array.isArray(list) || list.length === 0;
-  const needsFaults = plan.nemesis.faults.length > 0 || !isEmpty(triggers) || !isEmpty(scenes);
-  return {
-    ...plan,
-    nemesis: { ...plan.nemesis, options: rest, faults: [] },
-    workload: needsFaults
-      ? plan.workload
-      : { ...plan.workload, options: { ...plan.workload.options, [listOption]: [], [finalReadsOption]: false } },
-  };
+  const { triggers: _triggers, scenes: _scenes, ...options } = plan.nemesis.options;
+  const needsFaults = [plan.nemesis.faults, triggersIn.of(plan), scenesIn.of(plan)].some((list) => list.length > 0);
+  const calm = { ...plan, nemesis: { ...plan.nemesis, options, faults: [] } };
+  return needsFaults ? calm : withWorkload(calm, { [listOption]: [], [finalReadsOption]: false });
 }
 
 /** Creates a schedule regression, or throws UsageError. `stored` becomes its `known_bad`. */
@@ -181,7 +176,7 @@ export async function makeSchedule(
   const { verdict } = good.hunted;
   if (verdict.valid !== true && !isOnlySmall(verdict))
     throw new UsageError(
-      `the system does not come through ${from}: ${verdict.summary}`,
+      `the system does not pass ${from}: ${verdict.summary}`,
       verdict.valid === false
         ? "fix it first: a regression shows that a bug has not come back"
         : "a schedule that leaves the system without a verdict shows nothing; take another seed",

@@ -9,7 +9,7 @@ import { simulateAndJudge, type JudgedSimulation } from "../run/simulated/simula
 import { shrink } from "../hunt/shrink.js";
 import type { Plan } from "../plan.js";
 import { systemNamed } from "../systems.js";
-import { ofSmallness } from "./schedule-regression.js";
+import { smallRunCodes } from "./schedule-regression.js";
 import { seconds, type Outcome, type Part, type Trial } from "./trial.js";
 
 export interface SimulatedSystem {
@@ -133,11 +133,11 @@ function outcomeOfSeeds(report: HuntReport, wanted: number | null, threads: numb
   if (threw !== undefined) return { kind: "crashed", why: `seed ${threw.seed}: ${threw.summary}` };
   if (runs === 0) return { kind: "skipped", why: "no run ended within the budget" };
   // Ignore runs that are too small to show anything.
-  const open = doubtful.filter(({ unknown }) => unknown.some((code) => !ofSmallness.includes(code)));
+  const open = doubtful.filter(({ unknown }) => unknown.some((code) => !smallRunCodes.includes(code)));
   const [first] = open;
   if (first !== undefined) {
     const why = `${open.length} of ${runs} runs without a verdict; seed ${first.seed}: ${first.summary}`;
-    const starved = open.every(isOfTime) && report.processorMs < report.elapsedMs * threads * starvedShare;
+    const starved = open.every(ranOutOfTime) && report.processorMs < report.elapsedMs * threads * starvedShare;
     return { kind: starved ? "starved" : "undecided", why, share: open.length / runs, runs };
   }
   const missing = wanted === null ? 0 : wanted - runs;
@@ -152,8 +152,8 @@ function outcomeOfSeeds(report: HuntReport, wanted: number | null, threads: numb
 /** Threads that got less than this share of their processors were starved. */
 const starvedShare = 0.5;
 
-const isOfTime = ({ unknown }: HuntResult): boolean =>
-  unknown.every((code) => code === "starved" || code === "budget" || ofSmallness.includes(code));
+const ranOutOfTime = ({ unknown }: HuntResult): boolean =>
+  unknown.every((code) => code === "starved" || code === "budget" || smallRunCodes.includes(code));
 
 async function violatedBy(
   simulated: SimulatedSystem,

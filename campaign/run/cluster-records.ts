@@ -1,7 +1,22 @@
 // Converts cluster events and statuses for the history and the checker.
 import type { JudgeInput } from "../../checker/index.js";
-import type { ClusterEvent, LeaderChange, StatusSample } from "../../cluster/index.js";
-import type { OtherRecord } from "../../history/index.js";
+import type { ClusterEvent, LeaderChange, StatusSample, SystemUnderTest } from "../../cluster/index.js";
+import type { HeaderRecord, OtherRecord } from "../../history/index.js";
+import type { Plan } from "../plan.js";
+
+/** The header of a run's history. */
+export function historyHeader(plan: Plan, system: SystemUnderTest, run: string, startedAt: Date): HeaderRecord {
+  return {
+    model: system.model,
+    initial: system.initialValue,
+    keyed: true,
+    plan: plan.name,
+    run,
+    build: system.buildHash,
+    concurrency: plan.concurrency,
+    startedAt: startedAt.toISOString(),
+  };
+}
 
 /** Lines of a dead node's log that the history keeps; the whole log is in the store. */
 const tailLines = 20;

@@ -30,9 +30,9 @@ test("a leader needs a majority, not only its own claim", () => {
 test("a system that reports no leaders has none to wait for", () => {
   const view = new ClusterView();
   view.update(n1, { node: n1, ready: true, groups: [{ group: 0, members: [n1, n2, n3] }] }, 0);
-  expect(view.tellsLeaders(0)).toBe(false);
+  expect(view.reportsLeaders(0)).toBe(false);
   view.update(n2, status(n2, null), 0);
-  expect(view.tellsLeaders(0)).toBe(true);
+  expect(view.reportsLeaders(0)).toBe(true);
 });
 
 test("a stale or missing answer counts for nothing", () => {

@@ -33,7 +33,7 @@ export class ClusterView {
   }
 
   /** Whether the nodes report leaders at all. */
-  tellsLeaders(group: number): boolean {
+  reportsLeaders(group: number): boolean {
     return [...this.#latest.values()].some(({ status }) =>
       status.groups.some((entry) => entry.group === group && entry.leader !== undefined),
     );

@@ -17,7 +17,7 @@ import { asTyped } from "../command-line.js";
 import type { Plan } from "../plan.js";
 import { rerunLine } from "../prepare.js";
 import { logExcerpt } from "../stored-runs/log-excerpts.js";
-import { readJsonLines, writeJson, writeText, type RunDirectory } from "../stored-runs/store.js";
+import { jsonLines, readJsonLines, writeJson, writeText, type RunDirectory } from "../stored-runs/store.js";
 import { coverageOf } from "./coverage.js";
 import type { Environment } from "./environment.js";
 import { noProgress } from "./progress.js";
@@ -61,8 +61,7 @@ export function judgeRun(input: RunInput, directory: RunDirectory, run: RunToJud
       ],
     }),
   );
-  const faults = events.filter((event) => event.type === "fault");
-  writeText(directory.faultsFile, faults.map((event) => `${JSON.stringify(event)}\n`).join(""));
+  writeText(directory.faultsFile, jsonLines(events.filter((event) => event.type === "fault")));
   writeText(directory.ednFile, formatEdn(events));
   writeJson(directory.verdictFile, verdict);
   demandAgreement(recorded, verdict, directory.path);
@@ -129,6 +128,6 @@ export function readTrace(directory: RunDirectory): TraceDocument | null {
   if (!existsSync(directory.traceFile)) return null;
   const [header, ...events] = readJsonLines(directory.traceFile);
   const { format, version } = (header ?? {}) as Partial<TraceHeader>;
-  if (format !== "minos-trace" || version !== 1) throw new Error(`${directory.traceFile} is no trace that can be read`);
+  if (format !== "minos-trace" || version !== 1) throw new Error(`${directory.traceFile} is not a readable trace`);
   return { header: header as TraceHeader, events: events as readonly TraceEvent[] };
 }

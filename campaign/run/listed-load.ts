@@ -5,16 +5,16 @@ import { finalReads, type Generator, type PlannedOperation, type WorkloadRun } f
 import type { Plan } from "../plan.js";
 import { workloadNamed, workloadOptionsOf } from "../resolve-plan.js";
 
-export interface ListedOperation {
+export type ListedOperation = {
   /** Since the load began. */
   readonly at_ms: number;
   readonly thread: number;
   readonly function: string;
   readonly key: JsonValue;
   readonly input: JsonValue;
-  /** Of a thread that asked more than one: the node. */
+  /** Set only for threads that ask more than one node. */
   readonly node?: NodeName;
-}
+};
 
 /** The option of a plan's workload that holds the list. */
 export const listOption = "operations";

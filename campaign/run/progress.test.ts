@@ -9,7 +9,6 @@ const progress: Progress = {
   ok: 12_850,
   fail: 380,
   info: 17,
-  inFlight: 9,
   active: [],
   faultsConfirmed: 1,
   faultsPlanned: 15,
@@ -17,10 +16,13 @@ const progress: Progress = {
 
 test("shows the time, the operations and the active faults, with targets if they fit", () => {
   expect(progressLine(progress)).toBe("6 of 60 s  13,247 operations (12,850 ok)  1 of 15 faults");
-  expect(progressLine({ ...progress, active: ["kill n3"] })).toMatch(/ {2}now kill n3$/);
-  const links = ["latency n1>n2,n2>n1,n1>n3,n3>n1", "kill n6"];
+  expect(progressLine({ ...progress, active: [{ kind: "kill", targets: ["n3"] }] })).toMatch(/ {2}now kill n3$/);
+  const links = [
+    { kind: "latency", targets: ["n1>n2", "n2>n1", "n1>n3", "n3>n1"] },
+    { kind: "kill", targets: ["n6"] },
+  ];
   expect(progressLine({ ...progress, active: links })).toMatch(/ {2}now latency, kill$/);
-  const many = Array.from({ length: 12 }, () => "partition n1>n2");
+  const many = Array.from({ length: 12 }, () => ({ kind: "partition", targets: ["n1>n2"] }));
   expect(progressLine({ ...progress, active: many })).toMatch(/ {2}now 12 faults$/);
 });
 
@@ -31,7 +33,7 @@ test("no line is longer than 79 characters", () => {
       phase: "quiet",
       ok: 123_456_789,
       elapsedMs: 7_200_000,
-      active: Array.from({ length: count }, () => "packet-duplicate n1,n2,n3"),
+      active: Array.from({ length: count }, () => ({ kind: "packet-loss", targets: ["n1", "n2", "n3"] })),
     }),
   );
   expect(Math.max(...lines.map((line) => line.length))).toBeLessThan(80);

@@ -1,16 +1,15 @@
 // The progress of a run, as plain values for the command line and tests.
+import type { ActiveFault } from "../../nemesis/index.js";
 import type { Plan } from "../plan.js";
 
 export interface Progress {
-  readonly phase: "boot" | "load" | "heal" | "quiet" | "final-read" | "collect" | "check" | "report" | "done";
+  readonly phase: "boot" | "load" | "quiet" | "check" | "report";
   readonly elapsedMs: number;
   readonly timeLimitMs: number;
   readonly ok: number;
   readonly fail: number;
   readonly info: number;
-  readonly inFlight: number;
-  /** Faults in force now, e.g. "kill n3". */
-  readonly active: readonly string[];
+  readonly active: readonly Pick<ActiveFault, "kind" | "targets">[];
   readonly faultsConfirmed: number;
   readonly faultsPlanned: number;
 }
@@ -32,7 +31,6 @@ export function noProgress(plan: Plan, phase: Progress["phase"]): Progress {
     ok: 0,
     fail: 0,
     info: 0,
-    inFlight: 0,
     active: [],
     faultsConfirmed: 0,
     faultsPlanned: plan.nemesis.faults.length,
@@ -56,7 +54,8 @@ export function progressLine(progress: Progress): string {
   const head = `${clock}  ${count.format(done)} operations${unanswered}  ${faultsConfirmed} of ${faultsPlanned} faults`;
   if (active.length === 0) return head;
   // Show targets if they fit, else kinds, else the count.
-  const kinds = active.map((fault) => fault.split(" ")[0]);
-  const ways = [active.join(", "), kinds.join(", "), `${active.length} faults`].map((now) => `${head}  now ${now}`);
+  const full = active.map(({ kind, targets }) => `${kind} ${targets.join(",")}`);
+  const kinds = active.map(({ kind }) => kind);
+  const ways = [full.join(", "), kinds.join(", "), `${active.length} faults`].map((now) => `${head}  now ${now}`);
   return ways.find((way) => way.length <= columns) ?? head;
 }

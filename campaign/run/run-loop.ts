@@ -1,6 +1,6 @@
 // The loop of real and simulated runs: sends generated operations to a driver and records them.
 import { neverCalled, type NodeName } from "../../cluster/index.js";
-import type { Recorder, Ticket } from "../../history/index.js";
+import { countWhile, type Recorder, type Ticket } from "../../history/index.js";
 import type { Generator, PlannedOperation } from "../../workloads/index.js";
 import { ClientFaults, deathAfterNs } from "./client-faults.js";
 import type { Driver } from "./driver.js";
@@ -14,13 +14,6 @@ export interface RunLoopOptions {
   /** For runs with several loops: this loop's first thread, and the total number of threads. */
   readonly among?: { readonly firstThread: number; readonly threads: number };
   readonly operationTimeoutMs: number;
-}
-
-export interface LoopCounts {
-  readonly ok: number;
-  readonly fail: number;
-  readonly info: number;
-  readonly inFlight: number;
 }
 
 interface Thread {
@@ -61,14 +54,9 @@ export class RunLoop {
     });
   }
 
-  get counts(): LoopCounts {
-    const { ok, fail, info } = this.#counts;
-    return { ok, fail, info, inFlight: this.#threads.filter((thread) => thread.open !== null).length };
-  }
-
-  /** Operations called so far, as the history shows them. */
-  get operationsCalled(): number {
-    return this.#counts.called;
+  /** The operations so far, as the history shows them. */
+  get counts(): Readonly<Shared["counts"]> {
+    return this.#counts;
   }
 
   /** Operations that are open in the history. Excludes clients that are still connecting. */
@@ -280,11 +268,5 @@ export function nanosecondsUntil(untilMs: number): number {
 
 /** The insertion index of a number in a sorted list. */
 function placeIn(ascending: readonly number[], wanted: number): number {
-  let [low, high] = [0, ascending.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((ascending[middle] ?? wanted) < wanted) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return countWhile(ascending.length, (at) => (ascending[at] ?? wanted) < wanted);
 }

@@ -46,25 +46,12 @@ export class Settling {
   }
 
   see(event: HistoryEvent): void {
-    switch (event.type) {
-      case "invoke":
-        this.#called(event);
-        return;
-      case "ok":
-      case "fail":
-      case "info":
-        this.#completed(event);
-        return;
-      case "fault":
-        // The final heal retries faults whose end was not confirmed.
-        if (event.stage === "confirmed-off" || event.stage === "unconfirmed") this.returned(event.time);
-        return;
-      case "node":
-        if (event.what === "started") this.returned(event.time);
-        return;
-      default:
-        return;
-    }
+    if (event.type === "invoke") this.#called(event);
+    else if (event.type === "ok" || event.type === "fail" || event.type === "info") this.#completed(event);
+    else if (event.type === "node" && event.what === "started") this.returned(event.time);
+    // The final heal retries faults whose end was not confirmed.
+    else if (event.type === "fault" && (event.stage === "confirmed-off" || event.stage === "unconfirmed"))
+      this.returned(event.time);
   }
 
   /** Nodes and groups without an answer, except `without`. `asked` ignores unasked ones. */

@@ -8,7 +8,7 @@ import {
   type Verdict,
 } from "../../checker/index.js";
 import { nodeNames, type GroupLayout, type StatusSample, type SystemUnderTest } from "../../cluster/index.js";
-import { messageOf, operationsOf, type HistoryEvent } from "../../history/index.js";
+import { fieldOf, messageOf, operationsOf, type HistoryEvent } from "../../history/index.js";
 import { blindSpots } from "../../nemesis/index.js";
 import type { WorkloadHistory, WorkloadRun } from "../../workloads/index.js";
 import type { LyingDriver } from "../canary/lying-driver.js";
@@ -92,13 +92,9 @@ type OwnJudge = NonNullable<WorkloadRun["judge"]>;
 function withOwnJudge(verdict: Verdict, ownJudge: OwnJudge, history: WorkloadHistory): Verdict {
   const own = carefully(ownJudge, history);
   const judged = withChecker(verdict, own);
-  return own.valid === true ? { ...judged, summary: `${judged.summary}${sentenceIn(own)}` } : judged;
-}
-
-/** The workload's addition to the verdict's summary. */
-function sentenceIn({ details }: CheckerResult): string {
-  const told = details !== null && typeof details === "object" && "sentence" in details ? details.sentence : null;
-  return typeof told === "string" ? ` ${told}` : "";
+  const sentence = fieldOf(own.details, "sentence");
+  if (own.valid !== true || typeof sentence !== "string") return judged;
+  return { ...judged, summary: `${judged.summary} ${sentence}` };
 }
 
 function carefully(ownJudge: OwnJudge, history: WorkloadHistory): CheckerResult {

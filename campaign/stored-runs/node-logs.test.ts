@@ -51,7 +51,7 @@ async function read(query: Partial<LogQuery> = {}): Promise<readonly LogEntry[]>
   return entries;
 }
 
-const told = (entries: readonly LogEntry[]): readonly string[] =>
+const printed = (entries: readonly LogEntry[]): readonly string[] =>
   entries.map((entry) =>
     entry.kind === "line"
       ? `${entry.timeNs / 1e6} ${entry.node} ${entry.clock} ${entry.text.replace(/^\S+Z /, "")}`
@@ -61,7 +61,7 @@ const told = (entries: readonly LogEntry[]): readonly string[] =>
 test("lines of two nodes are ordered by their own times if these agree with the runner's", async () => {
   writeNode("n1", [{ seenMs: 100, text: `${stamp(10)} a\n${stamp(30)} c\n` }]);
   writeNode("n2", [{ seenMs: 90, text: `${stamp(20)} b\n${stamp(40)} d\n` }]);
-  expect(told(await read())).toEqual(["10 n1 node a", "20 n2 node b", "30 n1 node c", "40 n2 node d"]);
+  expect(printed(await read())).toEqual(["10 n1 node a", "20 n2 node b", "30 n1 node c", "40 n2 node d"]);
 });
 
 test("a line with a skewed or missing time counts when the runner saw it", async () => {
@@ -71,7 +71,7 @@ test("a line with a skewed or missing time counts when the runner saw it", async
     { seenMs: 300, text: `${stamp(90_000)} ahead\nno time\n` },
   ]);
   writeNode("n2", [{ seenMs: 250, text: "between\n" }]);
-  expect(told(await read())).toEqual([
+  expect(printed(await read())).toEqual([
     "10 n1 node true",
     "200 n1 runner an hour behind",
     "250 n2 runner between",
@@ -82,7 +82,7 @@ test("a line with a skewed or missing time counts when the runner saw it", async
 
 test("a line keeps its place in its own log though its time is before the one above", async () => {
   writeNode("n1", [{ seenMs: 100, text: `${stamp(50)} first\n${stamp(20)} second\n` }]);
-  expect(told(await read())).toEqual(["50 n1 node first", "50 n1 node second"]);
+  expect(printed(await read())).toEqual(["50 n1 node first", "50 n1 node second"]);
 });
 
 test("a line in several pieces is whole, and comes when its end was seen", async () => {
@@ -91,8 +91,12 @@ test("a line in several pieces is whole, and comes when its end was seen", async
     { seenMs: 200, text: "o thr" },
     { seenMs: 300, text: "ee\nlast, not ended" },
   ]);
-  expect(told(await read())).toEqual(["100 n1 runner one", "300 n1 runner two three", "300 n1 runner last, not ended"]);
-  expect(told(await read({ fromNs: 250e6 }))).toEqual(["300 n1 runner two three", "300 n1 runner last, not ended"]);
+  expect(printed(await read())).toEqual([
+    "100 n1 runner one",
+    "300 n1 runner two three",
+    "300 n1 runner last, not ended",
+  ]);
+  expect(printed(await read({ fromNs: 250e6 }))).toEqual(["300 n1 runner two three", "300 n1 runner last, not ended"]);
 });
 
 test("every window returns exactly its lines", async () => {
@@ -109,14 +113,14 @@ test("every window returns exactly its lines", async () => {
   for (let fromMs = -200; fromMs < 6200; fromMs += 170) {
     const window = { fromNs: fromMs * 1e6, toNs: (fromMs + 900) * 1e6 };
     const inside = all.filter(({ timeNs }) => timeNs >= window.fromNs && timeNs <= window.toNs);
-    expect(told(await read(window))).toEqual(told(inside));
+    expect(printed(await read(window))).toEqual(printed(inside));
   }
 });
 
 test("what came after the runner's last look is not lost", async () => {
   writeNode("n1", [{ seenMs: 100, text: "seen\n" }]);
   writeFileSync(join(directory.path, "nodes", "n1", "log.txt"), `seen\n${stamp(400)} later\nlast\n`);
-  expect(told(await read())).toEqual(["100 n1 runner seen", "400 n1 node later", "400 n1 runner last"]);
+  expect(printed(await read())).toEqual(["100 n1 runner seen", "400 n1 node later", "400 n1 runner last"]);
 });
 
 test("faults and client errors appear among the lines only on request", async () => {
@@ -134,9 +138,9 @@ test("faults and client errors appear among the lines only on request", async ()
       .map((event) => `${JSON.stringify(event)}\n`)
       .join(""),
   );
-  expect(told(await read())).toEqual(["5 fault", "10 n1 runner a"]);
-  expect(told(await read({ errors: true, events: false }))).toEqual(["10 n1 runner a", "20 info"]);
-  expect(told(await read({ grep: /b/ }))).toEqual(["5 fault"]);
+  expect(printed(await read())).toEqual(["5 fault", "10 n1 runner a"]);
+  expect(printed(await read({ errors: true, events: false }))).toEqual(["10 n1 runner a", "20 info"]);
+  expect(printed(await read({ grep: /b/ }))).toEqual(["5 fault"]);
 });
 
 test("an operation is found by its index, ended by an answer of its own process", async () => {

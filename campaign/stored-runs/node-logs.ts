@@ -158,21 +158,10 @@ async function* eventsOf(directory: RunDirectory, query: LogQuery): AsyncGenerat
     if (event.type === "header") continue;
     if (event.time > query.toNs) return;
     if (event.time < query.fromNs) continue;
-    switch (event.type) {
-      case "fault":
-      case "runner":
-        if (query.events) yield { kind: "event", timeNs: event.time, event };
-        break;
-      case "node":
-        if (query.events && query.nodes.includes(event.node)) yield { kind: "event", timeNs: event.time, event };
-        break;
-      case "fail":
-      case "info":
-        if (query.errors) yield { kind: "event", timeNs: event.time, event };
-        break;
-      default:
-        break;
-    }
+    if (event.type === "invoke" || event.type === "ok" || event.type === "phase") continue;
+    if (event.type === "node" && !query.nodes.includes(event.node)) continue;
+    const isError = event.type === "fail" || event.type === "info";
+    if (isError ? query.errors : query.events) yield { kind: "event", timeNs: event.time, event };
   }
 }
 

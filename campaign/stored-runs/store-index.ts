@@ -135,14 +135,8 @@ export async function foldersBelow(root: string): Promise<Found> {
   return found;
 }
 
-async function entriesOf(path: string): Promise<readonly Dirent[]> {
-  try {
-    return await readdir(path, { withFileTypes: true });
-  } catch {
-    // Removed meanwhile, or not ours to read.
-    return [];
-  }
-}
+/** A folder that was removed or is unreadable has no entries. */
+const entriesOf = (path: string): Promise<readonly Dirent[]> => readdir(path, { withFileTypes: true }).catch(() => []);
 
 function runOf(id: string, plan: Plan, verdict: Verdict | null): StoredRun {
   const parts = id.split("/");
@@ -185,12 +179,8 @@ async function readCampaign(root: string, id: string, runs: readonly StoredRun[]
 }
 
 async function stateOf(path: string): Promise<string> {
-  try {
-    const { mtimeMs, size } = await lstat(path);
-    return `${mtimeMs}/${size}`;
-  } catch {
-    return "";
-  }
+  const status = await lstat(path).catch(() => null);
+  return status === null ? "" : `${status.mtimeMs}/${status.size}`;
 }
 
 /** Null: the run was not judged, or a later version of Minos judged it. */
@@ -230,26 +220,20 @@ async function filesBelow(path: string, below: string): Promise<StoredRunDetails
 export async function storedFile(root: string, path: string) {
   const parts = path.split("/");
   if (!parts.every(isPlainName)) return null;
-  let at = resolve(root);
+  let file = resolve(root);
+  let bytes = 0;
   for (const [index, part] of parts.entries()) {
-    at = join(at, part);
-    try {
-      const status = await lstat(at);
-      const isLast = index === parts.length - 1;
-      if (isLast ? !status.isFile() : !status.isDirectory()) return null;
-      if (isLast) {
-        const [file, bytes] = [at, status.size];
-        return {
-          bytes,
-          /** Reads exactly `bytes` bytes, even if the file grows. */
-          open: () => (bytes === 0 ? Readable.from([]) : createReadStream(file, { start: 0, end: bytes - 1 })),
-        };
-      }
-    } catch {
-      return null;
-    }
+    file = join(file, part);
+    const status = await lstat(file).catch(() => null);
+    const isLast = index === parts.length - 1;
+    if (status === null || (isLast ? !status.isFile() : !status.isDirectory())) return null;
+    bytes = status.size;
   }
-  return null;
+  return {
+    bytes,
+    /** Reads exactly `bytes` bytes, even if the file grows. */
+    open: () => (bytes === 0 ? Readable.from([]) : createReadStream(file, { start: 0, end: bytes - 1 })),
+  };
 }
 
 // A name with a backslash or a NUL would mean something else to another system.

@@ -1,4 +1,5 @@
 // The HTTP server of `minos serve`. It only reads, listens on loopback, and requires its own name as host, so that other sites cannot use it.
+import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { extname, relative, resolve, sep } from "node:path";
@@ -43,10 +44,7 @@ export async function serveStore({ store, port, onError }: StoreServerOptions): 
       else send(response, 500, html, messagePage("It failed", "The answer could not be made; see the terminal."));
     });
   });
-  await new Promise<void>((done, fail) => {
-    server.once("error", fail);
-    server.listen(port, "127.0.0.1", done);
-  });
+  await once(server.listen(port, "127.0.0.1"), "listening");
   return {
     url: `http://127.0.0.1:${portOf(server)}/`,
     close: async () => {
@@ -62,31 +60,24 @@ const isGone = (error: unknown): boolean =>
   ["ERR_STREAM_PREMATURE_CLOSE", "ECONNRESET", "EPIPE"].includes((error as NodeJS.ErrnoException).code ?? "");
 
 const html = "text/html; charset=utf-8";
-const types: Readonly<Record<string, string>> = {
-  ".html": html,
-  ".json": "application/json; charset=utf-8",
-  ".jsonl": "text/plain; charset=utf-8",
-  ".ndjson": "text/plain; charset=utf-8",
-  ".edn": "text/plain; charset=utf-8",
-  ".txt": "text/plain; charset=utf-8",
-  ".yaml": "text/plain; charset=utf-8",
-};
+/** All other files are served as plain text. */
+const types: Readonly<Record<string, string>> = { ".html": html, ".json": "application/json; charset=utf-8" };
 /** Our pages need styles and forms. A report needs scripts, but gets no network access. */
 const policies = {
   page: "default-src 'none'; style-src 'unsafe-inline'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'",
   file: "sandbox allow-scripts allow-downloads allow-popups; default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; img-src data: blob:; font-src data:; base-uri 'none'",
 };
 
-interface Room {
+interface Context {
   readonly store: string;
   readonly index: StoreIndex;
   readonly port: number;
 }
 
-async function answer(request: IncomingMessage, response: ServerResponse, room: Room): Promise<void> {
+async function answer(request: IncomingMessage, response: ServerResponse, context: Context): Promise<void> {
   if (request.method !== "GET" && request.method !== "HEAD")
     return send(response, 405, html, messagePage("Not allowed", "This server is for reading."), { allow: "GET, HEAD" });
-  const hosts = ["127.0.0.1", "localhost"].map((name) => `${name}:${room.port}`);
+  const hosts = ["127.0.0.1", "localhost"].map((name) => `${name}:${context.port}`);
   if (!hosts.includes(request.headers.host ?? ""))
     return send(response, 421, html, messagePage("Wrong host", `Ask for it as http://${hosts[0] ?? ""}/`));
   const url = new URL(request.url ?? "/", "http://store");
@@ -95,21 +86,21 @@ async function answer(request: IncomingMessage, response: ServerResponse, room: 
   if (path === null) return notFound(response);
   switch (first) {
     case "":
-      return send(response, 200, html, await listOf(url, room));
+      return send(response, 200, html, await listOf(url, context));
     case "compare":
-      return compare(response, url, room);
+      return compare(response, url, context);
     case "campaigns":
-      return send(response, 200, html, campaignsPage(await room.index.campaigns()));
+      return send(response, 200, html, campaignsPage(await context.index.campaigns()));
     case "violations":
-      return send(response, 200, html, await violationsOf(room));
+      return send(response, 200, html, await violationsOf(context));
     case "runs":
-      return withRun(response, path, room, (details) => send(response, 200, html, pageOf(details)));
+      return withRun(response, path, context, (details) => send(response, 200, html, pageOf(details)));
     case "files":
-      return file(response, path, room);
+      return file(response, path, context);
     case "zip":
-      return withRun(response, path, room, (details) => zip(response, details, room));
+      return withRun(response, path, context, (details) => zip(response, details, context));
     case "api":
-      return api(response, path, url, room);
+      return api(response, path, url, context);
     default:
       return notFound(response);
   }
@@ -129,12 +120,12 @@ function filterOf(url: URL): RunFilter {
   return Object.fromEntries(given) as unknown as RunFilter;
 }
 
-async function listOf(url: URL, { index }: Room): Promise<string> {
+async function listOf(url: URL, { index }: Context): Promise<string> {
   const page = Number(url.searchParams.get("page") ?? 1);
   return runsPage(await index.runs(), filterOf(url), Number.isInteger(page) ? page : 1);
 }
 
-async function compare(response: ServerResponse, url: URL, { index }: Room): Promise<void> {
+async function compare(response: ServerResponse, url: URL, { index }: Context): Promise<void> {
   const ids = url.searchParams.getAll("run");
   const [one, other] = await Promise.all(ids.slice(0, 2).map((id) => index.run(id)));
   if (ids.length !== 2 || one === null || one === undefined || other === null || other === undefined)
@@ -159,7 +150,7 @@ function pageOf(details: StoredRunDetails): string {
   });
 }
 
-async function violationsOf({ store }: Room): Promise<string> {
+async function violationsOf({ store }: Context): Promise<string> {
   const root = resolve(store);
   return violationsPage(
     triage(await readRuns(root)).map((group) => ({
@@ -173,14 +164,14 @@ async function violationsOf({ store }: Room): Promise<string> {
 async function withRun(
   response: ServerResponse,
   id: string,
-  { index }: Room,
+  { index }: Context,
   use: (details: StoredRunDetails) => void | Promise<void>,
 ): Promise<void> {
   const details = await index.run(id.replace(/\/$/, ""));
   return details === null ? notFound(response) : use(details);
 }
 
-async function file(response: ServerResponse, path: string, { store }: Room): Promise<void> {
+async function file(response: ServerResponse, path: string, { store }: Context): Promise<void> {
   const found = await storedFile(store, path);
   if (found === null) return notFound(response);
   head(response, 200, types[extname(path)] ?? "text/plain; charset=utf-8", policies.file, {
@@ -190,7 +181,7 @@ async function file(response: ServerResponse, path: string, { store }: Room): Pr
   await pipeline(found.open(), response);
 }
 
-async function zip(response: ServerResponse, { run, files }: StoredRunDetails, { store }: Room): Promise<void> {
+async function zip(response: ServerResponse, { run, files }: StoredRunDetails, { store }: Context): Promise<void> {
   const name = `${run.id.replaceAll("/", "-").replaceAll(/[^\w.-]/g, "_")}.zip`;
   head(response, 200, "application/zip", policies.file, {
     "content-disposition": `attachment; filename="${name}"`,
@@ -207,12 +198,12 @@ async function zip(response: ServerResponse, { run, files }: StoredRunDetails, {
   await pipeline(archive.outputStream, response);
 }
 
-async function api(response: ServerResponse, path: string, url: URL, room: Room): Promise<void> {
+async function api(response: ServerResponse, path: string, url: URL, context: Context): Promise<void> {
   const json = (value: unknown): void => send(response, 200, types[".json"] ?? "", `${JSON.stringify(value)}\n`);
   const [what, ...rest] = path.split("/");
-  if (what === "runs" && rest.length === 0) return json(filterRuns(await room.index.runs(), filterOf(url)));
-  if (what === "campaigns" && rest.length === 0) return json(await room.index.campaigns());
-  if (what === "runs") return withRun(response, rest.join("/"), room, (details) => json(details));
+  if (what === "runs" && rest.length === 0) return json(filterRuns(await context.index.runs(), filterOf(url)));
+  if (what === "campaigns" && rest.length === 0) return json(await context.index.campaigns());
+  if (what === "runs") return withRun(response, rest.join("/"), context, (details) => json(details));
   notFound(response);
 }
 

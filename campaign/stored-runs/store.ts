@@ -5,20 +5,9 @@ import { messageOf } from "../../history/index.js";
 import { UsageError } from "../exit-code.js";
 
 /** The files of one run's directory. */
-export interface RunDirectory {
-  readonly path: string;
-  readonly planFile: string;
-  readonly environmentFile: string;
-  readonly historyFile: string;
-  readonly ednFile: string;
-  readonly faultsFile: string;
-  readonly verdictFile: string;
-  readonly reportFile: string;
-  /** Of simulated runs only. */
-  readonly traceFile: string;
-}
+export type RunDirectory = Readonly<ReturnType<typeof runDirectoryAt>>;
 
-export function runDirectoryAt(path: string): RunDirectory {
+export function runDirectoryAt(path: string) {
   const absolute = resolve(path);
   return {
     path: absolute,
@@ -29,6 +18,7 @@ export function runDirectoryAt(path: string): RunDirectory {
     faultsFile: join(absolute, "faults.jsonl"),
     verdictFile: join(absolute, "verdict.json"),
     reportFile: join(absolute, "report.html"),
+    /** Only simulated runs have one. */
     traceFile: join(absolute, "trace.jsonl"),
   };
 }
@@ -79,6 +69,15 @@ function pointLatestAt(storeRoot: string, path: string): void {
   }
 }
 
+/** Reads a file that the user named. Throws UsageError that calls it `name`. */
+export function readText(path: string, name = path): string {
+  try {
+    return readFileSync(path, "utf8");
+  } catch (error) {
+    throw new UsageError(`${name} cannot be read: ${messageOf(error)}`);
+  }
+}
+
 /** Throws UsageError that names the file. */
 export function readJson(path: string): unknown {
   try {
@@ -101,6 +100,9 @@ export function readJsonLines(path: string): readonly unknown[] {
       }
     });
 }
+
+export const jsonLines = (values: readonly unknown[]): string =>
+  values.map((value) => `${JSON.stringify(value)}\n`).join("");
 
 /** Writes JSON atomically. */
 export function writeJson(path: string, value: unknown): void {

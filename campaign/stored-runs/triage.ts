@@ -3,6 +3,7 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { readVerdict } from "../../checker/index.js";
+import type { Shown } from "../bisect/rates.js";
 import type { Plan } from "../plan.js";
 import { isPath } from "../systems.js";
 import { foldersBelow } from "./store-index.js";
@@ -85,12 +86,7 @@ function groupOf(fingerprint: string, shown: readonly TriagedRun[], subject: rea
   };
 }
 
-interface Counts {
-  readonly runs: number;
-  readonly shown: number;
-}
-
-function stateOf(now: Counts, before: Counts): TriageState {
+function stateOf(now: Shown, before: Shown): TriageState {
   if (now.shown > 0) return before.shown > 0 ? "ongoing" : "new";
   const silence = (1 - before.shown / before.runs) ** now.runs;
   return now.runs > 0 && silence < doubt ? "resolved" : "rare";

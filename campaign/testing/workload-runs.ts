@@ -1,4 +1,4 @@
-// One simulated run of a workload, by the plan that `minos run --workload NAME --on simulation` makes, judged as that is.
+// Runs and judges a workload as `minos run --workload NAME --on simulation` does.
 import type { CheckerResult } from "../../checker/index.js";
 import { simulateAndJudge, type JudgedSimulation } from "../run/simulated/simulate-and-judge.js";
 import { prepareRun } from "../prepare.js";

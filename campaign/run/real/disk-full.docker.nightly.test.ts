@@ -1,5 +1,5 @@
 // Shows on real containers that a disk is filled to its last page and is roomy again afterwards, that a store which can write no more ends
-// and says why while the others serve, that this is no crash, and that it comes back with all that was acknowledged.
+// and says why while the others serve, that this is not a crash, and that it comes back with all that was acknowledged.
 import { expect, test } from "vitest";
 import { nodeNames, type ClusterOptions } from "../../../cluster/index.js";
 import { createDockerCluster } from "../../../docker/index.js";

@@ -123,7 +123,7 @@ test("a node that was down stays down; one that a fault had paused counts as pau
 });
 
 test(
-  "a node that cannot be paused is named, though it was held still, and no time is told for all",
+  "a node that cannot be paused is named, even if it was halted, and there is no total time",
   { timeout: 15_000 },
   async () => {
     const made = madeUp(running(), n2);

@@ -20,7 +20,7 @@ export interface FreezeOptions {
 }
 
 export interface FrozenNode {
-  readonly node: string;
+  readonly node: NodeName;
   /** `down`: it did not run. */
   readonly state: "paused" | "down" | "not paused";
   /** Time from the detection until the signal was sent or the container engine answered. */
@@ -83,10 +83,6 @@ export class Freeze {
     options.signal.addEventListener("abort", () => this.#open(), { once: true });
   }
 
-  get begun(): boolean {
-    return this.#done !== null;
-  }
-
   /** A clock that stops while the cluster is frozen, so that no time-out expires. */
   nowMs = (): number => (this.#frozen ? this.#frozenAtMs : performance.now()) - this.#heldMs;
 
@@ -131,8 +127,10 @@ export class Freeze {
     this.#frozenAtMs = detectedMs;
     this.#frozen = !signal.aborted;
     // Halt all nodes first, so that none keeps running during another's slow pause.
-    const still = await Promise.all(cluster.nodes.map((node) => this.#holdStill(node, detectedMs)));
-    const paused = await Promise.all(cluster.nodes.map((node, at) => this.#pause(node, detectedMs, still[at] ?? null)));
+    const halted = await Promise.all(cluster.nodes.map((node) => this.#halt(node, detectedMs)));
+    const paused = await Promise.all(
+      cluster.nodes.map((node, at) => this.#pause(node, detectedMs, halted[at] ?? null)),
+    );
     const after = paused.map(({ confirmed_after_ms: ms }) => ms).filter((ms) => ms !== null);
     const complete = paused.every(({ state }) => state !== "not paused") && after.length > 0;
     const allMs = complete ? Math.max(...after) : null;
@@ -173,12 +171,12 @@ export class Freeze {
   }
 
   /** Halts a node's processes and returns the delay; null if this failed or is not needed. */
-  async #holdStill(name: NodeName, detectedMs: number): Promise<number | null> {
-    const still = await this.options.cluster.suspendNow?.(name).catch(() => false);
-    return still === true ? sinceMs(detectedMs) : null;
+  async #halt(name: NodeName, detectedMs: number): Promise<number | null> {
+    const halted = await this.options.cluster.suspendNow?.(name).catch(() => false);
+    return halted === true ? sinceMs(detectedMs) : null;
   }
 
-  async #pause(name: NodeName, detectedMs: number, stillAfterMs: number | null): Promise<FrozenNode> {
+  async #pause(name: NodeName, detectedMs: number, haltedAfterMs: number | null): Promise<FrozenNode> {
     const { cluster } = this.options;
     const node: FrozenNode = {
       node: name,
@@ -191,7 +189,7 @@ export class Freeze {
     };
     // Pausing fails if a fault has already stopped the node, so the observed state decides.
     const problem = await cluster.pause(name).then(() => null, messageOf);
-    const asked_after_ms = problem === null ? (stillAfterMs ?? sinceMs(detectedMs)) : null;
+    const asked_after_ms = problem === null ? (haltedAfterMs ?? sinceMs(detectedMs)) : null;
     const giveUpMs = performance.now() + confirmWithinMs;
     for (;;) {
       const state = await cluster.observeProcess(name).then(
@@ -199,7 +197,7 @@ export class Freeze {
         () => null,
       );
       if (state === "paused")
-        return { ...node, state, asked_after_ms, confirmed_after_ms: stillAfterMs ?? sinceMs(detectedMs) };
+        return { ...node, state, asked_after_ms, confirmed_after_ms: haltedAfterMs ?? sinceMs(detectedMs) };
       if (state === "exited" || state === "never-started") return { ...node, state: "down" };
       if (performance.now() > giveUpMs) return { ...node, problem: problem ?? "it was not seen to pause" };
       await elapse(confirmPollMs, this.options.signal);
@@ -209,8 +207,7 @@ export class Freeze {
   /** Copies a node's data directory and last status to `frozen/<node>`. */
   async #keep(frozen: FrozenNode): Promise<FrozenNode> {
     const { cluster, directory, statusOf } = this.options;
-    const node = cluster.nodes.find((name) => name === frozen.node);
-    if (node === undefined) return frozen;
+    const { node } = frozen;
     const folder = join(directory, "frozen", node);
     const data = join(folder, "data");
     let problem = frozen.problem;
@@ -240,9 +237,9 @@ export class Freeze {
   async #resume(nodes: readonly FrozenNode[]): Promise<void> {
     const { cluster, note } = this.options;
     await Promise.all(
-      cluster.nodes.map(async (name) => {
-        if (nodes.find(({ node }) => node === name)?.state !== "paused") return;
-        await cluster.resume(name).catch((error: unknown) => note(`${name} was not resumed: ${messageOf(error)}`));
+      nodes.map(async ({ node, state }) => {
+        if (state !== "paused") return;
+        await cluster.resume(node).catch((error: unknown) => note(`${node} was not resumed: ${messageOf(error)}`));
       }),
     );
   }

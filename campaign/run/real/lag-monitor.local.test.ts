@@ -8,7 +8,7 @@ function block(forMs: number): void {
   while (performance.now() < until);
 }
 
-test("a loop that is blocked for half of the time is late by most of it for at least one ring in a hundred", async () => {
+test("a loop that is blocked for half of the time is late by most of it for at least 1 % of the rings", async () => {
   const reported: number[] = [];
   const monitor = startLagMonitor(100, (lagMs) => reported.push(lagMs));
   try {

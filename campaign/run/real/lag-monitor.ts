@@ -53,8 +53,8 @@ export function startLagMonitor(thresholdMs: number, report: (lagMs: number) => 
       return worst;
     },
     get p99Ms() {
-      const told = rings.count > 0 ? rings : delays;
-      return told.count === 0 ? 0 : told.percentile(99) / 1e6;
+      const histogram = rings.count > 0 ? rings : delays;
+      return histogram.count === 0 ? 0 : histogram.percentile(99) / 1e6;
     },
     get rings() {
       return rings.count;

@@ -23,7 +23,7 @@ import { frozenNote } from "../../frozen-note.js";
 import { ModuleError, onModuleError } from "../../module-errors.js";
 import { writeJson } from "../../stored-runs/store.js";
 import { isModule } from "../../systems.js";
-import { recordOfClusterEvent } from "../cluster-records.js";
+import { historyHeader, recordOfClusterEvent } from "../cluster-records.js";
 import { writeDecisions } from "../decisions-file.js";
 import { describeEnvironment, type Environment } from "../environment.js";
 import { judgeRun, type JudgedParts } from "../judge-run.js";
@@ -174,14 +174,8 @@ class Execution {
       clock: this.#clock,
       sink: new FileSink(this.begun.directory.historyFile),
       header: {
-        model: system.model,
-        initial: system.initialValue,
-        keyed: true,
-        plan: plan.name,
-        run: this.begun.id,
-        build: system.buildHash,
+        ...historyHeader(plan, system, this.begun.id, this.begun.startedAt),
         concurrency: plan.concurrency + this.#patient,
-        startedAt: this.begun.startedAt.toISOString(),
       },
     });
     this.#recording.begin(recorder);
@@ -234,7 +228,7 @@ class Execution {
       onViolation: (seen) => {
         this.#seenLive = seen;
         this.#recording.record({ type: "runner", what: "note", detail: detailOfSeen(seen) });
-        if (this.#freeze !== null) void this.#holdStill(this.#freeze);
+        if (this.#freeze !== null) void this.#freezeAndEnd(this.#freeze);
       },
       onEvidence: () => {
         if (goesOnAfterViolation(plan) || this.#freeze !== null) return;
@@ -287,7 +281,7 @@ class Execution {
   }
 
   /** Freezes the cluster until its release, then ends the run as after any violation. */
-  async #holdStill(freeze: Freeze): Promise<void> {
+  async #freezeAndEnd(freeze: Freeze): Promise<void> {
     const frozen = freeze.begin();
     const reason = "a violation was seen";
     this.#recording.cutLoad({ reason, cause: "violation" });
@@ -316,7 +310,7 @@ class Execution {
   #createNemesis(loop: RunLoop): Nemesis {
     const { plan } = this.input;
     const { in_flight_at_fault: inFlight, called_during_fault: leastCalled = 0 } = plan.floors;
-    const load = { underWay: () => loop.operationsUnderWay, called: () => loop.operationsCalled, leastCalled };
+    const load = { underWay: () => loop.operationsUnderWay, called: () => loop.counts.called, leastCalled };
     const freeze = this.#freeze;
     return createNemesis({
       cluster: freeze === null ? this.cluster : freeze.guarded(this.cluster),

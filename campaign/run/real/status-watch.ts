@@ -50,7 +50,7 @@ export class StatusWatch {
     const deadline = performance.now() + system.timing.bootTimeoutMs;
     while (!this.#allGroupsLed(expected)) {
       if (signal.aborted) throw new ClusterError("interrupted before the load began");
-      if (performance.now() > deadline) return this.#tellUnled(expected);
+      if (performance.now() > deadline) return this.#reportLeaderless(expected);
       await new Promise((resolve) => setTimeout(resolve, 20));
     }
   }
@@ -61,7 +61,7 @@ export class StatusWatch {
   }
 
   /** Reports groups without a leader; the load starts anyway. Throws if groups are unknown. */
-  #tellUnled(expected: number): void {
+  #reportLeaderless(expected: number): void {
     const { system, observer } = this.options.input;
     const { groups } = this.view;
     const limitMs = system.timing.bootTimeoutMs;
@@ -78,7 +78,7 @@ export class StatusWatch {
   #allGroupsLed(expected: number): boolean {
     const { view } = this;
     const isLed = (group: number): boolean =>
-      view.leaderOf(group, performance.now()) !== null || !view.tellsLeaders(group);
+      view.leaderOf(group, performance.now()) !== null || !view.reportsLeaders(group);
     return view.groups.length >= expected && view.groups.every(({ group }) => isLed(group));
   }
 }

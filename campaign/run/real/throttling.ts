@@ -11,8 +11,8 @@ export function readThrottling(): Throttling | null {
   const groups = readText("/proc/self/cgroup");
   for (const path of groups === null ? [] : statFiles(groups)) {
     const text = readText(path);
-    const told = text === null ? null : parseThrottling(text);
-    if (told !== null) return told;
+    const parsed = text === null ? null : parseThrottling(text);
+    if (parsed !== null) return parsed;
   }
   return null;
 }

@@ -69,7 +69,7 @@ export function watchRun(options: WatchOptions): () => void {
       ...noProgress(plan, elapsedMs < plan.time_limit_ms ? "load" : "quiet"),
       ...loop.counts,
       elapsedMs,
-      active: nemesis.active().map((fault) => `${fault.kind} ${fault.targets.join(",")}`),
+      active: nemesis.active(),
       faultsConfirmed: confirmed,
     });
   }, everyMs);

@@ -16,8 +16,8 @@ async function leaderless() {
       const node = deterministic.createNode(...given);
       const status = node.status.bind(node);
       node.status = () => {
-        const told = status();
-        return { ...told, groups: told.groups.map((group) => ({ ...group, leader: null })) };
+        const reported = status();
+        return { ...reported, groups: reported.groups.map((group) => ({ ...group, leader: null })) };
       };
       return node;
     },

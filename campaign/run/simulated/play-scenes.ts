@@ -14,6 +14,7 @@ export interface ScenePlayerOptions {
   readonly begin: Begin;
   readonly random: Random;
   readonly originNs: number;
+  /** The end of the load. No fault starts after it. */
   readonly endMs: number;
   readonly groups: () => readonly GroupLayout[];
   readonly serving: ServingWatch;
@@ -109,7 +110,7 @@ export class ScenePlayer {
   async play(scene: Scene, at: number, signal: AbortSignal): Promise<boolean> {
     const { world, random } = this.options;
     await world.delay(scene.at_ms, signal);
-    const leader = await this.#peace(scene, signal);
+    const leader = await this.#waitUntilHealthy(scene, signal);
     if (leader === null) return false;
     const draws = random.fork(`scene ${at}`);
     if (isConnectivity(scene)) await this.#connectivity(scene, leader, draws, signal);
@@ -127,7 +128,7 @@ export class ScenePlayer {
   }
 
   /** Waits until all members run, all links work, and one member leads. Returns the leader. */
-  async #peace(scene: Scene, signal: AbortSignal): Promise<NodeName | null> {
+  async #waitUntilHealthy(scene: Scene, signal: AbortSignal): Promise<NodeName | null> {
     const { world, endMs } = this.options;
     while (!signal.aborted && this.#nowMs + scene.for_ms <= endMs) {
       const members = this.#membersOf(scene.group);

@@ -14,7 +14,7 @@ import { fields } from "../../../nemesis/index.js";
 import { modes } from "./triggers.js";
 
 export const connectivityCases = ["quorum-loss", "constrained-election", "chained"] as const;
-export const deeds = ["cut", "kill", "pause"] as const;
+export const stepActions = ["cut", "kill", "pause"] as const;
 export const struck = ["leader", "follower"] as const;
 export const scenesMax = 20;
 const stepsMax = 12;
@@ -37,7 +37,7 @@ const connectivity = fields.object({
 
 const step = fields.object({
   strikes: fields.oneOf(struck),
-  do: fields.oneOf(deeds),
+  do: fields.oneOf(stepActions),
   mode: fields.oneOf(modes),
   /** The next step starts after this many new decisions. */
   decides: fields.number(0),

@@ -3,6 +3,7 @@ import type { Verdict } from "../../../checker/index.js";
 import type { DeterministicSystem, SystemUnderTest } from "../../../cluster/index.js";
 import type { Trace } from "../../../simulation/index.js";
 import type { Plan } from "../../plan.js";
+import { jsonLines } from "../../stored-runs/store.js";
 import { demandAgreement, verdictOf } from "../verdict.js";
 import { simulate, type SimulatedRun } from "./simulate.js";
 
@@ -32,5 +33,5 @@ export async function simulateAndJudge(
 
 /** The history as a file would hold it. */
 export function historyText(run: SimulatedRun): string {
-  return run.events.map((event) => `${JSON.stringify(event)}\n`).join("");
+  return jsonLines(run.events);
 }

@@ -21,7 +21,7 @@ import type { WorkloadRun } from "../../../workloads/index.js";
 import { goesOnAfterViolation, lyingDriverOf } from "../../canary/canary.js";
 import type { LyingDriver } from "../../canary/lying-driver.js";
 import type { Plan } from "../../plan.js";
-import { recordOfClusterEvent } from "../cluster-records.js";
+import { historyHeader, recordOfClusterEvent } from "../cluster-records.js";
 import { createLoad } from "../listed-load.js";
 import { performPhases } from "../phases.js";
 import { RunLoop } from "../run-loop.js";
@@ -72,7 +72,7 @@ const graceNs = 600e9;
 /** Limited by configurations only: time or memory would make runs depend on the machine. */
 const liveBudget = { configurations: 100_000, timeMs: 86_400_000, memoryMb: 1_000_000 };
 /** A simulated run has no date; a date would make two equal runs differ. */
-const startedAt = "1970-01-01T00:00:00.000Z";
+const startedAt = new Date(0);
 
 /** The option of a plan's nemesis that pins knobs of the world. */
 export const settingsOption = "settings";
@@ -92,7 +92,6 @@ class SimulatedExecution {
   #seenLive: string | null = null;
   #recorder: Recorder | null = null;
   #originNs = 0;
-  #recording = false;
   #cutShort: { readonly reason: string; readonly violation: boolean } | null = null;
 
   constructor(private readonly input: SimulateInput) {
@@ -125,19 +124,9 @@ class SimulatedExecution {
     const recorder = new Recorder({
       clock: () => world.queue.nowNs - this.#originNs,
       sink,
-      header: {
-        model: system.model,
-        initial: system.initialValue,
-        keyed: true,
-        plan: plan.name,
-        run: `simulation-${plan.seed}`,
-        build: system.buildHash,
-        concurrency: plan.concurrency,
-        startedAt,
-      },
+      header: historyHeader(plan, system, `simulation-${plan.seed}`, startedAt),
     });
     this.#recorder = recorder;
-    this.#recording = true;
     this.#watch.keepFrom(this.#originNs);
     if (leaderless !== null) this.#holdElection(leaderless);
     if (this.input.live !== false) this.#judgeLive(recorder);
@@ -151,7 +140,7 @@ class SimulatedExecution {
       decisions = collectDecisions(system, world, this.#watch.view.groups);
       this.#record({ type: "phase", phase: "end" });
     } finally {
-      this.#recording = false;
+      this.#recorder = null;
       recorder.close();
       signal?.removeEventListener("abort", onInterrupt);
     }
@@ -312,6 +301,6 @@ class SimulatedExecution {
   }
 
   #record(record: Parameters<Recorder["record"]>[0]): void {
-    if (this.#recording) this.#recorder?.record(record);
+    this.#recorder?.record(record);
   }
 }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { ClusterError } from "../../../cluster/index.js";
 import { FileSink } from "../../../history/index.js";
 import { Trace } from "../../../simulation/index.js";
-import { writeJson, writeText, type RunDirectory } from "../../stored-runs/store.js";
+import { jsonLines, writeJson, writeText, type RunDirectory } from "../../stored-runs/store.js";
 import { writeDecisions } from "../decisions-file.js";
 import { describeEnvironment } from "../environment.js";
 import { judgeRun } from "../judge-run.js";
@@ -18,7 +18,7 @@ export async function simulatedRun(input: RunInput, { directory }: BegunRun): Pr
   const { plan, system, observer, provenance, signal } = input;
   const deterministic = await system.deterministic?.();
   if (deterministic === undefined)
-    throw new ClusterError(`${system.name} cannot be simulated`, "it gives no nodes without input and output");
+    throw new ClusterError(`${system.name} cannot be simulated`, "its description has no `deterministic` nodes");
   observer.progress(noProgress(plan, "load"));
   const began = performance.now();
   const cpuBegan = process.cpuUsage();
@@ -49,8 +49,7 @@ function keepNodes(directory: RunDirectory, { logs, samples, decisions }: Simula
     const folder = join(directory.path, "nodes", node);
     mkdirSync(folder, { recursive: true });
     appendFileSync(join(folder, "log.txt"), lines.map((line) => `${line}\n`).join(""));
-    const own = samples.filter((sample) => sample.node === node);
-    appendFileSync(join(folder, "status.jsonl"), own.map((sample) => `${JSON.stringify(sample)}\n`).join(""));
+    appendFileSync(join(folder, "status.jsonl"), jsonLines(samples.filter((sample) => sample.node === node)));
   }
   writeDecisions(directory, decisions);
 }

@@ -11,7 +11,7 @@ type DiskAction = { readonly type: "disk"; readonly how: DiskTrouble; readonly n
 const worldActions = ["stop", "restart", "pause", "damage", "cut", "delay", "narrow"] as const;
 /** The actions that a simulation supports. Plans with others are refused before they start. */
 export type WorldAction = Extract<FaultAction, { readonly type: (typeof worldActions)[number] }>;
-export const isOfWorld = (action: FaultAction): action is WorldAction =>
+export const isWorldAction = (action: FaultAction): action is WorldAction =>
   worldActions.some((type) => type === action.type);
 
 export interface Strike {
@@ -38,14 +38,14 @@ export const cutLinks = (spec: Fault, mode: Trigger["mode"], links: readonly Dir
 /** Builds a strike against one node. `links` matters only for `cut`. */
 export function strikeNode(
   node: NodeName,
-  { do: deed, mode }: Pick<Trigger, "do" | "mode">,
+  { do: action, mode }: Pick<Trigger, "do" | "mode">,
   { nowMs, forMs, group, links }: { nowMs: number; forMs: number; group: number; links: readonly DirectedLink[] },
 ): Strike {
   const timed = { at_ms: Math.round(nowMs), for_ms: forMs, glitch: true };
-  if (deed === "cut")
+  if (action === "cut")
     return cutLinks({ ...timed, kind: "partition", shape: "isolate-one", mode, group, scope: "group" }, mode, links);
   const nodes = [node];
-  const common = { spec: { ...timed, kind: deed, target: { by: "name" as const, nodes } }, targets: nodes };
-  if (deed === "kill") return { ...common, action: { type: "stop", how: "kill", nodes } };
-  return { ...common, action: deed === "pause" ? { type: "pause", nodes } : { type: "disk", how: deed, nodes } };
+  const common = { spec: { ...timed, kind: action, target: { by: "name" as const, nodes } }, targets: nodes };
+  if (action === "kill") return { ...common, action: { type: "stop", how: "kill", nodes } };
+  return { ...common, action: action === "pause" ? { type: "pause", nodes } : { type: "disk", how: action, nodes } };
 }

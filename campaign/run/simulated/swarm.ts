@@ -1,5 +1,5 @@
 // Injects the overlapping faults, scenes and triggers of a swarm into a simulated world.
-import { linkName, type GroupLayout, type NodeName } from "../../../cluster/index.js";
+import { linkName, type NodeName } from "../../../cluster/index.js";
 import type { FaultStage, JsonValue, Random } from "../../../history/index.js";
 import {
   planFault,
@@ -12,26 +12,19 @@ import {
   type HealReport,
   type Nemesis,
 } from "../../../nemesis/index.js";
-import { diskTroubles, type SimulatedNode, type World } from "../../../simulation/index.js";
-import { ScenePlayer, type Begin, type ServingWatch } from "./play-scenes.js";
+import { diskTroubles, type SimulatedNode } from "../../../simulation/index.js";
+import { ScenePlayer, type Begin, type ScenePlayerOptions } from "./play-scenes.js";
 import type { Scene } from "./scenes.js";
-import { isOfWorld, linksOf, strikeNode, type Strike, type WorldAction } from "./strike.js";
+import { isWorldAction, linksOf, strikeNode, type Strike, type WorldAction } from "./strike.js";
 import type { Trigger } from "./triggers.js";
 
 /** The name of this nemesis in a plan. */
 export const swarmName = "swarm";
 
-export interface SwarmNemesisOptions {
-  readonly world: World;
+export interface SwarmNemesisOptions extends Omit<ScenePlayerOptions, "begin" | "originNs"> {
   readonly faults: readonly Fault[];
   readonly triggers: readonly Trigger[];
   readonly scenes: readonly Scene[];
-  /** Sees every event of the run. */
-  readonly serving: ServingWatch;
-  /** When the load ends: nothing is triggered any more. */
-  readonly endMs: number;
-  readonly random: Random;
-  readonly groups: () => readonly GroupLayout[];
   readonly leaderOf: (group: number) => NodeName | null;
   readonly record: (event: FaultRecord) => void;
 }
@@ -173,7 +166,7 @@ export class SwarmNemesis implements Nemesis {
       if (planned.type === "planned" && spec.series !== undefined) this.#series.set(spec.series, planned.action);
       if (planned.type === "planned") {
         const { action, targets } = planned;
-        if (!isOfWorld(action)) throw new Error(`a simulated node cannot have "${spec.kind}"`);
+        if (!isWorldAction(action)) throw new Error(`a simulated node cannot have "${spec.kind}"`);
         return action.type === "damage" && !this.#mayHarm(action) ? null : { action, targets };
       }
       if (!planned.transient || world.queue.nowNs >= giveUpNs) return null;
