@@ -33,7 +33,7 @@ export default defineConfig({
         // Loading the sources again for each file costs more than most files' tests.
         isolate: false,
         globalSetup: group === 0 ? [] : ["test/testing/build.ts"],
-        setupFiles: ["test/testing/environment.ts"],
+        setupFiles: ["test/testing/environment.ts", ...(group === 0 ? ["test/testing/processor-clock.ts"] : [])],
         // These limits only end a test that hangs. No test depends on speed.
         testTimeout: 300_000,
         hookTimeout: 300_000,

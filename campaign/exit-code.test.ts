@@ -1,4 +1,5 @@
-// Shows that verdicts become the documented exit codes and that a violation outranks everything, a crash included.
+// Shows that verdicts become the documented exit codes and that a violation outranks everything, a
+// crash included.
 import { expect, test } from "vitest";
 import { combineExitCodes, exitCodeOf, exitCodes } from "./exit-code.js";
 

@@ -49,7 +49,7 @@ export { documentReport } from "./report-document.js";
 export { describeAssumed } from "./recorded/assumed.js";
 export { checkCommand } from "./recorded/check-command.js";
 export { readStoredHistory, readTrace } from "./run/judge-run.js";
-export { knobByName, knobs, parseKnob, type Knob, type KnobName, type KnobValues } from "./knobs.js";
+export { knobByName, knobs, parseKnob, type Knob, type KnobName, type KnobValues } from "./run-flags.js";
 export { cellFlags, cellTitle, matrixOf, parseSeeds, type Cell } from "./many-runs/matrix.js";
 export { mergedLogs, operationTime, type LogEntry, type LogQuery } from "./stored-runs/node-logs.js";
 export { catchAll, ModuleError, moduleErrorOf, onModuleError, reportModuleError } from "./module-errors.js";

@@ -1,11 +1,15 @@
-// A recorded history is judged by the model that fits it, or not at all. Each row is a small history of a kind that public projects
-// record, with what must come of it: a verdict, or a reason and the options that help.
+// A recorded history is judged by the model that fits it, or not at all. Each row is a small
+// history of a kind that public projects record, with what must come of it: a verdict, or a reason
+// and the options that help.
 import { describe, expect, test } from "vitest";
 import { readHistory, type ReadOptions } from "../history/index.js";
 import { judgeDocument, type JudgedDocument } from "./judge-document.js";
 import { checkCommand, optionWords } from "./recorded/check-command.js";
 
-/** `0 write 5 -> 5`: process, function, value of the call, and of its answer; `->` alone: it answers without a value. */
+/**
+ * `0 write 5 -> 5`: process, function, value of the call, and of its answer; `->` alone: it answers
+ * without a value.
+ */
 function edn(...steps: readonly string[]): string {
   return steps
     .map((step) => {

@@ -1,4 +1,5 @@
-// Shows that plan files are read strictly: known fields with their units, everything else refused by name.
+// Shows that plan files are read strictly: known fields with their units, everything else refused
+// by name.
 import { expect, test } from "vitest";
 import { parsePlanFile } from "./plan-file.js";
 

@@ -1,11 +1,11 @@
-// Plan files: YAML or JSON with any fields of a plan; a stored plan.json is one too. Unknown fields are errors, because a misspelt one would
-// silently take its default.
+// Plan files: YAML or JSON with any fields of a plan; a stored plan.json is one too. Unknown fields
+// are errors, because a misspelt one would silently take its default.
 import { parse } from "yaml";
 import { messageOf } from "../history/index.js";
 import { furtherFloorNames } from "../checker/index.js";
 import { checkFaults } from "../nemesis/index.js";
 import { UsageError } from "./exit-code.js";
-import { knobByName, parseKnob, type KnobName, type KnobValues } from "./knobs.js";
+import { knobByName, parseKnob, type KnobName, type KnobValues } from "./run-flags.js";
 import type { Floors, Plan } from "./plan.js";
 import type { PlanFile } from "./resolve-plan.js";
 import { readText } from "./stored-runs/store.js";

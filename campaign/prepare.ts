@@ -3,7 +3,7 @@ import { relative } from "node:path";
 import type { SystemUnderTest } from "../cluster/index.js";
 import { capabilitiesOf, clusterFactory, type ClusterFactory, type ClusterSettings } from "./clusters.js";
 import { quoted } from "./command-line.js";
-import { knobs } from "./knobs.js";
+import { knobs } from "./run-flags.js";
 import { refuseTooFewFiles } from "./open-files.js";
 import type { Plan } from "./plan.js";
 import { resolveKnobs, resolvePlan, type PlanRequest, type Provenance } from "./resolve-plan.js";

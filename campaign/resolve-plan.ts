@@ -17,7 +17,7 @@ import {
 import { messageOf, type JsonValue } from "../history/index.js";
 import { workloads, type Workload } from "../workloads/index.js";
 import { unknownWord, UsageError } from "./exit-code.js";
-import { knobs, ofNodes, type KnobName, type KnobValue, type KnobValues } from "./knobs.js";
+import { knobs, ofNodes, type KnobName, type KnobValue, type KnobValues } from "./run-flags.js";
 import { lieNames, whyNotApplicable } from "./canary/lies.js";
 import type { Floors, Plan } from "./plan.js";
 import { floorsOfPreset } from "./preset-floors.js";
@@ -120,7 +120,9 @@ export function parseNemesis(
   return { preset: "standard", kinds };
 }
 
-/** The full plan. Throws UsageError if the system, the cluster or the rules of schedules forbid it. */
+/**
+ * The full plan. Throws UsageError if the system, the cluster or the rules of schedules forbid it.
+ */
 export function resolvePlan(request: PlanRequest, resolved: ResolvedKnobs, around: PlanSurroundings): Plan {
   const { values } = resolved;
   const { system } = around;

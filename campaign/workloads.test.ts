@@ -1,5 +1,6 @@
-// Every registered workload on the simulated store, by the plan that `minos run` makes of its name: under the standard faults it is valid
-// and not vacuous, its own judge had something to judge, and clients that roam do.
+// Every registered workload on the simulated store, by the plan that `minos run` makes of its name:
+// under the standard faults it is valid and not vacuous, its own judge had something to judge, and
+// clients that roam do.
 import { describe, expect, test } from "vitest";
 import { runWorkload } from "./testing/workload-runs.js";
 import { workloads } from "../workloads/index.js";

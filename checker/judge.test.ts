@@ -1,4 +1,5 @@
-// The composed verdict: a whole simulated run is valid, and each thing taken away or broken in it is noticed and named.
+// The composed verdict: a whole simulated run is valid, and each thing taken away or broken in it
+// is noticed and named.
 import { describe, expect, test } from "vitest";
 import type { HistoryEvent } from "../history/index.js";
 import { defineModel } from "./models/define-model.js";

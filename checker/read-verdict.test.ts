@@ -1,4 +1,5 @@
-// Shows that a stored verdict of version 1 is read as one of version 2, with every measure it had, and that later versions are refused.
+// Shows that a stored verdict of version 1 is read as one of version 2, with every measure it had,
+// and that later versions are refused.
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { measureRun } from "./common/measure.js";

@@ -1,5 +1,5 @@
-// Shows that a limited task's signal aborts on either cause and that nothing is left listening afterwards,
-// however many tasks share a signal.
+// Shows that a limited task's signal aborts on either cause and that nothing is left listening
+// afterwards, however many tasks share a signal.
 import { getEventListeners } from "node:events";
 import { expect, test } from "vitest";
 import { withLimit } from "./limit.js";

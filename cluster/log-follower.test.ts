@@ -1,4 +1,5 @@
-// Shows that crash patterns are found in a growing log however its lines arrive, and that the tail is the end of the log.
+// Shows that crash patterns are found in a growing log however its lines arrive, and that the tail
+// is the end of the log.
 import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

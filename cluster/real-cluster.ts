@@ -101,7 +101,9 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     this.nodes = shared.nodes;
   }
 
-  /** Starts proxies and nodes, and sets `proxies` and `members`. Returns the details of the boot. */
+  /**
+   * Starts proxies and nodes, and sets `proxies` and `members`. Returns the details of the boot.
+   */
   protected abstract launch(signal: AbortSignal): Promise<BootReport["details"]>;
   /** Removes everything, and says what is left. */
   protected abstract remove(wasRunning: boolean): Promise<readonly string[]>;

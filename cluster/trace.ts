@@ -13,7 +13,9 @@ export interface TracedCommand {
   readonly key: JsonValue;
   /** `put k1 = 7`. */
   readonly text: string;
-  /** `read`: it changes nothing. `refusal`: an answer that nothing was done. Absent for all else. */
+  /**
+   * `read`: it changes nothing. `refusal`: an answer that nothing was done. Absent for all else.
+   */
   readonly kind?: "read" | "refusal";
 }
 

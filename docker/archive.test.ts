@@ -1,4 +1,5 @@
-// Shows what goes into images and comes out of containers, with archives made and read in memory and a temporary directory.
+// Shows what goes into images and comes out of containers, with archives made and read in memory
+// and a temporary directory.
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

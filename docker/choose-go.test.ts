@@ -1,4 +1,5 @@
-// Shows which Go prepare.sh would build Toxiproxy with, by sourcing choose-go.sh in bash on a machine of stub `go` scripts.
+// Shows which Go prepare.sh would build Toxiproxy with, by sourcing choose-go.sh in bash on a
+// machine of stub `go` scripts.
 import { execFileSync, spawnSync } from "node:child_process";
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -25,7 +26,9 @@ function stubGo(folder: string, body: string): string {
 }
 const go = (folder: string, version: string): string => stubGo(folder, `echo "go version go${version} linux/amd64"`);
 
-/** Chooses with these folders on PATH, in this order, and these binaries elsewhere on the machine. */
+/**
+ * Chooses with these folders on PATH, in this order, and these binaries elsewhere on the machine.
+ */
 function choose(onPath: readonly string[], elsewhere: readonly string[]) {
   const path = [...onPath.map((folder) => join(root, folder)), "/usr/bin", "/bin"].join(":");
   const result = spawnSync(bash, ["--norc", "-euo", "pipefail", "-c", `. "$1"; choose_go 1.23`, "bash", script], {

@@ -1,4 +1,5 @@
-// What is left when Minos itself is killed, and what removes it: a cluster booted by another process, which then dies.
+// What is left when Minos itself is killed, and what removes it: a cluster booted by another
+// process, which then dies.
 import { spawn, type ChildProcess } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";

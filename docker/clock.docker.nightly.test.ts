@@ -1,5 +1,6 @@
-// Shows that a container's node reads a time of day of its own, keeps it over a kill, and is right again after a heal, while its
-// neighbour and this process notice nothing; and that a run which did not ask for it has nothing laid over its nodes.
+// Shows that a container's node reads a time of day of its own, keeps it over a kill, and is right
+// again after a heal, while its neighbour and this process notice nothing; and that a run which did
+// not ask for it has nothing laid over its nodes.
 import { expect, test } from "vitest";
 import { findFaketime, installFaketime, nodeName, type NodeName } from "../cluster/index.js";
 import { bootTiny, containerOf } from "./testing/boot.js";

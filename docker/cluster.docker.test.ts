@@ -1,5 +1,6 @@
-// What containers add to the conformance suite: what each may do and use, that there is no way around Toxiproxy, that names lead to
-// it, that two runs do not meet, and what is said when something dies. Asked of the engine, or from inside the containers.
+// What containers add to the conformance suite: what each may do and use, that there is no way
+// around Toxiproxy, that names lead to it, that two runs do not meet, and what is said when
+// something dies. Asked of the engine, or from inside the containers.
 import { randomUUID } from "node:crypto";
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { networkInterfaces, tmpdir } from "node:os";
@@ -26,7 +27,10 @@ async function evaluate(runId: string, what: string, program: string): Promise<s
   return (await runInside(connectEngine(), container, ["node", "-e", program])).trim();
 }
 
-/** What becomes of connection attempts from inside a container: "connected" or the error's code for each. */
+/**
+ * What becomes of connection attempts from inside a container: "connected" or the error's code for
+ * each.
+ */
 async function dial(
   runId: string,
   what: string,
@@ -132,13 +136,15 @@ await describeWithDocker("a Docker cluster at rest", () => {
       ...[peer, client, admin].map((port) => ({ host: other, port })),
       // The host's own address in n2's network.
       { host: other.replace(/\d+$/, (last) => String(Number(last) - 2)), port: peer },
-      // Toxiproxy's other sides: its API, the clients' and admins' ports, the link proxies of the others.
+      // Toxiproxy's other sides: its API, the clients' and admins' ports, the link proxies of the
+      // others.
       ...proxy.flatMap(({ IPAddress: host }) => [8474, 22_002, 23_002].map((port) => ({ host, port }))),
     ];
     const answers = await dial(runId, "n1", around);
     expect(answers).toHaveLength(around.length);
     expect(answers).not.toContain("connected");
-    // The control: the same dial by the link proxy connects, and from Toxiproxy the address is right.
+    // The control: the same dial by the link proxy connects, and from Toxiproxy the address is
+    // right.
     expect(await dial(runId, "n1", [{ host: "n2", port: 21_002 }])).toEqual(["connected"]);
     expect(await dial(runId, "toxiproxy", [{ host: other, port: peer }])).toEqual(["connected"]);
   });
@@ -206,19 +212,19 @@ await describeWithDocker("the Docker cluster", () => {
       expect(b.events.filter(({ type }) => type !== "started")).toEqual([]);
     });
 
-if (isNightly)
-  test("a node that the kernel ends for want of memory is reported as such, not as killed by us", async () => {
-    const source = `import "./server.js"; process.on("SIGUSR2", () => { const held = []; for (;;) held.push(Buffer.alloc(1e7, 1)); });`;
-    const system = tinyWith("hungry.js", source);
-    const { runId, events } = await bootTiny({ system, nodeLimits: { memoryMb: 128 } });
-    const { container } = await containerOf(runId, "n2");
-    await container.kill({ signal: "SIGUSR2" });
-    const exit = await until("the exit is reported", () => events.find((event) => event.type === "exited"));
-    expect(exit).toMatchObject({ node: "n2", signal: "SIGKILL", expected: false });
-    expect(exit).toMatchObject({
-      logTail: expect.arrayContaining(["minos: the kernel ended a process of n2: out of memory (limit 128 MB)"]),
+  if (isNightly)
+    test("a node that the kernel ends for want of memory is reported as such, not as killed by us", async () => {
+      const source = `import "./server.js"; process.on("SIGUSR2", () => { const held = []; for (;;) held.push(Buffer.alloc(1e7, 1)); });`;
+      const system = tinyWith("hungry.js", source);
+      const { runId, events } = await bootTiny({ system, nodeLimits: { memoryMb: 128 } });
+      const { container } = await containerOf(runId, "n2");
+      await container.kill({ signal: "SIGUSR2" });
+      const exit = await until("the exit is reported", () => events.find((event) => event.type === "exited"));
+      expect(exit).toMatchObject({ node: "n2", signal: "SIGKILL", expected: false });
+      expect(exit).toMatchObject({
+        logTail: expect.arrayContaining(["minos: the kernel ended a process of n2: out of memory (limit 128 MB)"]),
+      });
     });
-  });
 
   if (isNightly)
     test("a stop that this cluster did not ask for is unexpected, though it came through the engine", async () => {
@@ -229,21 +235,21 @@ if (isNightly)
       expect(exit).toMatchObject({ node: "n1", signal: "SIGKILL", expected: false });
     });
 
-if (isNightly)
-  test("an end that was asked for stays so when the next start follows at once", async () => {
-    const { cluster, events } = await bootTiny();
-    const rounds = 20;
-    for (let round = 0; round < rounds; round++) {
-      await cluster.kill(n2);
-      await cluster.start(n2);
-    }
-    const exits = await until("all ends are reported", () => {
-      const found = events.filter((event) => event.type === "exited");
-      return found.length >= rounds && found;
+  if (isNightly)
+    test("an end that was asked for stays so when the next start follows at once", async () => {
+      const { cluster, events } = await bootTiny();
+      const rounds = 20;
+      for (let round = 0; round < rounds; round++) {
+        await cluster.kill(n2);
+        await cluster.start(n2);
+      }
+      const exits = await until("all ends are reported", () => {
+        const found = events.filter((event) => event.type === "exited");
+        return found.length >= rounds && found;
+      });
+      expect(exits.map(({ node, expected }) => `${node} ${expected}`)).toEqual(Array(rounds).fill("n2 true"));
+      expect(events.filter(({ type }) => type === "started")).toHaveLength(2 + rounds);
     });
-    expect(exits.map(({ node, expected }) => `${node} ${expected}`)).toEqual(Array(rounds).fill("n2 true"));
-    expect(events.filter(({ type }) => type === "started")).toHaveLength(2 + rounds);
-  });
 
   if (isNightly)
     test("a node is held still before the engine pauses it, and goes on when the engine says so", async () => {
@@ -299,27 +305,27 @@ if (isNightly)
       expect(events.filter(({ type }) => type === "notice")).toEqual([note, note]);
     });
 
-if (isNightly)
-  test("a wiped node begins on an empty disk; a running one is not wiped", async () => {
-    const { cluster, runId } = await bootTiny();
-    const incarnation = async () => (await cluster.status(n2, AbortSignal.timeout(5_000))).incarnation;
-    await cluster.kill(n2);
-    await cluster.start(n2);
-    const second = await until("n2 serves", incarnation);
-    expect(second).toBe(2);
-    await expect(cluster.wipe?.(n2)).rejects.toThrow("must be stopped");
-    await cluster.kill(n2);
-    await cluster.wipe?.(n2);
-    await cluster.start(n2);
-    expect(await until("n2 serves", incarnation)).toBe(1);
-    // Also when it is the heal that starts it.
-    await cluster.kill(n2);
-    await cluster.wipe?.(n2);
-    await cluster.healEverything();
-    expect(await until("n2 serves", incarnation)).toBe(1);
-    const file = await evaluate(runId, "n2", 'console.log(require("fs").readFileSync("/data/tiny.conf", "utf8"))');
-    expect(file).toBe("nothing to set");
-  });
+  if (isNightly)
+    test("a wiped node begins on an empty disk; a running one is not wiped", async () => {
+      const { cluster, runId } = await bootTiny();
+      const incarnation = async () => (await cluster.status(n2, AbortSignal.timeout(5_000))).incarnation;
+      await cluster.kill(n2);
+      await cluster.start(n2);
+      const second = await until("n2 serves", incarnation);
+      expect(second).toBe(2);
+      await expect(cluster.wipe?.(n2)).rejects.toThrow("must be stopped");
+      await cluster.kill(n2);
+      await cluster.wipe?.(n2);
+      await cluster.start(n2);
+      expect(await until("n2 serves", incarnation)).toBe(1);
+      // Also when it is the heal that starts it.
+      await cluster.kill(n2);
+      await cluster.wipe?.(n2);
+      await cluster.healEverything();
+      expect(await until("n2 serves", incarnation)).toBe(1);
+      const file = await evaluate(runId, "n2", 'console.log(require("fs").readFileSync("/data/tiny.conf", "utf8"))');
+      expect(file).toBe("nothing to set");
+    });
 
   test("the files that a system wants kept are in the run's directory after teardown", async () => {
     const { cluster, directory } = await bootTiny();
@@ -377,7 +383,8 @@ if (isNightly)
       const first = await bootTiny({ system });
       const own = first.report.details["node_image"] ?? "";
       await first.cluster.teardown();
-      // Stands for a clean-up at the worst moment: the image is there when it is looked for and gone when it is used.
+      // Stands for a clean-up at the worst moment: the image is there when it is looked for and
+      // gone when it is used.
       const create = docker.createContainer.bind(docker);
       let taken = 0;
       docker.createContainer = (async (options: Docker.ContainerCreateOptions) => {
@@ -404,7 +411,8 @@ if (isNightly)
       const whole = await layers(named.report.details["node_image"] ?? "");
       expect(whole.slice(0, below.length)).toEqual(below);
       expect(whole).toHaveLength(below.length + 1);
-      // The built-in proxy is put on it too: on a machine whose own Node.js does not run in containers nothing else would do.
+      // The built-in proxy is put on it too: on a machine whose own Node.js does not run in
+      // containers nothing else would do.
       const builtin = await bootTiny({ baseImage: base, toxiproxy: { kind: "builtin" } });
       expect(builtin.report.details["proxy"]).toBe(`the built-in proxy, image made of ${base}`);
       const nowhere = prepareTiny({ baseImage: "minos.local/nowhere:1" });

@@ -1,4 +1,5 @@
-// The conformance suite of clusters, on containers behind the real Toxiproxy. Behind our own server: conformance.nightly.test.ts.
+// The conformance suite of clusters, on containers behind the real Toxiproxy. Behind our own
+// server: conformance.nightly.test.ts.
 import { clusterConformance } from "../cluster/testing/cluster-conformance.js";
 import { createDockerCluster } from "./index.js";
 import { leftoversOf } from "./testing/leftovers.js";

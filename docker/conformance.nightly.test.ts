@@ -1,4 +1,5 @@
-// Shows that containers keep every promise of a cluster behind our own proxy server too, and with the store itself, as its build describes it.
+// Shows that containers keep every promise of a cluster behind our own proxy server too, and with
+// the store itself, as its build describes it.
 import { clusterConformance } from "../cluster/testing/cluster-conformance.js";
 import { shippedBuild, storeSystem } from "../system/index.js";
 import { createDockerCluster } from "./index.js";

@@ -4,7 +4,9 @@
 import { ClusterError, type Address, type NodeName } from "../cluster/index.js";
 import { formatAddress, formatSubnet, subnetOf, subnetsPerBlock, type Subnet } from "./subnets.js";
 
-/** Toxiproxy's ports, all below the ephemeral range, so that no outgoing connection can hold one. */
+/**
+ * Toxiproxy's ports, all below the ephemeral range, so that no outgoing connection can hold one.
+ */
 export const apiPort = 8474;
 const firstLinkPort = 21_001;
 const firstClientPort = 22_001;

@@ -24,7 +24,9 @@ export class ContainerLog {
     this.#file = openSync(path, "a");
   }
 
-  /** Reads the engine's stream of stdout and stderr, interleaved as they came. One stream at a time. */
+  /**
+   * Reads the engine's stream of stdout and stderr, interleaved as they came. One stream at a time.
+   */
   attach(docker: Docker, stream: Readable): void {
     const output = new Writable({
       write: (chunk: Buffer, _encoding, done) => {

@@ -1,5 +1,6 @@
-// Shows that a container's node can be brought to where the kernel ends it for want of memory, that this end is an expected one and told
-// apart from a plain kill, and that the node has its memory again afterwards.
+// Shows that a container's node can be brought to where the kernel ends it for want of memory, that
+// this end is an expected one and told apart from a plain kill, and that the node has its memory
+// again afterwards.
 import { expect, test } from "vitest";
 import { nodeName } from "../cluster/index.js";
 import { bootTiny, containerOf } from "./testing/boot.js";

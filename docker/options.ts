@@ -17,7 +17,9 @@ export interface DockerClusterOptions extends RealClusterOptions {
   readonly engine?: Docker;
   /** An image with `node` on its PATH, for Node.js systems. Default: the local Node.js. */
   readonly baseImage?: string;
-  /** Default: the official image, else this machine's `toxiproxy-server`, else the built-in proxy. */
+  /**
+   * Default: the official image, else this machine's `toxiproxy-server`, else the built-in proxy.
+   */
   readonly toxiproxy?: ToxiproxyChoice;
   readonly nodeLimits?: Partial<ContainerLimits>;
   /** Why disks cannot be slowed, or null if they can. Default: detected on this machine. */

@@ -1,5 +1,6 @@
-// Shows what is taken for an answer of the program inside a network namespace: lines it wrote itself, and never the text that
-// Docker writes to the same stream when it cannot start the program.
+// Shows what is taken for an answer of the program inside a network namespace: lines it wrote
+// itself, and never the text that Docker writes to the same stream when it cannot start the
+// program.
 import { expect, test } from "vitest";
 import { parseAnswer } from "./tools.js";
 

@@ -1,4 +1,5 @@
-// Reading history.jsonl: what a healthy file gives, what a file cut short gives, and the message for each kind of bad line.
+// Reading history.jsonl: what a healthy file gives, what a file cut short gives, and the message
+// for each kind of bad line.
 import { describe, expect, test } from "vitest";
 import { formatEvent } from "./jsonl.js";
 import { MalformedHistory } from "./malformed.js";
@@ -54,7 +55,8 @@ describe("history.jsonl", () => {
       if (document instanceof MalformedHistory) throw document;
       expect(document.torn).toEqual({ line: 3, text: answer.slice(0, length) });
       expect(document.warnings).toHaveLength(1);
-      // Even a line that parses is not taken without its newline: the answer may have been cut ("output":1 of 12).
+      // Even a line that parses is not taken without its newline: the answer may have been cut
+      // ("output":1 of 12).
       expect(document.operations[0]?.outcome).toBe("info");
     }
   });

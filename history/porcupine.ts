@@ -1,5 +1,5 @@
 // Reads Porcupine's operations as Go writes them in JSON, in a list or one per line:
-//   {"ClientId":0,"Input":{"Op":1,"Key":"x","Value":"a"},"Call":10,"Output":{"Value":""},"Return":20}
+// {"ClientId":0,"Input":{"Op":1,"Key":"x","Value":"a"},"Call":10,"Output":{"Value":""},"Return":20}
 // It also reads ordered events, which are paired by Id:
 //   {"ClientId":0,"Kind":false,"Value":{"Op":1,"Key":"x","Value":"a"},"Id":0}
 // Each program defines its own inputs and outputs. This reader knows the shapes of Porcupine's

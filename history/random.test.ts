@@ -1,5 +1,5 @@
-// Shows that the random generator repeats itself for ever (known values), is uniform where it says so, and that its streams are
-// independent of each other's use.
+// Shows that the random generator repeats itself for ever (known values), is uniform where it says
+// so, and that its streams are independent of each other's use.
 import { expect, test } from "vitest";
 import { createRandom } from "./random.js";
 

@@ -1,5 +1,5 @@
-// The recorder's order and clock rules: a fake clock that is coarse, stands still, or goes back; a sink that keeps the text; and
-// the lies that a run loop could tell it.
+// The recorder's order and clock rules: a fake clock that is coarse, stands still, or goes back; a
+// sink that keeps the text; and the lies that a run loop could tell it.
 import { describe, expect, test } from "vitest";
 import { parseJsonLines } from "./jsonl.js";
 import { operationsOf } from "./operations.js";
@@ -166,7 +166,8 @@ describe("the recorder", () => {
   });
 
   test("a runner that stalls for 200 ms only makes operations longer", () => {
-    // A real clock and a real stall: process 1's reply waits in the kernel while the runner is busy.
+    // A real clock and a real stall: process 1's reply waits in the kernel while the runner is
+    // busy.
     const sink = new MemorySink();
     const recorder = new Recorder({ clock: systemClock(), sink, header });
     const call = (process: number) =>

@@ -1,4 +1,5 @@
-// Shows that faults of a clock change what time a real process has, for that process only, and leave nothing behind on the machine.
+// Shows that faults of a clock change what time a real process has, for that process only, and
+// leave nothing behind on the machine.
 import { readdirSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,4 +1,5 @@
-// Shows that the local cluster keeps every promise of a cluster, behind the built-in proxy and, at night, behind a real Toxiproxy.
+// Shows that the local cluster keeps every promise of a cluster, behind the built-in proxy and, at
+// night, behind a real Toxiproxy.
 import { describe, test } from "vitest";
 import { clusterConformance } from "../cluster/testing/cluster-conformance.js";
 import { createLocalCluster } from "./index.js";

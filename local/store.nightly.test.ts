@@ -1,4 +1,5 @@
-// Shows that the store itself, as its build describes it, runs on the local cluster as any other system does.
+// Shows that the store itself, as its build describes it, runs on the local cluster as any other
+// system does.
 import { clusterConformance } from "../cluster/testing/cluster-conformance.js";
 import { shippedBuild, storeSystem } from "../system/index.js";
 import { createLocalCluster } from "./index.js";

@@ -1,5 +1,6 @@
-// Shows what the local cluster does when things go wrong around it: an owner killed with -9, another cluster beside it, a proxy
-// server that dies, programs it cannot run; and that nothing of it can be reached from outside of this machine.
+// Shows what the local cluster does when things go wrong around it: an owner killed with -9,
+// another cluster beside it, a proxy server that dies, programs it cannot run; and that nothing of
+// it can be reached from outside of this machine.
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { readdir } from "node:fs/promises";

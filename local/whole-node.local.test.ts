@@ -1,5 +1,6 @@
-// Shows that faults reach all processes of a node and are confirmed over all of them, whoever started the server and however it left
-// the process that Minos had started; and that a run leaves none of them behind, also when its runner was killed.
+// Shows that faults reach all processes of a node and are confirmed over all of them, whoever
+// started the server and however it left the process that Minos had started; and that a run leaves
+// none of them behind, also when its runner was killed.
 import { allTcpSockets, listPids, readProcess, socketInodes } from "../cluster/index.js";
 import { spawn } from "node:child_process";
 import { once } from "node:events";

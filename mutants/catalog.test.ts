@@ -1,6 +1,6 @@
-// Shows that the catalog holds every bug of the list that can be planted, that each still fits the store's sources in exactly one
-// place, and that a patch which no longer fits is an error and
-// not a healthy system under a mutant's name.
+// Shows that the catalog holds every bug of the list that can be planted, that each still fits the
+// store's sources in exactly one place, and that a patch which no longer fits is an error and not a
+// healthy system under a mutant's name.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";

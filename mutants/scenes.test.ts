@@ -1,6 +1,7 @@
-// Shows that each patch really plants its bug: the patched core, built and imported as a value, is led through a directed scene (events
-// of the protocol and of the machine, see testing/scenes.ts) to the point where the suite's own checkers convict it, with a checker
-// and a class that the catalog names. The shipped core and both controls come through all of the scenes.
+// Shows that each patch really plants its bug: the patched core, built and imported as a value, is
+// led through a directed scene (events of the protocol and of the machine, see testing/scenes.ts)
+// to the point where the suite's own checkers convict it, with a checker and a class that the
+// catalog names. The shipped core and both controls come through all of the scenes.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -88,7 +89,8 @@ describe.each(shown)("%s", (id, name) => {
       expect(mutant.classes).toContain(violation.class);
       expect(mutant.checkers).toContain(violation.checker);
     }
-    // A group that serves nothing answers nothing; any other bug is seen by clients that were served.
+    // A group that serves nothing answers nothing; any other bug is seen by clients that were
+    // served.
     if (!mutant.classes.every((each) => each === "unavailable")) expect(completed).toBeGreaterThanOrEqual(3);
   });
 });

@@ -1,5 +1,6 @@
-// Shows that M50 plants its bug, which no node sees: the patched client reports a write whose answer came too late as one that did
-// not happen, another client reads it, and the verdict convicts. The shipped client says that it does not know.
+// Shows that M50 plants its bug, which no node sees: the patched client reports a write whose
+// answer came too late as one that did not happen, another client reads it, and the verdict
+// convicts. The shipped client says that it does not know.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -60,7 +60,10 @@ function put(value: Value): Command {
   return { type: "operation", session: 0, number: 1, acknowledgedBelow: 1, operation, waiter };
 }
 
-/** A node alone in its group: its session's batch is durable, of the batch with its first write only every other sector is there. */
+/**
+ * A node alone in its group: its session's batch is durable, of the batch with its first write only
+ * every other sector is there.
+ */
 function tornDirectory(name: string): string {
   const directory = join(folder, name);
   shippedWal.WriteAheadLog.open(directory, SALT).log.close();

@@ -75,46 +75,46 @@ describeInBrowser("exports of the timeline", ({ open }) => {
     expect(await page.locator(".export [role=status]").innerText()).toContain(`${inView.length} operations`);
   });
 
-if (isNightly)
-  test("what a search found is exported alone", async () => {
-    const run = sampleRun({ outcome: "valid", loadSeconds: 12 });
-    const page = await open(run);
-    await page.locator("#search").fill("function:cas node:n2");
-    await expect.poll(async () => await page.locator(".search output").innerText()).toMatch(/\d+ found/);
-    await page.getByText("Export", { exact: true }).click();
-    const document = await exportedHistory(page, "These operations");
-    const wanted = run.events.filter(
-      (event) => event.type === "invoke" && event.function === "cas" && event.node === "n2",
-    );
-    expect(document.operations).toHaveLength(wanted.length);
-    expect(new Set(document.operations.map((operation) => operation.function))).toEqual(new Set(["cas"]));
-  });
+  if (isNightly)
+    test("what a search found is exported alone", async () => {
+      const run = sampleRun({ outcome: "valid", loadSeconds: 12 });
+      const page = await open(run);
+      await page.locator("#search").fill("function:cas node:n2");
+      await expect.poll(async () => await page.locator(".search output").innerText()).toMatch(/\d+ found/);
+      await page.getByText("Export", { exact: true }).click();
+      const document = await exportedHistory(page, "These operations");
+      const wanted = run.events.filter(
+        (event) => event.type === "invoke" && event.function === "cas" && event.node === "n2",
+      );
+      expect(document.operations).toHaveLength(wanted.length);
+      expect(new Set(document.operations.map((operation) => operation.function))).toEqual(new Set(["cas"]));
+    });
 
-if (isNightly)
-  test("pictures are a PNG of the timeline's width and an SVG whose words are text, whatever the run says", async () => {
-    const hostile = '</svg><script>alert(1)</script><img onerror="alert(2)">';
-    const sample = sampleRun({ outcome: "stale read", hostileValue: hostile });
-    const page = await open({ ...sample, plan: { ...sample.plan, name: hostile } });
-    await page.getByText("Export", { exact: true }).click();
-    const png = (await exported(page, "Picture (PNG)")).content;
-    expect(png.subarray(1, 4).toString("latin1")).toBe("PNG");
-    expect(png.readUInt32BE(16)).toBe(
-      2 * (await page.evaluate<number>("document.querySelector('.scroller').clientWidth")),
-    );
-    const svg = (await exported(page, "Picture (SVG)")).content.toString("utf8");
-    expect(svg).not.toContain("<script");
-    expect(svg).not.toContain("<img");
-    const parsed = await page.evaluate<readonly (string | number)[]>(`(() => {
+  if (isNightly)
+    test("pictures are a PNG of the timeline's width and an SVG whose words are text, whatever the run says", async () => {
+      const hostile = '</svg><script>alert(1)</script><img onerror="alert(2)">';
+      const sample = sampleRun({ outcome: "stale read", hostileValue: hostile });
+      const page = await open({ ...sample, plan: { ...sample.plan, name: hostile } });
+      await page.getByText("Export", { exact: true }).click();
+      const png = (await exported(page, "Picture (PNG)")).content;
+      expect(png.subarray(1, 4).toString("latin1")).toBe("PNG");
+      expect(png.readUInt32BE(16)).toBe(
+        2 * (await page.evaluate<number>("document.querySelector('.scroller').clientWidth")),
+      );
+      const svg = (await exported(page, "Picture (SVG)")).content.toString("utf8");
+      expect(svg).not.toContain("<script");
+      expect(svg).not.toContain("<img");
+      const parsed = await page.evaluate<readonly (string | number)[]>(`(() => {
       const picture = new DOMParser().parseFromString(${JSON.stringify(svg)}, "image/svg+xml");
       return [picture.documentElement.nodeName, picture.querySelectorAll("text").length, picture.querySelector("text").textContent];
     })()`);
-    expect(parsed[0]).toBe("svg");
-    expect(parsed[1]).toBeGreaterThan(20);
-    expect(parsed[2]).toContain(`Violation: stale read · ${hostile} · `);
-    expect(svg).toContain("thread 0");
-    const [lane] = gatherGroups(sample.status ?? [])[0]?.nodes ?? [];
-    const ballot = lane?.records.find(({ role }) => role === "leader")?.ballot;
-    expect(ballot).toMatch(/./);
-    expect(svg).toContain(`>${ballot}</text>`);
-  });
+      expect(parsed[0]).toBe("svg");
+      expect(parsed[1]).toBeGreaterThan(20);
+      expect(parsed[2]).toContain(`Violation: stale read · ${hostile} · `);
+      expect(svg).toContain("thread 0");
+      const [lane] = gatherGroups(sample.status ?? [])[0]?.nodes ?? [];
+      const ballot = lane?.records.find(({ role }) => role === "leader")?.ballot;
+      expect(ballot).toMatch(/./);
+      expect(svg).toContain(`>${ballot}</text>`);
+    });
 });

@@ -37,55 +37,55 @@ describeInBrowser("the looks of the report in a browser", ({ open, close }) => {
     expect(await page.locator("script").count()).toBe(2);
   });
 
-if (isNightly)
-  test("dark and light follow the system, in the page and in its canvases", async () => {
-    const shades: { readonly page: string; readonly canvas: readonly number[] }[] = [];
-    for (const dark of [false, true]) {
-      const page = await open({ outcome: "valid", loadSeconds: 12 }, { dark });
-      shades.push(
-        await page.evaluate(`({
+  if (isNightly)
+    test("dark and light follow the system, in the page and in its canvases", async () => {
+      const shades: { readonly page: string; readonly canvas: readonly number[] }[] = [];
+      for (const dark of [false, true]) {
+        const page = await open({ outcome: "valid", loadSeconds: 12 }, { dark });
+        shades.push(
+          await page.evaluate(`({
           page: getComputedStyle(document.documentElement).backgroundColor,
           canvas: [...document.querySelector(".scroller canvas").getContext("2d").getImageData(2, 2, 1, 1).data].slice(0, 3),
         })`),
-      );
-      if (!dark) await close();
-    }
-    const [light, dark] = shades;
-    expect(light?.page).toBe("rgb(250, 250, 248)");
-    expect(light?.canvas).toEqual([255, 255, 255]);
-    expect(dark?.page).toBe("rgb(18, 20, 23)");
-    expect(Math.max(...(dark?.canvas ?? [255]))).toBeLessThan(60);
-  });
+        );
+        if (!dark) await close();
+      }
+      const [light, dark] = shades;
+      expect(light?.page).toBe("rgb(250, 250, 248)");
+      expect(light?.canvas).toEqual([255, 255, 255]);
+      expect(dark?.page).toBe("rgb(18, 20, 23)");
+      expect(Math.max(...(dark?.canvas ?? [255]))).toBeLessThan(60);
+    });
 
-if (isNightly)
-  test("text stands out from its ground by 4.5 to 1 or more, in both themes", async () => {
-    const pairs = [
-      ["text", "page"],
-      ["text", "panel"],
-      ["muted", "page"],
-      ["muted", "panel"],
-      ["muted", "bad-soft"],
-      ["muted", "good-soft"],
-      ["muted", "unsure-soft"],
-      ["bad", "bad-soft"],
-      ["good", "good-soft"],
-      ["unsure", "unsure-soft"],
-      ["bad", "page"],
-      ["good", "page"],
-      ["info", "page"],
-      ["info", "unsure-soft"],
-      ["fail", "panel"],
-      ["on-get", "get"],
-      ["on-put", "put"],
-      ["on-cas", "cas"],
-      ["fault-text", "fault"],
-      ["page", "bad"],
-      ["page", "text"],
-      ["muted", "lane"],
-    ];
-    for (const dark of [false, true]) {
-      const page = await open({ outcome: "valid", loadSeconds: 12 }, { dark });
-      const low: readonly string[] = await page.evaluate(`(() => {
+  if (isNightly)
+    test("text stands out from its ground by 4.5 to 1 or more, in both themes", async () => {
+      const pairs = [
+        ["text", "page"],
+        ["text", "panel"],
+        ["muted", "page"],
+        ["muted", "panel"],
+        ["muted", "bad-soft"],
+        ["muted", "good-soft"],
+        ["muted", "unsure-soft"],
+        ["bad", "bad-soft"],
+        ["good", "good-soft"],
+        ["unsure", "unsure-soft"],
+        ["bad", "page"],
+        ["good", "page"],
+        ["info", "page"],
+        ["info", "unsure-soft"],
+        ["fail", "panel"],
+        ["on-get", "get"],
+        ["on-put", "put"],
+        ["on-cas", "cas"],
+        ["fault-text", "fault"],
+        ["page", "bad"],
+        ["page", "text"],
+        ["muted", "lane"],
+      ];
+      for (const dark of [false, true]) {
+        const page = await open({ outcome: "valid", loadSeconds: 12 }, { dark });
+        const low: readonly string[] = await page.evaluate(`(() => {
         const style = getComputedStyle(document.documentElement);
         const channel = (value) => { const share = value / 255; return share <= 0.04045 ? share / 12.92 : ((share + 0.055) / 1.055) ** 2.4; };
         const luminance = (name) => {
@@ -100,10 +100,10 @@ if (isNightly)
           return ratio >= 4.5 ? [] : [ink + " on " + ground + ": " + ratio.toFixed(2)];
         });
       })()`);
-      expect(low).toEqual([]);
-      if (!dark) await close();
-    }
-  });
+        expect(low).toEqual([]);
+        if (!dark) await close();
+      }
+    });
 
   test("a narrow screen shows everything without scrolling sideways", async () => {
     const page = await open({ outcome: "stale read" }, { width: 390, height: 800 });
@@ -111,13 +111,13 @@ if (isNightly)
     expect(await page.locator("h1").innerText()).toBe("Violation: stale read");
   });
 
-if (isNightly)
-  test("on paper the controls are gone, the colours are light and the sections stay", async () => {
-    const page = await open({ outcome: "valid", loadSeconds: 12 }, { dark: true });
-    await page.emulateMedia({ media: "print" });
-    expect(await page.locator(".toolbar").isVisible()).toBe(false);
-    expect(await page.evaluate("getComputedStyle(document.body).backgroundColor")).toBe("rgb(255, 255, 255)");
-    expect(await page.locator("#strength").isVisible()).toBe(true);
-    expect((await page.pdf()).length).toBeGreaterThan(20_000);
-  });
+  if (isNightly)
+    test("on paper the controls are gone, the colours are light and the sections stay", async () => {
+      const page = await open({ outcome: "valid", loadSeconds: 12 }, { dark: true });
+      await page.emulateMedia({ media: "print" });
+      expect(await page.locator(".toolbar").isVisible()).toBe(false);
+      expect(await page.evaluate("getComputedStyle(document.body).backgroundColor")).toBe("rgb(255, 255, 255)");
+      expect(await page.locator("#strength").isVisible()).toBe(true);
+      expect((await page.pdf()).length).toBeGreaterThan(20_000);
+    });
 });

@@ -53,19 +53,19 @@ describeInBrowser("the space-time diagram in a browser", (suite) => {
     await expect.poll(async () => await page.locator("#messages .story li").count()).toBe(1);
   });
 
-if (isNightly)
-  test("the diagram shows only the causes or effects of a chosen event, until it is reset", async () => {
-    const page = await open(lateAccept(true));
-    const lines = page.locator("#messages line.message");
-    expect(await lines.count()).toBe(2);
-    await page.locator("#messages [data-key=m2] .hit").click({ force: true });
-    await page.getByRole("button", { name: "Only what led to it" }).click();
-    await expect.poll(async () => await lines.count()).toBe(1);
-    expect(await page.locator("#messages .cone").innerText()).toContain("Only what could have led to n3 → n2");
-    await page.locator("#messages .space-time").focus();
-    await page.keyboard.press("Escape");
-    await expect.poll(async () => await lines.count()).toBe(2);
-  });
+  if (isNightly)
+    test("the diagram shows only the causes or effects of a chosen event, until it is reset", async () => {
+      const page = await open(lateAccept(true));
+      const lines = page.locator("#messages line.message");
+      expect(await lines.count()).toBe(2);
+      await page.locator("#messages [data-key=m2] .hit").click({ force: true });
+      await page.getByRole("button", { name: "Only what led to it" }).click();
+      await expect.poll(async () => await lines.count()).toBe(1);
+      expect(await page.locator("#messages .cone").innerText()).toContain("Only what could have led to n3 → n2");
+      await page.locator("#messages .space-time").focus();
+      await page.keyboard.press("Escape");
+      await expect.poll(async () => await lines.count()).toBe(2);
+    });
 
   test("a hostile value stays text", async () => {
     const hostile = `</script><img src=x onerror="document.title='broken in'">`;
@@ -76,20 +76,20 @@ if (isNightly)
     expect(await page.title()).not.toBe("broken in");
   });
 
-if (isNightly)
-  test("a narrow screen does not scroll sideways, and paper keeps diagram and story", async () => {
-    const page = await open(lateAccept(true), { width: 390, height: 800, dark: true });
-    expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(390);
-    await page.emulateMedia({ media: "print" });
-    expect(await page.locator("#messages .toolbar").isVisible()).toBe(false);
-    expect(await page.locator("#messages .space-time svg").isVisible()).toBe(true);
-    expect(await page.locator("#messages .story li").first().isVisible()).toBe(true);
-  });
+  if (isNightly)
+    test("a narrow screen does not scroll sideways, and paper keeps diagram and story", async () => {
+      const page = await open(lateAccept(true), { width: 390, height: 800, dark: true });
+      expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(390);
+      await page.emulateMedia({ media: "print" });
+      expect(await page.locator("#messages .toolbar").isVisible()).toBe(false);
+      expect(await page.locator("#messages .space-time svg").isVisible()).toBe(true);
+      expect(await page.locator("#messages .story li").first().isVisible()).toBe(true);
+    });
 
-if (isNightly)
-  test("a run without a trace has no such section", async () => {
-    const page = await suite.open({ outcome: "valid", loadSeconds: 12 });
-    expect(await page.locator("#messages").count()).toBe(0);
-    expect(await page.locator("nav.sections a[href='#messages']").count()).toBe(0);
-  });
+  if (isNightly)
+    test("a run without a trace has no such section", async () => {
+      const page = await suite.open({ outcome: "valid", loadSeconds: 12 });
+      expect(await page.locator("#messages").count()).toBe(0);
+      expect(await page.locator("nav.sections a[href='#messages']").count()).toBe(0);
+    });
 });

@@ -10,7 +10,7 @@ describeInBrowser("the nodes in a browser", ({ open }) => {
     const atNs = run.verdict.violations[0]?.timeNs ?? 0;
     const hostile = '</script><img src=x onerror="alert(1)">';
     const logs = [{ node: "n2", title: "around the cause", lines: ["calm", hostile], timesNs: [1e9, atNs] }];
-    const page = await open(({ ...run, logs }));
+    const page = await open({ ...run, logs });
     const moment = page.locator("#nodes .node-moment label");
     expect(await moment.innerText()).toContain(`${(atNs / 1e9).toFixed(3)} s`);
     expect(await page.locator("#nodes tbody tr").count()).toBe(6);
@@ -32,32 +32,32 @@ describeInBrowser("the nodes in a browser", ({ open }) => {
 
   test("a run without samples and logs says so", async () => {
     const { status: _, ...run } = sampleRun({ outcome: "valid", loadSeconds: 12 });
-    const page = await open(({ ...run, logs: [] }));
+    const page = await open({ ...run, logs: [] });
     const said = await page.locator("#nodes").innerText();
     expect(said).toContain("no status samples in this run");
     expect(said).toContain("No logs of this run's nodes.");
   });
 
-if (isNightly)
-  test("exactly the elements that scroll sideways on a narrow screen are focusable", async () => {
-    const counts = `(() => {
+  if (isNightly)
+    test("exactly the elements that scroll sideways on a narrow screen are focusable", async () => {
+      const counts = `(() => {
       const all = [...document.querySelectorAll(".scroll-x")];
       const wide = all.filter((one) => one.scrollWidth > one.clientWidth);
       return [wide.length, wide.filter((one) => one.tabIndex === 0).length, all.filter((one) => one.tabIndex === 0).length];
     })()`;
-    const page = await open((sampleRun({ outcome: "stale read" })), { width: 390 });
-    // Poll from outside, because the page's policy forbids evaluating strings.
-    const scrollers = async (): Promise<readonly number[]> => await page.evaluate<readonly number[]>(counts);
-    const reachedOnNarrow = async (): Promise<boolean> => {
-      const [wide = 0, , focusable] = await scrollers();
-      return wide > 2 && wide === focusable;
-    };
-    await expect.poll(reachedOnNarrow).toBe(true);
-    await page.setViewportSize({ width: 2400, height: 1000 });
-    const reachedOnWide = async (): Promise<boolean> => {
-      const [wide, reached, all] = await scrollers();
-      return wide === reached && reached === all;
-    };
-    await expect.poll(reachedOnWide).toBe(true);
-  });
+      const page = await open(sampleRun({ outcome: "stale read" }), { width: 390 });
+      // Poll from outside, because the page's policy forbids evaluating strings.
+      const scrollers = async (): Promise<readonly number[]> => await page.evaluate<readonly number[]>(counts);
+      const reachedOnNarrow = async (): Promise<boolean> => {
+        const [wide = 0, , focusable] = await scrollers();
+        return wide > 2 && wide === focusable;
+      };
+      await expect.poll(reachedOnNarrow).toBe(true);
+      await page.setViewportSize({ width: 2400, height: 1000 });
+      const reachedOnWide = async (): Promise<boolean> => {
+        const [wide, reached, all] = await scrollers();
+        return wide === reached && reached === all;
+      };
+      await expect.poll(reachedOnWide).toBe(true);
+    });
 });

@@ -49,26 +49,26 @@ describeInBrowser("the timeline in a browser", ({ open, close }) => {
     expect(await viewOf(page)).toMatchObject({ fromNs: whole.fromNs, toNs: whole.toNs });
   });
 
-if (isNightly)
-  test("the wheel keeps scrolling the page when the timeline slides under the pointer", async () => {
-    const page = await open({ outcome: "valid", loadSeconds: 12 });
-    await page.mouse.move(700, 600);
-    const whole = await viewOf(page);
-    const turn = async (by: number, until: (top: number) => boolean): Promise<void> => {
-      await expect
-        .poll(
-          async () => {
-            await page.mouse.wheel(0, by);
-            return until(await page.evaluate<number>("scrollY"));
-          },
-          { timeout: 20_000 },
-        )
-        .toBe(true);
-    };
-    await turn(150, (top) => top > 1500);
-    await turn(-150, (top) => top === 0);
-    expect(await viewOf(page)).toMatchObject({ fromNs: whole.fromNs, toNs: whole.toNs });
-  });
+  if (isNightly)
+    test("the wheel keeps scrolling the page when the timeline slides under the pointer", async () => {
+      const page = await open({ outcome: "valid", loadSeconds: 12 });
+      await page.mouse.move(700, 600);
+      const whole = await viewOf(page);
+      const turn = async (by: number, until: (top: number) => boolean): Promise<void> => {
+        await expect
+          .poll(
+            async () => {
+              await page.mouse.wheel(0, by);
+              return until(await page.evaluate<number>("scrollY"));
+            },
+            { timeout: 20_000 },
+          )
+          .toBe(true);
+      };
+      await turn(150, (top) => top > 1500);
+      await turn(-150, (top) => top === 0);
+      expect(await viewOf(page)).toMatchObject({ fromNs: whole.fromNs, toNs: whole.toNs });
+    });
 
   test("hovering names an operation and a click keeps its details open", async () => {
     const run = sampleRun({ outcome: "stale read" });
@@ -111,30 +111,30 @@ if (isNightly)
     await expect.poll(async () => await output.innerText()).toBe("0 found");
   });
 
-if (isNightly)
-  test("the whole page can be used by keys: skip to the timeline, walk its operations, leave again", async () => {
-    const page = await open({ outcome: "stale read" });
-    await page.keyboard.press("Tab");
-    expect(await page.evaluate("document.activeElement.textContent")).toContain("Skip to the timeline");
-    await page.keyboard.press("Enter");
-    await expect.poll(async () => await page.evaluate("document.activeElement.id")).toBe("timeline-lanes");
-    await page.keyboard.press("n");
-    const first = (await viewOf(page)).pinned;
-    expect(first).not.toBeNull();
-    await page.keyboard.press("n");
-    const second = (await viewOf(page)).pinned;
-    expect(second).toBeGreaterThan(first ?? Number.POSITIVE_INFINITY);
-    expect(await page.locator("#timeline > [role=status]").innerText()).toMatch(/process \d+, called at/);
-    await page.keyboard.press("p");
-    expect((await viewOf(page)).pinned).toBe(first);
-    const before = await viewOf(page);
-    await page.keyboard.press("f");
-    expect((await viewOf(page)).fromNs).not.toBe(before.fromNs);
-    await page.keyboard.press("v");
-    await expect.poll(async () => await page.locator(".details .selected .badge").innerText()).toBe("3");
-    await page.keyboard.press("Tab");
-    expect(await page.evaluate("document.activeElement.id")).not.toBe("timeline-lanes");
-  });
+  if (isNightly)
+    test("the whole page can be used by keys: skip to the timeline, walk its operations, leave again", async () => {
+      const page = await open({ outcome: "stale read" });
+      await page.keyboard.press("Tab");
+      expect(await page.evaluate("document.activeElement.textContent")).toContain("Skip to the timeline");
+      await page.keyboard.press("Enter");
+      await expect.poll(async () => await page.evaluate("document.activeElement.id")).toBe("timeline-lanes");
+      await page.keyboard.press("n");
+      const first = (await viewOf(page)).pinned;
+      expect(first).not.toBeNull();
+      await page.keyboard.press("n");
+      const second = (await viewOf(page)).pinned;
+      expect(second).toBeGreaterThan(first ?? Number.POSITIVE_INFINITY);
+      expect(await page.locator("#timeline > [role=status]").innerText()).toMatch(/process \d+, called at/);
+      await page.keyboard.press("p");
+      expect((await viewOf(page)).pinned).toBe(first);
+      const before = await viewOf(page);
+      await page.keyboard.press("f");
+      expect((await viewOf(page)).fromNs).not.toBe(before.fromNs);
+      await page.keyboard.press("v");
+      await expect.poll(async () => await page.locator(".details .selected .badge").innerText()).toBe("3");
+      await page.keyboard.press("Tab");
+      expect(await page.evaluate("document.activeElement.id")).not.toBe("timeline-lanes");
+    });
 
   test("lanes turn to keys and nodes, one key can be shown alone, and the table follows the view", async () => {
     const run = sampleRun({ outcome: "valid", loadSeconds: 12 });
@@ -150,21 +150,21 @@ if (isNightly)
     expect(new Set(keys)).toEqual(new Set(['"k3"']));
   });
 
-if (isNightly)
-  test("50 000 operations open, all of them there, and the page answers keys and searches", async () => {
-    const run = sampleRun({ outcome: "valid", ratePerSecond: 1000, loadSeconds: 60 });
-    const called = run.events.filter((event) => event.type === "invoke").length;
-    expect(called).toBeGreaterThanOrEqual(50_000);
-    const page = await open(run);
-    expect(await page.evaluate("window.minos.operations")).toBe(called);
-    const whole = await viewOf(page);
-    await page.locator("#timeline-lanes").focus();
-    for (let press = 0; press < 6; press++) await page.keyboard.press("+");
-    expect(spanOf(await viewOf(page))).toBeCloseTo(spanOf(whole) / 64, -3);
-    await page.getByText("by key", { exact: true }).click();
-    await page.locator("#search").fill("outcome:fail");
-    await expect.poll(async () => await page.locator(".search output").innerText()).toMatch(/\d+ found/);
-  });
+  if (isNightly)
+    test("50 000 operations open, all of them there, and the page answers keys and searches", async () => {
+      const run = sampleRun({ outcome: "valid", ratePerSecond: 1000, loadSeconds: 60 });
+      const called = run.events.filter((event) => event.type === "invoke").length;
+      expect(called).toBeGreaterThanOrEqual(50_000);
+      const page = await open(run);
+      expect(await page.evaluate("window.minos.operations")).toBe(called);
+      const whole = await viewOf(page);
+      await page.locator("#timeline-lanes").focus();
+      for (let press = 0; press < 6; press++) await page.keyboard.press("+");
+      expect(spanOf(await viewOf(page))).toBeCloseTo(spanOf(whole) / 64, -3);
+      await page.getByText("by key", { exact: true }).click();
+      await page.locator("#search").fill("outcome:fail");
+      await expect.poll(async () => await page.locator(".search output").innerText()).toMatch(/\d+ found/);
+    });
 
   test("a run without operations, one with a single one and one cut off in the middle all open", async () => {
     const run = sampleRun({ outcome: "unknown", loadSeconds: 12 });
@@ -184,33 +184,33 @@ if (isNightly)
     }
   });
 
-if (isNightly)
-  test("the address keeps zoom, lanes, key, search and selection, and opens the same view elsewhere", async () => {
-    const run = sampleRun({ outcome: "stale read" });
-    const page = await open(run);
-    await page.getByText("by key", { exact: true }).click();
-    await page.locator("#timeline-lanes").focus();
-    await page.keyboard.press("+");
-    await page.keyboard.press("n");
-    await page.locator("#search").fill("outcome:ok");
-    const left = await viewOf(page);
-    await expect
-      .poll(async () => await page.evaluate<string>("location.hash"))
-      .toMatch(/^#timeline\?.*find=outcome%3Aok.*op=\d+/);
-    const address = await page.evaluate<string>("location.hash");
-    await page.evaluate("location.hash = '#keys'");
-    await expect.poll(async () => await page.evaluate<string>("location.hash")).toMatch(/^#keys\?from=.*op=\d+/);
-    expect(await viewOf(page)).toEqual(left);
-    await close();
-    const other = await open(run, { address });
-    const found = await viewOf(other);
-    expect({ ...found, fromNs: 0, toNs: 0, hoverNs: null }).toEqual({ ...left, fromNs: 0, toNs: 0, hoverNs: null });
-    expect(Math.abs(found.fromNs - left.fromNs)).toBeLessThan(2000);
-    expect(Math.abs(spanOf(found) - spanOf(left))).toBeLessThan(2000);
-    const top = "Math.abs(document.querySelector('#timeline').getBoundingClientRect().top)";
-    await expect.poll(async () => await other.evaluate<number>(top)).toBeLessThan(200);
-    await other.evaluate("location.hash = '#timeline?lanes=node'");
-    await expect.poll(async () => (await viewOf(other)).lanes).toBe("node");
-    expect((await viewOf(other)).pinned).toBeNull();
-  });
+  if (isNightly)
+    test("the address keeps zoom, lanes, key, search and selection, and opens the same view elsewhere", async () => {
+      const run = sampleRun({ outcome: "stale read" });
+      const page = await open(run);
+      await page.getByText("by key", { exact: true }).click();
+      await page.locator("#timeline-lanes").focus();
+      await page.keyboard.press("+");
+      await page.keyboard.press("n");
+      await page.locator("#search").fill("outcome:ok");
+      const left = await viewOf(page);
+      await expect
+        .poll(async () => await page.evaluate<string>("location.hash"))
+        .toMatch(/^#timeline\?.*find=outcome%3Aok.*op=\d+/);
+      const address = await page.evaluate<string>("location.hash");
+      await page.evaluate("location.hash = '#keys'");
+      await expect.poll(async () => await page.evaluate<string>("location.hash")).toMatch(/^#keys\?from=.*op=\d+/);
+      expect(await viewOf(page)).toEqual(left);
+      await close();
+      const other = await open(run, { address });
+      const found = await viewOf(other);
+      expect({ ...found, fromNs: 0, toNs: 0, hoverNs: null }).toEqual({ ...left, fromNs: 0, toNs: 0, hoverNs: null });
+      expect(Math.abs(found.fromNs - left.fromNs)).toBeLessThan(2000);
+      expect(Math.abs(spanOf(found) - spanOf(left))).toBeLessThan(2000);
+      const top = "Math.abs(document.querySelector('#timeline').getBoundingClientRect().top)";
+      await expect.poll(async () => await other.evaluate<number>(top)).toBeLessThan(200);
+      await other.evaluate("location.hash = '#timeline?lanes=node'");
+      await expect.poll(async () => (await viewOf(other)).lanes).toBe("node");
+      expect((await viewOf(other)).pinned).toBeNull();
+    });
 });

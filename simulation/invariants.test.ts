@@ -1,5 +1,6 @@
-// Shows that each invariant sees the one thing that it forbids, and is silent while that does not happen. Nodes are made up: what they
-// say of themselves, what their messages claim and what their disks hold.
+// Shows that each invariant sees the one thing that it forbids, and is silent while that does not
+// happen. Nodes are made up: what they say of themselves, what their messages claim and what their
+// disks hold.
 import { expect, test } from "vitest";
 import {
   nodeName,

@@ -259,7 +259,8 @@ export class Invariants {
     const known = hashes.get(decided);
     if (known === undefined) {
       hashes.set(decided, hash);
-      // The oldest goes first; replicas that lag further behind are compared when they have caught up.
+      // The oldest goes first; replicas that lag further behind are compared when they have caught
+      // up.
       if (hashes.size > keptHashes) for (const oldest of hashes.keys()) return void hashes.delete(oldest);
       return;
     }

@@ -1,5 +1,6 @@
-// Shows that the simulated cluster keeps every promise of a cluster, with the store in it: its virtual time is made to follow the
-// machine's clock, so the same suite as for real clusters can wait for things to happen.
+// Shows that the simulated cluster keeps every promise of a cluster, with the store in it: its
+// virtual time is made to follow the machine's clock, so the same suite as for real clusters can
+// wait for things to happen.
 import { clusterConformance } from "../cluster/testing/cluster-conformance.js";
 import { shippedBuild, storeSystem } from "../system/index.js";
 import type { Address } from "../cluster/index.js";

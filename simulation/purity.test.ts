@@ -1,5 +1,6 @@
-// Shows that nothing in the simulation or in the store's core asks the machine for time or chance, or depends on an order that is not
-// the program's: the sources are read and searched for the words. What is allowed, and why, is listed.
+// Shows that nothing in the simulation or in the store's core asks the machine for time or chance,
+// or depends on an order that is not the program's: the sources are read and searched for the
+// words. What is allowed, and why, is listed.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";

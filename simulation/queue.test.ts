@@ -1,4 +1,5 @@
-// Shows that virtual time goes forward only, in order, and that equal times keep the order of planning.
+// Shows that virtual time goes forward only, in order, and that equal times keep the order of
+// planning.
 import { expect, test } from "vitest";
 import { createRandom } from "../history/index.js";
 import { EventQueue } from "./queue.js";

@@ -104,7 +104,8 @@ describe("links", () => {
     world.runUntil(2 * second);
     world.heal(there);
     world.runUntil(2.5 * second);
-    // The hoards of both connections come out at once; whatever their order, no number comes twice or out of order.
+    // The hoards of both connections come out at once; whatever their order, no number comes twice
+    // or out of order.
     expect(ascends(numbers(nodeOf(world)))).toBe(true);
   });
 

@@ -1,4 +1,5 @@
-// Shows that the GitHub Action's step does its work with the built command: regressions, a hunt and a real run.
+// Shows that the GitHub Action's step does its work with the built command: regressions, a hunt and
+// a real run.
 import { cpSync, existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
@@ -19,4 +20,4 @@ test("its step runs regressions, a hunt and a real run, and says that all hold",
   expect(output).toContain("exit-code=0\n");
   expect(summary).toMatch(/HELD[^]*minos hunt: exit code 0[^]*minos run: exit code 0[^]*report/);
   for (const file of ["minos.junit.xml", "minos.sarif"]) expect(existsSync(join(cwd, "store", file))).toBe(true);
-}, 300_000);
+});

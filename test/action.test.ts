@@ -1,5 +1,6 @@
-// Shows that the GitHub Action does what it says: its own shell step is run as GitHub would run it, with its inputs, and with a command that
-// plays every ending; the example workflows use only inputs that it has, and flags that the commands have.
+// Shows that the GitHub Action does what it says: its own shell step is run as GitHub would run it,
+// with its inputs, and with a command that plays every ending; the example workflows use only
+// inputs that it has, and flags that the commands have.
 import { chmodSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -83,4 +84,4 @@ test("every flag that the action and the example workflows give is one that its 
     expect(named.length, word).toBeGreaterThan(0);
     for (const flag of named) expect(help, `${word} ${flag}`).toContain(flag);
   }
-}, 60_000);
+});

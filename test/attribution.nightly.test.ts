@@ -1,5 +1,6 @@
-// Shows that a red minos ci says whether the change brought the violation: introduced when the commit that it began from has no such bug, pre-existing
-// when it has, in every form of output; red stays red.
+// Shows that a red minos ci says whether the change brought the violation: introduced when the
+// commit that it began from has no such bug, pre-existing when it has, in every form of output; red
+// stays red.
 import { execFileSync } from "node:child_process";
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -7,7 +8,10 @@ import { expect, test } from "vitest";
 import { mutants } from "../mutants/index.js";
 import { documentOf, minos, temporaryFolder, type Ended } from "./testing/minos.js";
 
-/** A copy of the package in a repository of its own: `good` without the bug, then `bad` with it, then a commit that leaves the store alone. */
+/**
+ * A copy of the package in a repository of its own: `good` without the bug, then `bad` with it,
+ * then a commit that leaves the store alone.
+ */
 function packageWithHistory(id: string): string {
   const root = temporaryFolder();
   for (const name of ["package.json", "dist", "system", "regressions"])

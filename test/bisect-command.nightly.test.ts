@@ -1,5 +1,6 @@
-// Shows minos bisect on a short made history of the store, on a module of one's own, and what may go wrong. Long histories with a bug that shows
-// in some runs only, and real processes: bisect.nightly.test.ts.
+// Shows minos bisect on a short made history of the store, on a module of one's own, and what may
+// go wrong. Long histories with a bug that shows in some runs only, and real processes:
+// bisect.nightly.test.ts.
 import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -31,7 +32,7 @@ test("the commit that brought a bug is found, past one that does not build", asy
   };
   expect([ended.code, found?.hash], ended.err).toEqual([0, hashes[2]]);
   expect(confidence).toBeGreaterThanOrEqual(0.99);
-}, 300_000);
+});
 
 test("a module of one's own is loaded as it was in each commit; a good commit that shows the failure too is told", async () => {
   const cwd = temporaryFolder();
@@ -52,7 +53,7 @@ test("a module of one's own is loaded as it was in each commit; a good commit th
     2,
     expect.stringMatching(/^UNDECIDED {2}the good commit [0-9a-f]{10} \(one\) is not good: it shows the failure too/),
   ]);
-}, 300_000);
+});
 
 /** Files and folders that a bisect made; the folder for all of them stays. */
 function leftIn(scratch: string): readonly string[] {
@@ -83,4 +84,4 @@ test("what is asked wrongly is refused before anything is built, and Ctrl-C says
   const ended = await started.ended;
   expect([ended.code, ended.out]).toEqual([2, expect.stringMatching(/^UNDECIDED {2}interrupted; 2 commits are left/)]);
   expect(leftIn(scratch)).toEqual([]);
-}, 300_000);
+});

@@ -1,6 +1,7 @@
-// Shows minos bisect on made histories of the store: twenty commits, one of which brings a bug that shows in a third of the runs, one that brings
-// another bug, and one that does not build. Each try has another order, another recorded run and other seeds.
-// Then the same for a system of one's own on real processes.
+// Shows minos bisect on made histories of the store: twenty commits, one of which brings a bug that
+// shows in a third of the runs, one that brings another bug, and one that does not build. Each try
+// has another order, another recorded run and other seeds. Then the same for a system of one's own
+// on real processes.
 import { execFileSync } from "node:child_process";
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -47,7 +48,10 @@ async function violatedRun(seed: number, cwd: string): Promise<string> {
   throw new Error("none of 40 runs shows the bug");
 }
 
-/** Places in the history. The commit after a broken one mends it, so that neither may be the culprit. */
+/**
+ * Places in the history. The commit after a broken one mends it, so that neither may be the
+ * culprit.
+ */
 const tries = [
   { culprit: 13, other: 6, broken: 10 },
   { culprit: 3, other: 17, broken: 10 },

@@ -1,6 +1,7 @@
-// Shows that a campaign outlives whatever ends it: killed amid a run and interrupted amid another, it goes on where it was, leaves nothing
-// behind, and comes to the summary that it would have had, also when the Docker engine was gone for a while; and that two shards make the
-// same campaign as one session.
+// Shows that a campaign outlives whatever ends it: killed amid a run and interrupted amid another,
+// it goes on where it was, leaves nothing behind, and comes to the summary that it would have had,
+// also when the Docker engine was gone for a while; and that two shards make the same campaign as
+// one session.
 import { existsSync, readdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
@@ -60,7 +61,7 @@ test("killed amid a run and interrupted amid another, a campaign is resumed to t
   expect(types()).toEqual(untilThen);
   const left = documentOf(await minos(["clean", "--json"], { cwd }));
   expect(left["failed"]).toEqual([]);
-}, 180_000);
+});
 
 /** Of every summary, interrupted or not. */
 const fields =
@@ -79,7 +80,7 @@ test("events on standard output are all that is there, and name each run", async
   const runs = parsed.filter(({ type }) => type === "run-ended");
   expect(new Map(runs.map(({ run, valid }) => [run, valid]))).toEqual(new Map([1, 2].map((run) => [run, true])));
   expect(ended.err).toContain("2 runs: 2 valid");
-}, 60_000);
+});
 
 if (isNightly)
   test("two shards, merged, have the verdicts of one session", async () => {
@@ -99,7 +100,7 @@ if (isNightly)
     expect(JSON.parse(readFileSync(join(cwd, "merged/summary.json"), "utf8"))).toEqual(documentOf(merged));
     const alone = await minos(["merge", files[0] ?? "", "--json"], { cwd });
     expect([alone.code, alone.err]).toEqual([254, expect.stringContaining("missing: 2")]);
-  }, 120_000);
+  });
 
 interface EngineSocket {
   /** What DOCKER_HOST is told. */
@@ -161,5 +162,5 @@ await describeAtNight("docker", () => {
     expect(rowsOf(document)).toMatchObject([{ run: 1, attempts: 2 }]);
     expect(Object.keys(document).toSorted()).toEqual(fields);
     expect(resumed.err).toMatch(/removed /);
-  }, 240_000);
+  });
 });

@@ -1,5 +1,6 @@
-// Shows the main job on real clusters: the default plan finds the healthy store valid, and convicts a planted bug with its own class of
-// violation. Every run is a run of the built command. campaign.nightly.test.ts goes through the other bugs and scenarios.
+// Shows the main job on real clusters: the default plan finds the healthy store valid, and convicts
+// a planted bug with its own class of violation. Every run is a run of the built command.
+// campaign.nightly.test.ts goes through the other bugs and scenarios.
 import { test } from "vitest";
 import { minos, temporaryFolder } from "./testing/minos.js";
 import { defaultCampaign, expectConvicted, expectScenario, expectValid } from "./testing/verdicts.js";

@@ -1,5 +1,6 @@
-// Shows on real clusters that the default plan convicts planted bugs of their own class of violation, and that the three scenarios of the
-// course project hold. Every run is a run of the built command.
+// Shows on real clusters that the default plan convicts planted bugs of their own class of
+// violation, and that the three scenarios of the course project hold. Every run is a run of the
+// built command.
 import { test } from "vitest";
 import { describeWithDocker } from "../docker/testing/require-docker.js";
 import { minos, temporaryFolder } from "./testing/minos.js";

@@ -1,5 +1,6 @@
-// Shows what happens when the verifier contradicts an engine. The built command runs with a verifier that refuses every
-// linearization, planted from outside by a module hook: no verdict may come of it, and the history must stay and be named.
+// Shows what happens when the verifier contradicts an engine. The built command runs with a
+// verifier that refuses every linearization, planted from outside by a module hook: no verdict may
+// come of it, and the history must stay and be named.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";

@@ -1,6 +1,7 @@
-// Shows minos ci as a user runs it, on copies of the repository's own regressions: green and its files; a regression that was weakened by hand is told and
-// fails; a bug that is put into a copy of the system, as a change would bring it, turns it red. That all of the
-// repository's own hold is a step of `npm test` by itself; real processes: ci.nightly.test.ts.
+// Shows minos ci as a user runs it, on copies of the repository's own regressions: green and its
+// files; a regression that was weakened by hand is told and fails; a bug that is put into a copy of
+// the system, as a change would bring it, turns it red. That all of the repository's own hold is a
+// step of `npm test` by itself; real processes: ci.nightly.test.ts.
 import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
@@ -39,7 +40,7 @@ if (isNightly)
     running.child.kill("SIGINT");
     const ended = await running.ended;
     expect([ended.code, ended.out], ended.err).toEqual([2, expect.stringMatching(/^UNKNOWN .*\n.*interrupted/)]);
-  }, 120_000);
+  });
 
 if (isNightly)
   test("a regression whose schedule no longer reaches its events is ineffective, with a warning at its file", async () => {
@@ -55,7 +56,7 @@ if (isNightly)
     expect(ended.out).toMatch(/^UNKNOWN {2}m03: .*\nunknown: ineffective: .*does not reach the required events/);
     expect(ended.err).toMatch(/^::warning file=regressions\/m03\/regression.json,title=m03%3A ineffective::/m);
     expect(ended.code).toBe(2);
-  }, 120_000);
+  });
 
 turnsRed([["M14", "stale read"]]);
 
@@ -70,4 +71,4 @@ if (isNightly)
     const ended = await minos(["ci", "--only", name, "--allow-unknown", "100"], { cwd });
     expect(ended.out).toMatch(/^UNKNOWN {2}.*\nunknown: ineffective: its known-bad build .* is not convicted any more/);
     expect(ended.code).toBe(2);
-  }, 120_000);
+  });

@@ -1,4 +1,5 @@
-// Shows that changes which bring planted bugs back turn minos ci red, and that runs on real processes can be a regression.
+// Shows that changes which bring planted bugs back turn minos ci red, and that runs on real
+// processes can be a regression.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -33,4 +34,4 @@ test("runs on real processes are a regression too: the store comes through, and 
   writeFileSync(join(folder, "regression.json"), JSON.stringify(regression));
   const ended = await minos(["ci", "--only", "follower-reads", "--json"], { cwd });
   expect(documentOf(ended), ended.err).toMatchObject({ held: true, trials: [{ outcome: "held" }] });
-}, 180_000);
+});

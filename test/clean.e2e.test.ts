@@ -1,4 +1,5 @@
-// Shows that `minos clean --older` removes what is over and old, nothing else, nothing at all in a dry run, and says so; and that `latest` does not point at nothing.
+// Shows that `minos clean --older` removes what is over and old, nothing else, nothing at all in a
+// dry run, and says so; and that `latest` does not point at nothing.
 import { existsSync, lstatSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";

@@ -1,4 +1,5 @@
-// Shows that `minos doctor` says what works here, what each kind of cluster refuses and why, and that its control was found valid and its lie caught.
+// Shows that `minos doctor` says what works here, what each kind of cluster refuses and why, and
+// that its control was found valid and its lie caught.
 import { expect, test } from "vitest";
 import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
 

@@ -1,5 +1,6 @@
-// Shows that nothing but a violation ends in 1: a crash of Minos is 255 also where it cannot be loaded or its answer cannot be written, a module
-// that fails is 2 and named, and a reader that stops early changes nothing.
+// Shows that nothing but a violation ends in 1: a crash of Minos is 255 also where it cannot be
+// loaded or its answer cannot be written, a module that fails is 2 and named, and a reader that
+// stops early changes nothing.
 import { execFileSync, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, constants, openSync, readFileSync, writeFileSync, writeSync } from "node:fs";
@@ -112,7 +113,15 @@ test("a run whose module fails, at once, beside its calls or by leaving, is unkn
   const chatty = oddSystem(cwd, "chatty.mjs", 'console.log("connected");');
   const broken = join(cwd, "broken.mjs");
   writeFileSync(broken, 'throw new Error("boom at once");');
-  const plan = { nodes: 3, replication: 3, time_limit_ms: "2s", rate_per_s: 50, nemesis: "none", concurrency: 9, floors: patientFloors };
+  const plan = {
+    nodes: 3,
+    replication: 3,
+    time_limit_ms: "2s",
+    rate_per_s: 50,
+    nemesis: "none",
+    concurrency: 9,
+    floors: patientFloors,
+  };
   const matrix = [broken, failing, leaving, chatty].map((system) => ({ plan: { ...plan, system }, seeds: 1 }));
   writeFileSync(join(cwd, "four.json"), JSON.stringify({ matrix }));
   const ended = await minos(["campaign", "four.json", "--parallel", "1", "--json"], { cwd });

@@ -1,5 +1,7 @@
-// Shows on real processes and containers that `--on-violation freeze` pauses every node, keeps its data and status, tells how to get at it, and lets the run
-// end as a violation with nothing left behind; that Ctrl-C releases; and that a simulated run is refused. The system is docs/own-system.md's, whose bug shows within a second.
+// Shows on real processes and containers that `--on-violation freeze` pauses every node, keeps its
+// data and status, tells how to get at it, and lets the run end as a violation with nothing left
+// behind; that Ctrl-C releases; and that a simulated run is refused. The system is
+// docs/own-system.md's, whose bug shows within a second.
 import { existsSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";

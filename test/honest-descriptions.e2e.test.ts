@@ -1,6 +1,7 @@
-// Shows that descriptions which say little, or fail, end right: what `minos init` writes, with a leader that moves and servers behind a start
-// script, is valid under kills and pauses; with a `status()` that throws it is unknown, and the sentence says what was thrown.
-// A restart that takes long is shown in virtual time, by nemesis/nemesis.test.ts.
+// Shows that descriptions which say little, or fail, end right: what `minos init` writes, with a
+// leader that moves and servers behind a start script, is valid under kills and pauses; with a
+// `status()` that throws it is unknown, and the sentence says what was thrown. A restart that takes
+// long is shown in virtual time, by nemesis/nemesis.test.ts.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";

@@ -1,4 +1,5 @@
-// Shows that what `minos init` writes into an empty folder works by the very line that it prints, type-checks, and that it overwrites nothing.
+// Shows that what `minos init` writes into an empty folder works by the very line that it prints,
+// type-checks, and that it overwrites nothing.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -8,7 +9,8 @@ import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
 import { isNightly } from "./testing/cases.js";
 import { npmEnvironment } from "./testing/environment.js";
 
-// A few operations that may take their time: what is shown is that it runs, not that the machine is quick.
+// A few operations that may take their time: what is shown is that it runs, not that the machine is
+// quick.
 const run = "run --plan plan.yaml --nemesis none --rate 20 --time-limit 5s --operation-timeout 5s --seed 1 --json";
 
 test("a folder that was empty holds a system that runs valid by the printed steps, and type-checks", async () => {
@@ -20,7 +22,12 @@ test("a folder that was empty holds a system that runs valid by the printed step
   expect(new Set(readdirSync(folder))).toEqual(new Set(names));
   // Word for word, with options that make the run short.
   const line = `${(written["next"] as readonly string[]).join(" && ")} ${run.replace("run --plan plan.yaml ", "")}`;
-  const printed = execFileSync("sh", ["-c", line], { cwd, env: npmEnvironment, encoding: "utf8", stdio: ["ignore", "pipe", "pipe"] });
+  const printed = execFileSync("sh", ["-c", line], {
+    cwd,
+    env: npmEnvironment,
+    encoding: "utf8",
+    stdio: ["ignore", "pipe", "pipe"],
+  });
   expect(JSON.parse(printed.slice(printed.indexOf("{")))).toMatchObject({ valid: true });
   const compiler = resolve("node_modules/typescript/bin/tsc");
   expect(execFileSync(process.execPath, [compiler, "-p", "."], { cwd: folder, encoding: "utf8" })).toBe("");

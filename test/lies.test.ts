@@ -1,6 +1,7 @@
-// Shows that lies of the harness itself are caught. Each lie is told on a run that is right, and must not pass as right; the
-// unchanged run must. Lies that need a cluster (a nemesis that does nothing, a heal skipped, a fault on the wrong link) are
-// told in nemesis/nemesis.test.ts and nemesis/nemesis.local.test.ts, a client's (a time-out recorded as fail) also in
+// Shows that lies of the harness itself are caught. Each lie is told on a run that is right, and
+// must not pass as right; the unchanged run must. Lies that need a cluster (a nemesis that does
+// nothing, a heal skipped, a fault on the wrong link) are told in nemesis/nemesis.test.ts and
+// nemesis/nemesis.local.test.ts, a client's (a time-out recorded as fail) also in
 // cluster/testing/client-conformance.ts.
 import { describe, expect, test } from "vitest";
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";

@@ -1,5 +1,6 @@
-// Shows that `minos logs` tells all nodes' logs of a stored run as one, with the faults among them, and a window of it; and that a fault of clocks does not
-// move a node's lines away from where they belong.
+// Shows that `minos logs` tells all nodes' logs of a stored run as one, with the faults among them,
+// and a window of it; and that a fault of clocks does not move a node's lines away from where they
+// belong.
 import { expect, test } from "vitest";
 import { describeAtNight } from "../docker/testing/require-docker.js";
 import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
@@ -25,13 +26,17 @@ async function logsOf(cwd: string, words: readonly string[]): Promise<readonly E
   return entries;
 }
 
-/** Killed nodes write their first lines again when they come back: never between their kill and the request to start them. */
+/**
+ * Killed nodes write their first lines again when they come back: never between their kill and the
+ * request to start them.
+ */
 function expectRecoveryAfterKill(entries: readonly Entry[]): void {
   const kills = entries.filter(({ event }) => event?.kind === "kill");
   const recovered = entries.filter(({ text }) => text?.includes('"recovered"') === true);
   expect(recovered.filter(({ time_ns: time }) => time < 0).length).toBe(3);
   const again = recovered.filter(({ time_ns: time }) => time > 0);
-  // A machine that is too slow to elect a leader may leave the kill void: then nobody can have come back.
+  // A machine that is too slow to elect a leader may leave the kill void: then nobody can have come
+  // back.
   const struck = kills.some(({ event }) => event?.stage === "confirmed-on");
   expect(again.length > 0).toBe(struck);
   for (const { time_ns: time } of again) {

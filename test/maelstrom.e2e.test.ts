@@ -1,5 +1,6 @@
-// Shows `minos maelstrom` as Maelstrom would use it: three processes on standard streams, a network that is late and lossy and cuts one of
-// them off for a while, clients on all of them; what they were told is linearizable, and would not be if one answer were another.
+// Shows `minos maelstrom` as Maelstrom would use it: three processes on standard streams, a network
+// that is late and lossy and cuts one of them off for a while, clients on all of them; what they
+// were told is linearizable, and would not be if one answer were another.
 import { resolve } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { check } from "../checker/index.js";

@@ -1,5 +1,6 @@
-// Shows that a system which the suite knows nothing of is put under test by one file: its real bug is found, on processes and in containers, and without
-// the bug it is found valid. It is the example of docs/own-system.md, word for word.
+// Shows that a system which the suite knows nothing of is put under test by one file: its real bug
+// is found, on processes and in containers, and without the bug it is found valid. It is the
+// example of docs/own-system.md, word for word.
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { expect, test } from "vitest";

@@ -1,8 +1,19 @@
-// Shows that the packed package works where a user has it: its tarball and vitest installed into an empty project. `npx minos run` finds the
-// store valid on local and on docker, and the package's entries can be imported. The example of `minos-suite/vitest` passes and its types hold;
-// with the system broken it fails, and says what was violated, where the report lies and how to do it again.
+// Shows that the packed package works where a user has it: its tarball and vitest installed into an
+// empty project. `npx minos run` finds the store valid on local and on docker, and the package's
+// entries can be imported. The example of `minos-suite/vitest` passes and its types hold; with the
+// system broken it fails, and says what was violated, where the report lies and how to do it again.
 import { execFileSync, spawnSync } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -14,7 +25,10 @@ let folder = "";
 let project = "";
 
 type Versions = Readonly<Record<string, string>>;
-const { dependencies, devDependencies } = JSON.parse(readFileSync("package.json", "utf8")) as Record<"dependencies" | "devDependencies", Versions>;
+const { dependencies, devDependencies } = JSON.parse(readFileSync("package.json", "utf8")) as Record<
+  "dependencies" | "devDependencies",
+  Versions
+>;
 const tools = ["vitest", "typescript", "@types/node"];
 
 function install(tarball: string): void {
@@ -23,7 +37,9 @@ function install(tarball: string): void {
   execFileSync("npm", [...words, ...pinned], { cwd: project, env: npmEnvironment, stdio: "pipe" });
 }
 
-/** Like `install`, without a registry. A missing file or an undeclared dependency fails here too. */
+/**
+ * Like `install`, without a registry. A missing file or an undeclared dependency fails here too.
+ */
 function unpack(tarball: string): void {
   const own = join(project, "node_modules/minos-suite");
   mkdirSync(own, { recursive: true });
@@ -56,7 +72,23 @@ function npx(...words: readonly string[]): string {
   return spawnSync("npx", ["--no-install", ...words], { cwd: project, encoding: "utf8" }).stdout;
 }
 
-const small = ["minos", "run", "--nodes", "3", "--rate", "40", "--nemesis", "none", "--time-limit", "4s", "--operation-timeout", "5s", "--seed", "1", "--json"];
+const small = [
+  "minos",
+  "run",
+  "--nodes",
+  "3",
+  "--rate",
+  "40",
+  "--nemesis",
+  "none",
+  "--time-limit",
+  "4s",
+  "--operation-timeout",
+  "5s",
+  "--seed",
+  "1",
+  "--json",
+];
 
 test("npx minos run on local", () => {
   expect(JSON.parse(npx(...small))).toMatchObject({ valid: true });
@@ -64,7 +96,8 @@ test("npx minos run on local", () => {
 
 if (isNightly)
   test("a planted bug can be built from the installed package", () => {
-    // Follower reads may or may not show without faults; what counts is that the patched build runs at all.
+    // Follower reads may or may not show without faults; what counts is that the patched build runs
+    // at all.
     const document = JSON.parse(npx(...small, "--mutant", "M15", "--on", "simulation")) as unknown;
     expect(document).toHaveProperty("counts.ok");
   });
@@ -134,7 +167,7 @@ test("the example's types hold, and a model in the wrong place is refused by the
   writeFileSync(join(project, "vitest", "wrong.ts"), wrong.join("\n"));
   const refused = inExample("tsc", [...words, "wrong.ts"]);
   expect(refused.text.match(/wrong\.ts\(\d+/g)).toEqual(["wrong.ts(3", "wrong.ts(4"]);
-}, 120_000);
+});
 
 if (isNightly)
   test("the example passes, and nothing of its clusters is kept but the campaign's runs", () => {
@@ -143,7 +176,7 @@ if (isNightly)
     expect(text).toMatch(/Tests {2}8 passed \(8\)/);
     expect(readdirSync(join(project, "vitest", "store", "vitest"))).toEqual([]);
     expect(readdirSync(join(project, "vitest", "store", "register"))).toHaveLength(2);
-  }, 300_000);
+  });
 
 if (isNightly)
   test("a node that ends without being asked to fails a test that looked at nothing, with the report", () => {
@@ -153,21 +186,23 @@ if (isNightly)
     rmSync(path);
     expect(code, text).toBe(1);
     expect(text).toMatch(/Error: n2 ended by itself \(SIGKILL\)\n\nseed {5}\d+\nreport {3}\S+report\.html\nagain/);
-  }, 120_000);
+  });
 
 if (isNightly)
-test("with its system broken it fails: the violation, its sentence, a report that exists, the seed and a line that fails again", () => {
-  breakShelf();
-  const { code, text } = inExample("vitest", ["run", "shelf.spec.ts"], { MINOS_SEED: "7" });
-  expect(code, text).toBe(1);
-  expect(text).toMatch(/Error: violation: .+\nViolation.* returned .*\n/);
-  expect(text).toMatch(
-    /expected the history to be linearizable by cas-register: it is not\n\n(?:stale read|lost write): /,
-  );
-  const reports = [...text.matchAll(/^\W*report {3}(\S+)$/gm)].map(([, path]) => path ?? "");
-  expect(reports.length).toBeGreaterThanOrEqual(2);
-  for (const report of reports) expect(existsSync(report), report).toBe(true);
-  expect(text).toMatch(/again {4}MINOS_SEED=7 npx vitest run shelf\.spec\.ts -t 'a write is seen through every node'/);
-  const again = /again {4}npx minos (run --plan \S+)/.exec(text)?.[1] ?? "";
-  expect(inExample("minos", again.split(" ")).code).toBe(1);
-}, 300_000);
+  test("with its system broken it fails: the violation, its sentence, a report that exists, the seed and a line that fails again", () => {
+    breakShelf();
+    const { code, text } = inExample("vitest", ["run", "shelf.spec.ts"], { MINOS_SEED: "7" });
+    expect(code, text).toBe(1);
+    expect(text).toMatch(/Error: violation: .+\nViolation.* returned .*\n/);
+    expect(text).toMatch(
+      /expected the history to be linearizable by cas-register: it is not\n\n(?:stale read|lost write): /,
+    );
+    const reports = [...text.matchAll(/^\W*report {3}(\S+)$/gm)].map(([, path]) => path ?? "");
+    expect(reports.length).toBeGreaterThanOrEqual(2);
+    for (const report of reports) expect(existsSync(report), report).toBe(true);
+    expect(text).toMatch(
+      /again {4}MINOS_SEED=7 npx vitest run shelf\.spec\.ts -t 'a write is seen through every node'/,
+    );
+    const again = /again {4}npx minos (run --plan \S+)/.exec(text)?.[1] ?? "";
+    expect(inExample("minos", again.split(" ")).code).toBe(1);
+  });

@@ -20,7 +20,9 @@ const notRun: readonly (readonly [command: RegExp, why: string])[] = [
 /** These start clusters, search, or need the result of such a command. */
 const slow = / (run(?! --help)|campaign(?!.*--dry-run)|hunt|replay|trace|check-system|ci(?! --only))\b|--png/;
 
-/** These use a planted bug, a lie, a faulty example, or the run with a violation from the template. */
+/**
+ * These use a planted bug, a lie, a faulty example, or the run with a violation from the template.
+ */
 const mayViolate = /--mutant|--canary \w|shelf\.js|primary-backup|store\/latest| (check|replay|report|triage)( |$)/;
 
 const pages = ["README.md", ...readdirSync("docs").flatMap((name) => (name.endsWith(".md") ? [`docs/${name}`] : []))];
@@ -64,15 +66,19 @@ beforeAll(async () => {
   for (const [name, from] of Object.entries(copies)) cpSync(from, join(template, name));
 });
 
-test.each(pages.filter((page) => commandsOf(page).some(runsNow)))("the commands of %s work", { timeout: 1_800_000 }, async (page) => {
-  const cwd = temporaryFolder();
-  cpSync(template, cwd, { recursive: true, verbatimSymlinks: true });
-  if (!isNightly) isolateCleaning();
-  for (const command of commandsOf(page).filter(runsNow)) {
-    const { code, text } = await shell(command, cwd);
-    expect.soft(mayViolate.test(command) ? [0, 1] : [0], text).toContain(code);
-  }
-});
+test.each(pages.filter((page) => commandsOf(page).some(runsNow)))(
+  "the commands of %s work",
+  { timeout: 1_800_000 },
+  async (page) => {
+    const cwd = temporaryFolder();
+    cpSync(template, cwd, { recursive: true, verbatimSymlinks: true });
+    if (!isNightly) isolateCleaning();
+    for (const command of commandsOf(page).filter(runsNow)) {
+      const { code, text } = await shell(command, cwd);
+      expect.soft(mayViolate.test(command) ? [0, 1] : [0], text).toContain(code);
+    }
+  },
+);
 
 test.each(notRun)("a page still has the command %s, which %s", (pattern) => {
   expect(pages.flatMap(commandsOf).some((command) => pattern.test(command))).toBe(true);

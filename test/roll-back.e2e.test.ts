@@ -1,5 +1,6 @@
-// Shows that disks are set back by `minos run` only under a system that says that it survives it; that one which does is found valid, one which
-// only says so is convicted, and our store is refused before anything starts, with the reason.
+// Shows that disks are set back by `minos run` only under a system that says that it survives it;
+// that one which does is found valid, one which only says so is convicted, and our store is refused
+// before anything starts, with the reason.
 import { writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
@@ -27,11 +28,11 @@ async function run(system: string, on: string) {
 const small = (file: string): string => resolve("test/tiny-system", file);
 
 const shows = (on: string): void => {
-if (isNightly)
-  test(`${on}: a system whose nodes ask the others what they forgot is valid`, async () => {
-    const ended = await run(small("copying.ts"), on);
-    expect(documentOf(ended), ended.err).toMatchObject({ valid: true, violations: [], unknown: [] });
-  });
+  if (isNightly)
+    test(`${on}: a system whose nodes ask the others what they forgot is valid`, async () => {
+      const ended = await run(small("copying.ts"), on);
+      expect(documentOf(ended), ended.err).toMatchObject({ valid: true, violations: [], unknown: [] });
+    });
 
   test(`${on}: a system whose nodes believe their disks is convicted`, async () => {
     const ended = await run(small("forgetful.ts"), on);

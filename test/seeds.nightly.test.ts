@@ -1,5 +1,6 @@
-// Shows that the store as shipped comes through three hundred seeds of a minute each under the hunt's own swarm: 3 and 5 nodes and 6 in two
-// groups; no violation, no liveness failure, no crash of the suite, none without a verdict, and not one that idled.
+// Shows that the store as shipped comes through three hundred seeds of a minute each under the
+// hunt's own swarm: 3 and 5 nodes and 6 in two groups; no violation, no liveness failure, no crash
+// of the suite, none without a verdict, and not one that idled.
 import { expect, test } from "vitest";
 import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
 

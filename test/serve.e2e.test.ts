@@ -1,5 +1,5 @@
-// Shows that `minos serve` serves the store of real runs at the address that it prints, on loopback, until it is interrupted, and what it says
-// where it cannot.
+// Shows that `minos serve` serves the store of real runs at the address that it prints, on
+// loopback, until it is interrupted, and what it says where it cannot.
 import { expect, test } from "vitest";
 import { minos, startMinos, temporaryFolder } from "./testing/minos.js";
 

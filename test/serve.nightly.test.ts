@@ -1,5 +1,6 @@
-// Shows that people can use what `minos serve` serves: the real command over real runs, in a real browser. They filter, compare, open a report
-// whose scripts run, download a zip, and nothing overflows on a narrow screen or in the dark. Without a Chromium this is skipped, which
+// Shows that people can use what `minos serve` serves: the real command over real runs, in a real
+// browser. They filter, compare, open a report whose scripts run, download a zip, and nothing
+// overflows on a narrow screen or in the dark. Without a Chromium this is skipped, which
 // reports/report.browser.test.ts says aloud.
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";

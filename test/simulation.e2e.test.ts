@@ -1,5 +1,6 @@
-// Shows the simulation as a user has it: a run in virtual time with a verdict and a report, the same history for the same seed, a hunt
-// that finds a planted bug and makes it small, and a replay that gives the same bytes and exit code 1.
+// Shows the simulation as a user has it: a run in virtual time with a verdict and a report, the
+// same history for the same seed, a hunt that finds a planted bug and makes it small, and a replay
+// that gives the same bytes and exit code 1.
 import { copyFileSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";

@@ -1,5 +1,6 @@
-// Shows that trouble ends clearly: a proxy that dies, Ctrl-C, kill -9, a full disk, no engine, two campaigns side by side. Each is
-// done to the built command with real processes; afterwards nothing is left running.
+// Shows that trouble ends clearly: a proxy that dies, Ctrl-C, kill -9, a full disk, no engine, two
+// campaigns side by side. Each is done to the built command with real processes; afterwards nothing
+// is left running.
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,5 +1,6 @@
-// Builds dist/ from the sources: declarations by tsc, JavaScript bundled by esbuild. The command, the package's entries and the workers
-// share their code in dist/chunks, so that each module exists once and a command loads tens of files, not hundreds.
+// Builds dist/ from the sources: declarations by tsc, JavaScript bundled by esbuild. The command,
+// the package's entries and the workers share their code in dist/chunks, so that each module exists
+// once and a command loads tens of files, not hundreds.
 import { spawnSync } from "node:child_process";
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";

@@ -39,7 +39,10 @@ const [normal, low] = [0, 12];
 
 /** Each lane is one vitest process. By day the lanes run side by side. */
 const computing = ["unit", "property"];
-const waitingLanes = [["local", "e2e", "browser"], ["docker", "nightly"]];
+const waitingLanes = [
+  ["local", "e2e", "browser"],
+  ["docker", "nightly"],
+];
 const kinds = [...computing, ...waitingLanes.flat()];
 
 const rows = new Map<string, Counts>();
@@ -126,7 +129,14 @@ async function testKinds(wanted: readonly string[], withChecks: boolean): Promis
   const only = (lane: readonly string[]) => lane.filter((kind) => wanted.includes(kind));
   const built = build();
   const lanes = [
-    ...(withChecks ? [() => checkSources().then(() => built).then(checkRegressions)] : []),
+    ...(withChecks
+      ? [
+          () =>
+            checkSources()
+              .then(() => built)
+              .then(checkRegressions),
+        ]
+      : []),
     () => built.then(() => test(only(computing), low)),
     ...waitingLanes.map((lane) => () => built.then(() => test(only(lane), normal))),
   ];
@@ -134,12 +144,16 @@ async function testKinds(wanted: readonly string[], withChecks: boolean): Promis
   else await Promise.all(lanes.map((lane) => lane()));
 }
 
-const quoted = (paths: readonly string[]): string => paths.map((path) => `'${path.replaceAll("'", "'\\''")}'`).join(" ");
+const quoted = (paths: readonly string[]): string =>
+  paths.map((path) => `'${path.replaceAll("'", "'\\''")}'`).join(" ");
 
 /** Nearly every test imports every folder's `index.ts`, so only the changed folders are tested. */
 async function testChanges(since: string): Promise<void> {
   const git = (...words: string[]) => execFileSync("git", words, { encoding: "utf8" }).split("\0").filter(Boolean);
-  const files = [...git("diff", "-z", "--name-only", since), ...git("ls-files", "-z", "--others", "--exclude-standard")];
+  const files = [
+    ...git("diff", "-z", "--name-only", since),
+    ...git("ls-files", "-z", "--others", "--exclude-standard"),
+  ];
   const folders = [...new Set(files.flatMap((file) => /^[^/]+\//.exec(file) ?? []))];
   const touches = (pattern: RegExp): boolean => files.some((file) => pattern.test(file));
   const checked = checkSources(quoted(files));
@@ -155,7 +169,9 @@ async function testChanges(since: string): Promise<void> {
     ...(touches(/\.md$/) ? [test(["unit"], low, "tools/pages tools/generated-docs")] : []),
     ...(touches(/^(system|mutants|simulation|regressions)\//) ? [checkRegressions()] : []),
   ]);
-  console.log(`Tested: ${folders.join(", ") || "no folder"}. Other folders were only type-checked; npm test runs their tests.`);
+  console.log(
+    `Tested: ${folders.join(", ") || "no folder"}. Other folders were only type-checked; npm test runs their tests.`,
+  );
 }
 
 const words = process.argv.slice(2);
@@ -169,7 +185,11 @@ mkdirSync(cache, { recursive: true });
 const beganMs = performance.now();
 if (since !== null) await testChanges(since);
 else if (words.length > 0) await testKinds(words, false);
-else await testKinds(kinds.filter((kind) => isNightly || kind !== "nightly"), true);
+else
+  await testKinds(
+    kinds.filter((kind) => isNightly || kind !== "nightly"),
+    true,
+  );
 if (!isNightly) console.log("\nnpm run nightly tries ten times the generated cases, and adds the long tests.");
 
 const total: Counts = { passed: 0, failed: 0, skipped: 0 };

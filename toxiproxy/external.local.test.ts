@@ -1,5 +1,6 @@
-// A real Toxiproxy behind the conformance cases of meshes, and at night behind every case that the built-in server passes. Without a `toxiproxy-server` on PATH the
-// file is skipped with one line that says so; with MINOS_REQUIRE_DOCKER=1 that is a failure.
+// A real Toxiproxy behind the conformance cases of meshes, and at night behind every case that the
+// built-in server passes. Without a `toxiproxy-server` on PATH the file is skipped with one line
+// that says so; with MINOS_REQUIRE_DOCKER=1 that is a failure.
 import { spawnSync } from "node:child_process";
 import { describe, expect, test } from "vitest";
 import { isNightly } from "../test/testing/cases.js";

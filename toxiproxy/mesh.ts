@@ -25,7 +25,9 @@ export interface LinkMeshOptions<Node extends string = string> {
   readonly api: string;
   readonly nodes: readonly MeshNode<Node>[];
   readonly counters: CounterSource;
-  /** Where a proxy shall listen; port 0 lets the server draw one. Default: free ports of 127.0.0.1. */
+  /**
+   * Where a proxy shall listen; port 0 lets the server draw one. Default: free ports of 127.0.0.1.
+   */
   readonly listen?: (role: ProxyRole<Node>) => Address;
   /** Tries a connection, for example inside a container. Default: from this process. */
   readonly attempt?: (link: Link<Node>, listen: Address) => Promise<"accepted" | "refused">;

@@ -1,5 +1,6 @@
-// Where the built-in server departs from Toxiproxy on purpose, its limits, and its life as a process: run in this process
-// where a test must see inside, as a child where the process itself is the matter.
+// Where the built-in server departs from Toxiproxy on purpose, its limits, and its life as a
+// process: run in this process where a test must see inside, as a child where the process itself is
+// the matter.
 import { execFile, spawn } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { connect } from "node:net";

@@ -1,5 +1,5 @@
-// Starting proxy servers as processes, and what the mesh does when a server misbehaves: a removal that hangs, a proxy that is
-// gone, a server that is dead.
+// Starting proxy servers as processes, and what the mesh does when a server misbehaves: a removal
+// that hangs, a proxy that is gone, a server that is dead.
 import { createServer } from "node:http";
 import type { Server } from "node:http";
 import { createServer as createTcpServer } from "node:net";

@@ -63,7 +63,7 @@ test("at most 1 % of searches name a wrong commit, and each claims at least 99 %
     if (Number(outcome.commit.hash) !== culprit) wrong += 1;
   }
   expect(wrong).toBeLessThanOrEqual(Math.ceil(cases(500) / 100));
-}, 120_000);
+});
 
 test("finds the first bad commit even if the failure is ten times rarer there", async () => {
   const random = createRandom(8, "bisect");
@@ -75,7 +75,7 @@ test("finds the first bad commit even if the failure is ten times rarer there", 
     if (outcome.kind !== "found" || Number(outcome.commit.hash) !== culprit) wrong += 1;
   }
   expect(wrong).toBeLessThanOrEqual(Math.ceil(cases(100) / 25));
-}, 120_000);
+});
 
 test("another bug that ends a third of the runs misleads no search, wherever it comes and goes", async () => {
   const random = createRandom(9, "bisect");
@@ -87,7 +87,7 @@ test("another bug that ends a third of the runs misleads no search, wherever it 
     if (outcome.kind !== "found" || Number(outcome.commit.hash) !== culprit) wrong += 1;
   }
   expect(wrong).toBeLessThanOrEqual(Math.ceil(cases(200) / 50));
-}, 120_000);
+});
 
 test("skips commits that do not build, and names all suspects if they hide the answer", async () => {
   const random = createRandom(10, "bisect");
@@ -100,7 +100,7 @@ test("skips commits that do not build, and names all suspects if they hide the a
     const named = outcome.kind === "cannot narrow" ? outcome.commits.map(({ hash }) => Number(hash)) : [];
     if (hidden) expect(named).toEqual(culprit >= 20 ? [20, 21] : [9, 10, 11, 12, 13]);
   }
-}, 60_000);
+});
 
 test("reports a good commit that fails, and a bad commit that does not", async () => {
   const random = createRandom(11, "bisect");

@@ -22,7 +22,10 @@ export function wilson(shown: number, runs: number): Interval {
   return { low: Math.max(0, (middle - half) / scale), high: Math.min(1, (middle + half) / scale) };
 }
 
-/** Lower bound of a rate, wrong with probability `doubt` (Clopper and Pearson, 1934). Runs may stop after a fixed number of failures. */
+/**
+ * Lower bound of a rate, wrong with probability `doubt` (Clopper and Pearson, 1934). Runs may stop
+ * after a fixed number of failures.
+ */
 export function surelyAtLeast({ shown, runs }: Shown, doubt: number): number {
   if (shown === 0) return 0;
   let [low, high] = [0, 1];
@@ -54,7 +57,9 @@ export function chanceOfSilence(rate: number, runs: number): number {
   return (1 - rate) ** runs;
 }
 
-/** R. A. Fisher's exact test, one-sided: how likely chance alone puts that many failures into `one`. */
+/**
+ * R. A. Fisher's exact test, one-sided: how likely chance alone puts that many failures into `one`.
+ */
 export function fisher(one: Shown, other: Shown): number {
   const failing = one.shown + other.shown;
   const all = one.runs + other.runs;

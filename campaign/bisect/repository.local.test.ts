@@ -1,5 +1,6 @@
-// Shows on a real repository that the line of commits is that of the first parents, and that a commit's files are made elsewhere: the working copy and
-// its index stay as they are, packages are found, and nothing is left.
+// Shows on a real repository that the line of commits is that of the first parents, and that a
+// commit's files are made elsewhere: the working copy and its index stay as they are, packages are
+// found, and nothing is left.
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -34,7 +35,8 @@ test("a merge stands for all that it brought, and a good commit that is not an a
   const line = async (good: string, bad: string): Promise<readonly string[]> =>
     (await made.line(await made.commit(good, "--good"), await made.commit(bad, "--bad"))).map(({ subject }) => subject);
   expect(await line("HEAD~3", "HEAD")).toEqual(["begin", "main 1", "merge", "end"]);
-  // Commits of the side branch are not suspects, and the line begins at the commit before the merge.
+  // Commits of the side branch are not suspects, and the line begins at the commit before the
+  // merge.
   expect(await line("side", "HEAD")).toEqual(["begin", "main 1", "merge", "end"]);
   await expect(line("side", "HEAD~2")).rejects.toThrow(/is not an ancestor/);
 });

@@ -100,7 +100,9 @@ export function stalenessOf(
     bin.told += 1;
     if (decide(alone, model, { initial, budget }).valid === false) bin.caught += 1;
   }
-  /** `smallest_caught_ms`: from this age on, the checker finds at least 90 %; null: it never does. */
+  /**
+   * `smallest_caught_ms`: from this age on, the checker finds at least 90 %; null: it never does.
+   */
   return { bins: bins.filter((bin) => bin.told > 0), smallest_caught_ms: smallestCaught(bins) };
 }
 

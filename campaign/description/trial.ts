@@ -2,7 +2,7 @@
 import type { SystemUnderTest } from "../../cluster/index.js";
 import { workloads } from "../../workloads/index.js";
 import { UsageError } from "../exit-code.js";
-import type { KnobValues } from "../knobs.js";
+import type { KnobValues } from "../run-flags.js";
 import { noFloors } from "../plan.js";
 import type { PlanRequest } from "../resolve-plan.js";
 

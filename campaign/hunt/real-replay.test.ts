@@ -1,4 +1,5 @@
-// Shows how a simulated run becomes a plan for a real cluster: its faults as they were carried out, at their times; and how tries are counted.
+// Shows how a simulated run becomes a plan for a real cluster: its faults as they were carried out,
+// at their times; and how tries are counted.
 import { expect, test } from "vitest";
 import type { Verdict } from "../../checker/index.js";
 import type { HistoryEvent } from "../../history/index.js";

@@ -1,5 +1,5 @@
-// Turns a simulated run into a plan for real clusters. Faults of triggers get the times at which they struck. Messages interleave differently
-// there, so a violation may show in some tries only.
+// Turns a simulated run into a plan for real clusters. Faults of triggers get the times at which
+// they struck. Messages interleave differently there, so a violation may show in some tries only.
 import type { FaultEvent, HistoryEvent, JsonValue } from "../../history/index.js";
 import { parseFaults, type Fault } from "../../nemesis/index.js";
 import type { Verdict } from "../../checker/index.js";

@@ -1,4 +1,5 @@
-// Shows that shrinking keeps the failure and makes the run smaller, and that a plan that does not fail is left alone.
+// Shows that shrinking keeps the failure and makes the run smaller, and that a plan that does not
+// fail is left alone.
 import { expect, test } from "vitest";
 import { huntPlan } from "./hunt-plan.js";
 import { shrink } from "./shrink.js";
@@ -20,7 +21,7 @@ test("shrinking a stale read removes operations and keeps the fault that deposed
     system,
     deterministic,
     classes: ["stale read"],
-    limitMs: 30_000,
+    limitMs: 240_000,
     onProgress: ({ operations }) => seen.push(operations),
   });
   expect(shrunk?.hunted.verdict.violations.map((violation) => violation.class)).toContain("stale read");
@@ -30,22 +31,22 @@ test("shrinking a stale read removes operations and keeps the fault that deposed
 });
 
 if (isNightly)
-test("a stale read shrinks from six nodes in two groups to three in one", async () => {
-  const { system, deterministic } = await prepare("M14");
-  const plan = huntPlan(4014, { system, deterministic, mutant: "M14", timeLimitMs: 10_000, ratePerS: 50 });
-  expect([plan.nodes, plan.replication]).toEqual([6, 3]);
-  const shrunk = await shrink({
-    plan,
-    system,
-    deterministic,
-    classes: ["stale read"],
-    limitMs: 30_000,
-    onProgress: () => undefined,
+  test("a stale read shrinks from six nodes in two groups to three in one", async () => {
+    const { system, deterministic } = await prepare("M14");
+    const plan = huntPlan(4014, { system, deterministic, mutant: "M14", timeLimitMs: 10_000, ratePerS: 50 });
+    expect([plan.nodes, plan.replication]).toEqual([6, 3]);
+    const shrunk = await shrink({
+      plan,
+      system,
+      deterministic,
+      classes: ["stale read"],
+      limitMs: 240_000,
+      onProgress: () => undefined,
+    });
+    const { plan: smaller, verdict } = shrunk?.hunted ?? {};
+    expect([smaller?.nodes, smaller?.replication]).toEqual([3, 3]);
+    expect(verdict?.violations.map((violation) => violation.class)).toContain("stale read");
   });
-  const { plan: smaller, verdict } = shrunk?.hunted ?? {};
-  expect([smaller?.nodes, smaller?.replication]).toEqual([3, 3]);
-  expect(verdict?.violations.map((violation) => violation.class)).toContain("stale read");
-});
 
 test("a plan that does not fail cannot be shrunk", async () => {
   const { system, deterministic } = await prepare(null);

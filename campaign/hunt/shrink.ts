@@ -212,7 +212,10 @@ class Shrinker {
     }
   }
 
-  /** Uses as few nodes as possible. Operations must be listed, because generators depend on the nodes. */
+  /**
+   * Uses as few nodes as possible. Operations must be listed, because generators depend on the
+   * nodes.
+   */
   async #fewerNodes(seeds: number): Promise<void> {
     const plan = this.#plan;
     if (plan.nodes <= fewestNodes || listedIn(plan) === null || !this.#hasTime()) return;

@@ -1,7 +1,10 @@
 // Abstract protocol states, which show when a hunt stops finding new behaviour.
 import type { SimulatedRun } from "../run/simulated/simulate.js";
 
-/** The protocol states of a run: for each group and sample, the members' phases, how many are silent, and the number of leaders. */
+/**
+ * The protocol states of a run: for each group and sample, the members' phases, how many are
+ * silent, and the number of leaders.
+ */
 export function statesOf(run: SimulatedRun): readonly string[] {
   const states = new Set<string>();
   const { groups, samples } = run;

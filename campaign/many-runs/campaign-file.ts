@@ -7,7 +7,7 @@ import { fields } from "../../nemesis/index.js";
 import { parseDuration } from "../duration.js";
 import { UsageError } from "../exit-code.js";
 import { exportsOf } from "../load-module.js";
-import { knobByName, parseKnob, type KnobName } from "../knobs.js";
+import { knobByName, parseKnob, type KnobName } from "../run-flags.js";
 import { matrixOf, parseSeeds, type Cell } from "./matrix.js";
 import { parsePlanFile } from "../plan-file.js";
 import { parseNemesis, workloadNamed } from "../resolve-plan.js";

@@ -1,5 +1,5 @@
-// The folder of a campaign. `campaign.json` holds the runs to make; `record.ndjson` gets a line for each start and end, so that a campaign can be
-// resumed after any crash.
+// The folder of a campaign. `campaign.json` holds the runs to make; `record.ndjson` gets a line for
+// each start and end, so that a campaign can be resumed after any crash.
 import { createHash } from "node:crypto";
 import {
   closeSync,

@@ -1,5 +1,6 @@
-// Shows what becomes of runs that were under way, or crashed, when a campaign is gone on with. A small program stands for `minos`: its
-// `run` leaves what the test wants to be found, its `check` and `clean` answer as the real ones do.
+// Shows what becomes of runs that were under way, or crashed, when a campaign is gone on with. A
+// small program stands for `minos`: its `run` leaves what the test wants to be found, its `check`
+// and `clean` answer as the real ones do.
 import { mkdtempSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

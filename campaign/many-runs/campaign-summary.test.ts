@@ -1,4 +1,5 @@
-// Shows that a campaign's summary never says more than its runs showed, and that the summaries of its shards make the summary of the whole.
+// Shows that a campaign's summary never says more than its runs showed, and that the summaries of
+// its shards make the summary of the whole.
 import { describe, expect, test } from "vitest";
 import { campaignOf } from "./campaign-file.js";
 import { mergeSummaries, rowOf, summarise, type CampaignSummary } from "./campaign-summary.js";

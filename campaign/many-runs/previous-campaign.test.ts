@@ -1,4 +1,5 @@
-// Shows which campaign counts as the one before: the newest earlier one of the same name that came to a summary. Folders are made up.
+// Shows which campaign counts as the one before: the newest earlier one of the same name that came
+// to a summary. Folders are made up.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

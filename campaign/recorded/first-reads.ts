@@ -23,7 +23,10 @@ function mayHaveLeft({ function: name, input }: Operation, value: JsonValue, mod
   return same(name === "delete" ? null : input, value);
 }
 
-/** The initial value, if the first read of every key shows the same one and no write can explain it; else undefined. Failed writes count. */
+/**
+ * The initial value, if the first read of every key shows the same one and no write can explain it;
+ * else undefined. Failed writes count.
+ */
 export function valueBefore(
   operations: readonly Operation[],
   model: string,

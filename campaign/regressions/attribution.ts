@@ -37,7 +37,10 @@ const surely = 0.01;
 const shownEnough = 10;
 const seedsMax = 2_000;
 
-/** The merge base with `word`, or on GitHub with the pull request's base; null if there is none. Throws UsageError if `word` is unknown. */
+/**
+ * The merge base with `word`, or on GitHub with the pull request's base; null if there is none.
+ * Throws UsageError if `word` is unknown.
+ */
 export async function baseOf(word: string | undefined, environment: NodeJS.ProcessEnv): Promise<Base | null> {
   if (word !== undefined) {
     const repository = await Repository.at(".");

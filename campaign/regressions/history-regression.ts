@@ -1,4 +1,5 @@
-// A regression that is a recorded history: the checker must give the same verdict. If the history is valid, damaged copies of it must fail.
+// A regression that is a recorded history: the checker must give the same verdict. If the history
+// is valid, damaged copies of it must fail.
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import type { Verdict } from "../../checker/index.js";

@@ -56,7 +56,7 @@ test("a history that is a violation has to stay the same one", async () => {
     kind: "ineffective",
     why: expect.stringMatching(/and is now stale read/) as unknown,
   });
-}, 120_000);
+});
 
 test("a valid history has to stay valid, and damaged copies of it convicted", async () => {
   const add = adding(await historyFile("m33", null));
@@ -73,7 +73,7 @@ test("a valid history has to stay valid, and damaged copies of it convicted", as
     kind: "violated",
     again: `minos check ${bad}`,
   });
-}, 120_000);
+});
 
 test("a history without a verdict, and one whose damaged copies are all valid, are refused with the reason", async () => {
   const torn = join(folder(), "torn.edn");
@@ -125,7 +125,7 @@ test("runs on a cluster hold while all of them are valid and one of the known-ba
   });
   const outcome = await performRegression(only(add.root), { ...surroundings, program });
   expect(outcome).toEqual({ kind: "held", why: "M14 is still convicted, in run 2", runs: 3 });
-}, 120_000);
+});
 
 test("one violating run on a cluster fails the regression; the others give its rate", async () => {
   const good = cluster((_, isBad) => (isBad ? "violated" : "valid"));
@@ -142,7 +142,7 @@ test("one violating run on a cluster fails the regression; the others give its r
   expect(await perform(cluster(() => "valid").program)).toMatchObject({ kind: "ineffective" });
   const starved = cluster((seed) => (seed === 7 ? "starved" : "valid"));
   expect(await perform(starved.program)).toMatchObject({ kind: "starved", share: 1 / 3 });
-}, 120_000);
+});
 
 test("refuses a cluster run if the system has the bug, or the known-bad build rarely shows it", async () => {
   const refused = async (ends: Parameters<typeof cluster>[0]): Promise<void> => {
@@ -153,7 +153,7 @@ test("refuses a cluster run if the system has the bug, or the known-bad build ra
   await expect(refused((seed, isBad) => (isBad && seed === 5 ? "violated" : "valid"))).rejects.toThrow(
     /in 1 of 3 runs .* too rarely/,
   );
-}, 120_000);
+});
 
 test.each([
   [10.4, "inside"],
@@ -175,4 +175,4 @@ test("the baseline decides whether a cost holds, is slower, or is undecided", as
   expect(await kindAt(Number(now))).toMatchObject({ kind: "held" });
   expect(await kindAt(Number(now) / 1.07)).toMatchObject({ kind: "undecided" });
   expect(await kindAt(Number(now) * 3)).toMatchObject({ kind: "ineffective" });
-}, 120_000);
+});

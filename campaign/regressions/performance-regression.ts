@@ -1,5 +1,6 @@
-// A regression of cost: messages, disk writes or time per operation. Simulated figures are compared with the stored one. On real clusters only the
-// ratio to a slow build counts; both run in turns, so that other load on the machine affects both.
+// A regression of cost: messages, disk writes or time per operation. Simulated figures are compared
+// with the stored one. On real clusters only the ratio to a slow build counts; both run in turns,
+// so that other load on the machine affects both.
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import type { DeterministicSystem } from "../../cluster/index.js";

@@ -29,7 +29,10 @@ function m13(): ScheduleRegression {
   return found;
 }
 
-/** What minos ci would see if the system had the bug: the known-bad build's run in the place of the good one's. */
+/**
+ * What minos ci would see if the system had the bug: the known-bad build's run in the place of the
+ * good one's.
+ */
 async function violated(regression: ScheduleRegression): Promise<CiResult> {
   const mutant = knownBadOf(regression);
   const { hunted } = await tryPlan(regression.replay.plan, mutant, await systemNamed("store")(mutant));
@@ -63,7 +66,7 @@ test("a regression holds while the system passes and its known-bad build fails",
   expect(exitCodeOfCi([result])).toBe(0);
   expect(ciLines([result])).toHaveLength(5);
   expect(annotationsOf([result], same)).toEqual([]);
-}, 60_000);
+});
 
 test("a known-bad build that is not convicted, one of another class, and an event that is not reached each make a regression ineffective", async () => {
   const weak: readonly (readonly [Partial<ScheduleRegression>, RegExp])[] = [
@@ -78,7 +81,7 @@ test("a known-bad build that is not convicted, one of another class, and an even
     expect(exitCodeOfCi([result], 1)).toBe(2);
     expect(ciLines([result])[1]).toMatch(/^unknown: ineffective/);
   }
-}, 120_000);
+});
 
 test("every format shows a violation's class, sentence, faults and replay line, ahead of unknown results", async () => {
   const red = await violated(m13());
@@ -102,7 +105,7 @@ test("every format shows a violation's class, sentence, faults and replay line, 
     version: "2.1.0",
     runs: [{ results: [{ level: "warning" }, { ruleId: "replica divergence", level: "error" }] }],
   });
-}, 60_000);
+});
 
 test("a replay file becomes a regression, unless its known-bad build passes or the system fails", async () => {
   const root = folder();
@@ -121,7 +124,7 @@ test("a replay file becomes a regression, unless its known-bad build passes or t
   await expect(addRegression(add)).rejects.toThrow(/exists already/);
   await expect(addRegression({ ...add, name: "none", knownBad: "C1" })).rejects.toThrow(/C1 is not convicted/);
   expect(readRegressions(root)).toHaveLength(1);
-}, 120_000);
+});
 
 test("a regression that asks for no event, or is of no known kind, is refused as damaged: it would pass by doing nothing", () => {
   for (const change of [{ events: {} }, { kind: "prayer" }, { known_bad: "" }]) {

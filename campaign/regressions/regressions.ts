@@ -1,5 +1,5 @@
-// Regressions: a folder for each bug. `regression.json` says what to expect of the replay file, history or plan beside it. A known-bad build shows
-// that the regression can still detect the bug.
+// Regressions: a folder for each bug. `regression.json` says what to expect of the replay file,
+// history or plan beside it. A known-bad build shows that the regression can still detect the bug.
 import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import * as v from "valibot";
@@ -42,7 +42,15 @@ const schedule = v.object({
 });
 
 /** The options of `minos check` for reading the history. */
-const reading = v.object({
+export interface ReadingFields {
+  readonly model?: string;
+  readonly initial?: JsonValue;
+  readonly keyed?: boolean;
+  readonly failed_cas?: "mismatch" | "unknown-reason";
+}
+
+// The inferred type would be too deep for a user's compiler, because JsonValue is recursive.
+const reading: v.GenericSchema<ReadingFields> = v.object({
   model: v.exactOptional(v.string()),
   initial: v.exactOptional(v.custom<JsonValue>(() => true)),
   keyed: v.exactOptional(v.boolean()),
@@ -98,7 +106,6 @@ const performance = v.object({
 
 const regression = v.variant("kind", [schedule, history, campaign, performance]);
 
-export type ReadingFields = v.InferOutput<typeof reading>;
 export type RegressionFile = v.InferOutput<typeof regression>;
 
 interface Place {

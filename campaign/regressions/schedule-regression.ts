@@ -1,4 +1,5 @@
-// A regression that is a simulated schedule: your system must pass, the known-bad build must fail, and both must reach the same events.
+// A regression that is a simulated schedule: your system must pass, the known-bad build must fail,
+// and both must reach the same events.
 import { relative } from "node:path";
 import { messageOf } from "../../history/index.js";
 import type { SystemUnderTest, TraceEvent } from "../../cluster/index.js";

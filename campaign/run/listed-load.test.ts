@@ -1,5 +1,6 @@
-// Shows that a run's operations, listed and put in the place of its generator, give the same history, and that a list does each operation
-// on its thread, no earlier than its moment and no earlier than that thread is free.
+// Shows that a run's operations, listed and put in the place of its generator, give the same
+// history, and that a list does each operation on its thread, no earlier than its moment and no
+// earlier than that thread is free.
 import { expect, test } from "vitest";
 import type { JsonValue } from "../../history/index.js";
 import { huntPlan } from "../hunt/hunt-plan.js";

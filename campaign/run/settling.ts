@@ -1,5 +1,6 @@
-// Whether the system has settled after its faults. A leader that returns from a pause may serve old values for seconds before it is deposed, and
-// lose what it acknowledged. So clients go on for a while, and only their later requests count.
+// Whether the system has settled after its faults. A leader that returns from a pause may serve old
+// values for seconds before it is deposed, and lose what it acknowledged. So clients go on for a
+// while, and only their later requests count.
 import type { GroupLayout, NodeName } from "../../cluster/index.js";
 import type { CompleteEvent, HistoryEvent, InvokeEvent, JsonValue, TimeNs } from "../../history/index.js";
 

@@ -1,4 +1,5 @@
-// Shows which part of a node's log stands in the report, and with which times: files are written as the log keeper writes them.
+// Shows which part of a node's log stands in the report, and with which times: files are written as
+// the log keeper writes them.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

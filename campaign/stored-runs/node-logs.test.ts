@@ -1,5 +1,6 @@
-// Shows that nodes' logs come out as one in order of the runner's clock: a line's own time counts only where it agrees with when the runner saw the
-// line, a window loses and invents no line, and of a long log only what the window needs is read.
+// Shows that nodes' logs come out as one in order of the runner's clock: a line's own time counts
+// only where it agrees with when the runner saw the line, a window loses and invents no line, and
+// of a long log only what the window needs is read.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -27,7 +28,10 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory.path, { recursive: true, force: true }));
 
-/** A node's log as pieces: the runner looked at these moments, in ms of its clock, and saw what is new. */
+/**
+ * A node's log as pieces: the runner looked at these moments, in ms of its clock, and saw what is
+ * new.
+ */
 function writeNode(node: string, pieces: readonly { readonly seenMs: number; readonly text: string }[]): void {
   mkdirSync(join(directory.path, "nodes", node), { recursive: true });
   let endByte = 0;

@@ -1,4 +1,5 @@
-// Shows that of a store only runs and campaigns that are over, and began before the given time, are called old; and that links are not followed.
+// Shows that of a store only runs and campaigns that are over, and began before the given time, are
+// called old; and that links are not followed.
 import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";

@@ -1,5 +1,6 @@
-// Shows what the server of a store answers, over a small store written by hand on a real disk and a real socket: lists and pages follow the
-// files, downloads are whole, and nothing outside the store, and no page of another site, gets anything from it.
+// Shows what the server of a store answers, over a small store written by hand on a real disk and a
+// real socket: lists and pages follow the files, downloads are whole, and nothing outside the
+// store, and no page of another site, gets anything from it.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { request } from "node:http";
@@ -121,11 +122,11 @@ test("the query filters both pages and JSON", async () => {
 
 test("a verdict that comes later is seen", async () => {
   addRun("late/20260104T000000.000Z", { "plan.json": plan() });
-  await expect.poll(() => idsOf("?verdict=no%20verdict"), { timeout: 5_000 }).toHaveLength(2);
+  await expect.poll(() => idsOf("?verdict=no%20verdict")).toHaveLength(2);
   addRun("late/20260104T000000.000Z", { "verdict.json": verdict(true, "Valid: late.") });
-  await expect.poll(() => idsOf("?verdict=no%20verdict"), { timeout: 5_000 }).toHaveLength(1);
+  await expect.poll(() => idsOf("?verdict=no%20verdict")).toHaveLength(1);
   rmSync(join(store, "late"), { recursive: true });
-  await expect.poll(() => idsOf(""), { timeout: 5_000 }).toHaveLength(3);
+  await expect.poll(() => idsOf("")).toHaveLength(3);
 });
 
 test("a run has a page, a comparison, and its campaign a place", async () => {

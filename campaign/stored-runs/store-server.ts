@@ -1,4 +1,5 @@
-// The HTTP server of `minos serve`. It only reads, listens on loopback, and requires its own name as host, so that other sites cannot use it.
+// The HTTP server of `minos serve`. It only reads, listens on loopback, and requires its own name
+// as host, so that other sites cannot use it.
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";

@@ -1,4 +1,5 @@
-// Shows that runs never share a directory, that `latest` follows the newest, and that files appear whole.
+// Shows that runs never share a directory, that `latest` follows the newest, and that files appear
+// whole.
 import { mkdtempSync, readFileSync, readlinkSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

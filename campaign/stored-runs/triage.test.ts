@@ -1,5 +1,6 @@
-// Shows what triage calls a violation that was seen with this build, with earlier ones, or with both, and that it compares only what can be
-// compared; and that it finds the runs of a store wherever they lie, but not those whose clients lied.
+// Shows what triage calls a violation that was seen with this build, with earlier ones, or with
+// both, and that it compares only what can be compared; and that it finds the runs of a store
+// wherever they lie, but not those whose clients lied.
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,6 @@
-// Groups all violations of a store by fingerprint, with their state: new, ongoing, rare or resolved. Only runs of the same system and planted bug are
-// compared; "now" is the build of the newest run.
+// Groups all violations of a store by fingerprint, with their state: new, ongoing, rare or
+// resolved. Only runs of the same system and planted bug are compared; "now" is the build of the
+// newest run.
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { readVerdict } from "../../checker/index.js";

@@ -2,7 +2,7 @@
 import type { CheckerResult } from "../../checker/index.js";
 import { simulateAndJudge, type JudgedSimulation } from "../run/simulated/simulate-and-judge.js";
 import { prepareRun } from "../prepare.js";
-import type { KnobValues } from "../knobs.js";
+import type { KnobValues } from "../run-flags.js";
 import { deterministicOf } from "../systems.js";
 
 export interface WorkloadRunOfTest extends JudgedSimulation {

@@ -171,7 +171,8 @@ describe("what comes of it", () => {
       );
       return checkAcknowledged(history, logs).valid;
     };
-    // A get that may be the first one, which was asked for at 40, after put 2 was answered; the put of 1 was before.
+    // A get that may be the first one, which was asked for at 40, after put 2 was answered; the put
+    // of 1 was before.
     expect(reported(one)).toBe(true);
     expect(reported(one, command("4/1", "get", null))).toBe(false);
     // Repetitions of one request are one request.

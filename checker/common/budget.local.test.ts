@@ -8,7 +8,10 @@ import { isNightly } from "../../test/testing/cases.js";
 
 const script = fileURLToPath(new URL("../testing/judge-exponential.ts", import.meta.url));
 
-/** The general search fills a heap within seconds; sweeps are slower than that and run out of time first. */
+/**
+ * The general search fills a heap within seconds; sweeps are slower than that and run out of time
+ * first.
+ */
 const engines = [
   { engine: "configuration-sets", timeMs: 3_000, reason: /more than (100000 MiB|3000 ms)/ },
   { engine: "live", timeMs: 3_000, reason: /more than (100000 MiB|3000 ms)/ },
@@ -16,14 +19,17 @@ const engines = [
 ];
 
 describe("with a heap of 64 MB and a budget of 100 GB,", () => {
-  test.each(isNightly ? engines : engines.slice(-1))("$engine says unknown before the heap is full", async ({ engine, timeMs, reason }) => {
-    const { stdout } = await promisify(execFile)(
-      process.execPath,
-      ["--max-old-space-size=64", "--import", "tsx", script, "14", engine, String(timeMs)],
-      { timeout: 110_000 },
-    );
-    const reported = JSON.parse(stdout) as { readonly valid: unknown; readonly reason: string };
-    expect(reported.valid).toBe("unknown");
-    expect(reported.reason).toMatch(reason);
-  });
+  test.each(isNightly ? engines : engines.slice(-1))(
+    "$engine says unknown before the heap is full",
+    async ({ engine, timeMs, reason }) => {
+      const { stdout } = await promisify(execFile)(
+        process.execPath,
+        ["--max-old-space-size=64", "--import", "tsx", script, "14", engine, String(timeMs)],
+        { timeout: 110_000 },
+      );
+      const reported = JSON.parse(stdout) as { readonly valid: unknown; readonly reason: string };
+      expect(reported.valid).toBe("unknown");
+      expect(reported.reason).toMatch(reason);
+    },
+  );
 });

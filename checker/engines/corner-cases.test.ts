@@ -1,6 +1,6 @@
-// Corner cases of linearizability of a register, each by name, judged by every engine that applies and by brute force. Where
-// writes are not distinct the algorithm without a search must say that it does not apply. The intervals are closed: touching
-// operations are concurrent.
+// Corner cases of linearizability of a register, each by name, judged by every engine that applies
+// and by brute force. Where writes are not distinct the algorithm without a search must say that it
+// does not apply. The intervals are closed: touching operations are concurrent.
 import { describe, expect, test } from "vitest";
 import type { JsonValue, Operation } from "../../history/index.js";
 import { checkLinearizability } from "../linearizability/linearizability.js";

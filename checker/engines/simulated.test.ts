@@ -1,5 +1,5 @@
-// Histories as runs make them: a simulated register under many clients, unknown outcomes that take effect late or never, long
-// stalls and values that go round; correct, or with one planted bug.
+// Histories as runs make them: a simulated register under many clients, unknown outcomes that take
+// effect late or never, long stalls and values that go round; correct, or with one planted bug.
 import { describe, expect, test } from "vitest";
 import { operationsOf, type HistoryEvent, type Operation } from "../../history/index.js";
 import { checkLinearizability } from "../linearizability/linearizability.js";
@@ -41,17 +41,13 @@ describe("a correct register", () => {
     ["every client on one key", { clients: 12, keys: 1, operations: 1_000, unknownShare: 0.03 }],
     ["one operation in five stalls", { clients: 16, keys: 8, operations: 6_000, unknownShare: 0.03, stallShare: 0.2 }],
   ];
-  test.each(loads)(
-    "%s: valid",
-    (_, options) => {
-      for (const seed of isNightly ? [1, 2] : [1]) {
-        const result = judge({ ...options, seed });
-        expect(result.unknown).toEqual([]);
-        expect(result.valid).toBe(true);
-      }
-    },
-    60_000,
-  );
+  test.each(loads)("%s: valid", (_, options) => {
+    for (const seed of isNightly ? [1, 2] : [1]) {
+      const result = judge({ ...options, seed });
+      expect(result.unknown).toEqual([]);
+      expect(result.valid).toBe(true);
+    }
+  });
 
   test("the general search agrees on shorter runs", () => {
     for (let seed = 10; seed < 20; seed++) {
@@ -75,22 +71,18 @@ describe("a planted bug", () => {
     ["lost-writes", "lost write"],
     ["applied-twice", "resurrected write"],
   ];
-  test.each(planted)(
-    "%s are found in every seed, most of them as: %s",
-    (bug, expected) => {
-      const classes = new Map<ViolationClass, number>();
-      for (let seed = 1; seed <= (isNightly ? 40 : 1); seed++) {
-        const result = judge({ seed, clients: 12, keys: 8, operations: 4_000, unknownShare: 0.02, bug });
-        expect(result.valid).toBe(false);
-        expect(result.violations.map((violation) => violation.class)).toContain(expected);
-        for (const violation of result.violations) {
-          classes.set(violation.class, (classes.get(violation.class) ?? 0) + 1);
-          expect(violation.certificate).toMatchObject({ minimal: true, verified: true });
-        }
+  test.each(planted)("%s are found in every seed, most of them as: %s", (bug, expected) => {
+    const classes = new Map<ViolationClass, number>();
+    for (let seed = 1; seed <= (isNightly ? 40 : 1); seed++) {
+      const result = judge({ seed, clients: 12, keys: 8, operations: 4_000, unknownShare: 0.02, bug });
+      expect(result.valid).toBe(false);
+      expect(result.violations.map((violation) => violation.class)).toContain(expected);
+      for (const violation of result.violations) {
+        classes.set(violation.class, (classes.get(violation.class) ?? 0) + 1);
+        expect(violation.certificate).toMatchObject({ minimal: true, verified: true });
       }
-      const total = [...classes.values()].reduce((sum, count) => sum + count, 0);
-      expect(classes.get(expected) ?? 0).toBeGreaterThan(total / 2);
-    },
-    120_000,
-  );
+    }
+    const total = [...classes.values()].reduce((sum, count) => sum + count, 0);
+    expect(classes.get(expected) ?? 0).toBeGreaterThan(total / 2);
+  });
 });

@@ -1,6 +1,6 @@
 // On small random histories, cores agree with the verifier and are minimal, and the first
 // contradiction agrees with brute force. A failure prints its seed.
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { createRandom, type JsonValue, type Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
 import { normaliseRegister, type NormalisedRegister } from "../engines/register/normalise.js";
@@ -92,7 +92,10 @@ describe("the first contradiction", () => {
 });
 
 describe("looking for the first contradiction among 600 operations", () => {
-  /** A value is written and read again and again, with one stale read at this place among the answers. */
+  /**
+   * A value is written and read again and again, with one stale read at this place among the
+   * answers.
+   */
   const stale = 301;
   const steps = Array.from({ length: 600 }, (_, at) => {
     const value = at - (at % 2);
@@ -176,6 +179,22 @@ describe("a core", () => {
     }
     expect(found).toBeGreaterThan(histories / 20);
   });
+});
+
+test("a machine that stalls between two looks at the clock finds the same core", () => {
+  const model = registerModel("cas-register", true);
+  const cores = () =>
+    Array.from({ length: 30 }, (_, seed) => {
+      const { operations, initial } = drawn(seed);
+      const happened = operations.filter(({ outcome }) => outcome !== "fail");
+      return coreOfModel(model, initial, happened, 1e9);
+    });
+  const calm = cores();
+  expect(calm.some((core) => core !== null)).toBe(true);
+  let nowMs = 0;
+  const clock = vi.spyOn(performance, "now").mockImplementation(() => (nowMs += 300));
+  onTestFinished(() => clock.mockRestore());
+  expect(cores()).toEqual(calm);
 });
 
 describe("greedy removal", () => {

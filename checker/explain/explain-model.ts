@@ -15,6 +15,7 @@ export function explainModel<State>(model: Model<State>, input: ExplainInput): U
     (operation) => operation.outcome === "ok" || (operation.outcome === "info" && !model.isRead(operation)),
   );
   const initial = model.initial(input.initial);
+  const deadlineMs = performance.now() + input.timeMs;
   const core = coreOfModel(model, initial, kept, input.timeMs);
   const members = core === null ? kept : core.positions.flatMap((position) => kept[position] ?? []);
   const operations = members.map(({ index }) => index);
@@ -26,7 +27,7 @@ export function explainModel<State>(model: Model<State>, input: ExplainInput): U
     core === null
       ? { name: "wrong answer", claims: [{ says: "no linearization", operations }] }
       : (classifyByCounting(model.name, last, input) ??
-        classifyByTrial(new Trial(model, initial, kept, members), last, input));
+        classifyByTrial(new Trial(model, initial, kept, members, deadlineMs), last, input));
   return {
     class: name,
     checker: "linearizability",
@@ -96,6 +97,7 @@ class Trial<State> {
     readonly initial: State,
     readonly operations: readonly Operation[],
     readonly members: readonly Operation[],
+    readonly deadlineMs: number,
   ) {}
 
   /** The history with one operation called before all others. */
@@ -107,11 +109,12 @@ class Trial<State> {
   explains(operations: readonly Operation[]): boolean {
     const indices = new Set(this.members.map(({ index }) => index));
     const isInside = ({ index, outcome }: Operation): boolean => outcome === "ok" && indices.has(index);
-    return judgeCore(this.model, this.initial, operations, isInside) === "consistent";
+    return judgeCore(this.model, this.initial, operations, isInside, this.deadlineMs) === "consistent";
   }
 
   /** Whether all answers together are inconsistent. */
   refutes(operations: readonly Operation[]): boolean {
-    return judgeCore(this.model, this.initial, operations, ({ outcome }) => outcome === "ok") === "inconsistent";
+    const isAnswered = ({ outcome }: Operation): boolean => outcome === "ok";
+    return judgeCore(this.model, this.initial, operations, isAnswered, this.deadlineMs) === "inconsistent";
   }
 }

@@ -1,5 +1,6 @@
-// What an explanation adds to a core, on tiny random histories and on simulated systems with planted bugs: staleness that brute
-// force confirms, partial linearizations that replay, and fingerprints that repeats of one bug share. Seeds are in the messages.
+// What an explanation adds to a core, on tiny random histories and on simulated systems with
+// planted bugs: staleness that brute force confirms, partial linearizations that replay, and
+// fingerprints that repeats of one bug share. Seeds are in the messages.
 import { describe, expect, test } from "vitest";
 import { createRandom, operationsOf } from "../../history/index.js";
 import { checkLinearizability } from "../linearizability/linearizability.js";
@@ -29,7 +30,8 @@ describe("tiny random histories", () => {
       for (const index of [...violation.operations, culprit]) expect(legend.has(index), `seed ${seed}`).toBe(true);
       if (explanation.stalenessMs !== null) {
         seen.stale += 1;
-        // Had the read begun that much earlier, just after the value was gone, it would be wrong as well.
+        // Had the read begun that much earlier, just after the value was gone, it would be wrong as
+        // well.
         const earlier = operations.map((one) => {
           if (one.index !== culprit) return one;
           return { ...one, callNs: Math.round(one.callNs - (explanation.stalenessMs ?? 0) * 1e6) + 1 };

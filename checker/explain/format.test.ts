@@ -1,5 +1,5 @@
-// The text of an explanation, whole: for a stale read that breaks session guarantees, for a model that is not a register, and for a
-// violation that was not explained in full.
+// The text of an explanation, whole: for a stale read that breaks session guarantees, for a model
+// that is not a register, and for a violation that was not explained in full.
 import { expect, test } from "vitest";
 import type { JsonValue, Operation } from "../../history/index.js";
 import { checkLinearizability } from "../linearizability/linearizability.js";

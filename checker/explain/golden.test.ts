@@ -13,7 +13,10 @@ import { formatExplanation } from "./format.js";
 const file = new URL("./golden.txt", import.meta.url);
 const perKind = 20;
 
-/** Times in tenths of seconds, processes and nodes as few as can be, and some requests that were sent twice. */
+/**
+ * Times in tenths of seconds, processes and nodes as few as can be, and some requests that were
+ * sent twice.
+ */
 function placed({ operations, initial }: TinyHistory): TinyHistory {
   const freeFrom: number[] = [];
   const inOrder = operations.toSorted((one, other) => one.callNs - other.callNs || one.index - other.index);

@@ -16,7 +16,7 @@ export function coreOfModel<State>(
   const positions = operations.flatMap(({ returnNs }, position) => (returnNs === null ? [] : [position]));
   const isCore = (items: readonly number[]): boolean => {
     const inside = new Set(items.map((position) => operations[position]));
-    return judgeCore(model, initial, operations, (one) => inside.has(one)) === "inconsistent";
+    return judgeCore(model, initial, operations, (one) => inside.has(one), deadlineMs) === "inconsistent";
   };
   if (!isCore(positions)) return null;
   const { items, minimal } = minimise(positions, isCore, deadlineMs);
@@ -29,9 +29,11 @@ export function judgeCore<State>(
   initial: State,
   operations: readonly Operation[],
   isInside: (operation: Operation) => boolean,
+  deadlineMs: number,
 ): "consistent" | "inconsistent" | "unknown" {
   const weaker = operations.flatMap((operation) => (isInside(operation) ? [operation] : blindOf(model, operation)));
-  const budget = new Budget({ configurations: 20_000, timeMs: 200 });
+  // Until the deadline only the count limits a search, so a busy machine gives the same result.
+  const budget = new Budget({ configurations: 20_000, timeMs: Math.max(200, deadlineMs - performance.now()) });
   const answer = withinBudget(() => searchWingGong(model, initial, weaker, budget));
   if (answer === null) return "unknown";
   return answer.valid ? "consistent" : "inconsistent";

@@ -168,7 +168,8 @@ describe("among thousands of operations", () => {
       [length - 16, length - 16, length - 1, '"last"'],
       [length - 16, length - 16, length, String(length - 1)],
     ]);
-    // Twice over the whole, to know the states of the first order and where the end begins; then the end.
+    // Twice over the whole, to know the states of the first order and where the end begins; then
+    // the end.
     expect(steps).toBeLessThan(2 * length + 100);
   });
 

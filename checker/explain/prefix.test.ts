@@ -1,4 +1,5 @@
-// What is known to be wrong, and when it became certain, by example. That it is the earliest moment is shown in core.property.test.ts.
+// What is known to be wrong, and when it became certain, by example. That it is the earliest moment
+// is shown in core.property.test.ts.
 import { describe, expect, test } from "vitest";
 import type { Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";

@@ -1,4 +1,5 @@
-// The classes of docs/violations.md, each by an example as small as can be, with its sentence and its core.
+// The classes of docs/violations.md, each by an example as small as can be, with its sentence and
+// its core.
 import { describe, expect, test } from "vitest";
 import type { JsonValue, Operation } from "../../history/index.js";
 import { checkLinearizability } from "../linearizability/linearizability.js";

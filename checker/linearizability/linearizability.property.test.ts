@@ -1,5 +1,6 @@
-// Both engines against brute force on tiny random histories, every witness replayed and every core re-checked and minimal. The seed
-// of a failure is in its message: tinyHistory(createRandom(seed)) makes the history again.
+// Both engines against brute force on tiny random histories, every witness replayed and every core
+// re-checked and minimal. The seed of a failure is in its message: tinyHistory(createRandom(seed))
+// makes the history again.
 import { describe, expect, test } from "vitest";
 import { createRandom } from "../../history/index.js";
 import { checkLinearizability } from "./linearizability.js";

@@ -10,7 +10,9 @@ import type { Scratch } from "../common/scratch.js";
 export interface OneKey {
   readonly key: JsonValue;
   readonly columns: RegisterColumns | Contradiction;
-  /** Operation.index by position; null where it is the position itself, as in recorded histories. */
+  /**
+   * Operation.index by position; null where it is the position itself, as in recorded histories.
+   */
   readonly indices: Float64Array | null;
 }
 

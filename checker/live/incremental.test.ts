@@ -1,5 +1,6 @@
-// The live verdict on simulated runs: it never cries wolf on a correct one, finds planted bugs before the end and names the key and
-// the operation, waits for what it has to wait for, and refuses what sequential clients cannot have done.
+// The live verdict on simulated runs: it never cries wolf on a correct one, finds planted bugs
+// before the end and names the key and the operation, waits for what it has to wait for, and
+// refuses what sequential clients cannot have done.
 import { describe, expect, test } from "vitest";
 import { operationsOf, type HistoryEvent } from "../../history/index.js";
 import { createIncrementalChecker, type LiveVerdict } from "./incremental.js";
@@ -45,7 +46,6 @@ describe("the live verdict", () => {
         expect(named).toEqual(verdict.violation.operation);
       }
     },
-    60_000,
   );
 
   test("a violation once found stays found", () => {

@@ -1,5 +1,6 @@
-// Corner cases of the live verdict, event by event against brute force: generations of a value, writers of unknown outcome that wake
-// each other, values that cannot be distinguished any more, and ties.
+// Corner cases of the live verdict, event by event against brute force: generations of a value,
+// writers of unknown outcome that wake each other, values that cannot be distinguished any more,
+// and ties.
 import { describe, expect, test } from "vitest";
 import { createRandom, operationsOf, type Operation } from "../../history/index.js";
 import { createIncrementalChecker } from "./incremental.js";

@@ -183,7 +183,8 @@ const references: Readonly<Record<string, Reference>> = {
     initial: null,
     ask: (random) => ({ name: random.pick(["acquire", "release"]), input: random.pick<JsonValue>(["p", "q", null]) }),
     answers: (state, { name, input }) => {
-      // A lock without an owner is held by the text "null" here, so that it is not mistaken for a free one.
+      // A lock without an owner is held by the text "null" here, so that it is not mistaken for a
+      // free one.
       const owner = JSON.stringify(input);
       if (name === "acquire") return state === null ? [{ state: owner, output: null }] : [];
       return state === owner ? [{ state: null, output: true }] : [];
@@ -231,7 +232,10 @@ const references: Readonly<Record<string, Reference>> = {
   },
 };
 
-/** Operations one after the other, as the reference answers them. Where it would not, it is asked again. */
+/**
+ * Operations one after the other, as the reference answers them. Where it would not, it is asked
+ * again.
+ */
 function sequentialRun(reference: Reference, random: Random, count: number): Operation[] {
   let state = reference.initial;
   const done: Operation[] = [];

@@ -1,5 +1,6 @@
-// Keys on threads: the answers are those of the caller's thread; hard keys run side by side and leave the event loop free; a violation
-// stops the others unless asked not to; a signal ends them at once; users' models are found by their module or stay here.
+// Keys on threads: the answers are those of the caller's thread; hard keys run side by side and
+// leave the event loop free; a violation stops the others unless asked not to; a signal ends them
+// at once; users' models are found by their module or stay here.
 import { describe, expect, test } from "vitest";
 import type { Operation } from "../../history/index.js";
 import { check, type CheckProgress } from "../check.js";

@@ -1,4 +1,5 @@
-// What a history could have shown: known shares on histories made for it, the oracle's own count on small ones, and bounds on the work.
+// What a history could have shown: known shares on histories made for it, the oracle's own count on
+// small ones, and bounds on the work.
 import { describe, expect, test } from "vitest";
 import { createRandom, type JsonValue, type Operation } from "../../history/index.js";
 import { measureCorruptions } from "./corruptions.js";
@@ -82,7 +83,8 @@ describe("corruptions", () => {
         return [reported?.value, reported?.sample?.judged, weaknesses(measures).length];
       };
     };
-    // Reads take from 2 to 3, from 6 to 7, …: those from 10, 14 and 18 on are near, and the one until 7 touches it.
+    // Reads take from 2 to 3, from 6 to 7, …: those from 10, 14 and 18 on are near, and the one
+    // until 7 touches it.
     expect(near([8, 21])(3)).toEqual([3, 3, 0]);
     expect(near([8, 21])(4)).toEqual([3, 3, 1]);
     expect(near([7, 18], [9, 11])(4)).toEqual([4, 4, 0]);
@@ -171,7 +173,8 @@ describe("corruptions", () => {
       ];
     };
     const single = "stale 0 of 0, dropped 10 of 10, swapped 0 of 0";
-    // Equal answers that are exchanged change nothing; an unanswered read and a failed write say nothing.
+    // Equal answers that are exchanged change nothing; an unanswered read and a failed write say
+    // nothing.
     expect(how(operations(put(1, 0, 1), get(1, 2, 3), get(1, 4, 5)))).toEqual([
       3,
       "stale 5 of 5, dropped 5 of 5, swapped 0 of 0",
@@ -330,7 +333,10 @@ describe("corruptions", () => {
   });
 });
 
-/** The last other value before a read in this order; undefined when there was none but the read's own. */
+/**
+ * The last other value before a read in this order; undefined when there was none but the read's
+ * own.
+ */
 function valueBefore(
   history: readonly Operation[],
   order: readonly number[],

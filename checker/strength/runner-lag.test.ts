@@ -1,4 +1,5 @@
-// Shows what is read of the runner's lag from a history, what the median latency is, and when a run counts as starved.
+// Shows what is read of the runner's lag from a history, what the median latency is, and when a run
+// counts as starved.
 import { expect, test } from "vitest";
 import { operationsOf, type HistoryEvent, type JsonValue } from "../../history/index.js";
 import { boundOf, measureRun, type MeasureId } from "../common/measure.js";

@@ -1,4 +1,5 @@
-// What a run could have shown, figure by figure, on events small enough to count by hand; and what it cannot have seen.
+// What a run could have shown, figure by figure, on events small enough to count by hand; and what
+// it cannot have seen.
 import { describe, expect, test } from "vitest";
 import { operationsOf, type HistoryEvent, type JsonValue } from "../../history/index.js";
 import { faultSpans, type FaultSpan } from "../common/faults.js";
@@ -71,8 +72,8 @@ const fault = (
 ): HistoryEvent => ({ type: "fault", time, fault: number, stage, kind, spec: { kind }, targets, evidence });
 
 /**
- * Completed on k0: [10,20], [20,30] and [80,90], the first two touching; on k1 [25,40] alone. On k0 of unknown outcome [50,70], given up
- * then, and [95,∞), never heard of again.
+ * Completed on k0: [10,20], [20,30] and [80,90], the first two touching; on k1 [25,40] alone. On k0
+ * of unknown outcome [50,70], given up then, and [95,∞), never heard of again.
  */
 const events: readonly HistoryEvent[] = [
   header,
@@ -171,7 +172,8 @@ describe("the measures of a fault", () => {
   test("are what was in flight when it was asked for, and what overlapped it from its confirmation to the request to heal", () => {
     const spans = faultSpans([
       fault(22, 0, "requested", "partition", ["a", "b", "c", "d", "e"]),
-      // Closed intervals: what begins at 25 was not in flight at 22; [20,30] and [25,40] overlap [30,50], and so does what begins at 50.
+      // Closed intervals: what begins at 25 was not in flight at 22; [20,30] and [25,40] overlap
+      // [30,50], and so does what begins at 50.
       fault(30, 0, "confirmed-on", "partition", ["a", "b", "c", "d", "e"], { offered_bytes: 5, delivered_bytes: 0 }),
       fault(50, 0, "heal-requested", "partition", []),
       fault(75, 0, "confirmed-off", "partition", []),

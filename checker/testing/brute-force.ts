@@ -17,7 +17,10 @@ function text(value: JsonValue | undefined): string {
   });
 }
 
-/** What an operation asks of the state before it, and the state after it (-1: the same). States are numbers of values. */
+/**
+ * What an operation asks of the state before it, and the state after it (-1: the same). States are
+ * numbers of values.
+ */
 interface Meaning {
   readonly is: readonly number[];
   readonly isNot: number;
@@ -35,7 +38,8 @@ function meaningOf(
     return { is: known && previous !== undefined ? [numberOf(previous)] : [], isNot: -1, becomes: numberOf(input) };
   }
   const { expected, new: replacement } = object(input);
-  // Of unknown outcome: where it does not match it does nothing, which is the same as not having happened.
+  // Of unknown outcome: where it does not match it does nothing, which is the same as not having
+  // happened.
   if (!known) return { is: [numberOf(expected)], isNot: -1, becomes: numberOf(replacement) };
   const { status, observed } = object(output);
   const seen = observed === undefined ? [] : [numberOf(observed)];
@@ -90,8 +94,9 @@ export function bruteForce(operations: readonly Operation[], initial: JsonValue)
 }
 
 /**
- * Are these operations, all answered, inconsistent by themselves: even when each write outside them may have happened or not, once
- * at most, inside its own interval, and everything else outside is forgotten?
+ * Are these operations, all answered, inconsistent by themselves: even when each write outside them
+ * may have happened or not, once at most, inside its own interval, and everything else outside is
+ * forgotten?
  */
 export function isInconsistentCore(
   operations: readonly Operation[],

@@ -1,12 +1,14 @@
-// The oracle for models weaker than linearizability: their definitions word for word, over every order and every set of visible
-// writes. Only for a handful of operations.
+// The oracle for models weaker than linearizability: their definitions word for word, over every
+// order and every set of visible writes. Only for a handful of operations.
 import type { JsonValue, Operation } from "../../history/index.js";
 import type { SessionGuarantee } from "../common/verdict.js";
 
 interface Act {
   readonly at: number;
   readonly session: number;
-  /** What it says of the value that it saw: the value itself, or one that it was not; null: nothing. */
+  /**
+   * What it says of the value that it saw: the value itself, or one that it was not; null: nothing.
+   */
   readonly saw: { readonly value: string } | { readonly not: string } | null;
   /** What it wrote, or null. */
   readonly wrote: string | null;
@@ -61,7 +63,10 @@ export function actsOf(operations: readonly Operation[], initial: JsonValue): Ac
   return { acts: plain, initial: JSON.stringify(initial) };
 }
 
-/** Only these operations; one that saw the value of a write that is not among them is taken to have seen nothing. */
+/**
+ * Only these operations; one that saw the value of a write that is not among them is taken to have
+ * seen nothing.
+ */
 export function onlyActs({ acts, initial }: Acts, positions: readonly number[]): Acts {
   const kept = acts.filter(({ at }) => positions.includes(at));
   return {
@@ -109,7 +114,10 @@ function* subsets<Item>(items: readonly Item[]): Generator<readonly Item[]> {
   for (let bits = 0; bits < 2 ** items.length; bits++) yield items.filter((_, at) => (bits >> at) & 1);
 }
 
-/** Is there an order of the writes, and for each read a set of visible ones, for which all of these hold? */
+/**
+ * Is there an order of the writes, and for each read a set of visible ones, for which all of these
+ * hold?
+ */
 export function holdTogether({ acts, initial }: Acts, guarantees: readonly SessionGuarantee[]): boolean {
   const optional = acts.filter(({ isOptional }) => isOptional);
   for (const absent of subsets(optional)) {

@@ -11,7 +11,10 @@ import { describe } from "./fuzz-case.js";
 import { bruteForceStrings, stringHistory } from "./string-history.js";
 import type { TinyHistory } from "./tiny-history.js";
 
-/** Case `number` of the fuzz with this seed. Throws, with all that is needed to see it again, when an engine is wrong. */
+/**
+ * Case `number` of the fuzz with this seed. Throws, with all that is needed to see it again, when
+ * an engine is wrong.
+ */
 export function appendedStringsCase(seed: number, number: number): Compared {
   const history = stringHistory(createRandom(seed, `text ${number}`));
   try {

@@ -1,5 +1,5 @@
-// One history of a register, judged by every engine and compared with the truth; whatever an engine claims is checked: a
-// linearization by replaying it, a conflict by the verifier of cores.
+// One history of a register, judged by every engine and compared with the truth; whatever an engine
+// claims is checked: a linearization by replaying it, a conflict by the verifier of cores.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
 import { judgeOperations } from "../engines/engine.js";
@@ -15,12 +15,18 @@ import { registerSpecification, verifyLinearization } from "../verifier/verifier
 
 export interface Compared {
   readonly truth: boolean;
-  /** How the algorithm without a search came out: "linearizable", the reason of a conflict, or why it does not apply. */
+  /**
+   * How the algorithm without a search came out: "linearizable", the reason of a conflict, or why
+   * it does not apply.
+   */
   readonly noSearch: string;
   readonly decidedWithoutSearch: boolean;
 }
 
-/** Throws, naming the engine, when one is wrong. `truth`: null where it is not known; then the engines are compared with each other. */
+/**
+ * Throws, naming the engine, when one is wrong. `truth`: null where it is not known; then the
+ * engines are compared with each other.
+ */
 export function compareEngines(operations: readonly Operation[], initial: JsonValue, known: boolean | null): Compared {
   // Asking for the heap costs more than a tiny history does.
   const budget = new Budget({ timeMs: 20_000 }, undefined, () => 0);

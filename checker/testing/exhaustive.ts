@@ -1,6 +1,8 @@
-// Every history of one register with up to four operations over three values, the initial one among them, up to symmetry: no two
-// are alike after naming operations or the other two values differently, or after moving calls and returns without changing which
-// operation precedes which. Operations that mean the same to a register (a failed cas that observed o and a read of o) count once.
+// Every history of one register with up to four operations over three values, the initial one among
+// them, up to symmetry: no two are alike after naming operations or the other two values
+// differently, or after moving calls and returns without changing which operation precedes which.
+// Operations that mean the same to a register (a failed cas that observed o and a read of o) count
+// once.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { operation } from "./builders.js";
 
@@ -39,7 +41,10 @@ const renamedKinds: readonly (readonly number[])[] = renamings.map((names) =>
   }),
 );
 
-/** Intervals on a small grid: which operation precedes which, with the ways to rename operations that leave that as it is. */
+/**
+ * Intervals on a small grid: which operation precedes which, with the ways to rename operations
+ * that leave that as it is.
+ */
 interface Shape {
   readonly intervals: readonly (readonly [from: number, to: number])[];
   readonly symmetries: readonly (readonly number[])[];
@@ -83,7 +88,10 @@ export interface SmallHistory {
   readonly initial: JsonValue;
 }
 
-/** All histories of exactly `count` operations. `moved`: ends shifted by less than what changes the order, differently each time. */
+/**
+ * All histories of exactly `count` operations. `moved`: ends shifted by less than what changes the
+ * order, differently each time.
+ */
 export function* smallHistories(count: number, moved = false): Generator<SmallHistory> {
   let number = 0;
   for (const shape of shapesOf(count)) {
@@ -116,7 +124,8 @@ function historyOf({ intervals }: Shape, chosen: readonly number[], shifts: numb
     const kind = kinds[number];
     const interval = intervals[index];
     if (kind === undefined || interval === undefined) throw new Error("invariant: no such kind or interval");
-    // Calls at 4t or 4t + 1, returns at 4t + 1 or 4t + 2: which precedes which does not change, which ends coincide does.
+    // Calls at 4t or 4t + 1, returns at 4t + 1 or 4t + 2: which precedes which does not change,
+    // which ends coincide does.
     const from = 4 * interval[0] + ((shifts >> (2 * index)) & 1);
     const to = 4 * interval[1] + 2 - ((shifts >> (2 * index + 1)) & 1);
     if (kind.name === "read") return operation(index, "get", null, kind.value, from, to);

@@ -1,5 +1,6 @@
-// A history that is exponential for any search: from 0, operations of unknown outcome lead through a random graph, each usable
-// once, and then, all at once, more values are read than there is any order for. No engine can say so without trying nearly all paths.
+// A history that is exponential for any search: from 0, operations of unknown outcome lead through
+// a random graph, each usable once, and then, all at once, more values are read than there is any
+// order for. No engine can say so without trying nearly all paths.
 import { createRandom, type Operation } from "../../history/index.js";
 import { cas, failedCas, get, operations, put } from "./builders.js";
 
@@ -12,8 +13,8 @@ export function exponentialHistory(size: number, seed = 1): readonly Operation[]
     const to = (from + 1 + random.integer(0, size - 2)) % size;
     makers.push(cas(from, to, time++, null));
   }
-  // Every value is seen, in an order of their own choice, and each of them twice, which takes two visits: a put of something else
-  // cannot help.
+  // Every value is seen, in an order of their own choice, and each of them twice, which takes two
+  // visits: a put of something else cannot help.
   for (let value = 0; value < size; value++) makers.push(get(value, 1_000, 2_000), failedCas(value, 1_000, 2_000));
   for (let value = 0; value < size; value++) makers.push(put(value, 1_000, 2_000), put(value, 1_000, 2_000));
   for (let value = 0; value < size; value++) makers.push(get(value, 3_000 + 10 * value, 3_005 + 10 * value));

@@ -29,7 +29,10 @@ interface Asked {
   readonly input: JsonValue;
 }
 
-/** What a correct object does: the answer and the state afterwards. `refused`: it did not happen, and says so. */
+/**
+ * What a correct object does: the answer and the state afterwards. `refused`: it did not happen,
+ * and says so.
+ */
 interface Done {
   readonly state: JsonValue;
   readonly output: JsonValue;

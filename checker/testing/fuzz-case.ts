@@ -1,11 +1,15 @@
-// One numbered case of the long fuzz: made, judged by everything, and described when something is wrong.
+// One numbered case of the long fuzz: made, judged by everything, and described when something is
+// wrong.
 import { createRandom } from "../../history/index.js";
 import { bruteForce } from "./brute-force.js";
 import { compareEngines, type Compared } from "./compare-engines.js";
 import { fuzzHistory } from "./fuzz-history.js";
 import type { TinyHistory } from "./tiny-history.js";
 
-/** Case `number` of the fuzz with this seed. Throws, with all that is needed to see it again, when an engine is wrong. */
+/**
+ * Case `number` of the fuzz with this seed. Throws, with all that is needed to see it again, when
+ * an engine is wrong.
+ */
 export function fuzzCase(seed: number, number: number): Compared {
   const history = fuzzHistory(createRandom(seed, String(number)));
   try {

@@ -1,4 +1,5 @@
-// One damaged file, read and judged: an error that names a place inside the file, or a verdict that stands up. Throws otherwise.
+// One damaged file, read and judged: an error that names a place inside the file, or a verdict that
+// stands up. Throws otherwise.
 import {
   createRandom,
   formatEvent,

@@ -1,8 +1,10 @@
 // The long fuzz of the readers of history files:
-//   npm run fuzz:formats -- --count 1000000 --seed 1      damaged files of every format; a failure prints seed, number and file
+//   npm run fuzz:formats -- --count 1000000 --seed 1      damaged files of every format; a failure
+//   prints seed, number and file
 //   npm run fuzz:formats -- --seed 1 --case 4711          one of them again
-// Each file ends in an error that names a place inside it, or in a verdict that stands up; a watchdog on a thread of its own ends the
-// fuzz when one file takes longer than 20 s. Exits with 1 at the first file that fails.
+// Each file ends in an error that names a place inside it, or in a verdict that stands up; a
+// watchdog on a thread of its own ends the fuzz when one file takes longer than 20 s. Exits with 1
+// at the first file that fails.
 import { writeSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { Worker } from "node:worker_threads";

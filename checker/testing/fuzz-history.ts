@@ -1,8 +1,10 @@
-// Random histories of one register for the long fuzz: 2 to 9 operations, with ties, operations of no length, up to half of unknown
-// outcome, every shape of cas answer, the initial value written again, duplicates and failed cas that observed nothing.
+// Random histories of one register for the long fuzz: 2 to 9 operations, with ties, operations of
+// no length, up to half of unknown outcome, every shape of cas answer, the initial value written
+// again, duplicates and failed cas that observed nothing.
 //
-// Half of them are answered by a real register, at a moment inside each operation, and then damaged in none to two places; so
-// both verdicts are common and neither is obvious. The others are answered at random.
+// Half of them are answered by a real register, at a moment inside each operation, and then damaged
+// in none to two places; so both verdicts are common and neither is obvious. The others are
+// answered at random.
 import type { JsonValue, Operation, Random } from "../../history/index.js";
 import { operation } from "./builders.js";
 import type { TinyHistory } from "./tiny-history.js";

@@ -1,6 +1,8 @@
-// The live verdict against brute force and the batch check on every prefix of random histories, for as long as one likes.
+// The live verdict against brute force and the batch check on every prefix of random histories, for
+// as long as one likes.
 //   npm run fuzz:live -- [histories, default 200000] [first seed, default 0]
-// Every fifth history is a larger one, compared with the batch check. Ends with a count, or at the first disagreement with its seed.
+// Every fifth history is a larger one, compared with the batch check. Ends with a count, or at the
+// first disagreement with its seed.
 import { createRandom, operationsOf, type HistoryEvent, type JsonValue } from "../../history/index.js";
 import { createIncrementalChecker } from "../live/incremental.js";
 import { decide } from "../decide.js";

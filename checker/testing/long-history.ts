@@ -1,5 +1,6 @@
-// Long histories of one register as clients of a real one would have recorded them: every operation takes effect at a moment inside
-// its interval, written values are distinct, some outcomes are unknown and some failed cas report nothing.
+// Long histories of one register as clients of a real one would have recorded them: every operation
+// takes effect at a moment inside its interval, written values are distinct, some outcomes are
+// unknown and some failed cas report nothing.
 import type { JsonValue, Operation, Random } from "../../history/index.js";
 
 export interface LongHistoryShape {
@@ -11,7 +12,10 @@ export interface LongHistoryShape {
   readonly silentShare: number;
 }
 
-/** The initial value is 0; in order of call. Times are nanoseconds of operations of about half a millisecond. */
+/**
+ * The initial value is 0; in order of call. Times are nanoseconds of operations of about half a
+ * millisecond.
+ */
 export function longHistory(random: Random, shape: LongHistoryShape): Operation[] {
   const drafts = Array.from({ length: shape.clients }, (_, client) => ({ process: client, freeAt: 0 }));
   const operations: Operation[] = [];
@@ -64,7 +68,10 @@ function casAnswer(random: Random, expected: number, state: number, silentShare:
   return random.chance(silentShare) ? { status: "mismatch" } : { status: "mismatch", observed: state };
 }
 
-/** The history with one read answering a value written up to `back` writes before or after the one it saw; null without a read. */
+/**
+ * The history with one read answering a value written up to `back` writes before or after the one
+ * it saw; null without a read.
+ */
 export function withWrongRead(random: Random, operations: readonly Operation[], back: number): Operation[] | null {
   const reads = operations.filter(
     ({ function: name, outcome, output }) => name === "get" && outcome === "ok" && output !== null,

@@ -1,5 +1,6 @@
-// A whole run's events around a simulated register: phases, faults with their four stages, final reads of every key through every
-// node. Correct and complete, so that a test can take one thing away and see it noticed.
+// A whole run's events around a simulated register: phases, faults with their four stages, final
+// reads of every key through every node. Correct and complete, so that a test can take one thing
+// away and see it noticed.
 import type { FaultEvent, HistoryEvent, JsonValue } from "../../history/index.js";
 import type { JudgeInput } from "../common/judge-input.js";
 import { simulateRegister, type SimulatedRegisterOptions } from "./simulated-register.js";

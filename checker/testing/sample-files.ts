@@ -1,5 +1,6 @@
-// Small recorded histories as files of every format, to be damaged by the fuzz of the readers: a register (or one for each of two
-// keys) asked by a few sequential clients, with unknown outcomes, mismatches and faults; and a history of strings that are appended to.
+// Small recorded histories as files of every format, to be damaged by the fuzz of the readers: a
+// register (or one for each of two keys) asked by a few sequential clients, with unknown outcomes,
+// mismatches and faults; and a history of strings that are appended to.
 import {
   fieldOf,
   formatEdn,
@@ -56,7 +57,10 @@ interface Asked {
   readonly input: JsonValue;
 }
 
-/** Calls and answers of three clients in any order that sequential clients can have; answers are mostly right. */
+/**
+ * Calls and answers of three clients in any order that sequential clients can have; answers are
+ * mostly right.
+ */
 function register(random: Random, keys: readonly JsonValue[]): HistoryEvent[] {
   const events: HistoryEvent[] = [header(keys.length > 1)];
   const values = new Map<JsonValue, JsonValue>();
@@ -136,7 +140,9 @@ function answerOf({ function: name, key, input }: Asked, values: Map<JsonValue, 
   return { status: "ok" };
 }
 
-/** What stands before the columns: nothing in history.txt, and what loggers wrote over the years. */
+/**
+ * What stands before the columns: nothing in history.txt, and what loggers wrote over the years.
+ */
 const beginnings: readonly string[] = [
   "",
   "INFO  jepsen.util - ",

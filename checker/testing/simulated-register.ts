@@ -1,5 +1,6 @@
-// Histories of a simulated key-value register, correct or with one planted bug, as a run would record them: clients pinned to
-// nodes, unknown outcomes whose effect comes late or never, long stalls, values of small domains that go round and round.
+// Histories of a simulated key-value register, correct or with one planted bug, as a run would
+// record them: clients pinned to nodes, unknown outcomes whose effect comes late or never, long
+// stalls, values of small domains that go round and round.
 import {
   createRandom,
   type CompleteEvent,
@@ -11,8 +12,9 @@ import {
 import { fieldOf } from "../common/values.js";
 
 /**
- * What is broken. `stale-reads`: for a while one node answers gets from its own old copy. `lost-writes`: for a while
- * acknowledged writes are undone a little later. `applied-twice`: a write that the client retried takes effect a second time, later.
+ * What is broken. `stale-reads`: for a while one node answers gets from its own old copy.
+ * `lost-writes`: for a while acknowledged writes are undone a little later. `applied-twice`: a
+ * write that the client retried takes effect a second time, later.
  */
 export type PlantedBug = "stale-reads" | "lost-writes" | "applied-twice";
 
@@ -26,14 +28,20 @@ export interface SimulatedRegisterOptions {
   readonly unknownShare?: number;
   /** Share that takes a hundred times as long as the others. */
   readonly stallShare?: number;
-  /** Values of a key: from a domain of this size, or never the same twice. Default: keys alternate between 3 and unique. */
+  /**
+   * Values of a key: from a domain of this size, or never the same twice. Default: keys alternate
+   * between 3 and unique.
+   */
   readonly domain?: number | "unique" | "mixed";
   /** Whether put reports what it replaced and cas what it saw. Default true. */
   readonly reportsValues?: boolean;
   readonly getShare?: number;
   readonly casShare?: number;
   readonly bug?: PlantedBug;
-  /** For that long the runner does nothing: replies wait unread, nothing is called, time-outs are late. The system goes on. */
+  /**
+   * For that long the runner does nothing: replies wait unread, nothing is called, time-outs are
+   * late. The system goes on.
+   */
   readonly runnerStall?: { readonly fromNs: number; readonly forNs: number };
   /** Ends with every key read through every node. */
   readonly finalReads?: boolean;

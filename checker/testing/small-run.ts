@@ -1,4 +1,5 @@
-// Events of small runs for tests: each operation by a process of its own, its call and its end sorted into the order of time.
+// Events of small runs for tests: each operation by a process of its own, its call and its end
+// sorted into the order of time.
 import type { CompleteEvent, HistoryEvent, InvokeEvent, JsonValue, RunnerEvent } from "../../history/index.js";
 
 export interface SmallOperation {
@@ -36,7 +37,10 @@ export const smallGet = (key: string, value: JsonValue, from: number, more: More
 export const smallCas = (key: string, expected: JsonValue, value: JsonValue, from: number): SmallOperation =>
   made("cas", key, { expected, new: value }, { status: "ok" }, from, {});
 
-/** `unitNs`: what one unit of the operations' times is. Events of another kind come with their time in nanoseconds. */
+/**
+ * `unitNs`: what one unit of the operations' times is. Events of another kind come with their time
+ * in nanoseconds.
+ */
 export function smallRun(
   operations: readonly SmallOperation[],
   others: readonly Exclude<HistoryEvent, { readonly type: "header" }>[] = [],

@@ -1,6 +1,7 @@
-// Small random histories of one text that is put and appended to, and the truth about them: every order is tried. Dense in what goes
-// wrong when strings are split: ties, operations of no length, unknown outcomes, failures, strings written twice, empty ones, puts
-// in the middle, and strings that begin with others or are made of them.
+// Small random histories of one text that is put and appended to, and the truth about them: every
+// order is tried. Dense in what goes wrong when strings are split: ties, operations of no length,
+// unknown outcomes, failures, strings written twice, empty ones, puts in the middle, and strings
+// that begin with others or are made of them.
 import type { JsonValue, Operation, Random } from "../../history/index.js";
 import { operation } from "./builders.js";
 import type { TinyHistory } from "./tiny-history.js";
@@ -58,7 +59,9 @@ export function stringHistory(random: Random): TinyHistory {
   return { operations: random.chance(0.4) ? lateWrites(operations, random) : operations, initial };
 }
 
-/** An older text; or one like the true one: cut, with a part too many, or some parts in any order. */
+/**
+ * An older text; or one like the true one: cut, with a part too many, or some parts in any order.
+ */
 function lieAbout(state: string, past: readonly string[], written: readonly string[], random: Random): string {
   const draw = random.unit();
   if (random.chance(0.5) && past.length > 0) return random.pick(past);

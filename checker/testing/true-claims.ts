@@ -75,7 +75,10 @@ class ObjectHistory {
     return this.operations.filter(({ callNs }) => callNs <= untilNs);
   }
 
-  /** All values that these operations can lead to, in any order and any number of times. `believing`: a put replaced what it says only. */
+  /**
+   * All values that these operations can lead to, in any order and any number of times.
+   * `believing`: a put replaced what it says only.
+   */
   reach(from: ReadonlySet<string>, operations: readonly Operation[], believing = false): ReadonlySet<string> {
     const values = new Set(from);
     for (let size = 0; size !== values.size;) {
@@ -417,7 +420,8 @@ const truths: Truths = {
         : seenBy(earlier).some((value) => !seenBy(later).includes(value));
     return isLess && isOver(earlier, later) && earlier.process === later.process;
   },
-  // What logs say is looked at where there are logs: explain/log-evidence.test.ts, decided-logs.test.ts.
+  // What logs say is looked at where there are logs: explain/log-evidence.test.ts,
+  // decided-logs.test.ts.
   "log lacks writes": () => false,
   "log lacks": () => false,
   "log repeats": () => false,

@@ -1,4 +1,5 @@
-// A checker's result with its sentences, without the claims that these are made of: `truth.property.test.ts` looks at those.
+// A checker's result with its sentences, without the claims that these are made of:
+// `truth.property.test.ts` looks at those.
 import type { CheckerResult, Violation } from "../common/verdict.js";
 
 export function withoutClaims(result: CheckerResult): CheckerResult {

@@ -195,7 +195,8 @@ describe("lies of the harness", () => {
     const last = events.findLastIndex((event) => event.type === "ok" && event.function === "get");
     const answer = events[last] as CompleteEvent;
     const before = events.slice(0, last).map(formatEvent).join("");
-    // Cut in the middle of a number: 12 for 1234 would be a wrong answer, and a whole line without its newline may be one.
+    // Cut in the middle of a number: 12 for 1234 would be a wrong answer, and a whole line without
+    // its newline may be one.
     for (const torn of [formatEvent({ ...answer, output: 1 }).trimEnd(), formatEvent(answer).slice(0, -7)]) {
       const document = readHistory(before + torn);
       if (document instanceof MalformedHistory) throw document;

@@ -1,5 +1,5 @@
-// docs/schemas/{event,verdict}.schema.json hold for real artifacts and refuse broken ones, and the event schema refuses what the
-// reader of history.jsonl refuses.
+// docs/schemas/{event,verdict}.schema.json hold for real artifacts and refuse broken ones, and the
+// event schema refuses what the reader of history.jsonl refuses.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Ajv2020 } from "ajv/dist/2020.js";

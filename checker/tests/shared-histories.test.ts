@@ -1,5 +1,6 @@
-// Recorded histories of public projects with known verdicts: 52 Jepsen logs of etcd and four key-value histories. They are not part
-// of the repository; where their folder is missing this is skipped with one visible line.
+// Recorded histories of public projects with known verdicts: 52 Jepsen logs of etcd and four
+// key-value histories. They are not part of the repository; where their folder is missing this is
+// skipped with one visible line.
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
@@ -16,7 +17,11 @@ function judge(path: string, engine?: EngineName) {
   const document = readHistory(readFileSync(join(folder, path), "utf8"));
   if (document instanceof MalformedHistory) throw document;
   const { operations, model, initial } = document;
-  return checkLinearizability(operations, model, { initial, ...(engine === undefined ? {} : { engine }) });
+  return checkLinearizability(operations, model, {
+    initial,
+    explainMs: 60_000,
+    ...(engine === undefined ? {} : { engine }),
+  });
 }
 
 describe.skipIf(!present)("recorded histories", () => {

@@ -1,6 +1,6 @@
-// The verifier against brute force on tiny random histories: it accepts each linearization that brute force finds and none that was
-// spoilt, and with every operation in the core it finds inconsistent just what brute force does. The seed of a failure is in its
-// message.
+// The verifier against brute force on tiny random histories: it accepts each linearization that
+// brute force finds and none that was spoilt, and with every operation in the core it finds
+// inconsistent just what brute force does. The seed of a failure is in its message.
 import { describe, expect, test } from "vitest";
 import { createRandom, type JsonValue, type Operation } from "../../history/index.js";
 import { bruteForce } from "../testing/brute-force.js";
@@ -26,7 +26,10 @@ function weakened(operations: readonly Operation[], { operations: core, context 
   });
 }
 
-/** Is there an order of the core, each outside operation used as often as wanted inside its interval? By depth-first search. */
+/**
+ * Is there an order of the core, each outside operation used as often as wanted inside its
+ * interval? By depth-first search.
+ */
 function isConsistent(operations: readonly Operation[], initial: JsonValue, claim: CoreClaim): boolean {
   const moves = weakened(operations, claim);
   const { step, text } = registerSpecification(initial);
@@ -69,7 +72,8 @@ describe("tiny random histories", () => {
       const moved = operations.map((one) => ({ ...one, index: 3 * one.index + 5 }));
       const movedOrder = order.map((index) => 3 * index + 5);
       expect([seed, verifyLinearization(registerSpecification(initial), moved, movedOrder)]).toEqual([seed, null]);
-      // Backwards it is right only if time allows that and brute force finds it when the calls leave no other order.
+      // Backwards it is right only if time allows that and brute force finds it when the calls
+      // leave no other order.
       if (order.length < 2 || order.length < operations.length) continue;
       spoilt += 1;
       const backwards = found.toReversed().flatMap((position) => operations[position] ?? []);

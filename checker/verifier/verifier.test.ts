@@ -1,4 +1,5 @@
-// The verifier against false claims: it must refuse every linearization and every core that is not one.
+// The verifier against false claims: it must refuse every linearization and every core that is not
+// one.
 import { describe, expect, test } from "vitest";
 import type { JsonValue, Operation } from "../../history/index.js";
 import { cas, failedCas, get, mismatch, operations, put } from "../testing/builders.js";

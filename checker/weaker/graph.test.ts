@@ -1,4 +1,5 @@
-// Cycles of a relation: against every walk on small random graphs, and what a large graph must not cost the search.
+// Cycles of a relation: against every walk on small random graphs, and what a large graph must not
+// cost the search.
 import { describe, expect, test } from "vitest";
 import { createRandom } from "../../history/index.js";
 import { cycleIn, type Edge } from "./graph.js";

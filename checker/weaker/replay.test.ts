@@ -1,5 +1,5 @@
-// Claimed sequentially consistent orders, right and wrong: only those that keep every session's own order, explain every answer and
-// leave out nothing that was answered are accepted.
+// Claimed sequentially consistent orders, right and wrong: only those that keep every session's own
+// order, explain every answer and leave out nothing that was answered are accepted.
 import { expect, test } from "vitest";
 import type { Operation } from "../../history/index.js";
 import { registerModel } from "../models/register.js";

@@ -1,5 +1,5 @@
-// The search for a sequentially consistent order against every order on small random histories, given in any order; and what it must
-// not try.
+// The search for a sequentially consistent order against every order on small random histories,
+// given in any order; and what it must not try.
 import { describe, expect, test } from "vitest";
 import { createRandom, type JsonValue, type Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";

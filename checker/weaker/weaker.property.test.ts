@@ -1,5 +1,6 @@
-// The models weaker than linearizability against their definitions word for word, on small random histories: what is said to hold
-// holds together, what is said to fail fails, and the witness shows it by itself. The seed of a failure is in its message.
+// The models weaker than linearizability against their definitions word for word, on small random
+// histories: what is said to hold holds together, what is said to fail fails, and the witness shows
+// it by itself. The seed of a failure is in its message.
 import { describe, expect, test } from "vitest";
 import { createRandom, type JsonValue, type Operation, type Random } from "../../history/index.js";
 import { casRegister } from "../models/index.js";
@@ -56,7 +57,10 @@ function drawHistory(random: Random): Drawn {
   return { operations, initial };
 }
 
-/** Is it plain which write each answer saw? Each value was written once, none was the initial one, and no answer is vague. */
+/**
+ * Is it plain which write each answer saw? Each value was written once, none was the initial one,
+ * and no answer is vague.
+ */
 function isCertain(operations: readonly Operation[], initial: JsonValue): boolean {
   const happened = operations.filter(({ outcome }) => outcome !== "fail");
   const written = happened.flatMap(({ function: name, input, output }): JsonValue[] => {

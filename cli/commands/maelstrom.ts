@@ -1,4 +1,5 @@
-// minos maelstrom: the store as a node of Maelstrom's lin-kv workload, on standard input and output.
+// minos maelstrom: the store as a node of Maelstrom's lin-kv workload, on standard input and
+// output.
 import { randomUUID } from "node:crypto";
 import type { Command } from "commander";
 import { deterministicOf, systemNamed } from "../../campaign/index.js";

@@ -23,7 +23,10 @@ export type ServerAction =
 
 export interface ScriptedServer {
   readonly address: Address;
-  /** One entry for each operation request read, in order: its identity, the same for all attempts of one operation. */
+  /**
+   * One entry for each operation request read, in order: its identity, the same for all attempts of
+   * one operation.
+   */
   readonly received: readonly string[];
   /** When (performance.now) an answer that completes an operation was first written, in order. */
   readonly answeredAtMs: readonly number[];

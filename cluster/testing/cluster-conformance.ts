@@ -1,6 +1,7 @@
-// What every cluster promises, as one suite that each implementation runs: boot, processes, data, cuts in all modes, shape, heal,
-// events, teardown. It asks the cluster and, where the system counts what it hears, the system itself. One cluster of three nodes
-// serves all tests in order; after each it is healed and must be whole again, which is a test as well.
+// What every cluster promises, as one suite that each implementation runs: boot, processes, data,
+// cuts in all modes, shape, heal, events, teardown. It asks the cluster and, where the system
+// counts what it hears, the system itself. One cluster of three nodes serves all tests in order;
+// after each it is healed and must be whole again, which is a test as well.
 import { randomUUID } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -26,11 +27,20 @@ export interface ConformanceSystem {
   readonly system: SystemUnderTest;
   readonly nodes: number;
   readonly replication: number;
-  /** Messages that a node has taken from a peer since it started; null when the system does not count them. */
+  /**
+   * Messages that a node has taken from a peer since it started; null when the system does not
+   * count them.
+   */
   readonly heard: ((status: NodeStatus, peer: NodeName) => number) | null;
-  /** Makes a node end by itself, saying something that one of its crash patterns matches; null when it cannot. */
+  /**
+   * Makes a node end by itself, saying something that one of its crash patterns matches; null when
+   * it cannot.
+   */
   readonly crash: ((cluster: Cluster, node: NodeName) => Promise<void>) | null;
-  /** Operations asked of `via` cross the links between `via` and `home`; null when that is not known. */
+  /**
+   * Operations asked of `via` cross the links between `via` and `home`; null when that is not
+   * known.
+   */
   readonly forwarding: { readonly via: number; readonly home: number } | null;
   /** Ends at boot after it wrote "cannot boot" to its log; null when there is none. */
   readonly diesAtBoot: SystemUnderTest | null;
@@ -48,7 +58,10 @@ export const tinyConformance: ConformanceSystem = {
 
 export interface ConformanceSettings {
   readonly of?: ConformanceSystem;
-  /** What still exists of a run, read from the operating system or the engine and not from the cluster. */
+  /**
+   * What still exists of a run, read from the operating system or the engine and not from the
+   * cluster.
+   */
   readonly leftovers?: (runId: string) => Promise<readonly string[]>;
   /** How long a link must be silent to count as cut. Default 400. */
   readonly silenceMs?: number;
@@ -267,8 +280,9 @@ export function clusterConformance(name: string, create: CreateCluster, settings
       };
       const [there, back] = [link(1, 0), link(0, 1)];
       const quiet = { there: await least(there), back: await least(back) };
-      // What the link is offered within the latency is under way at any time. Counters that are read socket by socket may be off
-      // by a few bytes, so a half of it must be seen, and what is not shaped must stay below a quarter.
+      // What the link is offered within the latency is under way at any time. Counters that are
+      // read socket by socket may be off by a few bytes, so a half of it must be seen, and what is
+      // not shaped must stay below a quarter.
       const expected = ((await bench.flow(there, 1_000)).offered * latencyMs) / 1_000;
       expect(expected).toBeGreaterThan(0);
       await cluster.shape([there], { latencyMs, jitterMs: 0 });

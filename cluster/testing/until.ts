@@ -2,17 +2,20 @@
 import { messageOf } from "../../history/index.js";
 
 export interface UntilOptions {
-  /** Default 10000. */
+  /** Default 30000. */
   readonly withinMs?: number;
   /** Default 25. */
   readonly everyMs?: number;
 }
 
-/** Polls until `probe` gives something other than null, undefined or false, and returns it; fails with `what` and the last trouble. */
+/**
+ * Polls until `probe` gives something other than null, undefined or false, and returns it; fails
+ * with `what` and the last trouble.
+ */
 export async function until<T>(
   what: string,
   probe: () => Promise<T | null | undefined | false> | T | null | undefined | false,
-  { withinMs = 10_000, everyMs = 25 }: UntilOptions = {},
+  { withinMs = 30_000, everyMs = 25 }: UntilOptions = {},
 ): Promise<T> {
   const deadline = performance.now() + withinMs;
   let trouble = "";

@@ -1,4 +1,5 @@
-// A cluster of the tiny system for one test, torn down and its directory removed at its end whatever happens.
+// A cluster of the tiny system for one test, torn down and its directory removed at its end
+// whatever happens.
 import { randomUUID } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -66,7 +67,9 @@ export interface FoundContainer {
   readonly facts: Docker.ContainerInspectInfo;
 }
 
-/** Containers of a run, asked of the engine. `what`: a node's name, or a role such as `toxiproxy`. */
+/**
+ * Containers of a run, asked of the engine. `what`: a node's name, or a role such as `toxiproxy`.
+ */
 export async function containersOf(runId: string): Promise<ReadonlyMap<string, FoundContainer>> {
   const docker = connectEngine();
   const filters = { label: [`${label.run}=${runId}`] };

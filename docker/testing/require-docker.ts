@@ -1,5 +1,5 @@
-// Whether the tests of real containers can run here. Where they cannot, they are skipped with one visible line; with
-// MINOS_REQUIRE_DOCKER=1 the missing engine or Toxiproxy is a failure.
+// Whether the tests of real containers can run here. Where they cannot, they are skipped with one
+// visible line; with MINOS_REQUIRE_DOCKER=1 the missing engine or Toxiproxy is a failure.
 import { describe, test } from "vitest";
 import { isNightly } from "../../test/testing/cases.js";
 import { probeDocker } from "../probe.js";
@@ -20,8 +20,9 @@ async function whatIsMissing(): Promise<string | null> {
 let asked: Promise<string | null> | null = null;
 
 /**
- * Runs `define` where an engine and a real Toxiproxy are, as `describe` does. Elsewhere it leaves one skipped test that says
- * why, or one that fails where they are required. Await it at the top of a test file.
+ * Runs `define` where an engine and a real Toxiproxy are, as `describe` does. Elsewhere it leaves
+ * one skipped test that says why, or one that fails where they are required. Await it at the top of
+ * a test file.
  */
 export async function describeWithDocker(name: string, define: () => void): Promise<void> {
   asked ??= whatIsMissing();

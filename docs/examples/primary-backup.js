@@ -1,5 +1,6 @@
-// A key-value store with one primary, n1, and backups: the smallest system of one's own that `minos hunt --system` can take. Only the primary
-// writes, and it tells the backups afterwards. It has a bug: a backup answers reads, too, from what it has heard so far.
+// A key-value store with one primary, n1, and backups: the smallest system of one's own that
+// `minos hunt --system` can take. Only the primary writes, and it tells the backups afterwards. It
+// has a bug: a backup answers reads, too, from what it has heard so far.
 import { simulatedSystem } from "minos-suite/simulation";
 
 class Node {
@@ -7,7 +8,8 @@ class Node {
     Object.assign(this, { self: node, nodes, incarnation, values: { ...disk }, changed: {}, waiting: [], writes: 0 });
   }
 
-  // All that arrived since the last turn goes in; messages, at most one write, and answers come out.
+  // All that arrived since the last turn goes in; messages, at most one write, and answers come
+  // out.
   turn(inputs) {
     const output = { sends: [], write: null, answers: [] };
     for (const input of inputs) {
@@ -65,7 +67,8 @@ class Node {
   inspect = () => null;
 }
 
-// One operation at a time: connect, ask, wait for the answer or the end of the time. What was never sent has failed; else nobody knows.
+// One operation at a time: connect, ask, wait for the answer or the end of the time. What was never
+// sent has failed; else nobody knows.
 class Client {
   ids = 0;
 

@@ -1,4 +1,5 @@
-// A run's history written as EDN reads back to the same operations, whatever keys and values it has. Failures print seed and path.
+// A run's history written as EDN reads back to the same operations, whatever keys and values it
+// has. Failures print seed and path.
 import fc from "fast-check";
 import { test } from "vitest";
 import { createRandom } from "../random.js";
@@ -13,7 +14,8 @@ import { ednToJson, jsonToEdn } from "./values.js";
 import { formatEdn } from "./write-edn.js";
 import { cases } from "../../test/testing/cases.js";
 
-// What JSON text can carry: no -0, and no lone surrogates, which a file in UTF-8 would not bring back.
+// What JSON text can carry: no -0, and no lone surrogates, which a file in UTF-8 would not bring
+// back.
 const jsonValue = fc
   .jsonValue({ maxDepth: 2, stringUnit: "grapheme" })
   .map((value) => JSON.parse(JSON.stringify(value)) as JsonValue);

@@ -1,4 +1,5 @@
-// The EDN reader, form by form, compared with the `edn-data` package where that can read the form too.
+// The EDN reader, form by form, compared with the `edn-data` package where that can read the form
+// too.
 import { parseEDNString } from "edn-data";
 import { describe, expect, test } from "vitest";
 import { MalformedHistory } from "../malformed.js";

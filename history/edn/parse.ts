@@ -17,7 +17,9 @@ export type Edn = Placed &
     /** `text` has no leading "+". `value` is null for ratios, and if a double would be inexact. */
     | { readonly kind: "number"; readonly text: string; readonly value: number | null }
     | { readonly kind: "string"; readonly value: string }
-    /** As written. `printed`: a regular expression, a var, an object of the old printer (`#<…>`). */
+    /**
+     * As written. `printed`: a regular expression, a var, an object of the old printer (`#<…>`).
+     */
     | { readonly kind: "char" | "printed"; readonly text: string }
     | { readonly kind: "keyword" | "symbol"; readonly name: string }
     | { readonly kind: "list" | "vector" | "set"; readonly items: readonly Edn[] }

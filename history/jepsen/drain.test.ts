@@ -1,4 +1,5 @@
-// A drain is a dequeue for each element, and one that found nothing, each at some moment of the drain.
+// A drain is a dequeue for each element, and one that found nothing, each at some moment of the
+// drain.
 import { expect, test } from "vitest";
 import { read, rows } from "../testing/read.js";
 

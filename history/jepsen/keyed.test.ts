@@ -2,7 +2,10 @@
 import { describe, expect, test } from "vitest";
 import { read, refusal, rows } from "../testing/read.js";
 
-/** `write [1 2]` and the like: a call and an answer that repeats it; reads answer `read VALUE -> ANSWER`. */
+/**
+ * `write [1 2]` and the like: a call and an answer that repeats it; reads answer
+ * `read VALUE -> ANSWER`.
+ */
 function history(...operations: readonly string[]): string {
   return operations
     .map((operation, process) => {

@@ -1,4 +1,5 @@
-// Maps like those of Jepsen's history.edn, as EDN and as JSON: what is read from them, and what is refused.
+// Maps like those of Jepsen's history.edn, as EDN and as JSON: what is read from them, and what is
+// refused.
 import { describe, expect, test } from "vitest";
 import { read, refusal, rows } from "../testing/read.js";
 

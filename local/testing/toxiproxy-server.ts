@@ -1,5 +1,5 @@
-// Whether a real Toxiproxy can be tested against on this machine. Without one its tests are skipped with a visible line, unless
-// MINOS_REQUIRE_DOCKER=1 makes that a failure.
+// Whether a real Toxiproxy can be tested against on this machine. Without one its tests are skipped
+// with a visible line, unless MINOS_REQUIRE_DOCKER=1 makes that a failure.
 import { findProgram } from "../../cluster/index.js";
 
 export function hasToxiproxyServer(): boolean {

@@ -1,4 +1,5 @@
-// Builds of all planted bugs, for tests: each is made once for a folder, and its core imported as a value.
+// Builds of all planted bugs, for tests: each is made once for a folder, and its core imported as a
+// value.
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { buildSystem, type SystemBuild } from "../../system/index.js";

@@ -21,7 +21,10 @@ const CLIENTS = 10;
 /** Virtual time of a step and of a tick. */
 const STEP_NS = 1_000_000;
 const TICK_NS = 5_000_000;
-/** Heartbeat periods after the healing until the final reads begin, that a group has to answer them, and in all. */
+/**
+ * Heartbeat periods after the healing until the final reads begin, that a group has to answer them,
+ * and in all.
+ */
 const RECOVERY_HEARTBEATS = 12;
 const BOUND_HEARTBEATS = 20;
 const QUIET_HEARTBEATS = RECOVERY_HEARTBEATS + BOUND_HEARTBEATS + 4;
@@ -59,7 +62,10 @@ export class Play implements StageWatcher {
   #ids = 0;
   #completed = 0;
 
-  /** n1 leads its second ballot, all others follow in the first session of it, everything is decided, and clients have sessions. */
+  /**
+   * n1 leads its second ballot, all others follow in the first session of it, everything is
+   * decided, and clients have sessions.
+   */
   constructor(nodes: number, makeCore: MakeCore) {
     this.#invariants = new Invariants(nodes, deterministicSystem, () => this.#timeNs);
     this.stage = new Stage(nodes, makeCore, this);
@@ -102,7 +108,10 @@ export class Play implements StageWatcher {
     this.stage.settle();
   }
 
-  /** Time passes at `others`, which hear nothing meanwhile and give up their leader; then at `id`, which hears them and takes over. */
+  /**
+   * Time passes at `others`, which hear nothing meanwhile and give up their leader; then at `id`,
+   * which hears them and takes over.
+   */
   elect(id: number, others: readonly number[]): void {
     const period = timing.heartbeat;
     for (const other of others) this.stage.tick(other, 3 * period);
@@ -142,7 +151,10 @@ export class Play implements StageWatcher {
     this.#connect([left, right], [right, left]);
   }
 
-  /** The connection from one to the other ends with all that was under way in it, and a new one is made. */
+  /**
+   * The connection from one to the other ends with all that was under way in it, and a new one is
+   * made.
+   */
   reset(from: number, to: number): void {
     this.stage.lose(from, to);
     this.#connect([from, to]);

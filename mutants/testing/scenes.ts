@@ -1,10 +1,14 @@
-// Directed scenes: for each planted bug the order of events that shows it, in terms of messages, disks, crashes and elections. Each
-// begins with n1 as the leader of its second ballot and ends with everything healed and every node read (see Play). None knows which
-// build it runs on, and the shipped store must come through all of them.
+// Directed scenes: for each planted bug the order of events that shows it, in terms of messages,
+// disks, crashes and elections. Each begins with n1 as the leader of its second ballot and ends
+// with everything healed and every node read (see Play). None knows which build it runs on, and the
+// shipped store must come through all of them.
 import { timing } from "../../system/store/testing/lone-core.js";
 import type { Play, Scene } from "./play.js";
 
-/** n1 decides 1 with n2 while n3 hears nothing; then n1 is gone, and n3, whose log is shorter, takes over with n2's promise. */
+/**
+ * n1 decides 1 with n2 while n3 hears nothing; then n1 is gone, and n3, whose log is shorter, takes
+ * over with n2's promise.
+ */
 const shorterLogTakesOver: Scene = (play) => {
   play.cut(1, 3);
   play.put(0, 1, 1);
@@ -16,7 +20,10 @@ const shorterLogTakesOver: Scene = (play) => {
   play.settle();
 };
 
-/** n1 is cut off with a tail of its own; the others decide different commands in its place, and elect once more; then it promises late. */
+/**
+ * n1 is cut off with a tail of its own; the others decide different commands in its place, and
+ * elect once more; then it promises late.
+ */
 const deposedLeaderPromisesLate: Scene = (play) => {
   play.isolate(1);
   play.put(0, 1, 1);
@@ -34,7 +41,10 @@ const deposedLeaderPromisesLate: Scene = (play) => {
   play.settle();
 };
 
-/** n1 decides 1 with n2 and restarts; n2 is down; n3, which has heard nothing of it, takes over with n1's promise. */
+/**
+ * n1 decides 1 with n2 and restarts; n2 is down; n3, which has heard nothing of it, takes over with
+ * n1's promise.
+ */
 const leaderPromisesAfterItsRestart: Scene = (play) => {
   play.cut(1, 3);
   play.put(0, 1, 1);
@@ -49,7 +59,10 @@ const leaderPromisesAfterItsRestart: Scene = (play) => {
   play.settle();
 };
 
-/** n1's first Accept of its session with n2 is late; n3 leads meanwhile, and its session with n2 is as young as n1's. */
+/**
+ * n1's first Accept of its session with n2 is late; n3 leads meanwhile, and its session with n2 is
+ * as young as n1's.
+ */
 const lateAcceptOfADeposedLeader: Scene = (play) => {
   const { stage } = play;
   play.cut(1, 3);
@@ -64,7 +77,10 @@ const lateAcceptOfADeposedLeader: Scene = (play) => {
   stage.settle();
 };
 
-/** n1 comes back with a tail of its own and promises; n3's AcceptSync to it is lost with its connection, n3's next Decide is not. */
+/**
+ * n1 comes back with a tail of its own and promises; n3's AcceptSync to it is lost with its
+ * connection, n3's next Decide is not.
+ */
 const decideWithoutItsAcceptSync: Scene = (play) => {
   const { stage } = play;
   play.isolate(1);
@@ -88,7 +104,10 @@ const decideWithoutItsAcceptSync: Scene = (play) => {
   stage.settle();
 };
 
-/** n1 is cut off and is asked to write and to read; the others elect n2, which overwrites and is read. */
+/**
+ * n1 is cut off and is asked to write and to read; the others elect n2, which overwrites and is
+ * read.
+ */
 const isolatedLeaderIsAsked: Scene = (play) => {
   play.put(0, 1, 1);
   play.settle();
@@ -120,7 +139,10 @@ const laggingFollowerIsRead: Scene = (play) => {
   play.settle();
 };
 
-/** An acceptor crashes between its Promise and the AcceptSync that answers it, while the old leader still reaches it. */
+/**
+ * An acceptor crashes between its Promise and the AcceptSync that answers it, while the old leader
+ * still reaches it.
+ */
 const acceptorCrashesBetweenPromiseAndAcceptSync: Scene = (play) => {
   const { stage } = play;
   play.isolate(1);
@@ -146,7 +168,10 @@ const acceptorCrashesBetweenPromiseAndAcceptSync: Scene = (play) => {
   stage.settle();
 };
 
-/** n1 is cut off with a tail of its own; n3 and n2 decide under a greater ballot; n2 restarts, and n1 takes over with its promise. */
+/**
+ * n1 is cut off with a tail of its own; n3 and n2 decide under a greater ballot; n2 restarts, and
+ * n1 takes over with its promise.
+ */
 const acceptorRestartsAndPromisesTheOldLeader: Scene = (play) => {
   play.isolate(1);
   play.put(0, 1, 1);
@@ -165,7 +190,10 @@ const acceptorRestartsAndPromisesTheOldLeader: Scene = (play) => {
   play.settle();
 };
 
-/** n1 decides with n2's Accepted; n2 loses power with its write still under way; n1 is cut off, and n2 leads with n3. */
+/**
+ * n1 decides with n2's Accepted; n2 loses power with its write still under way; n1 is cut off, and
+ * n2 leads with n3.
+ */
 const acceptorLosesPowerBeforeItsFsync: Scene = (play) => {
   const { stage } = play;
   play.cut(1, 3);
@@ -183,7 +211,10 @@ const acceptorLosesPowerBeforeItsFsync: Scene = (play) => {
   play.settle();
 };
 
-/** n1 comes back with a tail of its own, is synchronised, and crashes when the first write of it is done; then n2 leads with its promise. */
+/**
+ * n1 comes back with a tail of its own, is synchronised, and crashes when the first write of it is
+ * done; then n2 leads with its promise.
+ */
 const acceptorCrashesAfterItsFirstWrite: Scene = (play) => {
   const { stage } = play;
   play.isolate(1);
@@ -214,7 +245,10 @@ const acceptorCrashesAfterItsFirstWrite: Scene = (play) => {
   stage.settle();
 };
 
-/** n2 and n3, which do not hear each other, take over; n1 promises to n3, restarts, and is asked by n2, while n3 still hears it. */
+/**
+ * n2 and n3, which do not hear each other, take over; n1 promises to n3, restarts, and is asked by
+ * n2, while n3 still hears it.
+ */
 const twoCandidatesAndOneRestart: Scene = (play) => {
   const { stage } = play;
   play.crash(1);
@@ -270,7 +304,10 @@ const resetLosesAnAccept: Scene = (play) => {
   stage.settle();
 };
 
-/** n2 promises twice to n1, because its link comes up between a Prepare and its repetition, and is synchronised twice. */
+/**
+ * n2 promises twice to n1, because its link comes up between a Prepare and its repetition, and is
+ * synchronised twice.
+ */
 const promisedTwiceToOneLeader: Scene = (play) => {
   const { stage } = play;
   play.cut(1, 3);
@@ -296,7 +333,10 @@ function deliverUntilPromised({ stage }: Play): void {
   if (stage.status(2).phase !== "prepare") throw new Error("n2 was not prepared again");
 }
 
-/** n1's Accept reaches n2, its own write is lost with its power; it comes back, reaches n3 and is asked; then n2 leads with n3. */
+/**
+ * n1's Accept reaches n2, its own write is lost with its power; it comes back, reaches n3 and is
+ * asked; then n2 leads with n3.
+ */
 const leaderRestartsBeforeItsFsync: Scene = (play) => {
   const { stage } = play;
   play.crash(3);
@@ -322,7 +362,10 @@ const leaderRestartsBeforeItsFsync: Scene = (play) => {
   stage.settle();
 };
 
-/** The answer to a write is lost; others read it and overwrite it; the client asks again, and the key is read once more. */
+/**
+ * The answer to a write is lost; others read it and overwrite it; the client asks again, and the
+ * key is read once more.
+ */
 const retryAfterALostAnswer: Scene = (play) => {
   const { stage } = play;
   play.put(0, 2, 1);

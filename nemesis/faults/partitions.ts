@@ -125,7 +125,9 @@ function sidesOf(targets: readonly string[]): string {
   return `: ${[own, other].map((side) => [...side].toSorted().join(", ")).join(" | ")}`;
 }
 
-/** Drop and stall: for at least `observationMs` bytes went into each cut link, and none came out. */
+/**
+ * Drop and stall: for at least `observationMs` bytes went into each cut link, and none came out.
+ */
 function watchSilenced(links: readonly DirectedLink[], before: Sample, observationMs: number): Watcher {
   const quiet = new Map<string, { readonly from: LinkObservation; readonly sinceMs: number }>();
   return watchLinks(links, (name, sample) => {

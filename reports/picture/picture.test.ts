@@ -82,12 +82,12 @@ test("a run without operations, and one that was cut off with all of them open, 
 });
 
 if (isNightly)
-test("a hundred times the operations make no larger picture", () => {
-  const small = drawPicture(sampleRun({ outcome: "valid", loadSeconds: 12, ratePerSecond: 100 }));
-  const large = drawPicture(sampleRun({ outcome: "valid", loadSeconds: 12, ratePerSecond: 10_000 }));
-  expect(large.height).toBe(small.height);
-  expect(large.svg.length).toBeLessThan(120_000);
-});
+  test("a hundred times the operations make no larger picture", () => {
+    const small = drawPicture(sampleRun({ outcome: "valid", loadSeconds: 12, ratePerSecond: 100 }));
+    const large = drawPicture(sampleRun({ outcome: "valid", loadSeconds: 12, ratePerSecond: 10_000 }));
+    expect(large.height).toBe(small.height);
+    expect(large.svg.length).toBeLessThan(120_000);
+  });
 
 test("lines keep to their width, however long a word is", () => {
   const size = 18;

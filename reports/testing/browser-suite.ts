@@ -5,13 +5,7 @@ import { readFileSync } from "node:fs";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { fillViewer, type ReportInput } from "../build.js";
-import {
-  findChromium,
-  launchChromium,
-  openReport,
-  type OpenedPage,
-  type OpenOptions,
-} from "./browser.js";
+import { findChromium, launchChromium, openReport, type OpenedPage, type OpenOptions } from "./browser.js";
 import { sampleRun, type SampleOptions } from "./sample-run.js";
 
 /** The part of the page's view that tests look at. */

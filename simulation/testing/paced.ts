@@ -1,4 +1,5 @@
-// A simulated cluster whose virtual time follows the clock of the machine, for the tests that all clusters share.
+// A simulated cluster whose virtual time follows the clock of the machine, for the tests that all
+// clusters share.
 import type {
   Address,
   BootReport,

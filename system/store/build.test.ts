@@ -1,5 +1,5 @@
-// Shows that a build depends on its sources alone: not on where they lie, not on what was there before, not on who builds at the
-// same time.
+// Shows that a build depends on its sources alone: not on where they lie, not on what was there
+// before, not on who builds at the same time.
 import * as fs from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -134,7 +134,8 @@ async function bundle(source: string): Promise<ReadonlyMap<string, string>> {
     format: "esm",
     logLevel: "silent",
     sourcemap: false,
-    // A patched copy of the sources lies in a temporary directory, from where packages are not found.
+    // A patched copy of the sources lies in a temporary directory, from where packages are not
+    // found.
     alias: { "msgpackr/pack": msgpackrFile() },
     tsconfigRaw: { compilerOptions: { target: "ES2023", verbatimModuleSyntax: true } },
   });

@@ -1,5 +1,6 @@
-// Shows, with data directories that the store's own log wrote, which bytes on a stopped node's disk must be noticed when they change: each
-// bit of every batch but the last, as its reader says; and that nothing else is offered.
+// Shows, with data directories that the store's own log wrote, which bytes on a stopped node's disk
+// must be noticed when they change: each bit of every batch but the last, as its reader says; and
+// that nothing else is offered.
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

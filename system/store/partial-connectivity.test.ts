@@ -1,5 +1,6 @@
-// The three partial connectivity cases of the Omni-Paxos paper (Ng, Haridi, Carbone, EuroSys 2023, section 2) and the one-way cuts
-// of a leader, each with 20 seeds of the simulated cluster: the group serves again within four heartbeat periods and their replies.
+// The three partial connectivity cases of the Omni-Paxos paper (Ng, Haridi, Carbone, EuroSys 2023,
+// section 2) and the one-way cuts of a leader, each with 20 seeds of the simulated cluster: the
+// group serves again within four heartbeat periods and their replies.
 import { expect, test } from "vitest";
 import type { CutMode, NodeName } from "../../cluster/index.js";
 import { createRandom, type Random } from "../../history/index.js";
@@ -11,7 +12,9 @@ import { isNightly } from "../../test/testing/cases.js";
 const modes: readonly CutMode[] = ["reset", "drop", "stall"];
 const cases = Array.from({ length: isNightly ? 20 : 6 }, (_, at) => ({ seed: at + 1, mode: modes[at % 3] ?? "reset" }));
 
-/** Links and disks that are far faster than a heartbeat, so that the bound is one on the election. */
+/**
+ * Links and disks that are far faster than a heartbeat, so that the bound is one on the election.
+ */
 const calm = {
   latencyNs: 1e6,
   tailChance: 0,
@@ -69,7 +72,9 @@ class Group {
     for (const from of names) for (const to of names) if (from !== to) this.cut(from, to);
   }
 
-  /** Until an operation that begins after now is answered; Infinity when none is within the limit. */
+  /**
+   * Until an operation that begins after now is answered; Infinity when none is within the limit.
+   */
   msToService(): number {
     const beganMs = this.#nowMs;
     while (this.#servedMs <= beganMs && this.#nowMs - beganMs < limitMs) this.run(5);

@@ -1,5 +1,6 @@
-// A git repository made for a test: the store's sources through a line of commits, of which one brings a bug. Every commit changes something, some of
-// them the store's pace, so that no schedule goes through the history unchanged.
+// A git repository made for a test: the store's sources through a line of commits, of which one
+// brings a bug. Every commit changes something, some of them the store's pace, so that no schedule
+// goes through the history unchanged.
 import { execFileSync } from "node:child_process";
 import { appendFileSync, cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";

@@ -1,5 +1,6 @@
-// A small runner of Maelstrom's protocol: it starts the nodes as processes, is the network between them (late, lossy, cut in two when asked),
-// and its clients call lin-kv's operations and keep what they were told as a history.
+// A small runner of Maelstrom's protocol: it starts the nodes as processes, is the network between
+// them (late, lossy, cut in two when asked), and its clients call lin-kv's operations and keep what
+// they were told as a history.
 import { spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";

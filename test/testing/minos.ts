@@ -1,4 +1,5 @@
-// Runs the built `minos` command as a user would: a process of its own, its own folder, its words, its exit code.
+// Runs the built `minos` command as a user would: a process of its own, its own folder, its words,
+// its exit code.
 import { spawn, type ChildProcess } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -31,7 +32,9 @@ export function temporaryFolder(): string {
   return folder;
 }
 
-/** For a test in which Minos cleans: it then sees neither the runs nor the images of other tests. */
+/**
+ * For a test in which Minos cleans: it then sees neither the runs nor the images of other tests.
+ */
 export function isolateCleaning(): void {
   useOwnRegistry();
   vi.stubEnv("DOCKER_HOST", "unix:///nowhere/docker.sock");
@@ -118,7 +121,10 @@ export function processesWith(text: string): readonly number[] {
   });
 }
 
-/** Floors of a plan whose run must be judged on a busy machine too, where a test asks for its verdict and not for its strength. */
+/**
+ * Floors of a plan whose run must be judged on a busy machine too, where a test asks for its
+ * verdict and not for its strength.
+ */
 export const patientFloors = {
   max_info_share: 1,
   completed_operations: 20,

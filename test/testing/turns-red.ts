@@ -1,4 +1,5 @@
-// A change that brings a planted bug back turns `minos ci` red; shown for one bug by day, for others at night.
+// A change that brings a planted bug back turns `minos ci` red; shown for one bug by day, for
+// others at night.
 import { cpSync, existsSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";

@@ -7,8 +7,14 @@ import { mutants } from "../../mutants/index.js";
 import { documentOf, type Ended } from "./minos.js";
 import { isNightly } from "./cases.js";
 
-/** The default plan. By day it has one group and a light load, because other tests run beside it. */
-export const defaultCampaign: readonly string[] = ["campaign", "--json", ...(isNightly ? [] : ["--nodes", "3", "--time-limit", "15s", "--rate", "80"])];
+/**
+ * The default plan. By day it has one group and a light load, because other tests run beside it.
+ */
+export const defaultCampaign: readonly string[] = [
+  "campaign",
+  "--json",
+  ...(isNightly ? [] : ["--nodes", "3", "--time-limit", "15s", "--rate", "80"]),
+];
 
 export function expectValid(ended: Ended, atLeastFaults: number): void {
   const document = documentOf(ended);
@@ -18,7 +24,10 @@ export function expectValid(ended: Ended, atLeastFaults: number): void {
   expect(faults?.value ?? 0).toBeGreaterThanOrEqual(atLeastFaults);
 }
 
-/** What the verdict puts first must be the planted bug's class, and it and its kind must name operations. */
+/**
+ * What the verdict puts first must be the planted bug's class, and it and its kind must name
+ * operations.
+ */
 export function expectConvicted(ended: Ended, id: string): void {
   const document = documentOf(ended);
   expect(document["valid"], ended.err).toBe(false);

@@ -1,7 +1,9 @@
-// A small system that survives a disk which forgets, or does not, as it is told: registers at the first node, and a copy of all of them, by
-// version, at each of the others. A change is acknowledged when a majority has it, and nothing is answered before. A node that starts asks
-// every other one what it has, and takes the newest: so what its own disk forgot comes back. With `recovers: false` it believes its disk.
-// Every line on every port is one JSON value. Peers ping each other all the time, so every link always carries bytes.
+// A small system that survives a disk which forgets, or does not, as it is told: registers at the
+// first node, and a copy of all of them, by version, at each of the others. A change is
+// acknowledged when a majority has it, and nothing is answered before. A node that starts asks
+// every other one what it has, and takes the newest: so what its own disk forgot comes back. With
+// `recovers: false` it believes its disk. Every line on every port is one JSON value. Peers ping
+// each other all the time, so every link always carries bytes.
 import { mkdirSync } from "node:fs";
 import { createServer as createHttpServer } from "node:http";
 import { connect, createServer } from "node:net";

@@ -1,4 +1,5 @@
-// The description of a small system whose nodes may forget what was on their disks, and of the same with the bug that it believes them.
+// The description of a small system whose nodes may forget what was on their disks, and of the same
+// with the bug that it believes them.
 import type { SystemUnderTest } from "../../cluster/index.js";
 import { tinySystem } from "./description.js";
 

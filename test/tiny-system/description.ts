@@ -1,4 +1,5 @@
-// The tiny system's description and client. Nothing of the suite knows of it; it stands for any system a user may bring.
+// The tiny system's description and client. Nothing of the suite knows of it; it stands for any
+// system a user may bring.
 import { Agent, get } from "node:http";
 import { connect, type Socket } from "node:net";
 import { fileURLToPath } from "node:url";

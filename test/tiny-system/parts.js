@@ -1,4 +1,5 @@
-// What the tests' small systems are made of: a value that is durable, and lines of JSON over a socket.
+// What the tests' small systems are made of: a value that is durable, and lines of JSON over a
+// socket.
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 

@@ -1,6 +1,7 @@
-// A tiny system for the tests: registers at the first node, reached through any node. It is correct while nothing breaks and
-// makes no promise beyond that; it is here to show that the suite runs systems it has never heard of.
-// Every line on every port is one JSON value. Peers ping each other all the time, so every link always carries bytes.
+// A tiny system for the tests: registers at the first node, reached through any node. It is correct
+// while nothing breaks and makes no promise beyond that; it is here to show that the suite runs
+// systems it has never heard of. Every line on every port is one JSON value. Peers ping each other
+// all the time, so every link always carries bytes.
 import { mkdirSync } from "node:fs";
 import { createServer as createHttpServer } from "node:http";
 import { connect, createServer } from "node:net";

@@ -1,7 +1,9 @@
-// The ledger against a model of a real Toxiproxy: random nodes dial each other, send, lose their connections and are cut while
-// samples are taken. The model knows the truth. In calm samples (one moment, nothing on its way) the claims hold without
-// exception: pairs are right, a cut link does not grow, an uncut one has delivered what it was offered. In torn ones (bytes
-// move between the reading of one half and the other, or stay on their way) sums still never fall, and errors are counted.
+// The ledger against a model of a real Toxiproxy: random nodes dial each other, send, lose their
+// connections and are cut while samples are taken. The model knows the truth. In calm samples (one
+// moment, nothing on its way) the claims hold without exception: pairs are right, a cut link does
+// not grow, an uncut one has delivered what it was offered. In torn ones (bytes move between the
+// reading of one half and the other, or stay on their way) sums still never fall, and errors are
+// counted.
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { MeshView } from "../counter-source.js";
@@ -305,8 +307,9 @@ test("calm: sockets that are paired belong together", () => {
   expect(pairs).toBeGreaterThan(numRuns);
 });
 
-// No rule on bytes alone can be right always when every sample is torn and bytes stay on their way: how often it errs is measured,
-// with a fixed seed, on traffic made to deceive it (all messages of 1 to 4 bytes, several connections on one link).
+// No rule on bytes alone can be right always when every sample is torn and bytes stay on their way:
+// how often it errs is measured, with a fixed seed, on traffic made to deceive it (all messages of
+// 1 to 4 bytes, several connections on one link).
 test("torn samples: under 0.1 % of pairs are wrong, and under 0.1 % of cut links grow", () => {
   const seen = { pairs: 0, wrongPairs: 0, whileCut: 0, wrongGrowth: 0 };
   fc.assert(

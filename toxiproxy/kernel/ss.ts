@@ -8,7 +8,9 @@ export interface TcpSocket {
   readonly localPort: number;
   readonly peerHost: string;
   readonly peerPort: number;
-  /** Bytes that came in, whether or not the program has read them. The peer's FIN is not counted. */
+  /**
+   * Bytes that came in, whether or not the program has read them. The peer's FIN is not counted.
+   */
   readonly receivedBytes: number;
   /**
    * Bytes sent, without retransmissions. Acknowledged bytes would lag by 40 ms or more.

@@ -38,7 +38,10 @@ export class Proxy {
     private readonly surroundings: ProxySurroundings,
   ) {}
 
-  /** Binds the listener; `listen` becomes the address it got. Rejects with the operating system's error. */
+  /**
+   * Binds the listener; `listen` becomes the address it got. Rejects with the operating system's
+   * error.
+   */
   async start(): Promise<void> {
     if (this.enabled) return;
     const { host, port } = parseAddress(this.listen);
@@ -129,7 +132,9 @@ export class Proxy {
     for (const { pipes } of this.connections) if (pipes !== null) act(pipes[stream]);
   }
 
-  /** The order of the chain: all upstream toxics, then all downstream ones, as the API lists them. */
+  /**
+   * The order of the chain: all upstream toxics, then all downstream ones, as the API lists them.
+   */
   toxicsInOrder(): readonly Toxic[] {
     return streams.flatMap((stream) => this.toxics.filter((toxic) => toxic.stream === stream));
   }

@@ -32,7 +32,10 @@ class LatencyStage extends DelayingStage {
   }
 }
 
-/** At most `rate` kilobytes (1000 bytes) a second, in pieces of at most 100 ms; rate 0 holds everything. */
+/**
+ * At most `rate` kilobytes (1000 bytes) a second, in pieces of at most 100 ms; rate 0 holds
+ * everything.
+ */
 class BandwidthStage extends DelayingStage {
   /** When the line is free again. */
   private freeAtMs = 0;

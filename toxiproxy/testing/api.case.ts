@@ -1,6 +1,6 @@
-// The wire behaviour of Toxiproxy's HTTP API, byte for byte: each test sends requests as they stand and compares status,
-// content type and whole body. Ports, which the server draws, are written as PORT. The expectations were read off Toxiproxy
-// 2.12, and the same file runs against it.
+// The wire behaviour of Toxiproxy's HTTP API, byte for byte: each test sends requests as they stand
+// and compares status, content type and whole body. Ports, which the server draws, are written as
+// PORT. The expectations were read off Toxiproxy 2.12, and the same file runs against it.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { RunningProxyServer } from "../start.js";
 

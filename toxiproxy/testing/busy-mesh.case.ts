@@ -15,7 +15,10 @@ const names: readonly Name[] = ["n1", "n2", "n3", "n4"];
 const textOf = ({ from, to }: Link): string => `${from}>${to}`;
 const everyLink = names.flatMap((from) => names.filter((to) => to !== from).map((to) => ({ from, to })));
 
-/** Keeps one connection per link proxy open, as a node does: speaks every few ms, answers what it hears, dials again. */
+/**
+ * Keeps one connection per link proxy open, as a node does: speaks every few ms, answers what it
+ * hears, dials again.
+ */
 class Talker {
   private stopped = false;
   private readonly ends = new Map<string, End>();
@@ -93,8 +96,9 @@ export function busyMeshCases(
     });
 
     /**
-     * Over windows of 400 ms: a cut link delivers nothing in any of them, every other link delivers in each, and in one of them as much
-     * as it is offered, give or take what is on its way (a busy machine may read the two ends of a link some time apart).
+     * Over windows of 400 ms: a cut link delivers nothing in any of them, every other link delivers
+     * in each, and in one of them as much as it is offered, give or take what is on its way (a busy
+     * machine may read the two ends of a link some time apart).
      */
     const expectOnlyTheseCut = async (cut: readonly string[], silent: readonly string[] = []): Promise<void> => {
       const onItsWay = new Map<string, number>();
@@ -147,7 +151,8 @@ export function busyMeshCases(
       await mesh.cut([link], mode);
       talker.hangUp(link);
       await until("it is dialled again", async () => of(await observe(), "n1>n3").acceptedConnections >= 2);
-      // n3 hears nothing on that connection, so it has nothing to answer there: n3>n1 speaks on n3's own.
+      // n3 hears nothing on that connection, so it has nothing to answer there: n3>n1 speaks on
+      // n3's own.
       await pause(300);
       await expectOnlyTheseCut(["n1>n3"]);
     });

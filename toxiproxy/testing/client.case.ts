@@ -1,5 +1,5 @@
-// toxiproxy-node-client against the server: the package ships no tests, so these make every call that it has, and check
-// what it hands back.
+// toxiproxy-node-client against the server: the package ships no tests, so these make every call
+// that it has, and check what it hands back.
 import { Toxiproxy } from "toxiproxy-node-client";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { RunningProxyServer } from "../start.js";

@@ -1,5 +1,6 @@
-// What the mesh promises, shown on whichever proxy server it is given: three nodes that dial each other through their link
-// proxies; each test cuts, looks at both ends of the wires, heals and looks again. Only real bytes count.
+// What the mesh promises, shown on whichever proxy server it is given: three nodes that dial each
+// other through their link proxies; each test cuts, looks at both ends of the wires, heals and
+// looks again. Only real bytes count.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { LinkMesh } from "../mesh.js";
 import type { CounterSource } from "../counter-source.js";
@@ -35,7 +36,10 @@ export function meshCases(
       wires.set(text, made);
       return made;
     };
-    /** An accepted attempt shows at the target too; waiting for its end keeps it apart from the wires that come after. */
+    /**
+     * An accepted attempt shows at the target too; waiting for its end keeps it apart from the
+     * wires that come after.
+     */
     const attempt = async (text: string): Promise<"accepted" | "refused"> => {
       const { accepted } = peer(link(text).to);
       const before = accepted.length;
@@ -115,7 +119,10 @@ export function meshCases(
     /** One more connection beside the one that is kept. */
     const open2 = (text: string): Promise<Wire> => peer(link(text).to).wire(mesh.linkAddress(link(text)));
 
-    /** Sends on all wires both ways; asserts that just the bytes of this link are missing, by the ends and by the counters. */
+    /**
+     * Sends on all wires both ways; asserts that just the bytes of this link are missing, by the
+     * ends and by the counters.
+     */
     const expectOneWay = async (text: string): Promise<void> => {
       const { from, to } = link(text);
       const back = `${to}>${from}`;
@@ -197,7 +204,8 @@ export function meshCases(
       await mesh.heal([link("n1>n2")]);
       expect(await attempt("n1>n2")).toBe("accepted");
       expect(await attempt("n2>n1")).toBe(other === "reset" ? "refused" : "accepted");
-      // n1 can speak to n2 again, but hears nothing of it: not on its own connections, and not on n2's.
+      // n1 can speak to n2 again, but hears nothing of it: not on its own connections, and not on
+      // n2's.
       const fresh = await open("n1>n2");
       fresh.near.send("ping");
       await fresh.far.receives("ping");

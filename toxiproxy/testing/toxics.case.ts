@@ -1,5 +1,6 @@
-// What each toxic does to real bytes on a real connection, and what disabling a proxy does. Times are lower bounds taken from
-// the toxic's own numbers, with a millisecond's grace for timers; upper bounds only tell "late" from "not at all".
+// What each toxic does to real bytes on a real connection, and what disabling a proxy does. Times
+// are lower bounds taken from the toxic's own numbers, with a millisecond's grace for timers; upper
+// bounds only tell "late" from "not at all".
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { RunningProxyServer } from "../start.js";
 import type { Address } from "../types.js";
@@ -195,7 +196,8 @@ export function toxicCases(start: () => Promise<RunningProxyServer>): void {
 
     test("reset_peer on a connection opened before it ends in a FIN at the target", async () => {
       const { near, far } = await open();
-      // The target may have accepted before the proxy knows that it is connected: only a byte that came through shows that it does.
+      // The target may have accepted before the proxy knows that it is connected: only a byte that
+      // came through shows that it does.
       near.send("hello");
       await far.receives("hello");
       await add("reset_peer", {}, { stream: "upstream" });

@@ -1,4 +1,5 @@
-// Endpoints for tests of a proxy: a peer that accepts, and a wire, which is one connection seen from both its ends.
+// Endpoints for tests of a proxy: a peer that accepts, and a wire, which is one connection seen
+// from both its ends.
 import { connect, createServer } from "node:net";
 import type { Server, Socket } from "node:net";
 import type { Address } from "../types.js";

@@ -1,4 +1,5 @@
-// Shows on real containers that faults of clients are confirmed on and off from what the load recorded.
+// Shows on real containers that faults of clients are confirmed on and off from what the load
+// recorded.
 import { test } from "vitest";
 import { createDockerCluster } from "../../../docker/index.js";
 import { describeWithDocker } from "../../../docker/testing/require-docker.js";

@@ -1,5 +1,6 @@
-// Shows on real processes that clients die in mid-request, send a request several times and ask without pausing when a fault says so, that
-// each is confirmed from what the load recorded, and that clients which do nothing of it are not believed.
+// Shows on real processes that clients die in mid-request, send a request several times and ask
+// without pausing when a fault says so, that each is confirmed from what the load recorded, and
+// that clients which do nothing of it are not believed.
 import { test } from "vitest";
 import { createLocalCluster } from "../../../local/index.js";
 import { systemNamed } from "../../systems.js";

@@ -1,4 +1,5 @@
-// Shows on real containers that a store whose disk was damaged or emptied refuses for good, while the others serve.
+// Shows on real containers that a store whose disk was damaged or emptied refuses for good, while
+// the others serve.
 import { test } from "vitest";
 import { createDockerCluster } from "../../../docker/index.js";
 import { describeWithDocker } from "../../../docker/testing/require-docker.js";

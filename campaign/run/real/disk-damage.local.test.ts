@@ -1,5 +1,6 @@
-// Shows on real processes that a store whose disk was damaged or emptied refuses for good, while the others serve; and that one which does
-// not look at its log comes back as a member, so that it is asked for everything that the others are asked for.
+// Shows on real processes that a store whose disk was damaged or emptied refuses for good, while
+// the others serve; and that one which does not look at its log comes back as a member, so that it
+// is asked for everything that the others are asked for.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

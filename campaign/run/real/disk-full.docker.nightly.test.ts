@@ -1,5 +1,6 @@
-// Shows on real containers that a disk is filled to its last page and is roomy again afterwards, that a store which can write no more ends
-// and says why while the others serve, that this is not a crash, and that it comes back with all that was acknowledged.
+// Shows on real containers that a disk is filled to its last page and is roomy again afterwards,
+// that a store which can write no more ends and says why while the others serve, that this is not a
+// crash, and that it comes back with all that was acknowledged.
 import { expect, test } from "vitest";
 import { nodeNames, type ClusterOptions } from "../../../cluster/index.js";
 import { createDockerCluster } from "../../../docker/index.js";
@@ -11,7 +12,10 @@ import { isNightly } from "../../../test/testing/cases.js";
 const three = nodeNames(3);
 const n3 = three[2] ?? expect.fail("no node");
 const limited = (options: ClusterOptions) => createDockerCluster({ ...options, prepare: ["disk-full"] });
-/** Its log is made longer by a mebibyte and more at a time: so much has to be written before it asks for more. */
+/**
+ * Its log is made longer by a mebibyte and more at a time: so much has to be written before it asks
+ * for more.
+ */
 const value = (index: number): string => `${index} ${"x".repeat(30_000)}`;
 const values = 60;
 

@@ -1,5 +1,6 @@
-// Shows on real containers that a node's disk is slowed by its control group, measured by what a write takes inside before, while and after,
-// that its neighbour's is not, and that the store serves meanwhile and afterwards.
+// Shows on real containers that a node's disk is slowed by its control group, measured by what a
+// write takes inside before, while and after, that its neighbour's is not, and that the store
+// serves meanwhile and afterwards.
 import { expect, test } from "vitest";
 import { nodeNames } from "../../../cluster/index.js";
 import { createDockerCluster } from "../../../docker/index.js";

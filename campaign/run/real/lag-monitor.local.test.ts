@@ -1,4 +1,5 @@
-// Shows with a real event loop that the monitor hears how long it was blocked: the worst by its timer, the percentile by its rings.
+// Shows with a real event loop that the monitor hears how long it was blocked: the worst by its
+// timer, the percentile by its rings.
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { startLagMonitor } from "./lag-monitor.js";

@@ -1,5 +1,6 @@
-// Shows, in virtual time, that one client of each node waits as long as a fault lasts while the others give up, that it reads quickly after its
-// node's return, and that a run's end does not wait for it for ever.
+// Shows, in virtual time, that one client of each node waits as long as a fault lasts while the
+// others give up, that it reads quickly after its node's return, and that a run's end does not wait
+// for it for ever.
 import { expect, test } from "vitest";
 import { nodeNames, type ClientReply } from "../../../cluster/index.js";
 import { operationsOf, Recorder } from "../../../history/index.js";

@@ -15,7 +15,10 @@ import { RunLoop } from "../run-loop.js";
 const [n1] = nodeNames(1) as [NodeName];
 const answer: ClientReply = { outcome: "ok", output: null, error: null, attempts: 1, systemIndex: null };
 
-/** So many operations by one thread, one after the other; resolves to their outcomes, with the errors. */
+/**
+ * So many operations by one thread, one after the other; resolves to their outcomes, with the
+ * errors.
+ */
 async function outcomesOf(count: number, connect: () => Promise<Client>): Promise<readonly string[]> {
   const header = { model: "cas-register", initial: null, keyed: true, plan: "p", run: "r", build: null, startedAt: "" };
   const recorder = new Recorder({ clock: () => 0, sink: null, header: { ...header, concurrency: 1 } });

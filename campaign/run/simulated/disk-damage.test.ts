@@ -26,7 +26,10 @@ const faultOf = (kind: Kind, node: string, at_ms = 1_500): Fault => {
   return kind === "bit-flip" ? { ...common, kind, bits: 1 } : { ...common, kind };
 };
 
-/** Three nodes under these faults and nothing else, by the swarm or by the nemesis that real clusters have, too. */
+/**
+ * Three nodes under these faults and nothing else, by the swarm or by the nemesis that real
+ * clusters have, too.
+ */
 async function runWith(faults: readonly Fault[], nemesis: "swarm" | "schedule", seed = 4): Promise<JudgedSimulation> {
   const base = await store();
   const drawn = huntPlan(seed, { ...base, timeLimitMs: 6_000, ratePerS: 60 });
@@ -135,7 +138,8 @@ describe("stores that trust their disks", () => {
     writeFileSync(patch, JSON.stringify({ file, find, replace }));
     const base = await store(patch);
     let found: readonly string[] = [];
-    // The search starts at the seed that last found the bug, and goes on if that one no longer does.
+    // The search starts at the seed that last found the bug, and goes on if that one no longer
+    // does.
     for (let seed = firstSeed; seed <= 200 && found.length === 0; seed += 1) {
       const plan = huntPlan(seed, { ...base, timeLimitMs: 10_000, ratePerS: 50 });
       if (!plan.nemesis.faults.some(({ kind }) => names.includes(kind))) continue;

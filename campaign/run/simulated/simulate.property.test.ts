@@ -1,5 +1,6 @@
-// Shows that a seed decides everything of a simulated run: each seed is run here and once more in a thread of its own, and history,
-// trace, decided logs and statuses are equal byte for byte. A failure names the seed; `minos replay` is not needed to repeat it.
+// Shows that a seed decides everything of a simulated run: each seed is run here and once more in a
+// thread of its own, and history, trace, decided logs and statuses are equal byte for byte. A
+// failure names the seed; `minos replay` is not needed to repeat it.
 import { expect, test } from "vitest";
 import { judge } from "../../../checker/index.js";
 import { startWorker } from "../../../checker/common/worker-file.js";

@@ -1,5 +1,5 @@
-// One run in virtual time, in memory, with the same generators, run loop, nemesis and recorder as a real one. It reads no clock: equal plan, build and
-// seed give the same history, byte for byte.
+// One run in virtual time, in memory, with the same generators, run loop, nemesis and recorder as a
+// real one. It reads no clock: equal plan, build and seed give the same history, byte for byte.
 import { setMaxListeners } from "node:events";
 import { createIncrementalChecker, type NodeDecisions } from "../../../checker/index.js";
 import type { DeterministicSystem, GroupLayout, NodeName, SystemUnderTest } from "../../../cluster/index.js";

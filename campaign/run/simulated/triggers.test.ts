@@ -1,4 +1,5 @@
-// Shows that directed faults survive being written and read, and strike the node of the event they wait for.
+// Shows that directed faults survive being written and read, and strike the node of the event they
+// wait for.
 import { expect, test } from "vitest";
 import { createRandom } from "../../../history/index.js";
 import { huntPlan } from "../../hunt/hunt-plan.js";

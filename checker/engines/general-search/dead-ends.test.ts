@@ -52,7 +52,8 @@ function filled(sets: number): DeadEnds {
   return dead;
 }
 
-// 4 bytes a number: buckets, and cells of which a set of one rank takes 8, after the one that is left free.
+// 4 bytes a number: buckets, and cells of which a set of one rank takes 8, after the one that is
+// left free.
 test.each([
   [0, 0, 0],
   [1, 64 + 1024, 64 + 1024],

@@ -77,7 +77,8 @@ describe("where every set has the same hash", () => {
 const writes = (count: number) => Array.from({ length: count }, (_, at) => put(1 + at, at, 100 + at));
 const unknowns = (count: number) => Array.from({ length: count }, (_, at) => put(1 + at, at, null));
 
-// Configurations, steps, strings of states, and whether an operation is a read. Where the search got better, lower the figure.
+// Configurations, steps, strings of states, and whether an operation is a read. Where the search
+// got better, lower the figure.
 test.each<readonly [string, readonly Operation[], boolean, readonly number[]]>([
   [
     "writes that all overlap and a read of the first",

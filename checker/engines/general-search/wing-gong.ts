@@ -52,7 +52,9 @@ interface UnknownKind {
 }
 
 class Search<State> {
-  /** Ranks: completed operations in order of call, then those of unknown outcome in order of call. */
+  /**
+   * Ranks: completed operations in order of call, then those of unknown outcome in order of call.
+   */
   readonly #byRank: Operation[] = [];
   readonly #positionOf: Int32Array;
   readonly #completed: number;

@@ -12,7 +12,9 @@ export interface Chains {
   /** Rows in the order of effect. Chain `c` runs from `start[c]` to `start[c + 1]`. */
   readonly members: Int32Array;
   readonly start: Int32Array;
-  /** By chain: the rows with its least return and with its greatest call; -1 is the virtual write. */
+  /**
+   * By chain: the rows with its least return and with its greatest call; -1 is the virtual write.
+   */
   readonly leastReturnRow: Int32Array;
   readonly greatestCallRow: Int32Array;
 }

@@ -6,7 +6,10 @@ import { bruteForce } from "../../testing/brute-force.js";
 import { cas, failedCas, get, operations, put } from "../../testing/builders.js";
 import { compareEngines } from "../../testing/compare-engines.js";
 
-/** Writes of different values one after the other or at once, a read or two of what was written, and F of any value. */
+/**
+ * Writes of different values one after the other or at once, a read or two of what was written, and
+ * F of any value.
+ */
 function manyFailedComparisons(random: Random): Operation[] {
   const span = random.pick([6, 10, 16]);
   const interval = (): readonly [number, number] => {

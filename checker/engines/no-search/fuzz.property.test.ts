@@ -1,6 +1,7 @@
-// Every engine against brute force: random histories of 2 to 9 operations, every history of up to two operations over
-// three values (at night of three), and a part of those of four. Each linearization is replayed and each conflict checked to be one. A failure names
-// seed and case and prints the history. `npm run fuzz:checker` does the same for millions.
+// Every engine against brute force: random histories of 2 to 9 operations, every history of up to
+// two operations over three values (at night of three), and a part of those of four. Each
+// linearization is replayed and each conflict checked to be one. A failure names seed and case and
+// prints the history. `npm run fuzz:checker` does the same for millions.
 import { describe, expect, test } from "vitest";
 import { smallHistories } from "../../testing/exhaustive.js";
 import { describe as inWords, fuzzCase, judgeCase } from "../../testing/fuzz-case.js";
@@ -53,17 +54,17 @@ describe("all small histories", () => {
     },
   );
 
-if (isNightly)
-  test(`every ${stride}th of four operations over three values is judged as brute force judges it`, () => {
-    let number = 0;
-    for (const history of smallHistories(4, true)) {
-      if (number++ % stride !== 0) continue;
-      try {
-        judgeCase(history);
-      } catch (error) {
-        throw new Error(`${String(error)}\n${inWords(history)}`, { cause: error });
+  if (isNightly)
+    test(`every ${stride}th of four operations over three values is judged as brute force judges it`, () => {
+      let number = 0;
+      for (const history of smallHistories(4, true)) {
+        if (number++ % stride !== 0) continue;
+        try {
+          judgeCase(history);
+        } catch (error) {
+          throw new Error(`${String(error)}\n${inWords(history)}`, { cause: error });
+        }
       }
-    }
-    expect(number).toBeGreaterThan(100_000);
-  });
+      expect(number).toBeGreaterThan(100_000);
+    });
 });

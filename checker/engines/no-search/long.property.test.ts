@@ -1,5 +1,6 @@
-// The engines against each other on histories too long for brute force: what clients of a real register would record, which is
-// valid, and the same with one read gone wrong. The seed of a failure is in its message.
+// The engines against each other on histories too long for brute force: what clients of a real
+// register would record, which is valid, and the same with one read gone wrong. The seed of a
+// failure is in its message.
 import { describe, expect, test } from "vitest";
 import { createRandom } from "../../../history/index.js";
 import { Budget } from "../../common/budget.js";

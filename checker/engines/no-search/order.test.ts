@@ -1,4 +1,5 @@
-// The radix sort against the language's own: every length and range of keys, with many ties, must come out the same and stable.
+// The radix sort against the language's own: every length and range of keys, with many ties, must
+// come out the same and stable.
 import { expect, test } from "vitest";
 import { createRandom } from "../../../history/index.js";
 import { Scratch } from "../../common/scratch.js";

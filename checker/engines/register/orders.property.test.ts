@@ -1,5 +1,6 @@
-// The two orders of the search, each alone and both in turns, on tiny histories against brute force and on longer ones against each other; depth first
-// also with so little memory that it must forget. Every linearization is replayed. The seed of a failure is in its message.
+// The two orders of the search, each alone and both in turns, on tiny histories against brute force
+// and on longer ones against each other; depth first also with so little memory that it must
+// forget. Every linearization is replayed. The seed of a failure is in its message.
 import { expect, test } from "vitest";
 import { createRandom, type JsonValue, type Operation } from "../../../history/index.js";
 import { Budget } from "../../common/budget.js";

@@ -1,5 +1,5 @@
-// Shows that the store's TCP client passes the suite's conformance tests, and what it does in the cases that only the store has:
-// sessions, their opening and their end.
+// Shows that the store's TCP client passes the suite's conformance tests, and what it does in the
+// cases that only the store has: sessions, their opening and their end.
 import { afterEach, describe, expect, it } from "vitest";
 
 import type { ClientReply, ClientRequest } from "../../../cluster/index.js";
@@ -8,7 +8,10 @@ import { connect, defaultClientTiming } from "./index.js";
 import { startScriptedServer } from "./testing/scripted-server.js";
 import type { StoreScript, StoreServer } from "./testing/scripted-server.js";
 
-/** An attempt lasts so long that a busy machine's delay is no reason for another: attempts are counted here. */
+/**
+ * An attempt lasts so long that a busy machine's delay is no reason for another: attempts are
+ * counted here.
+ */
 const patient = { ...defaultClientTiming, attemptTimeoutMs: 500 };
 
 describeClientConformance({

@@ -1,6 +1,7 @@
-// Drives the client core with random events and checks what must hold after every one: an operation ends once; `ok` only with the
-// answer to one of its own attempts; `fail` only when every attempt was definitely refused; all attempts carry one number; bytes go
-// only to a connection that stands; and the end comes no later than the timeout.
+// Drives the client core with random events and checks what must hold after every one: an operation
+// ends once; `ok` only with the answer to one of its own attempts; `fail` only when every attempt
+// was definitely refused; all attempts carry one number; bytes go only to a connection that stands;
+// and the end comes no later than the timeout.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 

@@ -1,4 +1,5 @@
-// Shows that each session on a shared connection gets its own answers, and that the connection's end answers every open request.
+// Shows that each session on a shared connection gets its own answers, and that the connection's
+// end answers every open request.
 import { afterEach, describe, expect, it } from "vitest";
 
 import type { ScriptedServer } from "../../../cluster/testing/client-conformance.js";

@@ -1,4 +1,5 @@
-// Each rule of the election: the component alone, fed with heartbeat replies, asked what it replies itself and when it takes over.
+// Each rule of the election: the component alone, fed with heartbeat replies, asked what it replies
+// itself and when it takes over.
 import { describe, expect, test } from "vitest";
 
 import { ballot } from "../testing/lone-core.js";
@@ -14,7 +15,10 @@ const PERIOD = 3;
 
 type Reply = Omit<HeartbeatResp, "type" | "round">;
 
-/** Node `self` of a group; `round` plays one heartbeat round with these repliers and gives what the node itself would reply now. */
+/**
+ * Node `self` of a group; `round` plays one heartbeat round with these repliers and gives what the
+ * node itself would reply now.
+ */
 class Candidate {
   readonly election: BallotLeaderElection;
   readonly taken: Ballot[] = [];

@@ -1,4 +1,5 @@
-// The rules of bootstrap, each with one core played by hand: who assigns, when, what is durable first, and what is refused.
+// The rules of bootstrap, each with one core played by hand: who assigns, when, what is durable
+// first, and what is refused.
 import { describe, expect, test } from "vitest";
 
 import { LoneCore, tableOf } from "../testing/lone-core.js";

@@ -1,4 +1,5 @@
-// The log in memory: what was compacted into columns reads as it was written, but for its waiter; long runs are cut for messages.
+// The log in memory: what was compacted into columns reads as it was written, but for its waiter;
+// long runs are cut for messages.
 import fc from "fast-check";
 import { expect, test } from "vitest";
 

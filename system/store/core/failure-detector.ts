@@ -1,12 +1,16 @@
-// Eventually perfect failure detector with increasing timeout (Cachin, Guerraoui, Rodrigues, "Reliable and Secure Distributed
-// Programming", 2.7): it may suspect wrongly, but each false suspicion lengthens the period until there are none.
+// Eventually perfect failure detector with increasing timeout (Cachin, Guerraoui, Rodrigues,
+// "Reliable and Secure Distributed Programming", 2.7): it may suspect wrongly, but each false
+// suspicion lengthens the period until there are none.
 import type { BestEffortBroadcast } from "./broadcast.js";
 import type { Counters } from "./counters.js";
 import type { CoreConfiguration, NodeId } from "./interface.js";
 import type { HeartbeatReply, HeartbeatRequest } from "./messages.js";
 import type { Outbox } from "./outbox.js";
 
-/** The period's limit, in first periods: a node paused for minutes must not blind the detector for minutes. */
+/**
+ * The period's limit, in first periods: a node paused for minutes must not blind the detector for
+ * minutes.
+ */
 const PERIOD_GROWTH_MAX = 20;
 
 export class FailureDetector {

@@ -99,7 +99,9 @@ export interface Waiter {
   readonly id: number;
 }
 
-/** The partition table: made once by the lowest node, durable before the first Boot, never changed. */
+/**
+ * The partition table: made once by the lowest node, durable before the first Boot, never changed.
+ */
 export interface PartitionTable {
   readonly clusterId: string;
   readonly replication: number;

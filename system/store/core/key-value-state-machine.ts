@@ -1,5 +1,6 @@
-// The state machine: a map from keys to values, changed by decided operations only and in their order. Deterministic: the same
-// log gives the same map, the same answers and the same hash on every replica.
+// The state machine: a map from keys to values, changed by decided operations only and in their
+// order. Deterministic: the same log gives the same map, the same answers and the same hash on
+// every replica.
 import { Hasher, addDigest, removeDigest, zeroDigest, type Digest } from "./hash.js";
 import type { KvOperation, KvResult, Value } from "./interface.js";
 

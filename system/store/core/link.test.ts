@@ -1,5 +1,5 @@
-// Shows which connection of a peer counts: the greatest by what its sender says, whatever the order of arrival, and never one of
-// a stranger or of a wiped disk.
+// Shows which connection of a peer counts: the greatest by what its sender says, whatever the order
+// of arrival, and never one of a stranger or of a wiped disk.
 import { describe, expect, it } from "vitest";
 
 import { nodeId } from "./interface.js";

@@ -1,4 +1,5 @@
-// The chain over the decided log: equal prefixes have equal hashes, a difference anywhere shows from there on, waiters do not count.
+// The chain over the decided log: equal prefixes have equal hashes, a difference anywhere shows
+// from there on, waiters do not count.
 import { expect, test } from "vitest";
 
 import { openSession, put, puts } from "../testing/lone-core.js";

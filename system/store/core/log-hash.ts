@@ -1,5 +1,6 @@
-// The chain over the decided log: hash(length) = H(hash(length - 1), command). Two replicas with the same hash at the same length
-// agree on everything before it; the first length at which they differ is where they forked.
+// The chain over the decided log: hash(length) = H(hash(length - 1), command). Two replicas with
+// the same hash at the same length agree on everything before it; the first length at which they
+// differ is where they forked.
 import { Hasher, formatDigest, zeroDigest, type Digest } from "./hash.js";
 import type { Command } from "./interface.js";
 

@@ -1,4 +1,5 @@
-// The composition: exactly-once over retries, forwards and failovers, on a stage of three cores whose every message is decided here.
+// The composition: exactly-once over retries, forwards and failovers, on a stage of three cores
+// whose every message is decided here.
 import { expect, test } from "vitest";
 
 import { LoneCore, openSession, puts } from "../testing/lone-core.js";

@@ -1,4 +1,5 @@
-// A turn's effects: what may leave at once, what waits for which write, and that the types forbid the rest.
+// A turn's effects: what may leave at once, what waits for which write, and that the types forbid
+// the rest.
 import { expect, test } from "vitest";
 
 import { ballot, put } from "../testing/lone-core.js";

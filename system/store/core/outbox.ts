@@ -1,5 +1,5 @@
-// Collects what one turn of the core wants done. A turn may be many events: their storage operations become one write, and every
-// guarded message of the turn waits for it.
+// Collects what one turn of the core wants done. A turn may be many events: their storage
+// operations become one write, and every guarded message of the turn waits for it.
 import type { ClientResponse, Command, ConnectionId, CoreEffects, NodeId, StorageOperation } from "./interface.js";
 import type { GuardedMessage, PeerMessage, RoutedAnswer, RoutedRequest, UnguardedMessage } from "./messages.js";
 

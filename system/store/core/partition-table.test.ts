@@ -1,4 +1,5 @@
-// Groups, and the group of a key: exact sizes, every node in one, refusals in words, a hash that is never negative.
+// Groups, and the group of a key: exact sizes, every node in one, refusals in words, a hash that is
+// never negative.
 import fc from "fast-check";
 import { expect, test } from "vitest";
 

@@ -23,8 +23,9 @@ export function assignGroups(nodes: readonly NodeId[], replication: number): rea
 }
 
 /**
- * The group of a key: FNV-1a over its UTF-16 units with a final avalanche, as an unsigned number. The course took the remainder of
- * a signed hash, which is negative for half of the keys and named a group that does not exist.
+ * The group of a key: FNV-1a over its UTF-16 units with a final avalanche, as an unsigned number.
+ * The course took the remainder of a signed hash, which is negative for half of the keys and named
+ * a group that does not exist.
  */
 export function groupOfKey(key: string, groups: number): GroupId {
   let hash = 0x811c9dc5;

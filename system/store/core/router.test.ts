@@ -1,4 +1,5 @@
-// Where a request goes and what a refusal says: cores played by hand, one that leads, one that follows, one of another group.
+// Where a request goes and what a refusal says: cores played by hand, one that leads, one that
+// follows, one of another group.
 import { describe, expect, test } from "vitest";
 
 import { LoneCore, ballot, limits, put, timing, type LoneOptions } from "../testing/lone-core.js";

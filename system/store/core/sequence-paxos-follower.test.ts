@@ -1,5 +1,5 @@
-// Each rule of crash recovery and of real TCP that concerns a follower: node 2 of three, alone with the test, which plays leader n1
-// message by message and reads what the core writes and sends.
+// Each rule of crash recovery and of real TCP that concerns a follower: node 2 of three, alone with
+// the test, which plays leader n1 message by message and reads what the core writes and sends.
 import { describe, expect, test } from "vitest";
 
 import { LoneCore, ballot, openSession, put, puts } from "../testing/lone-core.js";
@@ -39,7 +39,10 @@ function accepting(log: readonly Command[] = [openSession, put(1)]): LoneCore {
   return follower;
 }
 
-/** The same, thrown into "recover" by a new connection and prepared again; the leader's next session is still to come. */
+/**
+ * The same, thrown into "recover" by a new connection and prepared again; the leader's next session
+ * is still to come.
+ */
 function preparedAgain(): LoneCore {
   const follower = accepting();
   follower.linkUp(1, "in");

@@ -173,8 +173,9 @@ export class FollowerRole {
     const greater = order > 0 || (order === 0 && log.length > prepare.length);
     const parts = splitIntoMessages(greater ? log.slice(base) : []);
     for (const [part, suffix] of parts.entries()) {
-      // Guarded: the ballot, and all that the promise reports, are durable before it leaves. `decided` is this node's own, not the
-      // leader's as in the course: the leader cuts its AcceptSync by it.
+      // Guarded: the ballot, and all that the promise reports, are durable before it leaves.
+      // `decided` is this node's own, not the leader's as in the course: the leader cuts its
+      // AcceptSync by it.
       outbox.sendAfterPersist(to, {
         type: "Promise",
         ballot: promised,

@@ -1,5 +1,6 @@
-// Each rule of crash recovery and of real TCP that concerns a leader: node 1 of three (or five), alone with the test, which plays its
-// followers message by message and reads what the core writes and sends.
+// Each rule of crash recovery and of real TCP that concerns a leader: node 1 of three (or five),
+// alone with the test, which plays its followers message by message and reads what the core writes
+// and sends.
 import { describe, expect, test } from "vitest";
 
 import { LoneCore, ballot, openSession, put, puts, type LoneOptions } from "../testing/lone-core.js";
@@ -142,7 +143,10 @@ describe("prepare", () => {
 describe("synchronising followers", () => {
   const state = { promised: ballot(1, 3), accepted: ballot(1, 3), log: [openSession, ...puts(1, 2)], decided: 1 };
 
-  /** The base of the AcceptSync that answers this promise, when n1 (log of 3 of ballot 1.n3, decided 1) collects it. */
+  /**
+   * The base of the AcceptSync that answers this promise, when n1 (log of 3 of ballot 1.n3, decided
+   * 1) collects it.
+   */
   function baseFor(more: Partial<Promise>): number | undefined {
     const { leader, of } = preparing({ state });
     leader.receive(2, promise(of, more));
@@ -159,7 +163,8 @@ describe("synchronising followers", () => {
     leader.request(request(7));
     leader.receive(2, promise(of)).receive(3, promise(of));
     expect(leader.status.logLength).toBe(4);
-    // A late promiser of the greatest round with a tail that was not chosen: everything beyond the chosen length is replaced.
+    // A late promiser of the greatest round with a tail that was not chosen: everything beyond the
+    // chosen length is replaced.
     leader.receive(4, promise(of, { accepted: ballot(1, 3), length: 4, decided: 1 }));
     expect(leader.messages("AcceptSync")).toMatchObject([{ to: 4, base: 3 }]);
   });

@@ -306,7 +306,10 @@ function newPeer(): Peer {
   return { promise: null, parts: null, session: 0, counter: 0, sentLength: 0, sentDecided: 0, acceptedLength: 0 };
 }
 
-/** The whole suffix once its last part is there; a part out of order is dropped, for the follower repeats its promise. */
+/**
+ * The whole suffix once its last part is there; a part out of order is dropped, for the follower
+ * repeats its promise.
+ */
 function assemble(peer: Peer, message: Promise): readonly Command[] | null {
   if (message.part === 0) {
     if (message.last) return message.suffix;

@@ -1,5 +1,6 @@
-// What both roles of Sequence Paxos share: the durable state, and the only functions that change it. Each change is handed to the
-// outbox in the same step, so memory and disk cannot differ by more than the writes under way.
+// What both roles of Sequence Paxos share: the durable state, and the only functions that change
+// it. Each change is handed to the outbox in the same step, so memory and disk cannot differ by
+// more than the writes under way.
 import { bottomBallot, compareBallots } from "./ballot.js";
 import { CommandLog } from "./command-log.js";
 import type { Counters } from "./counters.js";

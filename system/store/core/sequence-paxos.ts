@@ -1,8 +1,9 @@
-// Leader-based Sequence Paxos: one totally ordered, only growing log per group. Dispatch by role; the ballot check of every message
-// to a follower is here, in one place.
+// Leader-based Sequence Paxos: one totally ordered, only growing log per group. Dispatch by role;
+// the ballot check of every message to a follower is here, in one place.
 //
-// Source of the algorithm: KTH ID2203's Sequence Paxos (Haridi, Kroll, Carbone, "Lecture notes on leader-based Sequence Paxos",
-// 2020), with the recovery of Omni-Paxos. Where this differs from the course's pseudocode a comment says why.
+// Source of the algorithm: KTH ID2203's Sequence Paxos (Haridi, Kroll, Carbone, "Lecture notes on
+// leader-based Sequence Paxos", 2020), with the recovery of Omni-Paxos. Where this differs from the
+// course's pseudocode a comment says why.
 import { compareBallots, equalBallots } from "./ballot.js";
 import type { Counters } from "./counters.js";
 import type { Ballot, Command, DurableState, NodeId } from "./interface.js";

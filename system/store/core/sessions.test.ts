@@ -1,4 +1,5 @@
-// Client sessions: what a decided request of which number becomes, what is remembered, and when a session ends.
+// Client sessions: what a decided request of which number becomes, what is remembered, and when a
+// session ends.
 import { describe, expect, test } from "vitest";
 
 import type { KvResult } from "./interface.js";

@@ -1,6 +1,7 @@
-// Golden transcripts: whole interactions of three cores as readable text, compared exactly with `transcripts/*.txt`. Every message,
-// every write and what waits for it is in them, so a change of the protocol shows as a change of text that a person can judge.
-// To write them anew: MINOS_UPDATE_TRANSCRIPTS=1 npx vitest run --project unit system/store/core/transcripts.test.ts
+// Golden transcripts: whole interactions of three cores as readable text, compared exactly with
+// `transcripts/*.txt`. Every message, every write and what waits for it is in them, so a change of
+// the protocol shows as a change of text that a person can judge. To write them anew:
+// MINOS_UPDATE_TRANSCRIPTS=1 npx vitest run --project unit system/store/core/transcripts.test.ts
 import { readFile, writeFile } from "node:fs/promises";
 
 import { expect, test } from "vitest";

@@ -1,5 +1,5 @@
-// The admin port: status, metrics and the decided log, over HTTP, read-only. No fault touches it, so it has to
-// stay cheap: every answer is bounded.
+// The admin port: status, metrics and the decided log, over HTTP, read-only. No fault touches it,
+// so it has to stay cheap: every answer is bounded.
 import * as http from "node:http";
 
 import type { Core } from "../core/interface.js";

@@ -1,5 +1,5 @@
-// Reading and writing by hand: whatever was written is read again. Keys above all, which are looked up by their bytes among those
-// read before: one text must never be taken for another.
+// Reading and writing by hand: whatever was written is read again. Keys above all, which are looked
+// up by their bytes among those read before: one text must never be taken for another.
 import fc from "fast-check";
 import { expect, test } from "vitest";
 
@@ -12,7 +12,8 @@ function written(text: string): Buffer {
 }
 
 test("a key is read as the same text as any other text is", () => {
-  // Keys of few different units, so that many are read again; each unit takes one byte, or is what those bytes are in Latin-1.
+  // Keys of few different units, so that many are read again; each unit takes one byte, or is what
+  // those bytes are in Latin-1.
   const key = fc.string({ unit: fc.constantFrom("a", "b", "é", "Ã", "©", "\u{fffd}", "€", "😀", "\0"), maxLength: 20 });
   fc.assert(
     fc.property(fc.array(key, { minLength: 1, maxLength: 50 }), (keys) => {

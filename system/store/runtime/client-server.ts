@@ -1,5 +1,5 @@
-// The port that clients talk to. Each request becomes an event for the core, each answer a frame on the connection that asked;
-// an answer for a connection that is gone is dropped.
+// The port that clients talk to. Each request becomes an event for the core, each answer a frame on
+// the connection that asked; an answer for a connection that is gone is dropped.
 import * as net from "node:net";
 
 import type { ClientRequest, ClientResponse, ConnectionId } from "../core/interface.js";
@@ -43,7 +43,8 @@ export class ClientServer {
       if (!this.#connections.has(connection)) continue;
       let writer = writers.get(connection);
       if (writer === undefined) {
-        // An answer is a short frame around at most one value; most loads spread over few connections.
+        // An answer is a short frame around at most one value; most loads spread over few
+        // connections.
         writer = new ByteWriter(256 + answers.length * 64);
         writers.set(connection, writer);
       }

@@ -1,4 +1,5 @@
-// Shows that the bytes kept beside a list of commands never outlive the list's content, and that damaged bytes are refused.
+// Shows that the bytes kept beside a list of commands never outlive the list's content, and that
+// damaged bytes are refused.
 import { describe, expect, it } from "vitest";
 
 import type { Command } from "../core/interface.js";

@@ -1,5 +1,6 @@
-// CRC-32C (Castagnoli, reflected polynomial 0x82F63B78), table-driven, eight bytes at a step ("slicing by 8", Kounavis and
-// Berry, 2005). Plain JavaScript, because a node must start inside an image that holds nothing but Node.js itself.
+// CRC-32C (Castagnoli, reflected polynomial 0x82F63B78), table-driven, eight bytes at a step
+// ("slicing by 8", Kounavis and Berry, 2005). Plain JavaScript, because a node must start inside an
+// image that holds nothing but Node.js itself.
 
 const polynomial = 0x82f63b78;
 
@@ -23,8 +24,8 @@ function makeTables(): Int32Array {
 }
 
 /**
- * The checksum of `bytes[start, end)` as an unsigned 32-bit number. `seed` is the checksum of what came before, so that
- * crc32c(b, …, crc32c(a)) is that of a followed by b.
+ * The checksum of `bytes[start, end)` as an unsigned 32-bit number. `seed` is the checksum of what
+ * came before, so that crc32c(b, …, crc32c(a)) is that of a followed by b.
  */
 export function crc32c(bytes: Uint8Array, start = 0, end = bytes.length, seed = 0): number {
   const table = tables;

@@ -24,7 +24,10 @@ function untilWrite(node: DeterministicNode): Write {
   throw new Error("no write in 200 ticks");
 }
 
-/** Makes writes durable until the node leads with its promise on disk; the write that holds that promise is given to `promised`. */
+/**
+ * Makes writes durable until the node leads with its promise on disk; the write that holds that
+ * promise is given to `promised`.
+ */
 function lead(node: DeterministicNode, disk: unknown, promised: (write: Write) => void): void {
   let next: Write | null = node.turn([]).write;
   for (let step = 0; step < 200; step += 1) {

@@ -1,5 +1,6 @@
-// Shows the order that the engine keeps between core, disk and sockets, with a core that does what the test says: nothing guarded
-// leaves before its write is durable, whatever else happens meanwhile.
+// Shows the order that the engine keeps between core, disk and sockets, with a core that does what
+// the test says: nothing guarded leaves before its write is durable, whatever else happens
+// meanwhile.
 import { describe, expect, it } from "vitest";
 
 import { nodeId } from "../core/interface.js";
@@ -16,7 +17,10 @@ const guarded = (length: number): PeerMessage => ({ type: "Accepted", ballot, le
 const decide = (decided: number): PeerMessage => ({ type: "Decide", ballot, session: 1, counter: 1, decided });
 const decided = (length: number): StorageOperation => ({ type: "decided", length });
 
-/** An engine whose core answers each turn with the next of `effects`, and everything that it did, in order. */
+/**
+ * An engine whose core answers each turn with the next of `effects`, and everything that it did, in
+ * order.
+ */
 class Harness {
   readonly done: string[] = [];
   readonly turns: (readonly CoreEvent[])[] = [];

@@ -1,4 +1,5 @@
-// Shows that frames and messages come out as they went in, however TCP cuts the stream, and that any damage ends the stream.
+// Shows that frames and messages come out as they went in, however TCP cuts the stream, and that
+// any damage ends the stream.
 import { describe, expect, it } from "vitest";
 
 import { nodeId } from "../core/interface.js";

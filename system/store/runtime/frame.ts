@@ -1,6 +1,6 @@
-// Frames on a stream: u32 length of the payload, u32 CRC-32C of the payload (both little-endian), payload. The reader takes
-// chunks as TCP cuts them and gives back whole payloads; anything wrong with a frame ends the stream, since nothing after it
-// can be trusted.
+// Frames on a stream: u32 length of the payload, u32 CRC-32C of the payload (both little-endian),
+// payload. The reader takes chunks as TCP cuts them and gives back whole payloads; anything wrong
+// with a frame ends the stream, since nothing after it can be trusted.
 import type { ByteWriter } from "./bytes.js";
 import { crc32c } from "./crc32c.js";
 
@@ -17,7 +17,10 @@ export function encodeFrame(payload: Uint8Array): Buffer {
   return frame;
 }
 
-/** Starts a frame in a writer; what is written until `endFrame` is its payload. Returns where it begins. */
+/**
+ * Starts a frame in a writer; what is written until `endFrame` is its payload. Returns where it
+ * begins.
+ */
 export function beginFrame(writer: ByteWriter): number {
   return writer.skip(frameHeaderBytes);
 }

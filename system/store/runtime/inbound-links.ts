@@ -1,5 +1,5 @@
-// The connections on which peers send to this node: at most one counts for each peer, the one that `core/link.ts` ranks
-// greatest. Bytes of every other are discarded unread.
+// The connections on which peers send to this node: at most one counts for each peer, the one that
+// `core/link.ts` ranks greatest. Bytes of every other are discarded unread.
 import { once } from "node:events";
 import * as net from "node:net";
 

@@ -1,5 +1,6 @@
-// Shows the links between nodes on real sockets: one connection of each peer counts, by rank and not by order of arrival; a lost
-// one is dialled again; strangers, wiped disks and damaged frames are refused; a queue that overflows ends the connection.
+// Shows the links between nodes on real sockets: one connection of each peer counts, by rank and
+// not by order of arrival; a lost one is dialled again; strangers, wiped disks and damaged frames
+// are refused; a queue that overflows ends the connection.
 import * as net from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
 

@@ -1,4 +1,5 @@
-// Shows that a node's command line is read as it is written by `description.ts`, and that anything wrong is named.
+// Shows that a node's command line is read as it is written by `description.ts`, and that anything
+// wrong is named.
 import { describe, expect, it } from "vitest";
 
 import { parseOptions } from "./options.js";

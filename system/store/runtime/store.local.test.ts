@@ -1,5 +1,6 @@
-// Shows the store as real processes on loopback: what clients see, what survives kill -9 and restarts, and that a wiped disk is
-// refused for good. Without proxies and without the suite's clusters: this is about the store alone.
+// Shows the store as real processes on loopback: what clients see, what survives kill -9 and
+// restarts, and that a wiped disk is refused for good. Without proxies and without the suite's
+// clusters: this is about the store alone.
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";

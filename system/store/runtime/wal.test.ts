@@ -1,5 +1,6 @@
-// Shows what the write-ahead log gives back after every kind of damage: a torn tail is cut, damage before a later whole batch
-// is corruption, a failing disk stops the log, and one batch is durable before the next is written.
+// Shows what the write-ahead log gives back after every kind of damage: a torn tail is cut, damage
+// before a later whole batch is corruption, a failing disk stops the log, and one batch is durable
+// before the next is written.
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -66,7 +67,8 @@ describe("the write-ahead log", () => {
     const whole = encodeBatch(2, Buffer.from("the second batch"), salt);
     await write(["one"]);
     for (let kept = 1; kept < whole.length - 4; kept++) {
-      // As it was before the round before, and the torn part: a directory of its own for each would be fsynced hundreds of times.
+      // As it was before the round before, and the torn part: a directory of its own for each would
+      // be fsynced hundreds of times.
       damage(second, Buffer.alloc(4096));
       damage(second, whole.subarray(0, kept));
       const { log, payloads, cut } = WriteAheadLog.open(directory, salt);

@@ -1,4 +1,5 @@
-// One core alone with a test: the test plays its peers, its disk and its clients by hand, message by message.
+// One core alone with a test: the test plays its peers, its disk and its clients by hand, message
+// by message.
 import {
   bottomBallot,
   createCore,

@@ -1,5 +1,6 @@
-// Several cores whose every step a test decides: which message arrives, which is lost, which disk is done. All that happens is written
-// down as readable lines, which the golden transcripts compare exactly. Heartbeats are delivered but not written down.
+// Several cores whose every step a test decides: which message arrives, which is lost, which disk
+// is done. All that happens is written down as readable lines, which the golden transcripts compare
+// exactly. Heartbeats are delivered but not written down.
 import { nodeName } from "../../../cluster/index.js";
 import type { WatchedNode } from "../../../simulation/index.js";
 import {
@@ -49,7 +50,9 @@ export class Stage {
   readonly lines: string[] = [];
   readonly #actors = new Map<NodeId, Actor>();
   readonly #links = new Map<string, PeerMessage[]>();
-  /** Links that `settle` and elections leave alone: held ones keep what is posted, cut ones lose it. */
+  /**
+   * Links that `settle` and elections leave alone: held ones keep what is posted, cut ones lose it.
+   */
   readonly #closed = new Map<string, "held" | "cut">();
   readonly #makeCore: MakeCore;
   readonly #watcher: StageWatcher | null;
@@ -207,7 +210,10 @@ export class Stage {
     throw new Error(`n${id} did not take over`);
   }
 
-  /** Heartbeats under way between these nodes arrive, those in answer to them too; everything else stays where it is. */
+  /**
+   * Heartbeats under way between these nodes arrive, those in answer to them too; everything else
+   * stays where it is.
+   */
   carryHeartbeats(among: readonly number[]): void {
     for (let way = 0; way < 2; way += 1)
       for (const from of among) for (const to of among) if (from !== to) this.#carryHeartbeats(from, to);

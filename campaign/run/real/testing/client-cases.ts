@@ -33,7 +33,8 @@ function puttingAndGetting(): Generator & { stop(): void } {
   let [asked, stopped, nextMs] = [0, false, 0];
   return {
     next({ nowMs, freeThreads }) {
-      // Not always the first: where answers come quickly, the clients of some node would never be asked.
+      // Not always the first: where answers come quickly, the clients of some node would never be
+      // asked.
       const thread = freeThreads[asked % freeThreads.length];
       if (stopped) return { type: "done" };
       if (thread === undefined) return { type: "wait", untilMs: null };

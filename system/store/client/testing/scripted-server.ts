@@ -11,7 +11,10 @@ type OperationRequest = Extract<ClientRequest, { type: "operation" }>;
 
 /** What only the store's own tests script. */
 export interface StoreScript extends ServerScript {
-  /** Refuses operations with this reason where the script says "refuse", and says whether that is definite. */
+  /**
+   * Refuses operations with this reason where the script says "refuse", and says whether that is
+   * definite.
+   */
   readonly refusal?: { readonly reason: RefusalReason; readonly definite: boolean };
   /** Openings of sessions that are left without an answer before one is answered. */
   readonly silentOpenings?: number;

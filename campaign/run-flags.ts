@@ -1,4 +1,5 @@
-// All knobs of a run. Flags, plan fields, defaults, limits, `--help` and docs come from this table.
+// The flags of `minos run`. A knob is one setting of a run: a flag and the same field of a plan.
+// Defaults, limits, `--help` and docs come from this table.
 import { parseDuration } from "./duration.js";
 import { unknownWord, UsageError } from "./exit-code.js";
 import { lieNames } from "./canary/lies.js";

@@ -1,6 +1,6 @@
 // Flags and plan files can give the number of threads per node, within the same limits.
 import { expect, test } from "vitest";
-import { knobByName, ofNodes, parseKnob, type KnobValue } from "./knobs.js";
+import { knobByName, ofNodes, parseKnob, type KnobValue } from "./run-flags.js";
 import { resolveKnobs } from "./resolve-plan.js";
 
 const concurrency = knobByName("concurrency");
