@@ -14,7 +14,7 @@ await describeWithDocker("memory of containers", () => {
     const ends = () => events.flatMap((event) => (event.type === "exited" ? [event] : []));
     await cluster.limitMemory?.(n1, "until-killed");
     await expect
-      .poll(() => cluster.observeProcess(n1), { timeout: 10_000 })
+      .poll(() => cluster.observeProcess(n1))
       .toMatchObject({ state: "exited", outOfMemory: true, exitSignal: "SIGKILL" });
     await expect.poll(() => ends().length).toBe(1);
     expect(ends()[0]).toMatchObject({ node: n1, expected: true });

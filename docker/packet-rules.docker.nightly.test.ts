@@ -17,11 +17,11 @@ await describeWithDocker("packets of links", () => {
       new Map((await cluster.observeLinks()).map((seen) => [linkName(seen.link), seen.deliveredBytes] as const));
     const grows = async (name: string): Promise<void> => {
       const before = (await delivered()).get(name) ?? 0;
-      await expect.poll(async () => (await delivered()).get(name) ?? 0, { timeout: 10_000 }).toBeGreaterThan(before);
+      await expect.poll(async () => (await delivered()).get(name) ?? 0).toBeGreaterThan(before);
     };
     await cluster.dropPackets?.([cut], 100);
     await expect
-      .poll(async () => (await cluster.observePackets?.())?.[0]?.droppedPackets ?? 0, { timeout: 10_000 })
+      .poll(async () => (await cluster.observePackets?.())?.[0]?.droppedPackets ?? 0)
       .toBeGreaterThan(5);
     const [counts, ...others] = (await cluster.observePackets?.()) ?? [];
     expect(others).toEqual([]);

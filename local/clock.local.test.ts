@@ -46,7 +46,7 @@ testWithFaketime(
       await cluster.kill(n1);
       await expect.poll(async () => (await cluster.observeProcess(n1)).state).toBe("exited");
       await cluster.start(n1);
-      await expect.poll(() => offsetOf(n1).catch(() => 0), { timeout: 10_000 }).toBeLessThan(-86_000_000);
+      await expect.poll(() => offsetOf(n1).catch(() => 0)).toBeLessThan(-86_000_000);
       await cluster.healEverything();
       expect(Math.abs(await offsetOf(n1))).toBeLessThan(10_000);
     });

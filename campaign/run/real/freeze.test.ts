@@ -124,7 +124,6 @@ test("a node that was down stays down; one that a fault had paused counts as pau
 
 test(
   "a node that cannot be paused is named, even if it was halted, and there is no total time",
-  { timeout: 15_000 },
   async () => {
     const made = madeUp(running(), n2);
     const cluster: Cluster = { ...made.cluster, suspendNow: async () => true };

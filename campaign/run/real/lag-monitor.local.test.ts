@@ -14,7 +14,7 @@ test("a loop that is blocked for half of the time is late by most of it for at l
   const monitor = startLagMonitor(100, (lagMs) => reported.push(lagMs));
   try {
     // Until the other thread rings: before that the percentile is the timer's.
-    await expect.poll(() => monitor.rings, { timeout: 10_000 }).toBeGreaterThan(3);
+    await expect.poll(() => monitor.rings).toBeGreaterThan(3);
     for (let round = 0; round < 5; round++) {
       block(150);
       await sleep(100);
