@@ -102,7 +102,7 @@ export function judge(given: JudgeInput): Verdict {
     warnings: [...(input.warnings ?? []), ...warningsOf(input.events), ...unverified(violations)],
     checkers,
     strength,
-    cannotSee: input.cannotSee ?? unseenInHistories,
+    cannotSee: input.cannotSee ?? (input.mode === "history" ? unseenInHistories : []),
     counts: countsOf(operations),
     errors: countErrors(operations),
   };
@@ -346,7 +346,7 @@ function unjudgeable(input: JudgeInput, error: unknown): Verdict {
     warnings: [...(input.warnings ?? [])],
     checkers: [],
     strength: [],
-    cannotSee: input.cannotSee ?? unseenInHistories,
+    cannotSee: input.cannotSee ?? (input.mode === "history" ? unseenInHistories : []),
     counts: { operations: 0, ok: 0, fail: 0, info: 0 },
   };
 }

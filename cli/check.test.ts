@@ -249,3 +249,10 @@ test.each([
     err: expect.stringContaining(message) as string,
   });
 });
+
+test("--initial null means null, so a first read of nil is valid", async () => {
+  const read = (type: string): string => `{:type :${type}, :process 2, :f :read, :value nil}\n`;
+  const { minos } = folderWith({ "h.edn": read("invoke") + read("ok") + edn(7) });
+  expect(await minos("check", "h.edn", "--initial", "null")).toMatchObject({ code: 0 });
+  expect(await minos("check", "h.edn", "--initial", '""')).toMatchObject({ code: 1 });
+});

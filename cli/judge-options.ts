@@ -7,7 +7,7 @@ import { durationOption, failedCasMeanings, jsonOption, numberOption } from "./o
 export interface JudgeWords {
   readonly format: HistoryFormat | "auto";
   readonly model?: string;
-  readonly initial?: JsonValue;
+  readonly initial?: { readonly value: JsonValue };
   readonly keyed?: boolean;
   readonly failedCas?: (typeof failedCasMeanings)[number];
   readonly engine?: EngineName;
@@ -52,7 +52,7 @@ export function judgeSettings(words: JudgeWords): JudgeSettings {
       ...(keyed === undefined ? {} : { keyed }),
       ...(failedCas === undefined ? {} : { failedCas }),
       ...(model === undefined ? {} : { model }),
-      ...(initial === undefined ? {} : { initial }),
+      ...(initial === undefined ? {} : { initial: initial.value }),
     },
     budget: { timeMs: words.timeBudget, memoryMb: words.memoryBudget, configurations: words.configurations },
     engine,

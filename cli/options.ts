@@ -28,11 +28,12 @@ export function durationOption(flags: string, meaning: string, standard?: string
   return standard === undefined ? option : option.default(parseDuration(standard, flags), standard);
 }
 
+/** An option for JSON. It gives `{ value }`, because commander turns a parsed null into "". */
 export function jsonOption(flags: string, meaning: string): Option {
   const option: Option = new Option(flags, meaning);
   return option.argParser((text) => {
     try {
-      return JSON.parse(text) as JsonValue;
+      return { value: JSON.parse(text) as JsonValue };
     } catch {
       const hint = `write ${nameOf(option)} null, ${nameOf(option)} 0, or ${nameOf(option)} '"text"'`;
       throw new UsageError(`${nameOf(option)}: ${text} is not JSON`, hint);

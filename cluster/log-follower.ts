@@ -1,5 +1,6 @@
 // Follows a node's log. The log is a file, so that a busy or dead Minos never blocks the node.
 import { open, type FileHandle } from "node:fs/promises";
+import { StringDecoder } from "node:string_decoder";
 import { steadyUnixMs, type LogTimes } from "./log-times.js";
 
 const pollEveryMs = 100;
@@ -15,6 +16,9 @@ const tailBytes = 16 * 1024;
 
 export class LogFollower {
   readonly #timer: NodeJS.Timeout;
+  /** Lines that Minos added to the log. They never count as a crash. */
+  readonly notes = new Set<string>();
+  readonly #decoder = new StringDecoder("utf8");
   #offset = 0;
   #rest = "";
   #reports = 0;
@@ -53,7 +57,7 @@ export class LogFollower {
   /** Treats the unterminated rest as a line. Call this when the writer has ended. */
   async finishLine(): Promise<void> {
     await this.catchUp();
-    if (this.#rest !== "") this.#judge(this.#rest);
+    if (this.#rest !== "") this.judge(this.#rest);
     this.#rest = "";
   }
 
@@ -80,8 +84,7 @@ export class LogFollower {
         const { bytesRead } = await file.read(buffer, 0, Math.min(buffer.length, end - this.#offset), this.#offset);
         if (bytesRead === 0) break;
         this.#offset += bytesRead;
-        // Latin-1 keeps a character that was cut in two harmless; crash patterns are ASCII.
-        this.#take(buffer.toString("latin1", 0, bytesRead));
+        this.#take(this.#decoder.write(buffer.subarray(0, bytesRead)));
       }
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOENT") this.onTrouble(`${this.path}: ${String(error)}`);
@@ -93,10 +96,13 @@ export class LogFollower {
   #take(text: string): void {
     const lines = (this.#rest + text).split("\n");
     this.#rest = (lines.pop() ?? "").slice(0, maxLineLength);
-    for (const line of lines) this.#judge(line);
+    for (const line of lines) this.judge(line);
   }
 
-  #judge(line: string): void {
+  /** Reports the line if it matches a crash pattern. */
+  judge(text: string): void {
+    const line = text.replace(/\r$/, "");
+    if (this.notes.has(line)) return;
     // `search` ignores the state that a /g pattern would carry from line to line.
     if (this.#reports >= maxReports || !this.patterns.some((pattern) => line.search(pattern) !== -1)) return;
     this.#reports += 1;

@@ -3,8 +3,9 @@ import { closeSync, openSync, writeSync } from "node:fs";
 import { setTimeout as elapse } from "node:timers/promises";
 import { Writable, type Readable } from "node:stream";
 import type Docker from "dockerode";
-import { messageOf, readTail } from "../cluster/index.js";
+import { messageOf, readTail, type LogFollower } from "../cluster/index.js";
 
+const maxLineBytes = 1024 * 1024;
 const maxFileBytes = 256 * 1024 * 1024;
 /** How long to wait for the last lines after a container has ended. */
 const lastLinesMs = 500;
@@ -15,11 +16,14 @@ export class ContainerLog {
   /** Resolves when the attached stream has ended. */
   #open: Promise<void> = Promise.resolve();
   #stream: Readable | null = null;
+  #flush = (): void => undefined;
 
   constructor(
     readonly path: string,
     /** Called once if the file cannot be written or is full. */
     private readonly trouble: (detail: string) => void,
+    /** Watches the file for crashes. */
+    private readonly follower: LogFollower | null = null,
   ) {
     this.#file = openSync(path, "a");
   }
@@ -28,16 +32,30 @@ export class ContainerLog {
    * Reads the engine's stream of stdout and stderr, interleaved as they came. One stream at a time.
    */
   attach(docker: Docker, stream: Readable): void {
-    const output = new Writable({
-      write: (chunk: Buffer, _encoding, done) => {
-        this.#write(chunk);
-        done();
-      },
-    });
-    docker.modem.demuxStream(stream, output, output);
+    const [out, err] = [this.#lineWriter(), this.#lineWriter()];
+    docker.modem.demuxStream(stream, out.writable, err.writable);
     this.#stream = stream;
-    stream.on("error", () => undefined);
+    this.#flush = () => [out, err].forEach(({ flush }) => flush());
+    stream.on("error", () => undefined).once("close", this.#flush);
     this.#open = new Promise((resolve) => stream.once("close", () => resolve()));
+  }
+
+  /** Writes whole lines only, so that stdout and stderr never share a line. */
+  #lineWriter(): { readonly writable: Writable; readonly flush: () => void } {
+    let rest = Buffer.alloc(0);
+    const flush = (): void => {
+      if (rest.length > 0) this.#write(Buffer.concat([rest, Buffer.from("\n")]));
+      rest = Buffer.alloc(0);
+    };
+    const write = (chunk: Buffer, _encoding: string, done: () => void): void => {
+      const bytes = Buffer.concat([rest, chunk]);
+      const end = bytes.lastIndexOf("\n") + 1;
+      if (end > 0) this.#write(bytes.subarray(0, end));
+      rest = bytes.subarray(end);
+      if (rest.length > maxLineBytes) flush();
+      done();
+    };
+    return { writable: new Writable({ write }), flush };
   }
 
   /** The last lines; waits a moment for those that are still under way. */
@@ -48,16 +66,24 @@ export class ContainerLog {
 
   /** Adds a line from Minos to the log. */
   note(line: string): void {
+    this.follower?.notes.add(line);
     this.#write(Buffer.from(`${line}\n`));
   }
 
   close(): void {
+    this.#flush();
     this.#stream?.destroy();
     if (this.#file !== null) closeSync(this.#file);
     this.#file = null;
   }
 
-  #write(chunk: Buffer): void {
+  #write(lines: Buffer): void {
+    this.#append(lines);
+    // The follower reads the file, and would miss a crash after the file was cut short.
+    if (this.#file === null) for (const line of lines.toString().trimEnd().split("\n")) this.follower?.judge(line);
+  }
+
+  #append(chunk: Buffer): void {
     if (this.#file === null) return;
     this.#bytes += chunk.length;
     try {

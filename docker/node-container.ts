@@ -93,7 +93,11 @@ export class NodeContainer implements RealNode {
     this.clock = options.clock;
     this.limits = new NodeLimits({ ...options, container: () => this.container() });
     const { node, emit, follower } = options;
-    this.log = new ContainerLog(follower.path, (detail) => emit({ type: "error", detail: `${node}: ${detail}` }));
+    this.log = new ContainerLog(
+      follower.path,
+      (detail) => emit({ type: "error", detail: `${node}: ${detail}` }),
+      follower,
+    );
   }
 
   /** Creates the container. Its data directory holds only the configuration files. */

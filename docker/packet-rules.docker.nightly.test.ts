@@ -20,9 +20,7 @@ await describeWithDocker("packets of links", () => {
       await expect.poll(async () => (await delivered()).get(name) ?? 0).toBeGreaterThan(before);
     };
     await cluster.dropPackets?.([cut], 100);
-    await expect
-      .poll(async () => (await cluster.observePackets?.())?.[0]?.droppedPackets ?? 0)
-      .toBeGreaterThan(5);
+    await expect.poll(async () => (await cluster.observePackets?.())?.[0]?.droppedPackets ?? 0).toBeGreaterThan(5);
     const [counts, ...others] = (await cluster.observePackets?.()) ?? [];
     expect(others).toEqual([]);
     expect(counts?.link).toEqual(cut);

@@ -29,6 +29,7 @@ export function foldersOf(cgroups: Cgroups, controller: string): readonly string
   const [own, unified] = [cgroups.get(controller), cgroups.get("")];
   return [
     ...(own === undefined ? [] : [`${root}/${controller}${own}`]),
+    ...(own !== undefined && controller === "cpu" ? [`${root}/cpu,cpuacct${own}`] : []),
     ...(unified === undefined ? [] : [`${root}${unified}`, `${root}/unified${unified}`]),
   ];
 }

@@ -21,6 +21,7 @@ import {
 } from "../toxiproxy/index.js";
 import { capabilitiesOf, type LocalClusterOptions } from "./options.js";
 import { planPorts, type PortPlan } from "./addresses.js";
+import { dropKept } from "./disk.js";
 import { NodeProcess } from "./node-process.js";
 import { RunRegistration } from "./registry.js";
 
@@ -78,6 +79,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
     this.#proxyServer = null;
     await proxyServer?.stop();
     await this.proxies?.remove();
+    await Promise.all([...this.members.values()].map(({ dataDirectory }) => dropKept(dataDirectory)));
     const leftBehind = this.#registration?.survivors().map(({ what, pid }) => `${what}, process ${pid}`) ?? [];
     process.removeListener("exit", this.#killAtExit);
     if (leftBehind.length === 0) {

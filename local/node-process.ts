@@ -15,7 +15,7 @@ import {
   type ProcessObservation,
   type ProcessFacts,
 } from "../cluster/index.js";
-import { dropKept, keepFiles, putBack, readFiles, writeConfiguration, writeDamage } from "./disk.js";
+import { keepFiles, putBack, readFiles, writeConfiguration, writeDamage } from "./disk.js";
 import { markOf } from "./marks.js";
 import { NodeProcesses } from "./node-processes.js";
 import type { ChildRecord, RunRegistration } from "./registry.js";
@@ -254,7 +254,6 @@ export class NodeProcess {
       await endsWithin(current, signalGraceMs);
     }
     await this.log.stop();
-    await dropKept(this.dataDirectory);
   }
 
   #running(): Incarnation {

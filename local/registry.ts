@@ -35,7 +35,11 @@ const recordSchema = v.object({
   owner: ownerSchema,
   /** The run's directory; its `owner.json` is a copy of this record. */
   directory: v.string(),
-  children: v.array(childSchema),
+  /** One damaged entry must not keep `minos clean` from the others. */
+  children: v.pipe(
+    v.array(v.unknown()),
+    v.transform((all) => all.filter((child) => v.is(childSchema, child))),
+  ),
 });
 export type RunRecord = Readonly<v.InferOutput<typeof recordSchema>>;
 

@@ -108,3 +108,11 @@ test("a module's default export is a campaign, in TypeScript too", async () => {
     /d\.mjs: matrix\.seed: unknown field seed/,
   );
 });
+
+test("empty optional fields count as omitted, and a list in place of fields is refused", () => {
+  const matrix = { seeds: "1..2" };
+  const empty = { name: null, budget: null, parallel: undefined };
+  expect(titles({ ...empty, matrix, exclude: [{ mutant: null, seed: 1 }] })).toHaveLength(1);
+  for (const wrong of [{ matrix: [[]] }, { matrix, budget: [] }, { matrix, plan: [] }])
+    expect(() => campaignOf(wrong)).toThrow("not a list");
+});

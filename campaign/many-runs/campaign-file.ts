@@ -18,45 +18,49 @@ import { isPath } from "../systems.js";
 export type PlanFields = Readonly<Record<string, unknown>>;
 
 const oneOrMore = <S extends v.GenericSchema>(one: S) => v.lazy((input) => (Array.isArray(input) ? v.array(one) : one));
-const words = v.exactOptional(oneOrMore(v.string("expected words")));
-const planFields = v.exactOptional(v.record(v.string(), v.unknown(), "expected fields of a plan"));
+/** Valibot takes an empty list for an object without fields. */
+const notList = <S extends v.GenericSchema>(schema: S) =>
+  v.lazy((input) => (Array.isArray(input) ? v.never("expected fields, not a list") : schema));
+const object = <E extends v.ObjectEntries>(entries: E) => notList(fields.object(entries));
+const words = v.optional(oneOrMore(v.string("expected words")));
+const planFields = v.optional(notList(v.record(v.string(), v.unknown(), "expected fields of a plan")));
 
 /** Every combination is a run. Omitted fields come from the plan. */
-const matrixFile = fields.object({
+const matrixFile = object({
   workloads: words,
   nemeses: words,
   clusters: words,
   mutants: words,
   /** `"1..20"`, a list, or one seed. */
-  seeds: v.exactOptional(oneOrMore(v.union([v.string(), v.number()], "expected seeds"))),
+  seeds: v.optional(oneOrMore(v.union([v.string(), v.number()], "expected seeds"))),
   /** Overrides the campaign's plan for this matrix. */
   plan: planFields,
 });
 
-const excluded = v.exactOptional(v.union([v.string(), v.number()], "expected a word or a seed"));
-const campaignFile = fields.object({
+const excluded = v.nullish(v.union([v.string(), v.number()], "expected a word or a seed"));
+const campaignFile = object({
   /** Names the campaign's folder. */
-  name: v.exactOptional(
+  name: v.nullish(
     v.pipe(v.string("expected a name"), v.regex(/^[a-z0-9][a-z0-9-]*$/, "expected lower-case letters, digits and -")),
   ),
   plan: planFields,
   matrix: oneOrMore(matrixFile),
   /** Skips the runs that match all fields of an entry. */
-  exclude: v.exactOptional(
+  exclude: v.optional(
     v.array(
-      fields.object({ workload: excluded, nemesis: excluded, on: excluded, mutant: excluded, seed: excluded }),
+      object({ workload: excluded, nemesis: excluded, on: excluded, mutant: excluded, seed: excluded }),
       "expected a list of combinations",
     ),
   ),
   /** Let clients lie, too; see docs/test-strength.md. */
-  canary: v.exactOptional(v.boolean("expected true or false")),
-  parallel: v.exactOptional(fields.whole(1)),
-  budget: v.exactOptional(
-    fields.object({
+  canary: v.optional(v.boolean("expected true or false")),
+  parallel: v.optional(fields.whole(1)),
+  budget: v.nullish(
+    object({
       /** Keeps only this many runs, from the start. */
-      runs: v.exactOptional(fields.whole(1)),
+      runs: v.optional(fields.whole(1)),
       /** No run starts after this time. */
-      time: v.exactOptional(v.string('expected a duration such as "2h"')),
+      time: v.optional(v.string('expected a duration such as "2h"')),
     }),
   ),
 });
@@ -115,7 +119,8 @@ export function campaignOf(value: unknown, place: (field: string) => string = ()
     const field = v.getDotPath(issue) ?? "";
     throw new UsageError(`${place(field)}: ${field}: ${issue.message}`);
   }
-  const { name = "campaign", plan = {}, matrix, exclude = [], canary = false, parallel = null, budget } = read.output;
+  const name = read.output.name ?? "campaign";
+  const { plan = {}, matrix, exclude = [], canary = false, parallel = null, budget } = read.output;
   /** Adds the field's location to a UsageError. */
   const placed = <T>(field: string, parse: () => T): T => {
     try {

@@ -176,7 +176,7 @@ export interface MadeRegression {
 
 /** Writes a regression's folder, and removes it on failure. */
 export function writeRegression(folder: string, { file, beside }: MadeRegression): void {
-  mkdirSync(folder, { recursive: true });
+  const isNew = mkdirSync(folder, { recursive: true }) !== undefined;
   try {
     for (const one of beside) {
       const path = join(folder, one.name);
@@ -186,7 +186,7 @@ export function writeRegression(folder: string, { file, beside }: MadeRegression
     // Written last, because this file makes the folder a regression.
     writeJson(join(folder, "regression.json"), file);
   } catch (error) {
-    rmSync(folder, { recursive: true, force: true });
+    if (isNew) rmSync(folder, { recursive: true, force: true });
     throw error;
   }
 }

@@ -38,8 +38,8 @@ interface Cached {
   readonly run: StoredRun;
 }
 
-/** `campaigns/NAME/TIME/run-0001/TIME` is the deepest. */
-const deepest = 5;
+/** `campaigns/NAME/TIME/run-0001/TIME` is the deepest; one more allows a folder of stores. */
+const deepest = 6;
 const readAtOnce = 32;
 const filesAtMost = 20_000;
 const refreshAfterMs = 1_000;
@@ -120,10 +120,10 @@ interface Found {
 }
 
 /** Finds runs and campaigns. Skips links, which could count twice or leave the store. */
-export async function foldersBelow(root: string): Promise<Found> {
+export async function foldersBelow(root: string, list = entriesOf): Promise<Found> {
   const found: Found = { runs: [], campaigns: [] };
   const visit = async (id: string, depth: number): Promise<void> => {
-    const entries = await entriesOf(join(root, id));
+    const entries = await list(join(root, id));
     const names = new Set(entries.map(({ name }) => name));
     if (names.has("plan.json")) found.runs.push(id);
     if (names.has("campaign.json")) found.campaigns.push(id);

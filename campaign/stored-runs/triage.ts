@@ -2,6 +2,7 @@
 // resolved. Only runs of the same system and planted bug are compared; "now" is the build of the
 // newest run.
 import { existsSync } from "node:fs";
+import { readdir } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { readVerdict } from "../../checker/index.js";
 import type { Shown } from "../bisect/rates.js";
@@ -97,7 +98,9 @@ const compare = (one: string, other: string): number => (one < other ? -1 : one 
 
 /** Reads all judged runs, except canary runs, whose violations are not the system's. */
 export async function readRuns(storeRoot: string): Promise<readonly TriagedRun[]> {
-  const { runs } = await foldersBelow(storeRoot);
+  // An unreadable folder is an error here: it may hold violations.
+  const list = async (path: string) => (existsSync(path) ? readdir(path, { withFileTypes: true }) : []);
+  const { runs } = await foldersBelow(storeRoot, list);
   return runs.flatMap((id) => readRun(join(storeRoot, id)) ?? []);
 }
 

@@ -57,7 +57,7 @@ describe("tiny random histories", () => {
 });
 
 describe("fingerprints", () => {
-  const seeds = isNightly ? 12 : 3;
+  const seeds = isNightly ? 12 : 5;
   const options = { clients: 8, keys: 3, operations: 300 };
   test.each(["stale-reads", "lost-writes"] as const)("repeats of %s share one, whatever the seed", (bug) => {
     const found = new Map<string, number>();

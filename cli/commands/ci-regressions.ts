@@ -128,7 +128,7 @@ async function performRenew(
 function readingOf({ model, initial, keyed, failedCas }: AddWords): ReadingFields {
   return {
     ...(model === undefined ? {} : { model }),
-    ...(initial === undefined ? {} : { initial }),
+    ...(initial === undefined ? {} : { initial: initial.value }),
     ...(keyed === true ? { keyed } : {}),
     ...(failedCas === undefined ? {} : { failed_cas: failedCas }),
   };

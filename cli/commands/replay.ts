@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { Option, type Command } from "commander";
 import { exitCodeOf, exitCodes, readReplayFile, systemNamed, UsageError } from "../../campaign/index.js";
 import type { Session } from "../cli.js";
+import { knobsFrom } from "../knob-options.js";
 import { numberOption } from "../options.js";
 import { runReplay } from "../perform-run.js";
 import { replayOn } from "./replay-on.js";
@@ -34,11 +35,10 @@ export function registerReplay(program: Command, session: Session): void {
     )
     .addOption(numberOption("--times <count>", "number of tries on a real cluster", [1, 1000], 5))
     .addOption(
-      numberOption(
+      new Option(
         "--rate <operations per second>",
         "load on a real cluster; more operations make the violation more likely",
-        [1, 100_000],
-      ),
+      ).argParser((rate) => knobsFrom({ rate }).rate_per_s),
     )
     .option("--any-build", "run it even if the system's build has changed")
     .option("--store <folder>", "the folder of stored runs", "store")

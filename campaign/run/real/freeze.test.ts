@@ -122,20 +122,17 @@ test("a node that was down stays down; one that a fault had paused counts as pau
   expect(made.calls.filter((call) => call.startsWith("resume"))).toEqual(["resume n2", "resume n3"]);
 });
 
-test(
-  "a node that cannot be paused is named, even if it was halted, and there is no total time",
-  async () => {
-    const made = madeUp(running(), n2);
-    const cluster: Cluster = { ...made.cluster, suspendNow: async () => true };
-    const { nodes, all_paused_after_ms: ms } = await freezeOf({ ...made, cluster }, 0).begin();
-    expect(nodes.map(({ state, problem }) => [state, problem])).toEqual([
-      ["paused", null],
-      ["not paused", "unable to freeze"],
-      ["paused", "its data could not be copied: no data"],
-    ]);
-    expect(ms).toBeNull();
-  },
-);
+test("a node that cannot be paused is named, even if it was halted, and there is no total time", async () => {
+  const made = madeUp(running(), n2);
+  const cluster: Cluster = { ...made.cluster, suspendNow: async () => true };
+  const { nodes, all_paused_after_ms: ms } = await freezeOf({ ...made, cluster }, 0).begin();
+  expect(nodes.map(({ state, problem }) => [state, problem])).toEqual([
+    ["paused", null],
+    ["not paused", "unable to freeze"],
+    ["paused", "its data could not be copied: no data"],
+  ]);
+  expect(ms).toBeNull();
+});
 
 test("a freeze blocks changes and stops timers and the clock; Ctrl-C ends it", async () => {
   const made = madeUp(running());

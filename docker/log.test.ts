@@ -1,0 +1,49 @@
+// Tests which output of a container counts as a crash, with streams framed as the engine does it.
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Readable } from "node:stream";
+import { finished } from "node:stream/promises";
+import Docker from "dockerode";
+import { expect, onTestFinished, test } from "vitest";
+import { LogFollower } from "../cluster/index.js";
+import { ContainerLog } from "./log.js";
+
+function frame(stream: "out" | "err", text: string | Buffer): Buffer {
+  const bytes = Buffer.from(text);
+  return Buffer.concat([Buffer.from([stream === "out" ? 1 : 2, 0, 0, 0, 0, 0, 0, bytes.length]), bytes]);
+}
+
+async function crashesIn(pattern: RegExp, frames: readonly Buffer[], path?: string): Promise<readonly string[]> {
+  const folder = mkdtempSync(join(tmpdir(), "minos-log-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const crashes: string[] = [];
+  const ignore = (): void => undefined;
+  const follower = new LogFollower(path ?? join(folder, "log.txt"), [pattern], (line) => crashes.push(line), ignore);
+  const log = new ContainerLog(follower.path, ignore, follower);
+  const stream = Readable.from(frames);
+  log.attach(new Docker(), stream);
+  await finished(stream);
+  log.note("minos: out of memory");
+  log.close();
+  await follower.stop();
+  return crashes;
+}
+
+test("a note of Minos is not a crash of the node", async () => {
+  expect(await crashesIn(/out of memory/, [frame("out", "node: out of memory")])).toEqual(["node: out of memory"]);
+});
+
+test("an unfinished line on stdout does not hide a crash on stderr", async () => {
+  expect(await crashesIn(/^FATAL/, [frame("out", "working"), frame("err", "FATAL\n")])).toEqual(["FATAL"]);
+});
+
+test("a pattern matches a split UTF-8 character, and the end of a line with CRLF", async () => {
+  const bytes = Buffer.from("échec\r\n");
+  const frames = [frame("err", bytes.subarray(0, 1)), frame("err", bytes.subarray(1))];
+  expect(await crashesIn(/^échec$/, frames)).toEqual(["échec"]);
+});
+
+test("a crash is seen although the log cannot be written", async () => {
+  expect(await crashesIn(/FATAL/, [frame("out", "up\n"), frame("err", "FATAL\n")], "/dev/full")).toEqual(["FATAL"]);
+});
