@@ -1,5 +1,4 @@
-// What is left when Minos itself is killed, and what removes it: a cluster booted by another
-// process, which then dies.
+// Tests cleanup after Minos is killed. Another process boots a cluster and then dies.
 import { spawn, type ChildProcess } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
@@ -55,7 +54,7 @@ await describeWithDocker("cleaning up after dead runs", () => {
     // Two nodes and Toxiproxy; a network for each and one that leads to the host.
     expect(await leftoversOf(runId)).toHaveLength(6);
     await kill(owner);
-    // Left as they are: nobody else stops a dead run's containers.
+    // The containers of a dead run keep running until a cleanup.
     expect(await leftoversOf(runId)).toHaveLength(6);
     const report = await cleanDocker();
     expect(report.failed).toEqual([]);
@@ -68,7 +67,7 @@ await describeWithDocker("cleaning up after dead runs", () => {
   });
 
   if (isNightly)
-    test("volumes of a dead run go too; what carries no owner, and what carries none of our labels, stays", async () => {
+    test("a dead run's volumes are removed; resources without an owner or without our labels stay", async () => {
       const docker = connectEngine();
       const runId = `volumes-${randomUUID().slice(0, 8)}`;
       const identity = { runId, owner: { ...currentOwner(), bootId: "an earlier boot" } };
@@ -94,7 +93,7 @@ await describeWithDocker("cleaning up after dead runs", () => {
       expect((await docker.listVolumes()).Volumes.map(({ Name }) => `volume ${Name}`)).toContain(strange);
     });
 
-  test("an image goes with the run that made it, unless a container uses it", async () => {
+  test("an image is removed with its run, unless a container uses it", async () => {
     const docker = connectEngine();
     const cluster = `images-${randomUUID().slice(0, 8)}`;
     const owner = { ...currentOwner(), bootId: "an earlier boot" };
@@ -105,7 +104,7 @@ await describeWithDocker("cleaning up after dead runs", () => {
     const options = { repo: "minos.local/test", tag: cluster, changes: changes.join("\n") };
     const progress = await docker.importImage(archive as unknown as NodeJS.ReadableStream, options);
     await new Promise((resolve) => docker.modem.followProgress(progress, resolve));
-    // With no labels but those of its image, which must not make it look like a run's.
+    // It has only its image's labels. They must not make it look like part of a run.
     const user = await docker.createContainer({ Image: reference, Cmd: ["/empty"] });
     const exists = async () =>
       (await docker.listImages()).some(({ RepoTags }) => RepoTags?.includes(reference) === true);

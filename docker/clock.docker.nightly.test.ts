@@ -1,6 +1,5 @@
-// Shows that a container's node reads a time of day of its own, keeps it over a kill, and is right
-// again after a heal, while its neighbour and this process notice nothing; and that a run which did
-// not ask for it has nothing laid over its nodes.
+// Tests clock faults on containers. A changed clock affects one node, survives a kill, and is reset
+// by the heal. A run without clock faults does not load libfaketime.
 import { expect, test } from "vitest";
 import { findFaketime, installFaketime, nodeName, type NodeName } from "../cluster/index.js";
 import { bootTiny, containerOf } from "./testing/boot.js";
@@ -12,7 +11,7 @@ const n2 = nodeName("n2");
 const dayMs = 86_400_000;
 
 await describeWithDocker("clocks in containers", () => {
-  test("libfaketime is here, or this says why nothing was shown", ({ skip }) => {
+  test("libfaketime is installed, or the reason for skipping is reported", ({ skip }) => {
     if (findFaketime() !== null || process.env["MINOS_REQUIRE_DOCKER"] === "1")
       return expect(findFaketime(), installFaketime).not.toBeNull();
     return skip(installFaketime);
@@ -39,7 +38,7 @@ await describeWithDocker("clocks in containers", () => {
   );
 
   if (isNightly)
-    test("a run that did not ask for it has no library in its containers and no clock to change", async () => {
+    test("a run without clock faults does not load the library and cannot change clocks", async () => {
       const { cluster, runId } = await bootTiny();
       const { facts } = await containerOf(runId, "n1");
       expect(facts.Config.Env.join()).not.toContain("FAKETIME");

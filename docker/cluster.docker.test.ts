@@ -1,6 +1,5 @@
-// What containers add to the conformance suite: what each may do and use, that there is no way
-// around Toxiproxy, that names lead to it, that two runs do not meet, and what is said when
-// something dies. Asked of the engine, or from inside the containers.
+// Tests what the conformance suite does not cover for containers: privileges, limits, network
+// isolation, name resolution and teardown. Slower tests are in cluster.docker.nightly.test.ts.
 import { randomUUID } from "node:crypto";
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { networkInterfaces, tmpdir } from "node:os";
@@ -21,16 +20,13 @@ import { isNightly } from "../test/testing/cases.js";
 const n1 = nodeName("n1");
 const n2 = nodeName("n2");
 
-/** Standard output of a program for Node.js inside a container of a run. */
+/** Runs a Node.js program inside a container and returns its standard output. */
 async function evaluate(runId: string, what: string, program: string): Promise<string> {
   const { container } = await containerOf(runId, what);
   return (await runInside(connectEngine(), container, ["node", "-e", program])).trim();
 }
 
-/**
- * What becomes of connection attempts from inside a container: "connected" or the error's code for
- * each.
- */
+/** Dials each target from inside a container. Each result is "connected" or an error code. */
 async function dial(
   runId: string,
   what: string,
@@ -109,7 +105,7 @@ await describeWithDocker("a Docker cluster at rest", () => {
     expect(report.details["proxy"]).toMatch(/^Toxiproxy, image /);
   });
 
-  test("nothing is published but by Toxiproxy, and that on 127.0.0.1 only", async () => {
+  test("only Toxiproxy publishes ports, and only on 127.0.0.1", async () => {
     const { runId, cluster } = booted;
     for (const [what, { facts }] of await containersOf(runId)) {
       const bindings = Object.values(facts.NetworkSettings.Ports).flatMap((bound) => bound ?? []);
@@ -126,7 +122,7 @@ await describeWithDocker("a Docker cluster at rest", () => {
       await expect(fetch(`http://${address}:${port}/`, { signal: AbortSignal.timeout(1_000) })).rejects.toThrow();
   });
 
-  test("from inside a node there is no way to another node but by the link proxy", async () => {
+  test("a node can reach another node only through the link proxy", async () => {
     const { runId } = booted;
     const other = Object.values((await containerOf(runId, "n2")).facts.NetworkSettings.Networks)[0]?.IPAddress;
     const proxy = Object.values((await containerOf(runId, "toxiproxy")).facts.NetworkSettings.Networks);
@@ -143,8 +139,7 @@ await describeWithDocker("a Docker cluster at rest", () => {
     const answers = await dial(runId, "n1", around);
     expect(answers).toHaveLength(around.length);
     expect(answers).not.toContain("connected");
-    // The control: the same dial by the link proxy connects, and from Toxiproxy the address is
-    // right.
+    // Control: the link proxy accepts the connection, and Toxiproxy can reach the address.
     expect(await dial(runId, "n1", [{ host: "n2", port: 21_002 }])).toEqual(["connected"]);
     expect(await dial(runId, "toxiproxy", [{ host: other, port: peer }])).toEqual(["connected"]);
   });
@@ -168,7 +163,7 @@ await describeWithDocker("a Docker cluster at rest", () => {
 
 await describeWithDocker("the Docker cluster", () => {
   if (isNightly)
-    test("a system whose nodes have one text for a peer is told how all others dial it", async () => {
+    test("with hostname-per-observer addressing, a node is given the address that its peers dial", async () => {
       const seen = new Map<string, unknown>();
       const tiny = tinySystem();
       const system: SystemUnderTest = {
@@ -199,7 +194,7 @@ await describeWithDocker("the Docker cluster", () => {
   });
 
   if (isNightly)
-    test("two clusters side by side do not meet, and the end of one is no trouble for the other", async () => {
+    test("two clusters are isolated, and tearing one down does not affect the other", async () => {
       const [a, b] = await Promise.all([bootTiny(), bootTiny()]);
       const target =
         Object.values((await containerOf(b.runId, "n2")).facts.NetworkSettings.Networks)[0]?.IPAddress ?? "";
@@ -213,7 +208,7 @@ await describeWithDocker("the Docker cluster", () => {
     });
 
   if (isNightly)
-    test("a node that the kernel ends for want of memory is reported as such, not as killed by us", async () => {
+    test("an out-of-memory kill is reported as such, and as unexpected", async () => {
       const source = `import "./server.js"; process.on("SIGUSR2", () => { const held = []; for (;;) held.push(Buffer.alloc(1e7, 1)); });`;
       const system = tinyWith("hungry.js", source);
       const { runId, events } = await bootTiny({ system, nodeLimits: { memoryMb: 128 } });
@@ -236,7 +231,7 @@ await describeWithDocker("the Docker cluster", () => {
     });
 
   if (isNightly)
-    test("an end that was asked for stays so when the next start follows at once", async () => {
+    test("a requested exit stays expected when a start follows immediately", async () => {
       const { cluster, events } = await bootTiny();
       const rounds = 20;
       for (let round = 0; round < rounds; round++) {
@@ -252,7 +247,7 @@ await describeWithDocker("the Docker cluster", () => {
     });
 
   if (isNightly)
-    test("a node is held still before the engine pauses it, and goes on when the engine says so", async () => {
+    test("a node is suspended before the engine pauses it, and resumes when the engine unpauses it", async () => {
       const { cluster, runId } = await bootTiny();
       const isStill = async (): Promise<boolean> => {
         const { cpuTimeMs: before } = await cluster.observeProcess(n1);
@@ -270,7 +265,7 @@ await describeWithDocker("the Docker cluster", () => {
       expect(await cluster.suspendNow?.(n1)).toBe(true);
       expect((await cluster.observeProcess(n1)).state).toBe("paused");
       expect(await isStill()).toBe(true);
-      // As a user would who looks into the node; Minos has no part in it.
+      // Unpause without Minos, like a user who inspects the node.
       await (await containerOf(runId, "n1")).container.unpause();
       await until("n1 serves again", async () => (await cluster.status(n1, AbortSignal.timeout(1_000))).ready);
       await cluster.kill(n1);
@@ -278,7 +273,7 @@ await describeWithDocker("the Docker cluster", () => {
     });
 
   if (isNightly)
-    test("an attempt is made inside the node, also after its restart; where the node cannot, from Toxiproxy, and that is noted", async () => {
+    test("a link is probed from inside the node, also after a restart; the fallback to Toxiproxy is reported", async () => {
       const { cluster, events, runId } = await bootTiny();
       const there = { from: n1, to: n2 };
       const probers = async () => {
@@ -318,7 +313,7 @@ await describeWithDocker("the Docker cluster", () => {
       await cluster.wipe?.(n2);
       await cluster.start(n2);
       expect(await until("n2 serves", incarnation)).toBe(1);
-      // Also when it is the heal that starts it.
+      // The same holds when the heal starts the node.
       await cluster.kill(n2);
       await cluster.wipe?.(n2);
       await cluster.healEverything();
@@ -376,15 +371,14 @@ await describeWithDocker("the Docker cluster", () => {
     });
 
   if (isNightly)
-    test("images that a clean-up takes away in mid-boot are made again", async () => {
+    test("images that a cleanup removes during boot are rebuilt", async () => {
       const docker = connectEngine();
-      // A program that nobody else runs, so that no other run's image is taken.
+      // A unique program, so that the test does not remove another run's image.
       const system = tinyWith("own.js", `import "./server.js"; // ${randomUUID()}`);
       const first = await bootTiny({ system });
       const own = first.report.details["node_image"] ?? "";
       await first.cluster.teardown();
-      // Stands for a clean-up at the worst moment: the image is there when it is looked for and
-      // gone when it is used.
+      // Simulate a cleanup between the image's lookup and its use.
       const create = docker.createContainer.bind(docker);
       let taken = 0;
       docker.createContainer = (async (options: Docker.ContainerCreateOptions) => {
@@ -397,7 +391,7 @@ await describeWithDocker("the Docker cluster", () => {
     });
 
   if (isNightly)
-    test("a base image that is here is used; one that is nowhere is an error that names it", async () => {
+    test("a local base image is used; a missing one is an error that names it", async () => {
       await bootTiny();
       const base = (await connectEngine().listImages())
         .flatMap(({ RepoTags }) => RepoTags ?? [])
@@ -411,8 +405,8 @@ await describeWithDocker("the Docker cluster", () => {
       const whole = await layers(named.report.details["node_image"] ?? "");
       expect(whole.slice(0, below.length)).toEqual(below);
       expect(whole).toHaveLength(below.length + 1);
-      // The built-in proxy is put on it too: on a machine whose own Node.js does not run in
-      // containers nothing else would do.
+      // The built-in proxy uses the base image too, because the host's Node.js may not run in a
+      // container.
       const builtin = await bootTiny({ baseImage: base, toxiproxy: { kind: "builtin" } });
       expect(builtin.report.details["proxy"]).toBe(`the built-in proxy, image made of ${base}`);
       const nowhere = prepareTiny({ baseImage: "minos.local/nowhere:1" });

@@ -1,5 +1,4 @@
-// Shows that containers keep every promise of a cluster behind our own proxy server too, and with
-// the store itself, as its build describes it.
+// Runs the cluster conformance suite on containers, with the built-in proxy and with the store.
 import { clusterConformance } from "../cluster/testing/cluster-conformance.js";
 import { shippedBuild, storeSystem } from "../system/index.js";
 import { createDockerCluster } from "./index.js";

@@ -1,6 +1,5 @@
-// Shows that a container's node can be brought to where the kernel ends it for want of memory, that
-// this end is an expected one and told apart from a plain kill, and that the node has its memory
-// again afterwards.
+// Tests the memory fault on containers. The out-of-memory kill is expected and is distinguished
+// from a plain kill. The memory limit is restored afterwards.
 import { expect, test } from "vitest";
 import { nodeName } from "../cluster/index.js";
 import { bootTiny, containerOf } from "./testing/boot.js";
@@ -9,7 +8,7 @@ import { describeWithDocker } from "./testing/require-docker.js";
 const n1 = nodeName("n1");
 
 await describeWithDocker("memory of containers", () => {
-  test("a node is ended by the kernel for want of memory, as expected, and starts again with what it had", async () => {
+  test("an out-of-memory kill is expected, and the node restarts with its original limit", async () => {
     const { cluster, events, runId } = await bootTiny({ nodeLimits: { memoryMb: 300 } });
     const ends = () => events.flatMap((event) => (event.type === "exited" ? [event] : []));
     await cluster.limitMemory?.(n1, "until-killed");

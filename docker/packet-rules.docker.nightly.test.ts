@@ -1,6 +1,6 @@
-// Shows on the real engine and kernel that packets of a named link are lost below TCP and those of
-// others are not, by the kernel's own counters and by the bytes that come out, that they pass again
-// after a heal, and that the sidecar alone may change rules, in one namespace.
+// Tests packet loss on the real engine and kernel, using kernel counters and delivered bytes. Only
+// the target link loses packets, until the heal. Only the sidecar may change rules, in one
+// namespace.
 import { expect, test } from "vitest";
 import { linkName, nodeName } from "../cluster/index.js";
 import { bootTiny, containerOf } from "./testing/boot.js";
@@ -26,8 +26,7 @@ await describeWithDocker("packets of links", () => {
     expect(counts?.link).toEqual(cut);
     expect(counts?.offeredPackets).toBe(counts?.droppedPackets);
     for (const name of ["n1>n3", "n3>n1", "n2>n3", "n3>n2"]) await grows(name);
-    // What Toxiproxy wrote to a socket counts as delivered and is dropped below it: the rules' own
-    // counters tell.
+    // Toxiproxy counts bytes as delivered before the kernel drops them, so use the rules' counters.
     const later = (await cluster.observePackets?.())?.[0];
     expect(later?.offeredPackets).toBe(later?.droppedPackets);
     const { facts } = await containerOf(runId, "packets");
@@ -39,7 +38,7 @@ await describeWithDocker("packets of links", () => {
   });
 
   if (isNightly)
-    test("a cluster that did not ask for it has no sidecar that could change rules", async () => {
+    test("a cluster without packet faults has no sidecar that could change rules", async () => {
       const { cluster, runId } = await bootTiny({ count: 2 });
       await expect(cluster.dropPackets?.([cut], 10)).rejects.toThrow("without rules for packets");
       await expect(containerOf(runId, "packets")).rejects.toThrow();

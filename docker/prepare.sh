@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Makes a Debian machine fit for Minos: a Docker engine that answers, the real Toxiproxy, ss for its byte counters, libfaketime.
-# Run it as often as you like: it changes nothing that is there already, and says what it did.
+# Prepares a Debian machine for Minos: Docker, Toxiproxy, ss (for byte counters) and libfaketime. It
+# is safe to run again. It installs only what is missing, and prints what it did.
 #
 #   bash docker/prepare.sh [--browser] [--etcd] [--bin-dir DIRECTORY]
 #
@@ -45,7 +45,7 @@ as_root() {
   fi
 }
 
-# Runs quietly; on failure shows the end of what was said.
+# Runs a command quietly. On failure, prints the end of its output.
 quietly() {
   if ! "$@" >"$work/output" 2>&1; then
     tail -n 20 "$work/output" >&2
@@ -64,7 +64,7 @@ install_packages() {
   say "installed $*"
 }
 
-# The engine's version, or nothing. The API is asked, since a Docker client may be missing or older.
+# Prints the engine's version, or nothing. Uses the API, because the client may be missing or old.
 engine_version() {
   if have docker; then timeout 10 docker version --format '{{.Server.Version}}' 2>/dev/null || true; fi
 }
@@ -89,7 +89,7 @@ start_engine() {
   local log=/var/log/minos-dockerd.log
   # A bare init may leave this to us.
   grep -q '^cgroup' /proc/mounts || as_root mount -t cgroup2 cgroup2 /sys/fs/cgroup || true
-  # Where no service manager groups processes, all containers together would get the processor time of one process.
+  # Without a service manager, all containers together would get the CPU share of one process.
   as_root sh -c "nohup setsid dockerd --cgroup-parent=/ >>'$log' 2>&1 </dev/null &"
   if ! wait_for_engine; then
     as_root tail -n 20 "$log" >&2 || true
@@ -119,8 +119,8 @@ prepare_toxiproxy() {
   local present=""
   for present in "$bin_dir/toxiproxy-server" "$(command -v toxiproxy-server || true)"; do
     [ -x "$present" ] || continue
-    # `go install` leaves no version in the binary but its build information, which only a Go can read; the server says
-    # "toxiproxy-server version git" then. Its being there is what counts.
+    # Check only that the binary exists. After `go install` it prints "toxiproxy-server version
+    # git", and only Go can read its real version.
     if [ "$present" != "$bin_dir/toxiproxy-server" ]; then
       mkdir -p "$bin_dir"
       ln -sf "$present" "$bin_dir/toxiproxy-server"
@@ -131,7 +131,7 @@ prepare_toxiproxy() {
   local go
   go=$(choose_go "$go_wanted") || exit 1
   mkdir -p "$bin_dir"
-  # The command's folder is called "server", and so would the binary be: built apart, then moved under its own name.
+  # Go names the binary "server", after its folder. Build it elsewhere, then rename it.
   quietly env GOBIN="$work/bin" "$go" install "github.com/Shopify/toxiproxy/v2/cmd/server@$toxiproxy_version"
   mv "$work/bin/server" "$bin_dir/toxiproxy-server"
   say "built Toxiproxy $toxiproxy_version with $go ($(go_version_of "$go")) as $bin_dir/toxiproxy-server"
@@ -139,7 +139,7 @@ prepare_toxiproxy() {
 
 prepare_engine
 have ss || install_packages iproute2
-# For faults of clocks in local nodes; nothing else needs it.
+# Only clock faults on local nodes need this.
 if ! ls /usr/lib/*/faketime/libfaketimeMT.so.1 >/dev/null 2>&1; then install_packages libfaketime; fi
 if [ "$browser" = yes ] && ! have chromium && ! have chromium-browser && ! have google-chrome; then
   install_packages chromium

@@ -1,5 +1,4 @@
-// Shows that faults of a clock change what time a real process has, for that process only, and
-// leave nothing behind on the machine.
+// Tests that a clock fault changes the time of one real process, and leaves nothing behind.
 import { readdirSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

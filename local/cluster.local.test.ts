@@ -1,5 +1,5 @@
-// Shows that the local cluster keeps every promise of a cluster, behind the built-in proxy and, at
-// night, behind a real Toxiproxy.
+// Runs the cluster conformance suite on local processes behind the built-in proxy. The nightly run
+// also uses a real Toxiproxy.
 import { describe, test } from "vitest";
 import { clusterConformance } from "../cluster/testing/cluster-conformance.js";
 import { createLocalCluster } from "./index.js";

@@ -1,5 +1,4 @@
-// Shows that the store itself, as its build describes it, runs on the local cluster as any other
-// system does.
+// Runs the cluster conformance suite on local processes of the store.
 import { clusterConformance } from "../cluster/testing/cluster-conformance.js";
 import { shippedBuild, storeSystem } from "../system/index.js";
 import { createLocalCluster } from "./index.js";

@@ -1,6 +1,5 @@
-// Shows what the local cluster does when things go wrong around it: an owner killed with -9,
-// another cluster beside it, a proxy server that dies, programs it cannot run; and that nothing of
-// it can be reached from outside of this machine.
+// Tests the local cluster with a killed owner, a second cluster, a dead proxy and programs that
+// cannot run. Also checks that other machines cannot reach it.
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { readdir } from "node:fs/promises";
@@ -52,7 +51,7 @@ const tcpSockets = (pid: number) => {
 const listeningOf = (runId: string) => livingOf(runId).flatMap((pid) => tcpSockets(pid).filter(isListening));
 const isListening = ({ state }: { readonly state: string }) => state === "listening";
 
-/** Another Minos, as far as the registry can tell, with a booted cluster. */
+/** Boots a cluster in a process that the registry sees as another Minos. */
 async function startOwner(runId: string, proxy: string): Promise<{ owner: ChildProcess; nodePids: readonly number[] }> {
   const script = fileURLToPath(new URL("testing/owner.ts", import.meta.url));
   const owner = spawn(process.execPath, ["--import", "tsx", script, runId, join(temporary, runId), proxy], {
@@ -103,7 +102,7 @@ for (const proxy of isNightly ? ["builtin", "PATH"] : ["builtin"]) {
 }
 
 if (isNightly)
-  test("two clusters side by side do not meet", async () => {
+  test("two concurrent clusters are isolated", async () => {
     const [one, other] = await Promise.all([bootBench(), bootBench()]);
     await one.operateUntilOk(one.cluster.nodes[0] ?? expect.fail(), "put", "whose", "one's");
     const [first] = other.cluster.nodes;
@@ -126,7 +125,7 @@ test("every port of a cluster is bound to loopback only", async () => {
   expect(sockets.filter(({ localHex }) => localHex !== loopbackHex)).toEqual([]);
 });
 
-test("no node is connected to another node but through the proxy server", async () => {
+test("nodes connect to each other only through the proxy server", async () => {
   const bench = await bootBench();
   await bench.untilFlowing();
   const nodes = await Promise.all(bench.cluster.nodes.map((node) => bench.cluster.observeProcess(node)));

@@ -1,6 +1,5 @@
-// Shows that faults reach all processes of a node and are confirmed over all of them, whoever
-// started the server and however it left the process that Minos had started; and that a run leaves
-// none of them behind, also when its runner was killed.
+// Tests that faults reach every process of a node and are confirmed on each, even if the server has
+// detached. No process is left behind, even if the runner is killed.
 import { allTcpSockets, listPids, readProcess, socketInodes } from "../cluster/index.js";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -23,11 +22,11 @@ beforeEach(() => void (temporary = useOwnRegistry()));
 function serverAt(port: number): number {
   const inode = allTcpSockets().find((socket) => socket.state === "listening" && socket.localPort === port)?.inode;
   const pid = listPids().find((one) => inode !== undefined && socketInodes(one).has(inode));
-  if (pid === undefined) throw new Error(`nobody listens at ${port}`);
+  if (pid === undefined) throw new Error(`no process listens at ${port}`);
   return pid;
 }
 
-/** One that has ended may stay listed until its new parent asks for it. */
+/** An exited process may stay listed until its new parent reaps it. */
 const lives = (pid: number): boolean => (readProcess(pid)?.state ?? "exited") !== "exited";
 
 const scripts = Object.keys(startScripts) as readonly StartScript[];
@@ -60,7 +59,7 @@ test.each(scripts.slice(0, isNightly ? scripts.length : 2))(
         const since = events.length;
         await cluster[end](node);
         await bench.untilState(node, "exited");
-        expect(() => serverAt(port)).toThrow("nobody listens");
+        expect(() => serverAt(port)).toThrow("no process listens");
         expect(await bench.untilExitEvent(node, since)).toMatchObject({ expected: true, ...(signal && { signal }) });
         await cluster.start(node);
         await bench.untilReady();
@@ -78,7 +77,7 @@ test.each(scripts.slice(0, isNightly ? scripts.length : 2))(
   },
 );
 
-test("servers that have left everything behind are found and removed after their runner was killed", async () => {
+test("fully detached servers are found and removed after their runner is killed", async () => {
   const script: StartScript =
     "a script that leaves it in the background, in a session of its own and with an empty environment";
   const owner = spawn(

@@ -1,6 +1,5 @@
-// Shows that the simulated cluster keeps every promise of a cluster, with the store in it: its
-// virtual time is made to follow the machine's clock, so the same suite as for real clusters can
-// wait for things to happen.
+// Runs the cluster conformance suite on the simulated store. Virtual time follows the real clock,
+// so that the suite can wait for events as it does on real clusters.
 import { clusterConformance } from "../cluster/testing/cluster-conformance.js";
 import { shippedBuild, storeSystem } from "../system/index.js";
 import type { Address } from "../cluster/index.js";

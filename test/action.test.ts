@@ -1,6 +1,5 @@
-// Shows that the GitHub Action does what it says: its own shell step is run as GitHub would run it,
-// with its inputs, and with a command that plays every ending; the example workflows use only
-// inputs that it has, and flags that the commands have.
+// Runs the GitHub Action's shell step against a stub that produces each exit code. Also checks that
+// the example workflows use only existing inputs and flags.
 import { chmodSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -14,7 +13,7 @@ const workflows = readdirSync("examples/workflows").map((name) => ({
   file: parse(readFileSync(join("examples/workflows", name), "utf8")) as Workflow,
 }));
 
-/** A command that ends with the code that the environment names for its first word. */
+/** A stub command. The environment sets the exit code of each subcommand. */
 function endingAs(codes: Readonly<Record<string, number>>, cwd: string): string {
   const path = join(cwd, "fake-minos");
   const cases = Object.entries(codes).map(([word, code]) => `  ${word}) exit ${code} ;;`);
@@ -32,14 +31,14 @@ test.each([
   [{ ci: 255, hunt: 2, run: 0 }, 255],
   [{ ci: 255, hunt: 1, run: 254 }, 1],
   [{ ci: 0, hunt: 137, run: 2 }, 137],
-])("of endings %j its exit code is %i, and each part was run", (codes, expected) => {
+])("exit codes %j combine to %i, and each part runs", (codes, expected) => {
   const cwd = temporaryFolder();
   const { code, out, output } = runAction({ minos: endingAs(codes, cwd) }, cwd);
   expect([code, output.split("\n")[0]]).toEqual([expected, `exit-code=${expected}`]);
   expect(out.match(/^(?:ci|hunt|run) --/gm)).toHaveLength(3);
 });
 
-test("words are given on and never run, and what a system says begins no command of GitHub's", () => {
+test("inputs are never executed, and a system's output cannot start a workflow command", () => {
   const cwd = temporaryFolder();
   const inputs = { regressions: "", run: "", hunt: "--seed $(touch pwned) ; touch pwned", minos: endingAs({}, cwd) };
   const { code, out, summary } = runAction(inputs, cwd);
@@ -64,7 +63,7 @@ test.each(workflows)(
   },
 );
 
-test("every flag that the action and the example workflows give is one that its command has", async () => {
+test("the action and the example workflows use only existing flags", async () => {
   const given: (readonly [string, string])[] = [
     ["hunt", action.inputs["hunt"]?.default ?? ""],
     ["run", action.inputs["run"]?.default ?? ""],

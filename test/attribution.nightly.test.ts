@@ -1,6 +1,5 @@
-// Shows that a red minos ci says whether the change brought the violation: introduced when the
-// commit that it began from has no such bug, pre-existing when it has, in every form of output; red
-// stays red.
+// Tests that `minos ci` labels a violation in every output format: pre-existing if the base commit
+// has the bug, otherwise introduced. It fails in both cases.
 import { execFileSync } from "node:child_process";
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";

@@ -1,6 +1,5 @@
-// Shows minos bisect on a short made history of the store, on a module of one's own, and what may
-// go wrong. Long histories with a bug that shows in some runs only, and real processes:
-// bisect.nightly.test.ts.
+// Tests `minos bisect` on a short generated history, on a user's module, and with bad input.
+// bisect.nightly.test.ts covers long histories, intermittent bugs and real processes.
 import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -34,7 +33,7 @@ test("the commit that brought a bug is found, past one that does not build", asy
   expect(confidence).toBeGreaterThanOrEqual(0.99);
 });
 
-test("a module of one's own is loaded as it was in each commit; a good commit that shows the failure too is told", async () => {
+test("a user's module is loaded from each commit; a good commit that also fails is reported", async () => {
   const cwd = temporaryFolder();
   const who = ["-c", "user.name=A. Tester", "-c", "user.email=tester@example.org", "-c", "commit.gpgsign=false"];
   const git = (...words: readonly string[]): unknown => execFileSync("git", [...who, ...words], { cwd });
@@ -55,12 +54,12 @@ test("a module of one's own is loaded as it was in each commit; a good commit th
   ]);
 });
 
-/** Files and folders that a bisect made; the folder for all of them stays. */
+/** Files and folders that a bisect created, without their shared parent folder. */
 function leftIn(scratch: string): readonly string[] {
   return readdirSync(scratch, { recursive: true, encoding: "utf8" }).filter((name) => name.includes("commit-"));
 }
 
-test("what is asked wrongly is refused before anything is built, and Ctrl-C says what is left and leaves no files behind", async () => {
+test("bad arguments are refused before any build; Ctrl-C prints the remaining commits and leaves no files", async () => {
   const cwd = temporaryFolder();
   const { hashes } = makeHistory({ folder: cwd, commits: 3, patches: { 1: patchOf(bug) }, broken: [] });
   const [first = "", , last = ""] = hashes;

@@ -1,7 +1,6 @@
-// Shows minos bisect on made histories of the store: twenty commits, one of which brings a bug that
-// shows in a third of the runs, one that brings another bug, and one that does not build. Each try
-// has another order, another recorded run and other seeds. Then the same for a system of one's own
-// on real processes.
+// Tests `minos bisect` on generated histories of 20 commits. One commit adds a bug that shows in a
+// third of the runs, one adds another bug, and one does not build. Each case has its own order,
+// recorded run and seeds. The last test uses a user's system on real processes.
 import { execFileSync } from "node:child_process";
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -48,10 +47,7 @@ async function violatedRun(seed: number, cwd: string): Promise<string> {
   throw new Error("none of 40 runs shows the bug");
 }
 
-/**
- * Places in the history. The commit after a broken one mends it, so that neither may be the
- * culprit.
- */
+/** Commit positions. The commit after a broken one fixes it, so neither may be the culprit. */
 const tries = [
   { culprit: 13, other: 6, broken: 10 },
   { culprit: 3, other: 17, broken: 10 },
@@ -79,7 +75,7 @@ test.each(tries.map((one, at) => ({ ...one, at })))(
   600_000,
 );
 
-test("a system of one's own is made anew in each commit and run on real processes", async () => {
+test("a user's system is rebuilt at each commit and run on real processes", async () => {
   const cwd = temporaryFolder();
   const who = ["-c", "user.name=A. Tester", "-c", "user.email=tester@example.org", "-c", "commit.gpgsign=false"];
   const git = (...words: readonly string[]): string =>
@@ -94,7 +90,7 @@ test("a system of one's own is made anew in each commit and run on real processe
     git("add", "shelf", "shelf.source.js");
     git("commit", "--quiet", "--message", name);
   }
-  // What is loaded is built, and no part of a commit.
+  // The loaded file is a build output and is not committed.
   const prepare = "cp shelf.source.js shelf.js";
   execFileSync("sh", ["-c", prepare], { cwd });
   const words = ["run", "--system", "./shelf.js", "--on", "local", "--nodes", "3", "--replication", "3"];

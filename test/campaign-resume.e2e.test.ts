@@ -1,7 +1,5 @@
-// Shows that a campaign outlives whatever ends it: killed amid a run and interrupted amid another,
-// it goes on where it was, leaves nothing behind, and comes to the summary that it would have had,
-// also when the Docker engine was gone for a while; and that two shards make the same campaign as
-// one session.
+// Tests resuming a campaign after a kill, an interrupt and a Docker outage. It reaches the same
+// summary and leaves nothing behind. Two merged shards also give the same result as one session.
 import { existsSync, readdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
@@ -26,11 +24,11 @@ function campaignIn(cwd: string, on: string, seeds: string): void {
 }
 
 const rowsOf = (document: Readonly<Record<string, unknown>>) => document["results"] as readonly Row[];
-/** What does not depend on how often a run had to be made. */
+/** The results that do not depend on how often a run was repeated. */
 const plain = (document: Readonly<Record<string, unknown>>) =>
   rowsOf(document).map(({ run, title, exit_code: code }) => ({ run, title, code }));
 
-test("killed amid a run and interrupted amid another, a campaign is resumed to the same end", async () => {
+test("a campaign resumes to the same result after a kill and an interrupt", async () => {
   isolateCleaning();
   const cwd = temporaryFolder();
   campaignIn(cwd, "local", "1..2");
@@ -63,13 +61,13 @@ test("killed amid a run and interrupted amid another, a campaign is resumed to t
   expect(left["failed"]).toEqual([]);
 });
 
-/** Of every summary, interrupted or not. */
+/** Applies to every summary, interrupted or not. */
 const fields =
   "campaign canary counts exit_code not_run pairs results runs shard starved stopped valid version violation_rate_below".split(
     " ",
   );
 
-test("events on standard output are all that is there, and name each run", async () => {
+test("standard output contains only events, and they name each run", async () => {
   const cwd = temporaryFolder();
   campaignIn(cwd, "simulation", "1..2");
   const ended = await minos(["campaign", "c.yaml", "--events", "-"], { cwd });
@@ -103,14 +101,14 @@ if (isNightly)
   });
 
 interface EngineSocket {
-  /** What DOCKER_HOST is told. */
+  /** The value for DOCKER_HOST. */
   readonly address: string;
   open(): Promise<void>;
-  /** As when the engine was stopped: who is connected is cut off, and nobody answers. */
+  /** Simulates a stopped engine: open connections close, and new ones fail. */
   close(): void;
 }
 
-/** The engine of this machine behind a socket of the test's own: others need the engine itself. */
+/** Proxies the Docker engine through a private socket, because other tests need the real one. */
 function engineSocket(path: string): EngineSocket {
   const { pathname, hostname, port } = new URL(process.env["DOCKER_HOST"] ?? "unix:///var/run/docker.sock");
   const sockets = new Set<Socket>();
@@ -137,7 +135,7 @@ function engineSocket(path: string): EngineSocket {
 }
 
 await describeAtNight("docker", () => {
-  test("the engine gone amid a run, a campaign is resumed to its end once there is one again", async () => {
+  test("a campaign that loses the engine during a run can be resumed when the engine returns", async () => {
     const cwd = temporaryFolder();
     campaignIn(cwd, "docker", "1");
     const engine = engineSocket(join(cwd, "engine.sock"));

@@ -1,6 +1,6 @@
-// Shows the main job on real clusters: the default plan finds the healthy store valid, and convicts
-// a planted bug with its own class of violation. Every run is a run of the built command.
-// campaign.nightly.test.ts goes through the other bugs and scenarios.
+// Runs the built command on real clusters. The default plan finds the healthy store valid, and
+// reports a planted bug with the right class. campaign.nightly.test.ts covers the other bugs and
+// scenarios.
 import { test } from "vitest";
 import { minos, temporaryFolder } from "./testing/minos.js";
 import { defaultCampaign, expectConvicted, expectScenario, expectValid } from "./testing/verdicts.js";
@@ -17,7 +17,7 @@ if (isNightly)
     expectValid(await minos([...words, "--json"], { cwd: temporaryFolder() }), 2);
   });
 
-test("local: the default plan convicts M14 of its own bug", async () => {
+test("local: the default plan finds the planted bug M14", async () => {
   const words = ["run", "--mutant", "M14", "--nodes", "3", "--time-limit", "40s", "--seed", "22", "--json"];
   expectConvicted(await minos(words, { cwd: temporaryFolder() }), "M14");
 });

@@ -1,6 +1,5 @@
-// Shows on real clusters that the default plan convicts planted bugs of their own class of
-// violation, and that the three scenarios of the course project hold. Every run is a run of the
-// built command.
+// Runs the built command on real clusters. The default plan reports each planted bug with the right
+// class, and the three scenarios of the course project pass.
 import { test } from "vitest";
 import { describeWithDocker } from "../docker/testing/require-docker.js";
 import { minos, temporaryFolder } from "./testing/minos.js";
@@ -9,7 +8,7 @@ import { expectConvicted, expectScenario } from "./testing/verdicts.js";
 const scenarios = ["scenario-1", "scenario-2", "scenario-3"];
 
 const shows = (on: string, ids: readonly string[]): void => {
-  test.each(ids)(`${on}: the default plan convicts %s of its own bug`, async (id) => {
+  test.each(ids)(`${on}: the default plan finds the planted bug %s`, async (id) => {
     const words = ["run", "--on", on, "--mutant", id, "--time-limit", "40s", "--seed", "22", "--json"];
     expectConvicted(await minos(words, { cwd: temporaryFolder() }), id);
   });

@@ -1,6 +1,5 @@
-// Shows what happens when the verifier contradicts an engine. The built command runs with a
-// verifier that refuses every linearization, planted from outside by a module hook: no verdict may
-// come of it, and the history must stay and be named.
+// Tests a verifier that contradicts an engine. A module hook makes it reject every linearization.
+// The command must give no verdict, keep the history and print its path.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -45,7 +44,7 @@ test.each(isNightly ? ["run", "campaign"] : ["run"])(
 );
 
 if (isNightly)
-  test("minos check ends as a crash and names the file, and still tells of the other file's violation", async () => {
+  test("minos check crashes, names the file, and still reports the other file's violation", async () => {
     const options = withBrokenVerifier();
     const event = (type: string, time: number, name: string, value: number | null): string => {
       const said = type === "invoke" ? { thread: 1, node: "n1", input: value } : { output: value };

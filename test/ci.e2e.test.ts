@@ -1,7 +1,6 @@
-// Shows minos ci as a user runs it, on copies of the repository's own regressions: green and its
-// files; a regression that was weakened by hand is told and fails; a bug that is put into a copy of
-// the system, as a change would bring it, turns it red. That all of the repository's own hold is a
-// step of `npm test` by itself; real processes: ci.nightly.test.ts.
+// Tests `minos ci` on copies of this repository's regressions. It passes on the store, and fails on
+// a weakened regression or a planted bug. `npm test` runs all regressions in a separate step.
+// ci.nightly.test.ts covers real processes.
 import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
@@ -32,7 +31,7 @@ if (isNightly)
   }, 600_000);
 
 if (isNightly)
-  test("one that is interrupted is unknown, however much may be without a verdict", async () => {
+  test("an interrupted run is unknown, however many unknown results are allowed", async () => {
     const cwd = temporaryFolder();
     cpSync(join(own, "m13"), join(cwd, "regressions", "m13"), { recursive: true });
     const running = startMinos(["ci", "--budget", "5m", "--allow-unknown", "50"], { cwd });
@@ -61,7 +60,7 @@ if (isNightly)
 turnsRed([["M14", "stale read"]]);
 
 if (isNightly)
-  test("a known-bad patch that no longer breaks anything is told, and fails, whatever may be unknown", async () => {
+  test("a known-bad patch that breaks nothing is reported and fails, even if unknown results are allowed", async () => {
     const cwd = temporaryFolder();
     const name = "status-before-durable";
     cpSync(join(own, name), join(cwd, "regressions", name), { recursive: true });

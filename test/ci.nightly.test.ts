@@ -13,7 +13,7 @@ turnsRed([
   ["M33", "resurrected write"],
 ]);
 
-test("runs on real processes are a regression too: the store comes through, and is convicted with its bug", async () => {
+test("a regression can run on real processes: the store passes, and fails with the bug", async () => {
   const cwd = temporaryFolder();
   const folder = join(cwd, "regressions", "follower-reads");
   mkdirSync(folder, { recursive: true });

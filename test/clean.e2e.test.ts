@@ -1,5 +1,5 @@
-// Shows that `minos clean --older` removes what is over and old, nothing else, nothing at all in a
-// dry run, and says so; and that `latest` does not point at nothing.
+// Tests that `minos clean --older` removes and reports only old, finished runs. A dry run removes
+// nothing, and `latest` never dangles.
 import { existsSync, lstatSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -9,7 +9,7 @@ const hourMs = 3_600_000;
 const stamp = (hoursAgo: number): string =>
   new Date(Date.now() - hoursAgo * hourMs).toISOString().replaceAll(/[-:]/g, "");
 
-/** A store with runs that began so many hours ago; those of odd age have no verdict. */
+/** A store with runs of the given ages in hours. Runs of odd age have no verdict. */
 function storeIn(cwd: string, ages: readonly number[]): readonly string[] {
   return ages.map((hours) => {
     const path = join(cwd, "store", "register", stamp(hours));
@@ -19,7 +19,7 @@ function storeIn(cwd: string, ages: readonly number[]): readonly string[] {
   });
 }
 
-test("what is over and older goes; what is younger or has no verdict stays", async () => {
+test("old finished runs are removed; newer runs and runs without a verdict stay", async () => {
   const cwd = temporaryFolder();
   const [old = "", unfinished = "", young = ""] = storeIn(cwd, [50, 49, 2]);
   symlinkSync(old, join(cwd, "store", "latest"));
@@ -37,7 +37,7 @@ test("what is over and older goes; what is younger or has no verdict stays", asy
   expect(lstatSync(join(cwd, "store", "latest"), { throwIfNoEntry: false })).toBeUndefined();
 });
 
-test("an age without a unit, and a dry run of what cannot be told before, are refused", async () => {
+test("an age without a unit and an unsupported dry run are refused", async () => {
   const cwd = temporaryFolder();
   const [path = ""] = storeIn(cwd, [50]);
   for (const words of [["--older", "2"], ["--dry-run"]])

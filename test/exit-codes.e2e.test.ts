@@ -1,6 +1,5 @@
-// Shows that nothing but a violation ends in 1: a crash of Minos is 255 also where it cannot be
-// loaded or its answer cannot be written, a module that fails is 2 and named, and a reader that
-// stops early changes nothing.
+// Tests that only a violation exits with 1. A crash exits with 255, even if Minos cannot load or
+// write its output. A failing module exits with 2 and is named. A closed pipe changes nothing.
 import { execFileSync, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, constants, openSync, readFileSync, writeFileSync, writeSync } from "node:fs";
@@ -11,7 +10,7 @@ import { documentOf, minos, patientFloors, startMinos, temporaryFolder } from ".
 
 const program = `${process.execPath} ${resolve("dist/cli/main.js")}`;
 
-/** Two reads of one write, the later of the value before it: a violation. */
+/** A violation: one read sees a write, and a later read sees the older value. */
 function contradiction(cwd: string): void {
   const lines = [
     [0, "invoke", "write", 1],
@@ -52,7 +51,7 @@ test("a reader that stops early does not change the exit code", () => {
     expect(shell(`${program} ${words} | true; exit \${PIPESTATUS[0]}`, cwd)).toMatchObject({ code: 1, err: "" });
 });
 
-test("Ctrl-C amid a command without a clean end of its own: the document of --json says so", async () => {
+test("Ctrl-C during a command without its own handler is reported in the --json document", async () => {
   const silent = createServer();
   onTestFinished(() => void silent.close());
   const asked = once(silent, "connection") as Promise<[Socket]>;
@@ -68,7 +67,7 @@ test("Ctrl-C amid a command without a clean end of its own: the document of --js
   expect(ended.code).toBe(2);
 });
 
-test("Ctrl-C amid many histories: the document has those that were judged, and a violation among them stays one", async () => {
+test("Ctrl-C during many histories: the document keeps the finished results, including a violation", async () => {
   const cwd = temporaryFolder();
   contradiction(cwd);
   const slow = join(cwd, "slow.edn");
@@ -106,7 +105,7 @@ export default { ...good, connect: async (...given) => {
   return file;
 }
 
-test("a run whose module fails, at once, beside its calls or by leaving, is unknown and names it; the campaign goes on", async () => {
+test("a module that throws in or outside a call, or exits, is named and makes the run unknown; the campaign continues", async () => {
   const cwd = temporaryFolder();
   const failing = oddSystem(cwd, "failing.mjs", 'setTimeout(() => { throw new Error("boom"); }, 1);');
   const leaving = oddSystem(cwd, "leaving.mjs", "process.exit(0);");

@@ -1,7 +1,6 @@
-// Shows on real processes and containers that `--on-violation freeze` pauses every node, keeps its
-// data and status, tells how to get at it, and lets the run end as a violation with nothing left
-// behind; that Ctrl-C releases; and that a simulated run is refused. The system is
-// docs/own-system.md's, whose bug shows within a second.
+// Tests `--on-violation freeze` on processes and containers. It pauses every node, saves its data
+// and status, and prints how to inspect it. Ctrl-C releases the nodes. The system is the example
+// from docs/own-system.md, whose bug shows within a second.
 import { existsSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
@@ -48,13 +47,13 @@ test("local: nodes are frozen until Ctrl-C, then the run ends as a violation and
 });
 
 if (isNightly)
-  test("local: without a terminal and a time nobody is waited for", async () => {
+  test("local: without a terminal or a duration, the run does not wait", async () => {
     const ended = await minos(words("local"), { cwd: temporaryFolder() });
     expect(ended.code, ended.err).toBe(1);
     expectFrozen(documentOf(ended), /^process \d+, data/, "nobody waits");
   });
 
-test("a simulated run is refused with the tool for it, words that make no sense by name", async () => {
+test("a simulated run is refused with an alternative, and invalid values are named", async () => {
   const cwd = temporaryFolder();
   const refused = async (...more: readonly string[]): Promise<string> => {
     const ended = await minos(["run", ...more], { cwd });

@@ -1,14 +1,13 @@
-// Shows that descriptions which say little, or fail, end right: what `minos init` writes, with a
-// leader that moves and servers behind a start script, is valid under kills and pauses; with a
-// `status()` that throws it is unknown, and the sentence says what was thrown. A restart that takes
-// long is shown in virtual time, by nemesis/nemesis.test.ts.
+// Tests minimal and failing system descriptions. The `minos init` scaffold stays valid under kills
+// and pauses, with a moving leader and a start script. A `status()` that throws makes the run
+// unknown. nemesis/nemesis.test.ts covers slow restarts in virtual time.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { documentOf, minos, patientFloors, processesWith, temporaryFolder } from "./testing/minos.js";
 import { isNightly } from "./testing/cases.js";
 
-/** The scaffold, with texts of its description replaced; its folder. */
+/** Creates the scaffold, replaces strings in its description, and returns its folder. */
 async function scaffoldWith(changes: Readonly<Record<string, string>>): Promise<string> {
   const cwd = temporaryFolder();
   await minos(["init"], { cwd });

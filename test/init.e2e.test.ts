@@ -1,5 +1,5 @@
-// Shows that what `minos init` writes into an empty folder works by the very line that it prints,
-// type-checks, and that it overwrites nothing.
+// Tests that the `minos init` scaffold runs with the printed command, type-checks, and overwrites
+// nothing.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -9,11 +9,10 @@ import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
 import { isNightly } from "./testing/cases.js";
 import { npmEnvironment } from "./testing/environment.js";
 
-// A few operations that may take their time: what is shown is that it runs, not that the machine is
-// quick.
+// Few operations and long timeouts, so that the test does not depend on the machine's speed.
 const run = "run --plan plan.yaml --nemesis none --rate 20 --time-limit 5s --operation-timeout 5s --seed 1 --json";
 
-test("a folder that was empty holds a system that runs valid by the printed steps, and type-checks", async () => {
+test("the scaffold in an empty folder is valid when run by the printed steps, and type-checks", async () => {
   const cwd = temporaryFolder();
   const written = documentOf(await minos(["init", "my system", "--json"], { cwd }));
   expect(written["next"]).toEqual(["cd 'my system'", "npm install", "npx minos run --plan plan.yaml"]);
@@ -42,7 +41,7 @@ test("in a project of the user's own, package.json stays and Minos is added to i
 });
 
 if (isNightly)
-  test("its workload of its own runs by its name, from a plan, and another name that nobody brought is refused", async () => {
+  test("the scaffold's workload runs by name and from a plan, and an unknown name is refused", async () => {
     const cwd = temporaryFolder();
     await minos(["init"], { cwd });
     const ended = await minos([...run.split(" "), "--workload", "hand-over"], { cwd });
@@ -68,7 +67,7 @@ test("where one of its files exists nothing is written, and the file stays", asy
 });
 
 await describeAtNight("docker", () => {
-  test("the same runs valid in containers", async () => {
+  test("the scaffold is valid in containers", async () => {
     const cwd = temporaryFolder();
     await minos(["init"], { cwd });
     const ended = await minos([...run.split(" "), "--on", "docker"], { cwd });

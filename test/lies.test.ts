@@ -1,7 +1,6 @@
-// Shows that lies of the harness itself are caught. Each lie is told on a run that is right, and
-// must not pass as right; the unchanged run must. Lies that need a cluster (a nemesis that does
-// nothing, a heal skipped, a fault on the wrong link) are told in nemesis/nemesis.test.ts and
-// nemesis/nemesis.local.test.ts, a client's (a time-out recorded as fail) also in
+// Tests that lies of the harness itself are caught. Each lie changes a correct run, which must then
+// fail. Lies that need a cluster (a skipped fault, a skipped heal, the wrong link) are in
+// nemesis/nemesis.test.ts and nemesis/nemesis.local.test.ts. Lies of clients are also in
 // cluster/testing/client-conformance.ts.
 import { describe, expect, test } from "vitest";
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -31,13 +30,13 @@ function verdictOf(events: readonly HistoryEvent[], initial: JsonValue = null): 
 const isCompletion = (event: HistoryEvent): event is CompleteEvent =>
   event.type === "ok" || event.type === "fail" || event.type === "info";
 
-test("the run on which the lies are told is right", () => {
+test("the unchanged run is valid", () => {
   expect(verdictOf(truth)).toBe(true);
 });
 
 describe("lies of the recording", () => {
   test("a return stamped at the call is a false order that no register can explain", () => {
-    // Each completion moves to just behind its own call; times are counted anew.
+    // Move each completion to just after its call, and renumber the times.
     const completions = new Map<number, CompleteEvent[]>();
     for (const event of truth) {
       if (isCompletion(event)) completions.set(event.process, [...(completions.get(event.process) ?? []), event]);
@@ -54,7 +53,7 @@ describe("lies of the recording", () => {
     expect(verdictOf(lie)).toBe(false);
   });
 
-  test("a time-out recorded as a certain failure shows as soon as somebody reads what it wrote", () => {
+  test("a time-out recorded as a definite failure is caught once a client reads its value", () => {
     const lie = truth.map((event): HistoryEvent => (event.type === "info" ? { ...event, type: "fail" } : event));
     expect(truth.some((event) => event.type === "info")).toBe(true);
     expect(verdictOf(lie)).toBe(false);
@@ -115,7 +114,7 @@ describe("lies of the judge", () => {
     expect(verdictOf(truth, 17)).toBe(false);
   });
 
-  test("a checker that always says true has no linearization that the verifier takes", () => {
+  test("a checker that always says true has no linearization that the verifier accepts", () => {
     const key = "k";
     const step = (time: number, name: string, input: JsonValue, output: JsonValue): HistoryEvent[] => [
       { type: "invoke", time, process: 0, thread: 0, node: null, function: name, key, input },
@@ -158,12 +157,12 @@ describe("lies of the command", () => {
     ["a run that found a violation and exits 0", "console.log(JSON.stringify({ valid: false })); process.exit(0)"],
     ["a run that says unknown and exits 0", 'console.log(JSON.stringify({ valid: "unknown" })); process.exit(0)'],
     ["a run that is killed", 'console.log(JSON.stringify({ valid: true })); process.kill(process.pid, "SIGKILL")'],
-  ])("an exit code swallowed is a crash to the campaign: %s", async (_, script) => {
+  ])("the campaign treats a swallowed exit code as a crash: %s", async (_, script) => {
     const { exitCode } = await resultOf(script);
     expect(exitCode).toBe(exitCodes.crash);
   });
 
-  test("a run whose exit code and verdict agree is taken at its word", async () => {
+  test("a run whose exit code and verdict agree is accepted", async () => {
     const { exitCode } = await resultOf("console.log(JSON.stringify({ valid: false })); process.exit(1)");
     expect(exitCode).toBe(exitCodes.violation);
   });

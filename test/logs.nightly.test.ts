@@ -1,6 +1,5 @@
-// Shows that `minos logs` tells all nodes' logs of a stored run as one, with the faults among them,
-// and a window of it; and that a fault of clocks does not move a node's lines away from where they
-// belong.
+// Tests that `minos logs` merges a run's node logs and faults, in full or for a time window. A
+// clock fault must not change the position of a node's lines.
 import { expect, test } from "vitest";
 import { describeAtNight } from "../docker/testing/require-docker.js";
 import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
@@ -35,8 +34,7 @@ function expectRecoveryAfterKill(entries: readonly Entry[]): void {
   const recovered = entries.filter(({ text }) => text?.includes('"recovered"') === true);
   expect(recovered.filter(({ time_ns: time }) => time < 0).length).toBe(3);
   const again = recovered.filter(({ time_ns: time }) => time > 0);
-  // A machine that is too slow to elect a leader may leave the kill void: then nobody can have come
-  // back.
+  // A slow machine may not elect a leader in time. The kill is then void, and no node restarts.
   const struck = kills.some(({ event }) => event?.stage === "confirmed-on");
   expect(again.length > 0).toBe(struck);
   for (const { time_ns: time } of again) {
@@ -45,7 +43,7 @@ function expectRecoveryAfterKill(entries: readonly Entry[]): void {
   }
 }
 
-test("local: lines of a killed node's next life lie after the request to start it", async () => {
+test("local: a restarted node's lines come after the request to start it", async () => {
   const cwd = temporaryFolder();
   await minos(["run", "--on", "local", ...nodes, "--nemesis", "kill"], { cwd });
   const all = await logsOf(cwd, []);
@@ -59,7 +57,7 @@ test("local: lines of a killed node's next life lie after the request to start i
   expect(wrong.err).toContain("no violation");
 });
 
-test("a simulated run is refused with the tool for it", async () => {
+test("a simulated run is refused with an alternative", async () => {
   const cwd = temporaryFolder();
   await minos(["run", "--on", "simulation", "--time-limit", "2s", "--nemesis", "none"], { cwd });
   const ended = await minos(["logs"], { cwd });
@@ -68,7 +66,7 @@ test("a simulated run is refused with the tool for it", async () => {
 });
 
 await describeAtNight("docker", () => {
-  test("docker: the lines of every node's boot lie before the load, what came of the load after it", async () => {
+  test("docker: boot lines come before the load starts, and lines caused by the load come after", async () => {
     const cwd = temporaryFolder();
     await minos(["run", "--on", "docker", ...nodes, "--nemesis", "none"], { cwd });
     const entries = await logsOf(cwd, []);

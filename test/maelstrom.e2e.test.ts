@@ -1,6 +1,5 @@
-// Shows `minos maelstrom` as Maelstrom would use it: three processes on standard streams, a network
-// that is late and lossy and cuts one of them off for a while, clients on all of them; what they
-// were told is linearizable, and would not be if one answer were another.
+// Runs three `minos maelstrom` processes on a slow, lossy network that isolates one for a while.
+// The clients' history is linearizable, and changing one answer makes it invalid.
 import { resolve } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { check } from "../checker/index.js";

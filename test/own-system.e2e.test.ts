@@ -1,6 +1,5 @@
-// Shows that a system which the suite knows nothing of is put under test by one file: its real bug
-// is found, on processes and in containers, and without the bug it is found valid. It is the
-// example of docs/own-system.md, word for word.
+// Tests the example of docs/own-system.md, where one file describes a user's system. Minos finds
+// its bug on processes and in containers, and finds the fixed system valid.
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { expect, test } from "vitest";
@@ -21,7 +20,7 @@ async function run(file: string, on: string, limit: string): Promise<Readonly<Re
 const classesOf = (document: Readonly<Record<string, unknown>>): readonly string[] =>
   (document["violations"] as readonly { readonly class: string }[]).map((violation) => violation.class);
 
-test("what puts the example under test is less than 150 lines", () => {
+test("the example's description has fewer than 150 lines", () => {
   expect(readFileSync(example("shelf.js"), "utf8").split("\n").length).toBeLessThan(150);
 });
 

@@ -1,7 +1,6 @@
-// Shows that the packed package works where a user has it: its tarball and vitest installed into an
-// empty project. `npx minos run` finds the store valid on local and on docker, and the package's
-// entries can be imported. The example of `minos-suite/vitest` passes and its types hold; with the
-// system broken it fails, and says what was violated, where the report lies and how to do it again.
+// Installs the packed tarball and vitest into an empty project. Tests `npx minos run`, the
+// package's entries, and the example of `minos-suite/vitest`. With a broken system the example must
+// fail, and print the violation, the report's path and a command that reproduces it.
 import { execFileSync, spawnSync } from "node:child_process";
 import {
   cpSync,
@@ -153,7 +152,7 @@ function breakShelf(): void {
   writeFileSync(path, broken);
 }
 
-test("the example's types hold, and a model in the wrong place is refused by them", () => {
+test("the example type-checks, and a misplaced model is a type error", () => {
   const words = ["--noEmit", "--strict", "--module", "nodenext", "--target", "es2023", "--types", "node"];
   const { code, text } = inExample("tsc", [...words, "history.spec.ts", "shelf.spec.ts"]);
   expect(code, text).toBe(0);
@@ -179,7 +178,7 @@ if (isNightly)
   });
 
 if (isNightly)
-  test("a node that ends without being asked to fails a test that looked at nothing, with the report", () => {
+  test("an unexpected node exit fails a test without assertions, and links the report", () => {
     const path = join(project, "vitest", "dies.spec.ts");
     writeFileSync(path, dies);
     const { code, text } = inExample("vitest", ["run", "dies.spec.ts"]);
@@ -189,7 +188,7 @@ if (isNightly)
   });
 
 if (isNightly)
-  test("with its system broken it fails: the violation, its sentence, a report that exists, the seed and a line that fails again", () => {
+  test("with a broken system the example fails with the violation, a report, the seed and a command that reproduces it", () => {
     breakShelf();
     const { code, text } = inExample("vitest", ["run", "shelf.spec.ts"], { MINOS_SEED: "7" });
     expect(code, text).toBe(1);

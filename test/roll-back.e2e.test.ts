@@ -1,6 +1,5 @@
-// Shows that disks are set back by `minos run` only under a system that says that it survives it;
-// that one which does is found valid, one which only says so is convicted, and our store is refused
-// before anything starts, with the reason.
+// Tests that `minos run` rolls back disks only if the system claims to survive it. A true claim
+// gives a valid run, and a false one a violation. Our store is refused before anything starts.
 import { writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
@@ -34,7 +33,7 @@ const shows = (on: string): void => {
       expect(documentOf(ended), ended.err).toMatchObject({ valid: true, violations: [], unknown: [] });
     });
 
-  test(`${on}: a system whose nodes believe their disks is convicted`, async () => {
+  test(`${on}: a system whose nodes trust their disks has a violation`, async () => {
     const ended = await run(small("forgetful.ts"), on);
     expect(ended.code, ended.err).toBe(1);
     const { violations } = documentOf(ended) as { readonly violations: readonly { readonly class: string }[] };
@@ -45,7 +44,7 @@ const shows = (on: string): void => {
 shows("local");
 await describeAtNight("docker", () => shows("docker"));
 
-test.each(["local", "docker", "simulation"])("%s: our store is refused it, with the reason", async (on) => {
+test.each(["local", "docker", "simulation"])("%s: a roll-back of our store is refused, with the reason", async (on) => {
   const ended = await run("store", on);
   expect(ended.code).toBe(254);
   expect(ended.err).toContain(

@@ -1,6 +1,5 @@
-// Shows that the store as shipped comes through three hundred seeds of a minute each under the
-// hunt's own swarm: 3 and 5 nodes and 6 in two groups; no violation, no liveness failure, no crash
-// of the suite, none without a verdict, and not one that idled.
+// Runs the store on 300 one-minute seeds of the hunt's swarm, with 3, 5 and 6 nodes (two groups).
+// No run may have a violation or a liveness failure, crash, lack a verdict, or idle.
 import { expect, test } from "vitest";
 import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
 

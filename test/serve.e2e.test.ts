@@ -1,5 +1,4 @@
-// Shows that `minos serve` serves the store of real runs at the address that it prints, on
-// loopback, until it is interrupted, and what it says where it cannot.
+// Tests that `minos serve` serves runs at the printed loopback address, and tests its errors.
 import { expect, test } from "vitest";
 import { minos, startMinos, temporaryFolder } from "./testing/minos.js";
 
@@ -24,7 +23,7 @@ test("the runs of a store are served at the address that it prints, and Ctrl-C e
   expect((await ended).code).toBe(0);
 });
 
-test("without a store, and with a port that is none, it says so", async () => {
+test("a missing store and an invalid port are reported", async () => {
   const cwd = temporaryFolder();
   const none = await minos(["serve"], { cwd });
   expect([none.code, none.err]).toEqual([254, expect.stringContaining("there is no store store") as string]);

@@ -1,7 +1,5 @@
-// Shows that people can use what `minos serve` serves: the real command over real runs, in a real
-// browser. They filter, compare, open a report whose scripts run, download a zip, and nothing
-// overflows on a narrow screen or in the dark. Without a Chromium this is skipped, which
-// reports/report.browser.test.ts says aloud.
+// Tests `minos serve` in a real browser: filters, comparison, reports, downloads, narrow screens
+// and dark mode. It is skipped without Chromium; reports/report.browser.test.ts reports that.
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -66,7 +64,7 @@ test.skipIf(chromium === null)("runs are filtered, compared, opened and download
 
     await page.getByRole("link", { name: "Report", exact: true }).click();
     await expect.poll(() => page.locator("h1").innerText()).toMatch(/^(Valid|Unknown|Violation)/);
-    // Its scripts run, though it is shut in.
+    // The report's scripts run in the sandbox.
     await expect.poll(() => page.locator("canvas").count()).toBeGreaterThan(0);
     expect(complaints).toEqual([]);
   } finally {

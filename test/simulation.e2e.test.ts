@@ -1,6 +1,5 @@
-// Shows the simulation as a user has it: a run in virtual time with a verdict and a report, the
-// same history for the same seed, a hunt that finds a planted bug and makes it small, and a replay
-// that gives the same bytes and exit code 1.
+// Tests the simulation through the built command. A seed always gives the same history, a hunt
+// finds and shrinks a planted bug, and a replay gives the same bytes and exit code 1.
 import { copyFileSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
@@ -54,7 +53,7 @@ test("minos hunt finds a planted bug and shrinks it; minos replay gives its byte
   const real = await minos(["replay", found.replay.file, "--on", "local", "--times", "1", "--json"], { cwd });
   const tried = documentOf(real) as { readonly reproduced: number; readonly others: number };
   expect(tried).toMatchObject({ on: "local", tries: 1 });
-  // Whether it shows there is chance; that the exit code says what was seen is not.
+  // The bug may or may not show there, but the exit code must match the result.
   expect(real.code === 1).toBe(tried.reproduced + tried.others > 0);
 });
 
@@ -82,7 +81,7 @@ if (isNightly)
   });
 
 if (isNightly)
-  test("minos hunt --mutant takes a patch of one's own, and refuses one that fits nowhere", async () => {
+  test("minos hunt --mutant accepts a user's patch, and refuses one that does not apply", async () => {
     const cwd = temporaryFolder();
     const hunt = (patch: object) => {
       writeFileSync(join(cwd, "patch.json"), JSON.stringify(patch));
@@ -111,7 +110,7 @@ if (isNightly)
     expect([nowhere.code, nowhere.err]).toEqual([254, expect.stringContaining("does not hold the text")]);
   });
 
-test("a replay file that is none, or of another build, is refused with a sentence", async () => {
+test("an invalid replay file, or one from another build, is refused with a reason", async () => {
   const cwd = temporaryFolder();
   const ended = await minos(["replay", "missing.json"], { cwd });
   expect([ended.code, ended.err]).toEqual([254, expect.stringContaining("missing.json cannot be read")]);

@@ -1,6 +1,5 @@
-// Shows that trouble ends clearly: a proxy that dies, Ctrl-C, kill -9, a full disk, no engine, two
-// campaigns side by side. Each is done to the built command with real processes; afterwards nothing
-// is left running.
+// Tests the built command with a dead proxy, Ctrl-C, kill -9, a full disk, no engine, and two
+// concurrent campaigns. Each case ends with a clear result and leaves nothing running.
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -37,7 +36,7 @@ function lines(directory: string): number {
 test("kill -9 of Minos: its history is judged, and clean removes what it left; Ctrl-C: the run heals, stops, saves and is judged", async () => {
   isolateCleaning();
   const cwd = temporaryFolder();
-  // No fault may have one of its nodes down when they are counted.
+  // No node may be down because of a fault when the processes are counted.
   const other = startMinos(["run", ...small, "--nemesis", "none", "--time-limit", "120s", "--seed", "2", "--json"], {
     cwd,
   });
@@ -114,7 +113,7 @@ test("a full disk under the store ends the run with 255 and a sentence that says
 });
 
 if (isNightly)
-  test("two campaigns side by side on one machine do not meet", async () => {
+  test("two concurrent campaigns on one machine are isolated", async () => {
     const runs = await Promise.all(
       [6, 7].map((seed) => {
         const cwd = temporaryFolder();
@@ -153,16 +152,16 @@ function commandOf(pid: number): string {
 }
 
 if (isNightly)
-  test("a system whose nodes are up and elect nobody is judged: unavailable, and no crash of the suite", async () => {
+  test("a system that never elects a leader is judged unavailable, and Minos does not crash", async () => {
     const cwd = temporaryFolder();
     const patch = {
       file: "core/ballot-leader-election.ts",
       find: "const quorumConnected = this.#replies.size + 1 >= this.#majority;",
       replace: "const quorumConnected = this.#replies.size > this.#majority;",
     };
-    writeFileSync(join(cwd, "nobody-leads.json"), JSON.stringify(patch));
+    writeFileSync(join(cwd, "no-leader.json"), JSON.stringify(patch));
     const quick = ["--nemesis", "none", "--time-limit", "2s", "--recovery-bound", "2s"];
-    const ended = await minos(["run", ...small, ...quick, "--mutant", "./nobody-leads.json", "--json"], { cwd });
+    const ended = await minos(["run", ...small, ...quick, "--mutant", "./no-leader.json", "--json"], { cwd });
     expect(ended.err).toContain("group 0 had no leader 15000 ms after boot; the load begins without one");
     expect(documentOf(ended)).toMatchObject({ valid: false, violations: [{ class: "unavailable" }] });
     expect(ended.code).toBe(1);

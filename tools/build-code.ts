@@ -15,7 +15,7 @@ const { exports } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"))
 };
 const entries = Object.values(exports).flatMap((path) => /^\.\/dist\/(.+)\.js$/.exec(path)?.[1] ?? []);
 
-/** Started by their address: each has to lie where the code is that starts it. */
+/** These are started by URL, so each must be next to the code that starts it. */
 const started = ["campaign/hunt/hunt-worker", "campaign/bisect/seed-worker", "checker/parallel/judge-worker"].concat(
   "checker/live/live-worker",
 );

@@ -1,4 +1,4 @@
-// The built-in proxy server, as a process of its own, behind every conformance case.
+// Runs every conformance case against the built-in proxy server in its own process.
 import { describe } from "vitest";
 import { builtinCounters } from "./counters-builtin.js";
 import { startProxyServer } from "./start.js";

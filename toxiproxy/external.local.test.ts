@@ -1,6 +1,5 @@
-// A real Toxiproxy behind the conformance cases of meshes, and at night behind every case that the
-// built-in server passes. Without a `toxiproxy-server` on PATH the file is skipped with one line
-// that says so; with MINOS_REQUIRE_DOCKER=1 that is a failure.
+// Runs the mesh conformance cases against a real Toxiproxy; the nightly run adds all other cases.
+// Without `toxiproxy-server` on PATH the file is skipped, or fails if MINOS_REQUIRE_DOCKER=1.
 import { spawnSync } from "node:child_process";
 import { describe, expect, test } from "vitest";
 import { isNightly } from "../test/testing/cases.js";

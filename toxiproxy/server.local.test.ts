@@ -1,6 +1,5 @@
-// Where the built-in server departs from Toxiproxy on purpose, its limits, and its life as a
-// process: run in this process where a test must see inside, as a child where the process itself is
-// the matter.
+// Tests the built-in server's limits, lifecycle and deliberate differences from Toxiproxy. It runs
+// in this process, except in the lifecycle tests.
 import { execFile, spawn } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { connect } from "node:net";
@@ -107,7 +106,7 @@ describe("the built-in server", () => {
     expect((await counters()).upstream).toEqual({ offeredBytes: bytes, deliveredBytes: bytes, lostBytes: 0 });
   });
 
-  test("what a connection still held when its receiver reset it counts as lost", async () => {
+  test("buffered bytes count as lost when the receiver resets the connection", async () => {
     await startServer();
     const { near, far } = await peer.wire(await makeProxy());
     near.send(Buffer.alloc(1_000, "x"));
@@ -137,7 +136,7 @@ describe("the built-in server", () => {
     near.socket.destroy();
   });
 
-  test("one connection too many is closed, and the next one after an end is taken", async () => {
+  test("a connection over the limit is closed, and a new one is accepted after another ends", async () => {
     await startServer({ connections: 2 });
     const via = await makeProxy();
     const first = await peer.wire(via);
@@ -179,7 +178,7 @@ describe("the built-in server", () => {
     expect((await send("GET", "/proxies")).status).toBe(200);
   });
 
-  test("a client that comes and goes in a storm leaves no connection behind", async () => {
+  test("rapid reconnects leave no connection behind", async () => {
     await startServer();
     const via = await makeProxy();
     for (let count = 0; count < 100; count++) {

@@ -22,7 +22,7 @@ const start = async (onDeath?: (detail: string) => void): Promise<RunningProxySe
 };
 
 describe("startProxyServer", () => {
-  test("reports a death that nobody asked for, once, and none after stop", async () => {
+  test("reports an unexpected exit once, and none after stop", async () => {
     const deaths: string[] = [];
     const server = await start((detail) => deaths.push(detail));
     process.kill(server.pid, "SIGKILL");

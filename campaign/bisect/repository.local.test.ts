@@ -1,6 +1,5 @@
-// Shows on a real repository that the line of commits is that of the first parents, and that a
-// commit's files are made elsewhere: the working copy and its index stay as they are, packages are
-// found, and nothing is left.
+// Tests bisect on a real repository. It follows first parents and builds each commit in another
+// folder. The working copy and its index do not change, and no files are left behind.
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -20,7 +19,7 @@ function repository(): { readonly root: string; readonly git: (...words: readonl
   return { root, git };
 }
 
-test("a merge stands for all that it brought, and a good commit that is not an ancestor is refused", async () => {
+test("a merge counts as one commit, and a good commit that is not an ancestor is refused", async () => {
   const { root, git } = repository();
   const commit = (name: string): string => git("commit", "--quiet", "--allow-empty", "--message", name);
   commit("begin");
@@ -41,7 +40,7 @@ test("a merge stands for all that it brought, and a good commit that is not an a
   await expect(line("side", "HEAD~2")).rejects.toThrow(/is not an ancestor/);
 });
 
-test("a module is made anew in the files of its commit, with the packages of the working copy, and nothing else changes", async () => {
+test("a module is rebuilt from its commit with the working copy's packages, and nothing else changes", async () => {
   const { root, git } = repository();
   const write = (file: string, text: string): void => {
     mkdirSync(dirname(join(root, file)), { recursive: true });

@@ -1,6 +1,6 @@
-// Shows what becomes of runs that were under way, or crashed, when a campaign is gone on with. A
-// small program stands for `minos`: its `run` leaves what the test wants to be found, its `check`
-// and `clean` answer as the real ones do.
+// Tests how a resumed campaign handles unfinished and crashed runs. A stub replaces `minos`: its
+// `run` writes the files that the test needs, and its `check` and `clean` answer like the real
+// ones.
 import { mkdtempSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -11,7 +11,7 @@ import { fixedParallel } from "./parallel.js";
 import { performCampaign, runNameOf } from "./campaign-runs.js";
 import type { RunDocument } from "./runs.js";
 
-/** `calls` grows by a line a call. A history that holds `bad` is a violation. */
+/** Each call adds a line to `calls`. A history that contains `bad` is a violation. */
 const program = `
 const fs = require("node:fs"), path = require("node:path");
 const [word, ...rest] = process.argv.slice(2);
@@ -25,14 +25,14 @@ else {
 }
 `;
 
-/** A process that is gone: no number is given so high. */
+/** A dead process: real pids are never this high. */
 const gonePid = 2 ** 30;
 const crash = { exitCode: 255, document: null, durationMs: 5, stderrTail: "killed" } as const;
 
 interface Campaign {
   readonly record: CampaignRecord;
   leave(place: number, file: string, text: string): void;
-  /** `timeMs`: so much that it is up before all is done. */
+  /** `timeMs` is a time limit that expires before all runs are done. */
   perform(timeMs?: number | null): Promise<readonly string[]>;
   calls(): readonly string[];
 }
@@ -76,7 +76,7 @@ const endOf = ({ record }: Campaign, place: number): readonly unknown[] => {
   return [last?.exitCode, final, attempts];
 };
 
-test("a campaign that begins makes each run once and looks for nothing left behind", async () => {
+test("a new campaign starts each run once and does not look for leftovers", async () => {
   const campaign = campaignWith(2);
   expect(await campaign.perform()).toEqual([]);
   expect(campaign.calls()).toEqual(["run run-0001", "run run-0002"]);
@@ -102,7 +102,7 @@ test("a run that was killed after it recorded a violation is a violation, and is
   expect(campaign.calls()).toEqual(["clean", "check", "check", "run run-0003"]);
 });
 
-test("a run whose process crashed is judged by the history that it left before it is made again", async () => {
+test("the history of a crashed run is judged before the run is repeated", async () => {
   const campaign = campaignWith(2);
   for (const place of [0, 1]) {
     campaign.record.started(place, gonePid);
@@ -116,7 +116,7 @@ test("a run whose process crashed is judged by the history that it left before i
   ]);
 });
 
-test("what ended before is removed even when no run was under way", async () => {
+test("leftovers are removed even when no run was under way", async () => {
   const campaign = campaignWith(1);
   campaign.record.started(0, gonePid);
   campaign.record.ended(0, { ...crash, exitCode: 0, document: { valid: true } }, false);
@@ -136,11 +136,11 @@ test("runs are made by the same node and loader as the campaign", async () => {
   });
 });
 
-test("the time that is allowed is that of all sittings together", async () => {
+test("the time limit covers all sessions together", async () => {
   const campaign = campaignWith(2);
   const hourMs = 3_600_000;
   const now = vi.spyOn(Date.prototype, "toISOString");
-  // An earlier sitting, of an hour.
+  // An earlier session that took an hour.
   now.mockReturnValueOnce("2026-01-01T00:00:00.000Z").mockReturnValueOnce("2026-01-01T01:00:00.000Z");
   campaign.record.beginSession(new Date(0));
   campaign.record.started(0, gonePid);

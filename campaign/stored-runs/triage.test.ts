@@ -84,7 +84,7 @@ test("runs are found at any place of a store, once each, without those of the ca
   keep("campaigns/nightly/20261123T2/canary-late-put/20261123T4", "late-put");
   mkdirSync(join(store, "set", "20261123T5"));
   symlinkSync("set/20261123T1", join(store, "latest"));
-  keep("far/20261123T6", null, "/home/somebody/minos/examples/own-system/system.js");
+  keep("far/20261123T6", null, "/home/user/minos/examples/own-system/system.js");
   keep("near/20261123T7", null, "own-system/system.js");
   const runs = await readRuns(store);
   expect(runs.map(({ stamp }) => stamp).toSorted()).toEqual([1, 3, 6, 7].map((at) => `20261123T${at}`));

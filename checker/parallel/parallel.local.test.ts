@@ -1,6 +1,5 @@
-// Keys on threads: the answers are those of the caller's thread; hard keys run side by side and
-// leave the event loop free; a violation stops the others unless asked not to; a signal ends them
-// at once; users' models are found by their module or stay here.
+// Tests checking keys on worker threads: same results, a free event loop, stopping on a violation
+// or a signal, and loading a user's model from its module.
 import { describe, expect, test } from "vitest";
 import type { Operation } from "../../history/index.js";
 import { check, type CheckProgress } from "../check.js";
@@ -9,7 +8,7 @@ import { exponentialHistory } from "../testing/exponential.js";
 import { slowRegister } from "../testing/slow-register.js";
 import { judgeOnThreads, type ThreadsOptions } from "./judge-on-threads.js";
 
-/** Histories of several keys as one. */
+/** Merges the histories of several keys. */
 function together(histories: readonly (readonly Operation[])[]): Operation[] {
   return histories.flatMap((history, key) =>
     history.map((operation) => ({
@@ -130,7 +129,7 @@ describe("check", () => {
     expect(heard.at(-1)?.configurations).toBeGreaterThan(1_000);
   });
 
-  test("does not search on when an easy key has a violation, unless asked to", async () => {
+  test("stops searching when an easy key has a violation, unless asked to continue", async () => {
     const history = together([hard, wrong]);
     const stopped = await check(history, "cas-register", { initial: 0 });
     expect(stopped.valid).toBe(false);
@@ -155,9 +154,9 @@ describe("check", () => {
     expect(there.keys.map(({ linearization }) => linearization)).toEqual(
       here.keys.map(({ linearization }) => linearization),
     );
-    const wrongName = { ...modelModule, exported: "nobody" };
+    const wrongName = { ...modelModule, exported: "missing" };
     await expect(check(history, slowRegister, { initial: 0, modelModule: wrongName })).rejects.toThrow(
-      /exports no model called nobody/,
+      /exports no model called missing/,
     );
   });
 });

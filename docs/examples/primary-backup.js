@@ -67,8 +67,8 @@ class Node {
   inspect = () => null;
 }
 
-// One operation at a time: connect, ask, wait for the answer or the end of the time. What was never
-// sent has failed; else nobody knows.
+// One operation at a time: connect, send, and wait for the answer or the timeout. An operation that
+// was never sent has failed. Otherwise its outcome is unknown.
 class Client {
   ids = 0;
 

@@ -4,8 +4,8 @@
 export const isNightly = process.env["MINOS_NIGHTLY"] === "1";
 
 /**
- * Of the cases that a test tries at night, a tenth by day. The first ones, so that a seed means the
- * same in both.
+ * The number of cases to try: all at night, otherwise the first tenth. Taking the first ones gives
+ * a seed the same meaning in both.
  */
 export function cases(atNight: number): number {
   return isNightly ? atNight : Math.ceil(atNight / 10);

@@ -1,22 +1,21 @@
-// A git repository made for a test: the store's sources through a line of commits, of which one
-// brings a bug. Every commit changes something, some of them the store's pace, so that no schedule
-// goes through the history unchanged.
+// Generates a git history of the store in which one commit adds a bug. Some commits change the
+// store's timing, so that no schedule behaves the same across the whole history.
 import { execFileSync } from "node:child_process";
 import { appendFileSync, cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { Patch } from "../../mutants/index.js";
 
 export interface MadeHistory {
-  /** Of all commits, the first of which changes nothing. */
+  /** Covers all commits. The first commit changes nothing. */
   readonly hashes: readonly string[];
 }
 
 export interface HistoryWishes {
   readonly folder: string;
   readonly commits: number;
-  /** By the place of the commit that brings each. */
+  /** Keyed by the position of the commit that adds the bug. */
   readonly patches: Readonly<Record<number, Patch>>;
-  /** Places of commits that do not build; the next one mends it. */
+  /** Positions of commits that do not build. The next commit fixes each. */
   readonly broken: readonly number[];
 }
 

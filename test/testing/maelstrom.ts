@@ -1,6 +1,5 @@
-// A small runner of Maelstrom's protocol: it starts the nodes as processes, is the network between
-// them (late, lossy, cut in two when asked), and its clients call lin-kv's operations and keep what
-// they were told as a history.
+// A small runner of Maelstrom's protocol. It starts the nodes and acts as their network, with
+// delay, loss and partitions. Its clients call lin-kv operations and record a history.
 import { spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -110,7 +109,7 @@ export class MaelstromNetwork {
   }
 }
 
-/** Threads that call one operation after the other until the time is up; what each was told. */
+/** Runs sequential clients until the time is up, and returns their results. */
 export async function linKvLoad(
   network: MaelstromNetwork,
   { seed, threads, forMs, timeoutMs }: { seed: number; threads: number; forMs: number; timeoutMs: number },

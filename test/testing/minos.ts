@@ -1,5 +1,4 @@
-// Runs the built `minos` command as a user would: a process of its own, its own folder, its words,
-// its exit code.
+// Runs the built `minos` command in its own process and folder, and captures the result.
 import { spawn, type ChildProcess } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -32,9 +31,7 @@ export function temporaryFolder(): string {
   return folder;
 }
 
-/**
- * For a test in which Minos cleans: it then sees neither the runs nor the images of other tests.
- */
+/** Isolates a test that runs a cleanup from the runs and images of other tests. */
 export function isolateCleaning(): void {
   useOwnRegistry();
   vi.stubEnv("DOCKER_HOST", "unix:///nowhere/docker.sock");
@@ -122,8 +119,7 @@ export function processesWith(text: string): readonly number[] {
 }
 
 /**
- * Floors of a plan whose run must be judged on a busy machine too, where a test asks for its
- * verdict and not for its strength.
+ * Low floors, so that a run gets a verdict on a busy machine. For tests that ignore test strength.
  */
 export const patientFloors = {
   max_info_share: 1,

@@ -1,5 +1,5 @@
-// A change that brings a planted bug back turns `minos ci` red; shown for one bug by day, for
-// others at night.
+// Tests that `minos ci` fails when a change reintroduces a planted bug. `npm test` tries one bug,
+// and the nightly run tries others.
 import { cpSync, existsSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
@@ -7,7 +7,7 @@ import { mutants } from "../../mutants/index.js";
 import { buildSystem } from "../../system/index.js";
 import { minos, temporaryFolder } from "./minos.js";
 
-/** A copy of the package whose system has a bug in it, as a change of somebody's would bring it. */
+/** A copy of the package with a bug planted in its system. */
 async function packageWithBug(id: string): Promise<string> {
   const root = temporaryFolder();
   for (const name of ["package.json", "dist", "system", "regressions"])

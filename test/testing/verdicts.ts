@@ -1,4 +1,4 @@
-// What end-to-end tests ask of the document that a run prints.
+// Assertions of end-to-end tests on the document that a run prints.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
@@ -25,7 +25,7 @@ export function expectValid(ended: Ended, atLeastFaults: number): void {
 }
 
 /**
- * What the verdict puts first must be the planted bug's class, and it and its kind must name
+ * The first violation must have the planted bug's class. Violations of its kind must name
  * operations.
  */
 export function expectConvicted(ended: Ended, id: string): void {

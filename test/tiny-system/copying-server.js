@@ -1,9 +1,8 @@
-// A small system that survives a disk which forgets, or does not, as it is told: registers at the
-// first node, and a copy of all of them, by version, at each of the others. A change is
-// acknowledged when a majority has it, and nothing is answered before. A node that starts asks
-// every other one what it has, and takes the newest: so what its own disk forgot comes back. With
-// `recovers: false` it believes its disk. Every line on every port is one JSON value. Peers ping
-// each other all the time, so every link always carries bytes.
+// A small system for disk roll-backs. The first node holds the registers, and the others hold
+// versioned copies. A change is acknowledged once a majority has it, and nothing is answered
+// earlier. A starting node takes the newest copy from its peers; with `recovers: false` it trusts
+// its disk. Each line on each port is one JSON value. Peers ping constantly, so links always carry
+// bytes.
 import { mkdirSync } from "node:fs";
 import { createServer as createHttpServer } from "node:http";
 import { connect, createServer } from "node:net";
@@ -22,7 +21,7 @@ function take(other) {
   if (other.version > copy.get().version) copy.set(other);
 }
 
-/** What a request does to the values: the output, and the values after it where they change. */
+/** Applies a request. Returns the output, and the new values if they change. */
 function apply({ function: name, key, input }, values) {
   const slot = JSON.stringify(key);
   const observed = values[slot] ?? null;
@@ -33,7 +32,7 @@ function apply({ function: name, key, input }, values) {
   return { output: { status: "ok", observed }, values: { ...values, [slot]: input.new } };
 }
 
-// Peers: each dials each. An answer comes over the connection that was asked on.
+// Every peer dials every other. An answer uses the connection of its request.
 const links = new Map();
 const waiting = new Map();
 let lastNumber = 0;
@@ -77,7 +76,7 @@ function ask(peer, message) {
   });
 }
 
-/** Again and again until it is answered, or nobody wants to know any more: null. */
+/** Retries until there is an answer. Returns null once the answer is no longer needed. */
 async function askUntil(peer, message, wanted = () => true) {
   while (wanted()) {
     const answer = links.get(peer).destroyed ? null : await ask(peer, message);
@@ -87,7 +86,7 @@ async function askUntil(peer, message, wanted = () => true) {
   return null;
 }
 
-/** Resolves when so many of the others, and this one, have what this one has. */
+/** Resolves when this node and the given number of peers have stored the current state. */
 function spread(enough) {
   let kept = 0;
   const message = { type: "keep", copy: copy.get() };
@@ -99,7 +98,7 @@ function spread(enough) {
   });
 }
 
-// One request after the other, and none before all of the one before is kept.
+// Requests run in order. Each waits until the previous one is stored.
 const majority = Math.floor(nodes.length / 2);
 let turn = (async () => {
   if (recovers)

@@ -1,5 +1,5 @@
-// The description of a small system whose nodes may forget what was on their disks, and of the same
-// with the bug that it believes them.
+// Describes a small system that survives disk roll-backs, and a faulty variant that trusts its
+// disk.
 import type { SystemUnderTest } from "../../cluster/index.js";
 import { tinySystem } from "./description.js";
 

@@ -1,5 +1,4 @@
-// The tiny system's description and client. Nothing of the suite knows of it; it stands for any
-// system a user may bring.
+// The tiny system's description and client. It stands in for a user's system.
 import { Agent, get } from "node:http";
 import { connect, type Socket } from "node:net";
 import { fileURLToPath } from "node:url";
@@ -65,7 +64,7 @@ function readStatus(admin: Address, signal: AbortSignal): Promise<NodeStatus> {
   return getText(admin, "/status", signal).then((text) => JSON.parse(text) as NodeStatus);
 }
 
-/** Makes a node end by itself with code 3, and say "panic" before. */
+/** Makes a node print "panic" and exit with code 3. */
 export async function crashTiny(admin: Address): Promise<void> {
   await getText(admin, "/crash", AbortSignal.timeout(5_000)).catch(() => undefined);
 }

@@ -1,5 +1,4 @@
-// The small system of `copying.ts` with a bug: it says that it survives a disk that forgets, and
-// believes the disk.
+// The system of `copying.ts` with a bug: it claims to survive a roll-back, but trusts its disk.
 import { copyingSystem } from "./copying.js";
 
 export default copyingSystem(false);

@@ -1,5 +1,4 @@
-// What the tests' small systems are made of: a value that is durable, and lines of JSON over a
-// socket.
+// Shared parts of the small test systems: a durable value, and JSON lines over a socket.
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 

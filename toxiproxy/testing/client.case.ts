@@ -37,7 +37,7 @@ export function clientCases(start: () => Promise<RunningProxyServer>): void {
     });
 
     test("rejects what is not there", async () => {
-      await expect(client.get("nobody")).rejects.toThrow("Request failed with status code 404");
+      await expect(client.get("missing")).rejects.toThrow("Request failed with status code 404");
       const proxy = await create();
       await expect(proxy.getToxic("none")).rejects.toThrow("Request failed with status code 404");
     });

@@ -1,6 +1,5 @@
-// Shows on real processes that clients die in mid-request, send a request several times and ask
-// without pausing when a fault says so, that each is confirmed from what the load recorded, and
-// that clients which do nothing of it are not believed.
+// Tests client faults on real processes: crashes in mid-request, duplicate requests and retry
+// storms. A fault is confirmed only if the load's records show it.
 import { test } from "vitest";
 import { createLocalCluster } from "../../../local/index.js";
 import { systemNamed } from "../../systems.js";

@@ -1,6 +1,5 @@
-// Shows on real processes that a store whose disk was damaged or emptied refuses for good, while
-// the others serve; and that one which does not look at its log comes back as a member, so that it
-// is asked for everything that the others are asked for.
+// Tests disk damage on real processes. A damaged or wiped node stays out, and the others serve. A
+// node that does not check its log rejoins, and is then judged like any other member.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,15 +11,15 @@ import { flipOn, showDiskDamage, showTruncation, withStore } from "./testing/dis
 
 const n5 = nodeNames(5)[4] ?? expect.fail("no node");
 
-test("a bit turned over and an emptied disk are each refused for good, and the others serve", async () => {
+test("a flipped bit and a wiped disk are each refused permanently, and the others serve", async () => {
   await showDiskDamage(createLocalCluster, await systemNamed("store")(null));
 });
 
-test("a log that has lost its end is refused, and the others serve", async () => {
+test("a truncated log is refused, and the others serve", async () => {
   await showTruncation(createLocalCluster, await systemNamed("store")(null));
 });
 
-test("a store that takes damage for a torn tail is not named as refused", async () => {
+test("a store that mistakes damage for a torn tail is not reported as refused", async () => {
   const folder = mkdtempSync(join(tmpdir(), "minos-careless-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const patch = join(folder, "careless.json");

@@ -1,6 +1,5 @@
-// Shows on real containers that a disk is filled to its last page and is roomy again afterwards,
-// that a store which can write no more ends and says why while the others serve, that this is not a
-// crash, and that it comes back with all that was acknowledged.
+// Tests a full disk on containers. The node exits with a reason while the others serve. This does
+// not count as a crash. After the heal the node returns with every acknowledged write.
 import { expect, test } from "vitest";
 import { nodeNames, type ClusterOptions } from "../../../cluster/index.js";
 import { createDockerCluster } from "../../../docker/index.js";
@@ -13,14 +12,13 @@ const three = nodeNames(3);
 const n3 = three[2] ?? expect.fail("no node");
 const limited = (options: ClusterOptions) => createDockerCluster({ ...options, prepare: ["disk-full"] });
 /**
- * Its log is made longer by a mebibyte and more at a time: so much has to be written before it asks
- * for more.
+ * The log grows by at least 1 MiB at a time. The store must fill that before it needs more space.
  */
 const value = (index: number): string => `${index} ${"x".repeat(30_000)}`;
 const values = 60;
 
 await describeWithDocker("full disks in containers", () => {
-  test("a node whose disk is full ends rather than acknowledge, the others serve, and with room it is back", async () => {
+  test("a node with a full disk exits without acknowledging, the others serve, and it returns after the heal", async () => {
     const whileFull = async (store: Parameters<Parameters<typeof withStore>[2]>[0]): Promise<void> => {
       for (let index = 0; index < values; index += 1) await store.put(`k${index % 4}`, value(index));
       await expect.poll(() => store.isReady(n3), { timeout: 20_000 }).toBe(false);
@@ -50,7 +48,7 @@ await describeWithDocker("full disks in containers", () => {
   });
 
   if (isNightly)
-    test("a disk of a limited size is not emptied: its volume would be found again", async () => {
+    test("a size-limited disk is not wiped, because its volume would be reused", async () => {
       await withStore(
         limited,
         await systemNamed("store")(null),

@@ -1,6 +1,5 @@
-// Shows on real containers that a node's disk is slowed by its control group, measured by what a
-// write takes inside before, while and after, that its neighbour's is not, and that the store
-// serves meanwhile and afterwards.
+// Tests a slow disk on containers, by timing writes before, during and after the fault. The cgroup
+// slows only the target node, and the store keeps serving.
 import { expect, test } from "vitest";
 import { nodeNames } from "../../../cluster/index.js";
 import { createDockerCluster } from "../../../docker/index.js";
@@ -20,7 +19,7 @@ const slow: Fault = {
 };
 
 await describeWithDocker("slow disks in containers", () => {
-  test("a write takes long on the slowed node and nowhere else, the store serves, and after the heal it takes what it took before", async () => {
+  test("writes are slow only on the target node and only until the heal, and the store serves", async () => {
     let beside = Number.POSITIVE_INFINITY;
     const act = async (store: Parameters<Parameters<typeof withStore>[2]>[0]): Promise<void> => {
       const whileOn = async (): Promise<void> => {

@@ -1,5 +1,5 @@
-// Shows with a real event loop that the monitor hears how long it was blocked: the worst by its
-// timer, the percentile by its rings.
+// Tests the lag monitor on a real event loop. A timer measures the worst lag, and pings from
+// another thread measure the percentile.
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { startLagMonitor } from "./lag-monitor.js";
@@ -9,11 +9,11 @@ function block(forMs: number): void {
   while (performance.now() < until);
 }
 
-test("a loop that is blocked for half of the time is late by most of it for at least 1 % of the rings", async () => {
+test("the p99 lag shows that a loop is blocked half of the time", async () => {
   const reported: number[] = [];
   const monitor = startLagMonitor(100, (lagMs) => reported.push(lagMs));
   try {
-    // Until the other thread rings: before that the percentile is the timer's.
+    // Wait for the other thread's first ping. Until then the timer supplies the percentile.
     await expect.poll(() => monitor.rings).toBeGreaterThan(3);
     for (let round = 0; round < 5; round++) {
       block(150);

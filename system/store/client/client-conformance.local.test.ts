@@ -1,5 +1,4 @@
-// Shows that the store's TCP client passes the suite's conformance tests, and what it does in the
-// cases that only the store has: sessions, their opening and their end.
+// Runs the client conformance suite on the store's TCP client, and tests its sessions.
 import { afterEach, describe, expect, it } from "vitest";
 
 import type { ClientReply, ClientRequest } from "../../../cluster/index.js";
@@ -9,8 +8,7 @@ import { startScriptedServer } from "./testing/scripted-server.js";
 import type { StoreScript, StoreServer } from "./testing/scripted-server.js";
 
 /**
- * An attempt lasts so long that a busy machine's delay is no reason for another: attempts are
- * counted here.
+ * These tests count attempts. The timeout is long, so that a busy machine does not cause a retry.
  */
 const patient = { ...defaultClientTiming, attemptTimeoutMs: 500 };
 
@@ -48,7 +46,7 @@ describe("the store's client", () => {
 
   const put = (key: string, input: string): ClientRequest => ({ function: "put", key, input });
 
-  it("sends copies of a request as a fault asks for, byte for byte, counts what is answered a further time, and stops when it is closed", async () => {
+  it("sends exact copies of a request for a fault, counts duplicate answers, and stops when closed", async () => {
     const server = await startScriptedServer({ actions: [{ do: "answer" }] });
     cleanUps.push(() => server.stop());
     const client = connect(server.address, new AbortController().signal, patient);
@@ -72,7 +70,7 @@ describe("the store's client", () => {
     expect(seen.sent).toBe(sent);
   });
 
-  it("says of an operation that a copy without an answer may still carry out that nobody knows", async () => {
+  it("reports an unknown outcome while an unanswered copy may still take effect", async () => {
     const server = await startScriptedServer({
       actions: [{ do: "refuse" }, { do: "no-reply" }, { do: "refuse" }],
       refusal: { reason: "no-leader", definite: true },
@@ -182,7 +180,7 @@ describe("the store's client", () => {
     expect(server.connections).toBe(0);
   });
 
-  it("closes when its signal aborts, and is then of no more use", async () => {
+  it("closes permanently when its signal aborts", async () => {
     const controller = new AbortController();
     const client = connect({ host: "127.0.0.1", port: 1 }, controller.signal);
     controller.abort();

@@ -1,6 +1,6 @@
-// Shows the links between nodes on real sockets: one connection of each peer counts, by rank and
-// not by order of arrival; a lost one is dialled again; strangers, wiped disks and damaged frames
-// are refused; a queue that overflows ends the connection.
+// Tests links between nodes on real sockets. A peer's highest-ranked connection wins, and a lost
+// one is redialled. Unknown peers, wiped disks and damaged frames are refused. A queue overflow
+// closes the connection.
 import * as net from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
 
@@ -33,7 +33,7 @@ afterEach(() => {
   for (const cleanUp of cleanUps.splice(0).reverse()) cleanUp();
 });
 
-/** The receiving node, with what it was told. */
+/** The receiving node and what it received. */
 class Receiver {
   readonly heard: string[] = [];
   readonly logged: string[] = [];
@@ -65,7 +65,7 @@ class Receiver {
   }
 }
 
-/** A connection to the receiver in the test's own hands. */
+/** A connection to the receiver that the test controls. */
 class Dialler {
   readonly greetings: Greeting[] = [];
   closed = false;
@@ -185,7 +185,7 @@ describe("an outbound link", () => {
     return { link, heard, logged };
   }
 
-  it("dials until somebody listens, says up when welcomed, and dials again with a greater number when it is lost", async () => {
+  it("dials until the peer listens, reports up when welcomed, and redials with a higher number after a loss", async () => {
     const port = await freePort();
     const { link, heard } = dial(port);
     link.send([heartbeat(0)]);

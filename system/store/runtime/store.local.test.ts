@@ -1,6 +1,5 @@
-// Shows the store as real processes on loopback: what clients see, what survives kill -9 and
-// restarts, and that a wiped disk is refused for good. Without proxies and without the suite's
-// clusters: this is about the store alone.
+// Tests the store alone, as real processes on loopback without proxies: what clients see, what
+// survives kill -9 and restarts, and that a wiped disk is refused permanently.
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
@@ -266,7 +265,7 @@ describe("six nodes", () => {
   });
 });
 
-/** Replicas of a group that decided equally much have equal logs. */
+/** Replicas with the same decided index have equal logs. */
 async function expectAgreement(cluster: DirectCluster): Promise<void> {
   await eventually("the members of each group have decided equally much", async () => {
     const groups = new Map<number, Map<number, string>>();
