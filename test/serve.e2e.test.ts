@@ -28,5 +28,5 @@ test("a missing store and an invalid port are reported", async () => {
   const none = await minos(["serve"], { cwd });
   expect([none.code, none.err]).toEqual([254, expect.stringContaining("there is no store store") as string]);
   const wrong = await minos(["serve", "--port", "http"], { cwd });
-  expect([wrong.code, wrong.err]).toEqual([254, expect.stringContaining("expected a port") as string]);
+  expect([wrong.code, wrong.err]).toEqual([254, expect.stringContaining("from 0 to 65535") as string]);
 });

@@ -6,7 +6,7 @@ import { join, resolve } from "node:path";
 import type { Patch } from "../../mutants/index.js";
 
 export interface MadeHistory {
-  /** Covers all commits. The first commit changes nothing. */
+  /** The hash of each commit. The first commit changes nothing. */
   readonly hashes: readonly string[];
 }
 

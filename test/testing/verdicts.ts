@@ -25,7 +25,7 @@ export function expectValid(ended: Ended, atLeastFaults: number): void {
 }
 
 /**
- * The first violation must have the planted bug's class. Violations of its kind must name
+ * The first violation must have the planted bug's class. Each one of that class must name
  * operations.
  */
 export function expectConvicted(ended: Ended, id: string): void {
