@@ -1,35 +1,12 @@
-// How a verdict is composed: its checkers and their input, the order of violations, warnings and
-// summaries.
+// How a verdict is composed: its checkers, their input and errors, and the order of violations.
 import { describe, expect, test } from "vitest";
 import type { HistoryEvent, JsonValue } from "../history/index.js";
 import { CertificateMismatch } from "./common/certificate.js";
 import { defineModel } from "./models/define-model.js";
-import { judge } from "./judge.js";
 import type { JudgeInput, NodeDecisions } from "./common/judge-input.js";
 import { anyModel } from "./common/model.js";
-import {
-  runnerEvent,
-  smallCas,
-  smallGet as get,
-  smallPut as put,
-  smallRun,
-  type SmallOperation,
-} from "./testing/small-run.js";
-import type { Verdict } from "./common/verdict.js";
-
-const second = 1e9;
-
-function judged(events: readonly HistoryEvent[], more: Partial<JudgeInput> = {}): Verdict {
-  return judge({ mode: "history", events, model: "cas-register", initial: null, corruptions: { count: 0 }, ...more });
-}
-
-const names = (verdict: Verdict) => verdict.checkers.map(({ checker }) => checker);
-const reported = ({ violations }: Verdict) => violations.map((one) => `${one.class} of ${String(one.key)}`);
-const reasons = ({ unknown }: Verdict) => unknown.map(({ code, sentence }) => `${code}: ${sentence}`);
-const end: HistoryEvent = { type: "phase", time: 100 * second, phase: "end" };
-const valid = [put("k", 1, 0), get("k", 1, 2)];
-const simple = smallRun(valid);
-const add = (element: JsonValue, from: number): SmallOperation => ({ ...put("k", element, from), function: "add" });
+import { runnerEvent, smallCas, smallGet as get, smallPut as put, smallRun } from "./testing/small-run.js";
+import { second, judged, names, reported, reasons, end, valid, simple, add } from "./testing/judged.js";
 
 describe("the checkers", () => {
   const always = ["crash", "stats", "strength", "vacuity"];
@@ -310,123 +287,6 @@ describe("violations", () => {
     const verdict = judged(smallRun(stale("s", 0), [runnerEvent(50, "interrupted", "SIGINT")]));
     expect([verdict.valid, verdict.unknown.map(({ code }) => code)]).toEqual([false, ["interrupted"]]);
     expect(verdict.summary).toMatch(/^Violation: stale read\. /);
-  });
-});
-
-describe("a summary without a violation", () => {
-  test("counts operations, keys and the faults that were confirmed", () => {
-    const stage = (fault: number, what: "requested" | "confirmed-on", time: number) =>
-      ({ type: "fault", time, fault, stage: what, kind: "kill", spec: null, targets: ["n1"], evidence: null }) as const;
-    expect(judged(simple).summary).toBe("Valid: 2 operations on 1 key are consistent.");
-    expect(judged(smallRun([...valid, put("l", 1, 5)], [stage(0, "requested", 6)])).summary).toBe(
-      "Valid: 3 operations on 2 keys are consistent.",
-    );
-    expect(
-      judged(smallRun(valid, [stage(0, "requested", 1), stage(1, "requested", 1), stage(1, "confirmed-on", 2)]))
-        .summary,
-    ).toBe("Valid: 2 operations on 1 key under 1 faults are consistent.");
-  });
-
-  test("gives the first doubt and how many more there are", () => {
-    expect(judged(simple, { interrupted: "Ctrl-C" }).summary).toBe(
-      "Unknown: interrupted: the run was cut short: Ctrl-C.",
-    );
-    const twice = smallRun(valid, [runnerEvent(9, "proxy-died", "exit 1")]);
-    expect(judged(twice, { interrupted: "Ctrl-C" }).summary).toBe(
-      "Unknown (and 1 more reasons): interrupted: the run was cut short: Ctrl-C.",
-    );
-  });
-});
-
-describe("the reason for an incomplete run", () => {
-  test("comes from the caller or the history, and only then from the missing end", () => {
-    const cut = runnerEvent(9, "interrupted", { signal: "SIGINT" });
-    const died = runnerEvent(9, "proxy-died", { code: 137 });
-    const run = (others: Parameters<typeof smallRun>[1], more: Partial<JudgeInput> = {}) =>
-      reasons(judged(smallRun(valid, others), { mode: "run", finalReads: false, ...more }));
-    expect(run([])).toEqual(["interrupted: the history ends in mid-run"]);
-    expect(run([end])).toEqual([]);
-    expect(run([{ type: "phase", time: 50, phase: "quiet" }])).toEqual(["interrupted: the history ends in mid-run"]);
-    expect(run([cut])).toEqual(['interrupted: the run was cut short: {"signal":"SIGINT"}']);
-    // The caller's reason overrides the recorded one.
-    expect(run([cut], { interrupted: "a violation" })).toEqual(["interrupted: the run was cut short: a violation"]);
-    expect(run([cut, died, end])).toEqual([
-      'interrupted: the run was cut short: {"signal":"SIGINT"}',
-      'infrastructure: the proxy died in mid-run: {"code":137}',
-    ]);
-    expect(run([runnerEvent(9, "note", "interrupted"), end])).toEqual([]);
-    expect(reasons(judged(simple))).toEqual([]);
-    expect(reasons(judged(smallRun(valid, [died])))).toEqual([
-      'infrastructure: the proxy died in mid-run: {"code":137}',
-    ]);
-  });
-
-  test("replaces all missed floors and missing faults", () => {
-    const weak = { mode: "run", floors: { completed_operations: 100 }, expectedFaults: 2 } as const;
-    const run = [...simple, end];
-    expect(reasons(judged(run, { ...weak, interrupted: "Ctrl-C" }))).toEqual([
-      "interrupted: the run was cut short: Ctrl-C",
-    ]);
-    expect(reasons(judged(run, { ...weak, endedByViolation: true }))).toEqual([
-      "interrupted: the load was ended when a violation was seen",
-    ]);
-    const whole = judged(run, { ...weak, endedByViolation: false });
-    expect(whole.unknown.map(({ code }) => code)).toEqual(["weak", "vacuous", "vacuous", "vacuous"]);
-  });
-
-  test("without a single answer there is nothing to judge", () => {
-    const events = smallRun([put("k", 1, 0, { outcome: "info" }), put("k", 2, 0, { outcome: "fail" })]);
-    expect(reasons(judged(events))).toEqual(["nothing-to-judge: no operation was answered: there is nothing to judge"]);
-    expect(reasons(judged(events, { interrupted: "Ctrl-C" }))).toEqual([
-      "interrupted: the run was cut short: Ctrl-C",
-      "nothing-to-judge: no operation was answered: there is nothing to judge",
-    ]);
-    expect(judged(events).counts).toEqual({ operations: 2, ok: 0, fail: 1, info: 1 });
-  });
-});
-
-describe("warnings and blind spots", () => {
-  test("those given come first, then trouble of the runner's, each in a sentence", () => {
-    const events = smallRun(valid, [
-      runnerEvent(1.5 * second, "cluster-error", "docker: no such container"),
-      runnerEvent(2 * second, "dropped-arrivals", { count: 12 }),
-      runnerEvent(3 * second, "dropped-arrivals", null),
-      runnerEvent(4 * second, "note", "nothing"),
-      runnerEvent(5 * second, "lag", { lag_ms: 1, count: 3 }),
-    ]);
-    const verdict = judged(events, { warnings: ["a torn last line"], cannotSee: ["the moon"] });
-    expect(verdict.warnings).toEqual([
-      "a torn last line",
-      'cluster error at 1.500 s: "docker: no such container"',
-      "12 arrivals found every client busy and were dropped: load that was owed and not given",
-      "cluster error at 3.000 s: null",
-    ]);
-    expect(verdict.cannotSee).toEqual(["the moon"]);
-    expect(judged(simple).warnings).toEqual([]);
-  });
-
-  test("a core that the verifier re-checked needs no warning", () => {
-    const verdict = judged(smallRun([get("k", 7, 0)]));
-    expect(verdict.violations[0]?.certificate?.verified).toBe(true);
-    expect(verdict.warnings).toEqual([]);
-  });
-
-  test("a malformed history is unknown, with only the given warnings", () => {
-    const broken = simple.toReversed();
-    const verdict = judged(broken, { warnings: ["a torn last line"] });
-    expect(verdict).toEqual({
-      version: 2,
-      valid: "unknown",
-      summary: expect.stringMatching(/^Unknown: malformed: .*\.$/) as string,
-      violations: [],
-      unknown: [{ code: "malformed", sentence: expect.stringContaining("event") as string }],
-      warnings: ["a torn last line"],
-      checkers: [],
-      strength: [],
-      cannotSee: expect.any(Array) as string[],
-      counts: { operations: 0, ok: 0, fail: 0, info: 0 },
-    });
-    expect(judged(broken).warnings).toEqual([]);
   });
 });
 

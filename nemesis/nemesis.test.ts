@@ -1,87 +1,22 @@
 // The executor trusts only what it observes. On an honest cluster each fault passes its four
 // stages; on a lying cluster nothing is confirmed. The cluster is a model in virtual time.
 import { describe, expect, test } from "vitest";
-import { nodeNames, type NodeName, type SystemTiming } from "../cluster/index.js";
-import { createRandom } from "../history/index.js";
+import type { NodeName } from "../cluster/index.js";
 import type { Fault } from "./faults/index.js";
-import { limitsOf, type FaultRecord } from "./contract.js";
-import { createNemesis } from "./nemesis.js";
-import { createFakeCluster, type Lies } from "./testing/fake-cluster.js";
-import { createVirtualTime } from "./testing/virtual-time.js";
-
-const nodes = nodeNames(6);
-const groups = [
-  { group: 0, members: nodes.slice(0, 3) },
-  { group: 1, members: nodes.slice(3) },
-];
-const [n1, n2, , n4] = nodes as readonly [NodeName, NodeName, NodeName, NodeName];
-
-type Stamped = FaultRecord & { readonly atMs: number };
-
-interface Setup {
-  readonly lies?: Lies;
-  readonly leaderOf?: (group: number, nowMs: number) => NodeName | null;
-  readonly failRecordAt?: number;
-  readonly timing?: SystemTiming;
-  /** Operations under way, and called so far. */
-  readonly load?: (nowMs: number) => readonly [underWay: number, called: number];
-}
-
-function setUp(faults: readonly Fault[], { lies, leaderOf, failRecordAt, timing, load }: Setup = {}) {
-  const time = createVirtualTime();
-  const cluster = createFakeCluster(nodes, time.nowMs, lies);
-  const records: Stamped[] = [];
-  const nemesis = createNemesis({
-    cluster,
-    faults,
-    random: createRandom(1, "nemesis"),
-    groups: () => groups,
-    leaderOf: (group) => (leaderOf ?? ((wanted) => (wanted === 0 ? n1 : n4)))(group, time.nowMs()),
-    record: (event) => {
-      if (records.length === failRecordAt) throw new Error("disk full");
-      records.push({ ...event, atMs: time.nowMs() });
-    },
-    ...(load === undefined
-      ? {}
-      : {
-          load: { underWay: () => load(time.nowMs())[0], called: () => load(time.nowMs())[1], leastCalled: 10 },
-        }),
-    ...(timing === undefined ? {} : { limits: limitsOf(timing) }),
-    nowMs: time.nowMs,
-    delay: time.delay,
-  });
-  const stages = (): string[] => records.map(({ fault, stage }) => `${fault} ${stage}`);
-  const stage = (name: string): Stamped => {
-    const found = records.find((record) => record.stage === name);
-    if (found === undefined) throw new Error(`no stage ${name} in ${stages().join(", ")}`);
-    return found;
-  };
-  return { time, cluster, records, nemesis, stages, stage };
-}
-
-const never = new AbortController().signal;
-const timed = { at_ms: 1_000, for_ms: 1_500 };
-const partition = (mode: "reset" | "drop" | "stall"): Fault => ({
-  kind: "partition",
-  shape: "isolate-leader",
-  mode,
-  group: 0,
-  scope: "group",
-  ...timed,
-});
-const everyKind: readonly (readonly [string, Fault])[] = [
-  ["kill", { kind: "kill", target: { by: "leader", group: 0 }, ...timed }],
-  ["terminate", { kind: "terminate", target: { by: "follower", group: 0 }, ...timed }],
-  ["restart", { kind: "restart", how: "kill", target: { by: "leader", group: 0 }, ...timed }],
-  ["pause", { kind: "pause", target: { by: "minority", group: 1 }, ...timed }],
-  ["reset", partition("reset")],
-  ["drop", partition("drop")],
-  ["stall", partition("stall")],
-  ["bandwidth", { kind: "bandwidth", target: { by: "leader", group: 1 }, rate_kb_per_s: 1, ...timed }],
-  ["latency", { kind: "latency", target: { by: "leader", group: 1 }, latency_ms: 200, jitter_ms: 20, ...timed }],
-];
-const fourStages = ["0 requested", "0 confirmed-on", "0 heal-requested", "0 confirmed-off"];
-const nothingSeen = ["0 requested", "0 unconfirmed", "0 heal-requested"];
+import type { Lies } from "./testing/fake-cluster.js";
+import {
+  n1,
+  n2,
+  n4,
+  type Setup,
+  setUp,
+  never,
+  timed,
+  partition,
+  everyKind,
+  fourStages,
+  nothingSeen,
+} from "./testing/fake-executor.js";
 
 describe("against a slow system", () => {
   const target = { by: "leader", group: 0 } as const;
@@ -366,106 +301,6 @@ describe("against a cluster that lies", () => {
     const { time, nemesis, stage } = setUp([partition("drop")], { lies: { rejects: ["cut"] } });
     await time.drive(nemesis.run(never));
     expect(stage("unconfirmed").evidence).toMatchObject({ error: "cut was refused" });
-  });
-});
-
-describe("damage to disks", () => {
-  const flip = (node: string, at_ms: number): Fault => ({
-    kind: "bit-flip",
-    target: { by: "name", nodes: [node] },
-    bits: 1,
-    at_ms,
-    for_ms: 500,
-  });
-
-  test("a node that ends on its damaged disk is named as refused, and only that one", async () => {
-    const { time, nemesis, stages, cluster } = setUp([flip("n2", 1_000)], { lies: { refusesDamage: true } });
-    await time.drive(nemesis.run(never));
-    expect(stages()).toEqual(fourStages);
-    // An undamaged node that is down is restarted, and must serve like the others.
-    cluster.crash(n4);
-    expect(await time.drive(nemesis.finalHeal(never))).toEqual({
-      healed: true,
-      problems: [],
-      linksHealed: true,
-      refused: [{ node: "n2", reason: "it refused to start after bit-flip of its disk, with exit code 1" }],
-    });
-  });
-
-  test("a node that starts on its damaged disk is not excused", async () => {
-    const { time, nemesis, stages } = setUp([flip("n2", 1_000)]);
-    await time.drive(nemesis.run(never));
-    expect(stages()).toEqual(fourStages);
-    expect((await time.drive(nemesis.finalHeal(never))).refused).toEqual([]);
-  });
-
-  test("one that runs and is never ready counts as refused only after a while", async () => {
-    const { time, nemesis } = setUp([flip("n2", 1_000)], { lies: { neverReady: true } });
-    await time.drive(nemesis.run(never));
-    const beforeMs = time.nowMs();
-    const reason = "after bit-flip of its disk it runs and was not ready for 5000 ms";
-    expect((await time.drive(nemesis.finalHeal(never))).refused).toEqual([{ node: "n2", reason }]);
-    expect(time.nowMs() - beforeMs).toBeGreaterThanOrEqual(5_000);
-  });
-
-  test("failed damage is not confirmed, and the node must serve like the others", async () => {
-    const { time, nemesis, stages, stage } = setUp([flip("n2", 1_000)], { lies: { emptyDisks: true } });
-    await time.drive(nemesis.run(never));
-    expect(stages().slice(0, 2)).toEqual(["0 requested", "0 unconfirmed"]);
-    expect(stage("unconfirmed").evidence).toMatchObject({
-      error: "nothing on the disk was durable before its last batch",
-    });
-    expect(await time.drive(nemesis.finalHeal(never))).toMatchObject({ healed: true, refused: [] });
-  });
-
-  test("no more than a minority of a group is harmed over the whole run", async () => {
-    const { time, nemesis, stages, stage } = setUp([flip("n2", 1_000), flip("n3", 6_000), flip("n5", 6_000)], {
-      lies: { refusesDamage: true },
-    });
-    await time.drive(nemesis.run(never));
-    expect(stages().filter((one) => one.startsWith("1"))).toEqual(["1 void"]);
-    expect(stage("void").evidence).toEqual({ reason: "n2, n3 would be harmed, which is not a minority of group 0" });
-    expect(stages().filter((one) => one.startsWith("2"))).toHaveLength(4);
-    const refused = (await time.drive(nemesis.finalHeal(never))).refused.map(({ node }) => node);
-    expect(refused).toEqual(["n2", "n5"]);
-  });
-});
-
-describe("targets", () => {
-  test("a fault waits a little for a leader to be known", async () => {
-    const { time, nemesis, stages, stage } = setUp([partition("drop")], {
-      leaderOf: (_, nowMs) => (nowMs < 2_000 ? null : n1),
-    });
-    await time.drive(nemesis.run(never));
-    expect(stages()).toEqual(fourStages);
-    expect(stage("requested").atMs).toBeGreaterThanOrEqual(2_000);
-  });
-
-  test("without any leader a fault at the leader is void, with the reason", async () => {
-    const { time, nemesis, stages, stage, cluster } = setUp([partition("drop")], { leaderOf: () => null });
-    await time.drive(nemesis.run(never));
-    expect(stages()).toEqual(["0 void"]);
-    expect(stage("void").evidence).toEqual({ reason: "group 0 has no leader that its members agree on" });
-    expect(cluster.calls).toEqual([]);
-  });
-
-  test("a target that is down already makes the fault void", async () => {
-    const { time, nemesis, stages, cluster } = setUp([
-      { kind: "kill", target: { by: "name", nodes: ["n1"] }, ...timed },
-    ]);
-    cluster.crash(n1);
-    await time.drive(nemesis.run(never));
-    expect(stages()).toEqual(["0 void"]);
-  });
-
-  test("the same seed takes the same random node", async () => {
-    const fault: Fault = { kind: "pause", target: { by: "random", count: 2 }, ...timed };
-    const targets = async () => {
-      const { time, nemesis, stage } = setUp([fault]);
-      await time.drive(nemesis.run(never));
-      return stage("requested").targets;
-    };
-    expect(await targets()).toEqual(await targets());
   });
 });
 

@@ -28,7 +28,7 @@ const parts: Readonly<Record<string, Part>> = {
   checkers: { mutate: ["checker/checkers/"], tests: ["checker/checkers/*.test.ts"] },
   models: {
     mutate: ["checker/models/", "checker/common/model.ts"],
-    tests: ["checker/models/*.test.ts", "checker/check.test.ts"],
+    tests: ["checker/models/*.test.ts", "checker/check.test.ts", "checker/check-user-model.test.ts"],
   },
   explain: {
     mutate: ["checker/explain/", "checker/common/certificate.ts"],
@@ -50,6 +50,7 @@ const parts: Readonly<Record<string, Part>> = {
     ],
     tests: [
       "checker/check.test.ts",
+      "checker/check-user-model.test.ts",
       "checker/common/keys.test.ts",
       "checker/common/budget.test.ts",
       "checker/common/scratch.test.ts",
@@ -71,6 +72,7 @@ const parts: Readonly<Record<string, Part>> = {
     tests: [
       "checker/judge.test.ts",
       "checker/judge-composition.test.ts",
+      "checker/judge-summary.test.ts",
       "checker/strength/test-strength.test.ts",
       "checker/strength/vacuity.test.ts",
     ],

@@ -1,11 +1,9 @@
-// The exact results of the checkers that judge the nodes' behaviour and status.
+// The exact results of the ballot, agreement and crash checkers.
 import { expect, test } from "vitest";
-import { operationsOf, type HistoryEvent, type JsonValue } from "../../history/index.js";
-import type { FaultSpan } from "../common/faults.js";
+import type { HistoryEvent, JsonValue } from "../../history/index.js";
 import type { StatusSample } from "../common/judge-input.js";
-import { second, timedHistory as history } from "../testing/timed-history.js";
+import { second } from "../testing/timed-history.js";
 import { checkAgreement } from "./agreement.js";
-import { checkAvailability } from "./availability.js";
 import { checkBallots } from "./ballots.js";
 import { checkCrashes } from "./crash.js";
 
@@ -22,21 +20,6 @@ const nodeEvent = (what: "started" | "exited" | "panic", detail: JsonValue, expe
   what,
   expected,
   detail,
-});
-
-const fault = (number: number, offAt: number | null): FaultSpan => ({
-  fault: number,
-  kind: "kill",
-  targets: ["n1"],
-  requested: 0,
-  confirmedOn: 0,
-  healRequested: 0,
-  confirmedOff: offAt === null ? null : offAt * second,
-  trouble: null,
-  offeredBytes: null,
-  series: null,
-  cuts: [],
-  deliveredBytes: null,
 });
 
 test("ballots: one violation a group of each kind", () => {
@@ -263,165 +246,4 @@ test("crash: how it ended, or what it said", () => {
 test("crash: none", () => {
   const result = checkCrashes([nodeEvent("exited", { code: 0 }, true)]);
   expect(result).toEqual({ checker: "crash", valid: true, violations: [], unknown: [] });
-});
-
-test("availability: a run that never reached its quiet phase", () => {
-  const result = checkAvailability({ events: [], operations: [], groups: [], groupOfKey: () => 0, boundMs: 1000 });
-  expect(result).toEqual({
-    checker: "availability",
-    valid: "unknown",
-    violations: [],
-    unknown: [{ code: "vacuous", sentence: "the run never reached its quiet phase" }],
-  });
-});
-
-test("availability: groups that answer in time, late, never, too soon to tell, and are not asked", () => {
-  const result = checkAvailability({
-    events: [
-      { type: "phase", time: 5 * second, phase: "load" },
-      { type: "phase", time: 10 * second, phase: "quiet" },
-      { type: "phase", time: 12 * second, phase: "end" },
-    ],
-    operations: history(
-      [1, "get", null, 0, 1, 9, { key: 0 }],
-      [1, "get", null, 0, 10, 11, { key: 0 }],
-      [2, "get", null, 0, 10, null, { key: 1 }],
-      [3, "get", null, 0, 10.5, 11.75, { key: 1 }],
-      [3, "get", null, 0, 11.8, 11.9, { key: 1 }],
-      [4, "get", null, 0, 10, null, { key: 2 }],
-      [5, "get", null, 0, 11, 12, { key: 2, outcome: "fail" }],
-      [6, "get", null, 0, 2, 3, { key: 3 }],
-    ),
-    groups: [0, 1, 2, 3].map((group) => ({ group, members: ["n1"] })),
-    groupOfKey: Number,
-    boundMs: 1000,
-  });
-  expect(result).toEqual({
-    checker: "availability",
-    valid: false,
-    violations: [
-      {
-        class: "unavailable",
-        checker: "availability",
-        sentence:
-          "Group 1 served nothing until 11.750 s, though every fault was healed by 10.000 s and the bound is 1000 ms (3 operations tried).",
-        key: null,
-        operations: [2, 3, 4],
-        timeNs: 11000000000,
-        fingerprint: "unavailable/availability/group",
-      },
-      {
-        class: "unavailable",
-        checker: "availability",
-        sentence:
-          "Group 2 served nothing, though every fault was healed by 10.000 s and the bound is 1000 ms (2 operations tried).",
-        key: null,
-        operations: [5, 6],
-        timeNs: 11000000000,
-        fingerprint: "unavailable/availability/group",
-      },
-    ],
-    unknown: [{ code: "vacuous", sentence: "group 3 received no request in the quiet phase" }],
-    details: {
-      quiet_since_ns: 10000000000,
-      served: [
-        { group: 0, after_ms: 1000 },
-        { group: 1, after_ms: 1750 },
-        { group: 2, after_ms: null },
-        { group: 3, after_ms: null },
-      ],
-      longest_gap: { gap_ms: 6000, from_ns: 3000000000 },
-      longest_gap_of_groups: [
-        { group: 0, gap_ms: 8000, from_ns: 1000000000 },
-        { group: 1, gap_ms: 1750, from_ns: 10000000000 },
-        { group: 2, gap_ms: 0, from_ns: null },
-        { group: 3, gap_ms: 1000, from_ns: 2000000000 },
-      ],
-      recoveries: [],
-    },
-  });
-});
-
-test("availability: the end came before the bound", () => {
-  const result = checkAvailability({
-    events: [
-      { type: "phase", time: 10 * second, phase: "quiet" },
-      { type: "phase", time: 10.9 * second, phase: "end" },
-    ],
-    operations: history([1, "get", null, 0, 10, null, { key: 0 }]),
-    groups: [{ group: 0, members: ["n1"] }],
-    groupOfKey: Number,
-    boundMs: 1000,
-  });
-  expect(result).toEqual({
-    checker: "availability",
-    valid: "unknown",
-    violations: [],
-    unknown: [
-      {
-        code: "vacuous",
-        sentence: "group 0 served nothing in the quiet phase, but that ended before the bound of 1000 ms",
-      },
-    ],
-    details: {
-      quiet_since_ns: 10000000000,
-      served: [{ group: 0, after_ms: null }],
-      longest_gap: { gap_ms: 0, from_ns: null },
-      longest_gap_of_groups: [{ group: 0, gap_ms: 0, from_ns: null }],
-      recoveries: [],
-    },
-  });
-});
-
-test("availability: the recovery after each fault, and the longest gap", () => {
-  const result = checkAvailability({
-    events: [{ type: "phase", time: 10 * second, phase: "quiet" }],
-    operations: history(
-      [2, "get", null, 0, 7, 9.5, { key: 0 }],
-      [1, "get", null, 0, 1, 2, { key: 0 }],
-      [1, "get", null, 0, 2.5, 5, { key: 0 }],
-      [4, "get", null, 0, 3, 4, { key: 0, outcome: "fail" }],
-      [3, "get", null, 0, 10, 10, { key: 0 }],
-    ),
-    groups: [{ group: 0, members: ["n1"] }],
-    groupOfKey: Number,
-    boundMs: 0,
-    faults: [fault(0, 5), fault(1, null), fault(2, 9.6), fault(3, 11)],
-  });
-  expect(result).toEqual({
-    checker: "availability",
-    valid: true,
-    violations: [],
-    unknown: [],
-    details: {
-      quiet_since_ns: 10000000000,
-      served: [{ group: 0, after_ms: 0 }],
-      longest_gap: { gap_ms: 4500, from_ns: 5000000000 },
-      longest_gap_of_groups: [{ group: 0, gap_ms: 4500, from_ns: 5000000000 }],
-      recoveries: [
-        { fault: 0, kind: "kill", healed_ns: 5000000000, answered_after_ms: 0 },
-        { fault: 2, kind: "kill", healed_ns: 9600000000, answered_after_ms: 400 },
-        { fault: 3, kind: "kill", healed_ns: 11000000000, answered_after_ms: null },
-      ],
-    },
-  });
-});
-
-test("availability: the bound starts when the first request was due, even if the client called late", () => {
-  const since = {
-    events: [{ type: "phase", time: 10 * second, phase: "quiet" }] as HistoryEvent[],
-    groups: [{ group: 0, members: ["n1"] }],
-  };
-  const common = { groups: since.groups, groupOfKey: () => 0, boundMs: 5_000 };
-  const late = checkAvailability({ ...common, events: since.events, operations: history([1, "get", null, 0, 30, 31]) });
-  expect(late.valid).toBe(true);
-  const what = { process: 1, function: "get", key: "k" };
-  const refused: readonly HistoryEvent[] = [
-    ...since.events,
-    { type: "invoke", time: 35 * second, thread: 1, node: "n1", input: null, intended: 30 * second, ...what },
-    { type: "fail", time: 35.1 * second, output: null, ...what },
-    { type: "phase", time: 36 * second, phase: "end" },
-  ];
-  const never = checkAvailability({ ...common, events: refused, operations: operationsOf(refused) });
-  expect(never.violations.map((violation) => violation.class)).toEqual(["unavailable"]);
 });

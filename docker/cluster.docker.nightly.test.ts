@@ -1,0 +1,244 @@
+// Slower tests of the Docker cluster: isolation between runs, exits, pauses, wipes and images.
+import { randomUUID } from "node:crypto";
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import type Docker from "dockerode";
+import { expect, onTestFinished, test } from "vitest";
+import { ClusterError, nodeName, type SystemUnderTest } from "../cluster/index.js";
+import { until } from "../cluster/testing/until.js";
+import { tinySystem } from "../test/tiny-system/description.js";
+import { connectEngine } from "./engine.js";
+import { bootTiny, containerOf, prepareTiny } from "./testing/boot.js";
+import { leftoversOf } from "./testing/leftovers.js";
+import { describeWithDocker } from "./testing/require-docker.js";
+import { evaluate, dial } from "./testing/evaluate.js";
+
+const n1 = nodeName("n1");
+const n2 = nodeName("n2");
+
+/** The tiny system with another file as its program, which may import "./server.js". */
+function tinyWith(name: string, source: string): SystemUnderTest {
+  const directory = mkdtempSync(join(tmpdir(), "minos-program-"));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  for (const file of ["server.js", "parts.js"])
+    cpSync(fileURLToPath(new URL(`../test/tiny-system/${file}`, import.meta.url)), join(directory, file));
+  writeFileSync(join(directory, "package.json"), '{"type":"module"}');
+  writeFileSync(join(directory, name), source);
+  const tiny = tinySystem();
+  return {
+    ...tiny,
+    launch: (context) => ({ ...tiny.launch(context), program: { kind: "node", directory, entry: name } }),
+  };
+}
+
+await describeWithDocker("the Docker cluster", () => {
+  test("with hostname-per-observer addressing, a node is given the address that its peers dial", async () => {
+    const seen = new Map<string, unknown>();
+    const tiny = tinySystem();
+    const system: SystemUnderTest = {
+      ...tiny,
+      peerAddressing: "hostname-per-observer",
+      launch: (context) => {
+        seen.set(context.node, { own: context.advertisedPeer, peers: Object.fromEntries(context.peers) });
+        return tiny.launch(context);
+      },
+    };
+    const { cluster } = await bootTiny({ system });
+    const [first, second] = [
+      { host: "n1", port: 21_001 },
+      { host: "n2", port: 21_002 },
+    ];
+    expect(seen.get("n1")).toEqual({ own: first, peers: { n2: second } });
+    expect(seen.get("n2")).toEqual({ own: second, peers: { n1: first } });
+    expect(cluster.capabilities["cut-drop"]).toEqual({ able: true });
+  });
+
+  test("two clusters are isolated, and tearing one down does not affect the other", async () => {
+    const [a, b] = await Promise.all([bootTiny(), bootTiny()]);
+    const target = Object.values((await containerOf(b.runId, "n2")).facts.NetworkSettings.Networks)[0]?.IPAddress ?? "";
+    const targets = [{ host: target, port: tinySystem().ports.peer }];
+    expect(await dial(b.runId, "toxiproxy", targets)).toEqual(["connected"]);
+    for (const what of ["n1", "toxiproxy"]) expect(await dial(a.runId, what, targets)).not.toContain("connected");
+    expect((await a.cluster.teardown()).leftBehind).toEqual([]);
+    expect(await leftoversOf(a.runId)).toEqual([]);
+    expect((await b.cluster.status(n1, AbortSignal.timeout(5_000))).ready).toBe(true);
+    expect(b.events.filter(({ type }) => type !== "started")).toEqual([]);
+  });
+
+  test("an out-of-memory kill is reported as such, and as unexpected", async () => {
+    const source = `import "./server.js"; process.on("SIGUSR2", () => { const held = []; for (;;) held.push(Buffer.alloc(1e7, 1)); });`;
+    const system = tinyWith("hungry.js", source);
+    const { runId, events } = await bootTiny({ system, nodeLimits: { memoryMb: 128 } });
+    const { container } = await containerOf(runId, "n2");
+    await container.kill({ signal: "SIGUSR2" });
+    const exit = await until("the exit is reported", () => events.find((event) => event.type === "exited"));
+    expect(exit).toMatchObject({ node: "n2", signal: "SIGKILL", expected: false });
+    expect(exit).toMatchObject({
+      logTail: expect.arrayContaining(["minos: the kernel ended a process of n2: out of memory (limit 128 MB)"]),
+    });
+  });
+
+  test("a stop that this cluster did not ask for is unexpected, though it came through the engine", async () => {
+    const { runId, events } = await bootTiny();
+    const { container } = await containerOf(runId, "n1");
+    await container.kill();
+    const exit = await until("the exit is reported", () => events.find((event) => event.type === "exited"));
+    expect(exit).toMatchObject({ node: "n1", signal: "SIGKILL", expected: false });
+  });
+
+  test("a requested exit stays expected when a start follows immediately", async () => {
+    const { cluster, events } = await bootTiny();
+    const rounds = 20;
+    for (let round = 0; round < rounds; round++) {
+      await cluster.kill(n2);
+      await cluster.start(n2);
+    }
+    const exits = await until("all ends are reported", () => {
+      const found = events.filter((event) => event.type === "exited");
+      return found.length >= rounds && found;
+    });
+    expect(exits.map(({ node, expected }) => `${node} ${expected}`)).toEqual(Array(rounds).fill("n2 true"));
+    expect(events.filter(({ type }) => type === "started")).toHaveLength(2 + rounds);
+  });
+
+  test("a node is suspended before the engine pauses it, and resumes when the engine unpauses it", async () => {
+    const { cluster, runId } = await bootTiny();
+    const isStill = async (): Promise<boolean> => {
+      const { cpuTimeMs: before } = await cluster.observeProcess(n1);
+      const answered = await cluster.status(n1, AbortSignal.timeout(300)).then(
+        () => true,
+        () => false,
+      );
+      return !answered && (await cluster.observeProcess(n1)).cpuTimeMs === before;
+    };
+    expect(await isStill()).toBe(false);
+    expect(await cluster.suspendNow?.(n1)).toBe(true);
+    expect(await isStill()).toBe(true);
+    expect((await cluster.observeProcess(n1)).state).toBe("running");
+    await cluster.pause(n1);
+    expect(await cluster.suspendNow?.(n1)).toBe(true);
+    expect((await cluster.observeProcess(n1)).state).toBe("paused");
+    expect(await isStill()).toBe(true);
+    // Unpause without Minos, like a user who inspects the node.
+    await (await containerOf(runId, "n1")).container.unpause();
+    await until("n1 serves again", async () => (await cluster.status(n1, AbortSignal.timeout(1_000))).ready);
+    await cluster.kill(n1);
+    expect(await cluster.suspendNow?.(n1)).toBe(false);
+  });
+
+  test("a link is probed from inside the node, also after a restart; the fallback to Toxiproxy is reported", async () => {
+    const { cluster, events, runId } = await bootTiny();
+    const there = { from: n1, to: n2 };
+    const probers = async () => {
+      const { container } = await containerOf(runId, "n1");
+      const { Processes } = await container.top();
+      return Processes.filter((row: readonly string[]) => row.join(" ").includes("node:net")).length;
+    };
+    expect(await probers()).toBe(0);
+    expect(await cluster.attempt(there)).toBe("accepted");
+    expect(await cluster.attempt(there)).toBe("accepted");
+    expect(await probers()).toBe(1);
+    await cluster.kill(n1);
+    await cluster.start(n1);
+    expect(await cluster.attempt(there)).toBe("accepted");
+    expect(await probers()).toBe(1);
+    expect(events.filter(({ type }) => type === "notice")).toEqual([]);
+    await cluster.cut([there], "reset");
+    expect(await cluster.attempt(there)).toBe("refused");
+    for (const stop of [() => cluster.pause(n1), () => cluster.kill(n1)]) {
+      await stop();
+      expect(await cluster.attempt(there)).toBe("refused");
+    }
+    const note = { type: "notice", detail: expect.stringContaining("made in Toxiproxy's network namespace") };
+    expect(events.filter(({ type }) => type === "notice")).toEqual([note, note]);
+  });
+
+  test("a wiped node begins on an empty disk; a running one is not wiped", async () => {
+    const { cluster, runId } = await bootTiny();
+    const incarnation = async () => (await cluster.status(n2, AbortSignal.timeout(5_000))).incarnation;
+    await cluster.kill(n2);
+    await cluster.start(n2);
+    const second = await until("n2 serves", incarnation);
+    expect(second).toBe(2);
+    await expect(cluster.wipe?.(n2)).rejects.toThrow("must be stopped");
+    await cluster.kill(n2);
+    await cluster.wipe?.(n2);
+    await cluster.start(n2);
+    expect(await until("n2 serves", incarnation)).toBe(1);
+    // The same holds when the heal starts the node.
+    await cluster.kill(n2);
+    await cluster.wipe?.(n2);
+    await cluster.healEverything();
+    expect(await until("n2 serves", incarnation)).toBe(1);
+    const file = await evaluate(runId, "n2", 'console.log(require("fs").readFileSync("/data/tiny.conf", "utf8"))');
+    expect(file).toBe("nothing to set");
+  });
+
+  test("a ready image runs as it is; a program of the host is refused", async () => {
+    const { report } = await bootTiny();
+    const reference = report.details["node_image"] ?? "";
+    const tiny = tinySystem();
+    const image: SystemUnderTest = {
+      ...tiny,
+      launch: (context) => ({
+        ...tiny.launch(context),
+        program: { kind: "image", reference, command: ["node", "/app/server.js"] },
+      }),
+    };
+    const ready = await bootTiny({ system: image });
+    expect(ready.report.details["link_attempts"]).toContain("Toxiproxy's network namespace");
+    expect(await ready.cluster.attempt({ from: n1, to: n2 })).toBe("accepted");
+    const executable: SystemUnderTest = {
+      ...tiny,
+      launch: (context) => ({ ...tiny.launch(context), program: { kind: "executable", path: "/usr/bin/etcd" } }),
+    };
+    await expect(prepareTiny({ system: executable }).cluster.boot(AbortSignal.timeout(60_000))).rejects.toThrow(
+      "tiny is a program of this machine (/usr/bin/etcd), which a container does not have",
+    );
+  });
+
+  test("images that a cleanup removes during boot are rebuilt", async () => {
+    const docker = connectEngine();
+    // A unique program, so that the test does not remove another run's image.
+    const system = tinyWith("own.js", `import "./server.js"; // ${randomUUID()}`);
+    const first = await bootTiny({ system });
+    const own = first.report.details["node_image"] ?? "";
+    await first.cluster.teardown();
+    // Simulate a cleanup between the image's lookup and its use.
+    const create = docker.createContainer.bind(docker);
+    let taken = 0;
+    docker.createContainer = (async (options: Docker.ContainerCreateOptions) => {
+      if (options.Image === own && taken++ === 0) await docker.getImage(own).remove();
+      return create(options);
+    }) as typeof docker.createContainer;
+    const second = await bootTiny({ system, engine: docker });
+    expect(taken).toBeGreaterThan(2);
+    expect(second.report.details["node_image"]).toBe(own);
+  });
+
+  test("a local base image is used; a missing one is an error that names it", async () => {
+    await bootTiny();
+    const base = (await connectEngine().listImages())
+      .flatMap(({ RepoTags }) => RepoTags ?? [])
+      .find((tag) => tag.startsWith("minos.local/base:"));
+    if (base === undefined) throw new Error("no base image was made");
+    const named = await bootTiny({ baseImage: base });
+    expect(named.report.details["base_image"]).toBe(base);
+    const layers = async (reference: string) =>
+      (await connectEngine().getImage(reference).inspect()).RootFS.Layers ?? [];
+    const below = await layers(base);
+    const whole = await layers(named.report.details["node_image"] ?? "");
+    expect(whole.slice(0, below.length)).toEqual(below);
+    expect(whole).toHaveLength(below.length + 1);
+    // The built-in proxy uses the base image too, because the host's Node.js may not run in a
+    // container.
+    const builtin = await bootTiny({ baseImage: base, toxiproxy: { kind: "builtin" } });
+    expect(builtin.report.details["proxy"]).toBe(`the built-in proxy, image made of ${base}`);
+    const nowhere = prepareTiny({ baseImage: "minos.local/nowhere:1" });
+    const error: unknown = await nowhere.cluster.boot(AbortSignal.timeout(60_000)).catch((reason: unknown) => reason);
+    if (!(error instanceof ClusterError)) throw new Error(`no ClusterError but ${String(error)}`);
+    expect(error.message).toContain("the image minos.local/nowhere:1 is not on this machine and cannot be pulled");
+  });
+});

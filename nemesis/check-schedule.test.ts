@@ -1,0 +1,131 @@
+// The check refuses schedules that break a rule.
+import { describe, expect, test } from "vitest";
+import { checkSchedule, type ScheduleLimits } from "./check-schedule.js";
+import type { Fault } from "./faults/index.js";
+import { limitsOf, unable } from "./testing/schedule-limits.js";
+
+describe("the check", () => {
+  const limits = limitsOf();
+  const kill: Fault = { kind: "kill", target: { by: "leader", group: 0 }, at_ms: 1_000, for_ms: 1_500 };
+  const cut: Fault = {
+    kind: "partition",
+    shape: "halves",
+    mode: "drop",
+    group: 0,
+    scope: "group",
+    at_ms: 1_000,
+    for_ms: 1_500,
+  };
+  const problems = (faults: readonly Fault[], more: Partial<ScheduleLimits> = {}) =>
+    checkSchedule(faults, { ...limits, ...more });
+
+  test("accepts a fault of exactly three operation timeouts and a gap of exactly four election timeouts", () => {
+    expect(problems([kill, { ...cut, at_ms: 4_500 }])).toEqual([]);
+  });
+
+  test("refuses a fault shorter than three operation timeouts, unless it is a glitch", () => {
+    expect(problems([{ ...kill, for_ms: 1_499 }])).toEqual([
+      "faults[0] (kill): lasts 1499 ms, less than three operation timeouts (1500 ms), and is not marked as a glitch",
+    ]);
+    expect(problems([{ ...kill, for_ms: 100, glitch: true }])).toEqual([]);
+  });
+
+  test("refuses a gap shorter than four election timeouts in one group, but not between groups", () => {
+    expect(problems([kill, { ...cut, at_ms: 4_499 }])).toEqual([
+      "faults[1]: starts 1999 ms after faults[0] ends in group 0, less than four election timeouts (2000 ms)",
+    ]);
+    expect(problems([kill, { ...cut, group: 1, at_ms: 3_000 }])).toEqual([]);
+    expect(problems([kill, { ...cut, scope: "all", at_ms: 3_000 }])).toHaveLength(1);
+  });
+
+  test("adds forgets_ms to the length of a roll-back", () => {
+    const back = (forgets_ms: number): Fault => ({
+      ...kill,
+      kind: "roll-back",
+      at_ms: 18_000,
+      for_ms: 1_500,
+      forgets_ms,
+    });
+    expect(problems([back(500)])).toEqual([]);
+    expect(problems([back(501)])).toEqual(["faults[0] (roll-back): ends at 20001 ms, after the load (20000 ms)"]);
+  });
+
+  test("refuses wipe-disk and roll-back in a run with disk-full", () => {
+    const full: Fault = { ...kill, kind: "disk-full" };
+    const wipe: Fault = { ...kill, kind: "wipe-disk", at_ms: 8_000 };
+    const back: Fault = { ...kill, kind: "roll-back", forgets_ms: 500, at_ms: 8_000 };
+    const about = (faults: readonly Fault[]) =>
+      problems(faults).filter((problem) => problem.includes("disk-full cannot"));
+    expect(about([full, wipe])).toEqual(["faults[1] (wipe-disk): a run with disk-full cannot wipe disks"]);
+    expect(about([full, back])).toEqual(["faults[1] (roll-back): a run with disk-full cannot roll disks back"]);
+    expect([...about([full]), ...about([wipe]), ...about([back])]).toEqual([]);
+  });
+
+  test("counts faults that overlap in one group as one disturbance", () => {
+    const [long, inside] = [
+      { ...kill, for_ms: 6_000 },
+      { ...cut, at_ms: 3_000 },
+    ];
+    expect(problems([long, inside, { ...cut, at_ms: 9_000 }])).toEqual([]);
+    expect(problems([long, inside, { ...cut, at_ms: 8_000 }])).toEqual([
+      "faults[2]: starts 1000 ms after faults[0] ends in group 0, less than four election timeouts (2000 ms)",
+    ]);
+  });
+
+  test("refuses what outlasts the load", () => {
+    expect(problems([{ ...kill, at_ms: 19_000 }])).toEqual([
+      "faults[0] (kill): ends at 20500 ms, after the load (20000 ms)",
+    ]);
+  });
+
+  test("refuses what the cluster cannot do, with the cluster's reason", () => {
+    expect(problems([cut], { capabilities: unable("cut-drop") })).toEqual([
+      'faults[0] (partition): the cluster cannot do "cut-drop": no such thing here',
+    ]);
+    expect(problems([{ ...cut, mode: "stall" }], { capabilities: unable("cut-drop") })).toEqual([]);
+  });
+
+  test("refuses a shape in a group too small for it, and custom links of nodes that are not there", () => {
+    const pair = { ...limitsOf(2, 2) };
+    const bridge: Fault = { ...cut, shape: "bridge" };
+    expect(checkSchedule([bridge], pair)).toEqual(['faults[0] (partition): "bridge" needs 3 nodes, and there are 2']);
+    expect(checkSchedule([cut], pair)).toEqual([]);
+    const timed = { at_ms: 1_000, for_ms: 1_500 };
+    const custom = (links: readonly string[]): Fault => ({
+      kind: "partition",
+      shape: "custom",
+      mode: "drop",
+      links,
+      ...timed,
+    });
+    expect(problems([custom(["n1>n2", "n9>n1", "n1>n9"])])).toEqual(["faults[0] (partition): there is no node n9"]);
+  });
+
+  test("knows the groups that custom links disturb", () => {
+    const links: Fault = {
+      kind: "partition",
+      shape: "custom",
+      mode: "drop",
+      links: ["n1>n2"],
+      at_ms: 3_000,
+      for_ms: 1_500,
+    };
+    expect(problems([kill, links])).toHaveLength(1);
+    expect(problems([{ ...kill, target: { by: "leader", group: 1 } }, links])).toEqual([]);
+  });
+
+  test("refuses directed faults where all nodes share one address per peer", () => {
+    expect(problems([cut], { peerAddressing: "shared" })).toHaveLength(1);
+    expect(problems([kill], { peerAddressing: "shared" })).toEqual([]);
+  });
+
+  test("refuses nodes, groups and minorities that are not there", () => {
+    const at = (target: Extract<Fault, { kind: "kill" }>["target"]): Fault => ({ ...kill, target });
+    expect(problems([at({ by: "name", nodes: ["n1", "n9"] })])).toEqual(["faults[0] (kill): there is no node n9"]);
+    expect(problems([at({ by: "leader", group: 2 })])).toEqual(["faults[0] (kill): there is no group 2"]);
+    expect(problems([at({ by: "random", count: 7 })])).toEqual(["faults[0] (kill): 7 of 6 nodes"]);
+    expect(checkSchedule([at({ by: "minority", group: 0 })], limitsOf(2, 2))).toEqual([
+      "faults[0] (kill): a group of fewer than three has no minority",
+    ]);
+  });
+});

@@ -1,0 +1,82 @@
+// Sets up the executor on a fake cluster in virtual time, with sample faults.
+import { nodeNames, type NodeName, type SystemTiming } from "../../cluster/index.js";
+import { createRandom } from "../../history/index.js";
+import type { Fault } from "../faults/index.js";
+import { limitsOf, type FaultRecord } from "../contract.js";
+import { createNemesis } from "../nemesis.js";
+import { createFakeCluster, type Lies } from "./fake-cluster.js";
+import { createVirtualTime } from "./virtual-time.js";
+
+const nodes = nodeNames(6);
+const groups = [
+  { group: 0, members: nodes.slice(0, 3) },
+  { group: 1, members: nodes.slice(3) },
+];
+export const [n1, n2, , n4] = nodes as readonly [NodeName, NodeName, NodeName, NodeName];
+
+type Stamped = FaultRecord & { readonly atMs: number };
+
+export interface Setup {
+  readonly lies?: Lies;
+  readonly leaderOf?: (group: number, nowMs: number) => NodeName | null;
+  readonly failRecordAt?: number;
+  readonly timing?: SystemTiming;
+  /** Operations under way, and called so far. */
+  readonly load?: (nowMs: number) => readonly [underWay: number, called: number];
+}
+
+export function setUp(faults: readonly Fault[], { lies, leaderOf, failRecordAt, timing, load }: Setup = {}) {
+  const time = createVirtualTime();
+  const cluster = createFakeCluster(nodes, time.nowMs, lies);
+  const records: Stamped[] = [];
+  const nemesis = createNemesis({
+    cluster,
+    faults,
+    random: createRandom(1, "nemesis"),
+    groups: () => groups,
+    leaderOf: (group) => (leaderOf ?? ((wanted) => (wanted === 0 ? n1 : n4)))(group, time.nowMs()),
+    record: (event) => {
+      if (records.length === failRecordAt) throw new Error("disk full");
+      records.push({ ...event, atMs: time.nowMs() });
+    },
+    ...(load === undefined
+      ? {}
+      : {
+          load: { underWay: () => load(time.nowMs())[0], called: () => load(time.nowMs())[1], leastCalled: 10 },
+        }),
+    ...(timing === undefined ? {} : { limits: limitsOf(timing) }),
+    nowMs: time.nowMs,
+    delay: time.delay,
+  });
+  const stages = (): string[] => records.map(({ fault, stage }) => `${fault} ${stage}`);
+  const stage = (name: string): Stamped => {
+    const found = records.find((record) => record.stage === name);
+    if (found === undefined) throw new Error(`no stage ${name} in ${stages().join(", ")}`);
+    return found;
+  };
+  return { time, cluster, records, nemesis, stages, stage };
+}
+
+export const never = new AbortController().signal;
+export const timed = { at_ms: 1_000, for_ms: 1_500 };
+export const partition = (mode: "reset" | "drop" | "stall"): Fault => ({
+  kind: "partition",
+  shape: "isolate-leader",
+  mode,
+  group: 0,
+  scope: "group",
+  ...timed,
+});
+export const everyKind: readonly (readonly [string, Fault])[] = [
+  ["kill", { kind: "kill", target: { by: "leader", group: 0 }, ...timed }],
+  ["terminate", { kind: "terminate", target: { by: "follower", group: 0 }, ...timed }],
+  ["restart", { kind: "restart", how: "kill", target: { by: "leader", group: 0 }, ...timed }],
+  ["pause", { kind: "pause", target: { by: "minority", group: 1 }, ...timed }],
+  ["reset", partition("reset")],
+  ["drop", partition("drop")],
+  ["stall", partition("stall")],
+  ["bandwidth", { kind: "bandwidth", target: { by: "leader", group: 1 }, rate_kb_per_s: 1, ...timed }],
+  ["latency", { kind: "latency", target: { by: "leader", group: 1 }, latency_ms: 200, jitter_ms: 20, ...timed }],
+];
+export const fourStages = ["0 requested", "0 confirmed-on", "0 heal-requested", "0 confirmed-off"];
+export const nothingSeen = ["0 requested", "0 unconfirmed", "0 heal-requested"];
