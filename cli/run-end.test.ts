@@ -3,6 +3,7 @@ import { createColors } from "picocolors";
 import { expect, test } from "vitest";
 import { reasonWith, type FaultSpan, type Verdict, type Violation } from "../checker/index.js";
 import { endOfRun, type EndOfRun } from "./run-end.js";
+import { measureRun } from "../checker/index.js";
 
 const kinds = ["kill", "kill", "partition", "pause", "packet-duplicate", "clock-strobe", "bandwidth", "limit-data"];
 const faults = kinds.map((kind, fault) => ({ fault, kind, confirmedOn: 1 }) as unknown as FaultSpan);
@@ -44,8 +45,10 @@ test.each([
 
 test("a valid run prints its verdict, load, blind spots, report and rerun command", () => {
   const counts = { operations: 12, ok: 10, fail: 1, info: 1 };
-  expect(said({ counts, checkers: [] }, { faults: faults.slice(0, 3) })).toEqual([
-    "✓ valid      12 operations are consistent.",
+  expect(
+    said({ counts, checkers: [], strength: [measureRun("confirmed_faults", 3, null)] }, { faults: faults.slice(0, 3) }),
+  ).toEqual([
+    "✓ valid      12 operations under 3 faults are consistent.",
     "did          12 operations (10 ok, 1 failed, 1 unknown); faults: kill ×2,",
     "             partition",
     "cannot see   missing fsyncs, paused leaders, moved clocks, damaged disks, rare",

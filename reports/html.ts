@@ -52,7 +52,11 @@ function cell(content: Content): Html {
 
 /** A table that scrolls sideways if it is too wide. */
 export function table(heads: readonly string[], rows: readonly (readonly Content[])[]): Html {
-  const head = heads.map((name) => markup`<th scope="col">${name}</th>`);
+  const head = heads.map((name, at) =>
+    rows.some((row) => typeof row[at] === "number")
+      ? markup`<th scope="col" class="number">${name}</th>`
+      : markup`<th scope="col">${name}</th>`,
+  );
   return wide(
     heads.filter(Boolean).join(", "),
     markup`<table><thead><tr>${head}</tr></thead><tbody>${rows.map((row) => markup`<tr>${row.map(cell)}</tr>`)}</tbody></table>`,
@@ -96,6 +100,7 @@ ${navigation}
 }
 
 const style = `
+.number{text-align:right;font-variant-numeric:tabular-nums}
 :root{--page:#fafaf8;--panel:#fff;--text:#1b1e22;--muted:#59616a;--line:#d5d7d9;--bad:#c02f06;--bad-soft:#fdf0ea;--good:#0a6f60;--good-soft:#eaf5f2;--unsure:#64479c;--unsure-soft:#f2eefa;color-scheme:light dark}
 @media (prefers-color-scheme:dark){:root{--page:#121417;--panel:#181b1f;--text:#e6e8eb;--muted:#9da6b0;--line:#393f46;--bad:#ff7e52;--bad-soft:#2a1a15;--good:#45c4aa;--good-soft:#13231f;--unsure:#b9a0f2;--unsure-soft:#1f1b2a}}
 *{box-sizing:border-box}body{margin:0;background:var(--page);color:var(--text);font:15px/1.5 system-ui,sans-serif}
@@ -120,7 +125,7 @@ nav{display:flex;gap:1.2rem;padding:.6rem 1.5rem;border-bottom:1px solid var(--l
 .filter{display:flex;flex-wrap:wrap;gap:.6rem 1rem;align-items:end}label{display:inline-flex;flex-direction:column;font-size:.85rem;color:var(--muted)}
 select,input,button,.button{font:inherit;color:var(--text);background:var(--page);border:1px solid var(--line);border-radius:4px;padding:.25rem .5rem}select{max-width:14rem}
 button,.button{cursor:pointer;text-decoration:none;display:inline-block}button:hover,.button:hover,button:focus-visible,.button:focus-visible{border-color:currentColor}
-.links{display:flex;flex-wrap:wrap;gap:.8rem;align-items:center;margin:0 0 .5rem}.number{text-align:right;font-variant-numeric:tabular-nums}
+.links{display:flex;flex-wrap:wrap;gap:.8rem;align-items:center;margin:0 0 .5rem}
 td{white-space:nowrap}.summary,.figures td,ul li{white-space:normal;overflow-wrap:anywhere}.figures td,ul li{max-width:80ch}.summary{min-width:24rem}
 .summary[title]{display:-webkit-box;-webkit-box-orient:vertical;-webkit-line-clamp:2;overflow:hidden}.figures tbody th{white-space:normal;font-weight:400;max-width:40ch}
 .differs td{font-weight:600}code{font-size:.9em;overflow-wrap:anywhere}

@@ -17,7 +17,7 @@ const meanings: Readonly<Record<UnknownReason["code"], string>> = {
 };
 
 /** The fields that a verdict and its copy in a report share. */
-type Summarized = Pick<Verdict, "valid" | "unknown" | "counts" | "summary"> & {
+type Summarized = Pick<Verdict, "valid" | "unknown" | "counts" | "summary" | "strength"> & {
   readonly checkers: readonly (Pick<CheckerResult, "details"> & { readonly keys?: readonly unknown[] })[];
 };
 
@@ -27,14 +27,16 @@ function sentenceIn(details: CheckerResult["details"]): string | null {
 }
 
 /** The headline of a verdict without a violation. */
-export function meaningOf({ valid, unknown, counts, checkers, summary }: Summarized): string {
+export function meaningOf({ valid, unknown, counts, checkers, summary, strength }: Summarized): string {
   const [first] = unknown;
   if (valid !== true) return first === undefined ? summary : meanings[first.code];
   const keys = Math.max(0, ...checkers.map((checker) => checker.keys?.length ?? 0));
   const on = keys === 0 ? "" : ` on ${keys} ${keys === 1 ? "key" : "keys"}`;
+  const faults = strength.find(({ id }) => id === "confirmed_faults")?.value ?? 0;
+  const under = faults === 0 ? "" : ` under ${faults} ${faults === 1 ? "fault" : "faults"}`;
   // What a workload's own checker judged.
   const own = checkers.map(({ details }) => sentenceIn(details)).filter((sentence) => sentence !== null);
-  return [`${counts.operations} operations${on} are consistent.`, ...own].join(" ");
+  return [`${counts.operations} operations${on}${under} are consistent.`, ...own].join(" ");
 }
 
 /** The verdicts' signs, 48 units wide: a tick, a cross and a question mark, each on a shape. */

@@ -191,7 +191,9 @@ async function holdsListener(pid: number, port: number): Promise<boolean> {
   const hexPort = port.toString(16).toUpperCase().padStart(4, "0");
   const listenState = "0A";
   try {
-    const tables = await Promise.all(["tcp", "tcp6"].map((table) => readFile(`/proc/${pid}/net/${table}`, "utf8")));
+    const read = (table: string): Promise<string> => readFile(`/proc/${pid}/net/${table}`, "utf8");
+    // A kernel without IPv6 has no tcp6.
+    const tables = await Promise.all([read("tcp"), read("tcp6").catch(() => "")]);
     const inodes = new Set<string>();
     for (const line of tables.join("\n").split("\n")) {
       const [, local, , state, , , , , , inode] = line.trim().split(/\s+/);

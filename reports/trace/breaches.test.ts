@@ -170,6 +170,6 @@ test("an invariant's complaint names the message that it is about and says what 
   const [breach] = findBreaches(trace.document.events, membership);
   expect(breach?.steps.map(({ text, messages }) => [text, messages])).toEqual([
     ["n2 receives from n3: Prepare 2.n3.", [1]],
-    ["n2 sent its promise of 2.0.3 before it was durable. No write is under way, so a crash now would lose it.", [2]],
+    ["n2 sent its promise of 2.n3 before it was durable. No write is under way, so a crash now would lose it.", [2]],
   ]);
 });

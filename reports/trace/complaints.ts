@@ -68,7 +68,9 @@ export class Complaints {
         : known.pending === undefined
           ? " No write is under way, so a crash now would lose it."
           : ` Its write ${known.pending} is still under way, so a crash now could lose it.`;
-    const wrong: Step = { ...step(timeNs, node, `${text}.${how}`), kind: "wrong" };
+    // The other steps spell the ballot 3.0.2 as 3.n2.
+    const spelled = text.replaceAll(/\b0\.0\.0\b/g, "no ballot").replaceAll(/\b(\d+)\.0\.(\d+)\b/g, "$1.n$2");
+    const wrong: Step = { ...step(timeNs, node, `${spelled}.${how}`), kind: "wrong" };
     if (ofMessage) this.#waiting.set(`${timeNs} ${node ?? ""}`, this.found.length);
     this.found.push({ rule: "an invariant", timeNs, node, commands: [], steps: [...before, wrong] });
   }

@@ -75,7 +75,7 @@ export function Table<Row>(properties: TableProperties<Row>) {
                   <th
                     key={column}
                     scope="col"
-                    class={isNumber(look) ? "number" : undefined}
+                    class={isNumber(look) ? "number" : look === "bar-column" ? look : undefined}
                     aria-sort={
                       order === undefined ? undefined : isBy ? (by.descending ? "descending" : "ascending") : "none"
                     }
@@ -120,7 +120,7 @@ function Line<Row>({ row, columns, lookOf, more }: TableProperties<Row> & { read
   const below = more?.of(row) ?? null;
   return (
     <>
-      <tr class={lookOf?.(row)}>
+      <tr class={lookOf?.(row)} aria-current={lookOf?.(row)?.split(" ").includes("current") ? "step" : undefined}>
         {columns.map(({ of, look, isHead }, column) =>
           isHead === true ? (
             <th key={column} scope="row" class={look}>

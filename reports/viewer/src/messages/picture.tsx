@@ -129,7 +129,9 @@ export function Picture(properties: PictureProperties) {
         const on = properties.active === number;
         return (
           <g key={number} class={`disc ${step.kind}${on ? " on" : ""}`}>
-            {step.kind === "wrong" && <circle cx={at} cy={top} r="13" style="fill: none; stroke: var(--bad)" />}
+            {step.kind === "wrong" && (
+              <circle cx={at} cy={top} r="13" style="fill: none; stroke: var(--bad); stroke-width: 2" />
+            )}
             <circle cx={at} cy={top} r="9.5" />
             <text x={at} y={top + 4} text-anchor="middle">
               {number}
@@ -140,7 +142,11 @@ export function Picture(properties: PictureProperties) {
       <defs>
         {["tip", "tip-faint"].map((id) => (
           <marker key={id} id={id} viewBox="0 0 8 8" refX="7.5" refY="4" markerWidth="7" markerHeight="7" orient="auto">
-            <path d="M0,0.8 L7.5,4 L0,7.2 z" fill={id === "tip" ? "var(--text)" : "var(--put)"} />
+            <path
+              d="M0,0.8 L7.5,4 L0,7.2 z"
+              fill={id === "tip" ? "var(--text)" : "var(--put)"}
+              opacity={id === "tip" ? 1 : 0.5}
+            />
           </marker>
         ))}
       </defs>
@@ -186,7 +192,7 @@ function Message({ message, x, y, pick, active, toNs }: MessageProperties) {
         marker-end={lost ? undefined : bold ? "url(#tip)" : "url(#tip-faint)"}
       />
       {lost && <Cross x={x2} y={y2} />}
-      {(bold || overtaken) && (receivedNs ?? 0) <= toNs && (
+      {(topic === "clients" || ((bold || overtaken) && (receivedNs ?? 0) <= toNs)) && (
         <text x={(x1 + x2) / 2} y={(y1 + y2) / 2 - 4} class="line-label" text-anchor="middle">
           {label.slice(0, 44)}
         </text>

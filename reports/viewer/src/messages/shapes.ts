@@ -234,6 +234,8 @@ function requestsOf(events: readonly TraceEvent[], threads: ReadonlySet<number>)
       if (sent?.receivedNs === null) drawn.set(name, drawnMessage({ ...sent, receivedNs: ns }));
       continue;
     }
+    // Copies of a request share its id. Keep the arrow of one that has arrived.
+    if (sent?.receivedNs != null) drawn.set(sent.key, sent);
     const [from, to] = isRequest ? [clientLane(thread), node] : [node, clientLane(thread)];
     const common = { kind: text, text, topic: "clients", fate: "sent", overtaken: false, step: null };
     drawn.set(name, drawnMessage({ key: `r${name} ${ns}`, from, to, sentNs: ns, receivedNs: null, ...common }));
