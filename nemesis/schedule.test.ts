@@ -8,6 +8,7 @@ import { faultKinds } from "./faults/index.js";
 import { presetNames } from "./presets.js";
 import { drawSchedule, whyNotDrawn, type ScheduleInput } from "./schedule.js";
 import { limitsOf, unable } from "./testing/schedule-limits.js";
+import { cases } from "../test/testing/cases.js";
 
 const seeds = Array.from({ length: 200 }, (_, seed) => seed);
 const draw = (seed: number, more: Partial<ScheduleInput> = {}): readonly Fault[] =>
@@ -23,7 +24,7 @@ describe("a drawn schedule", () => {
       [10, 5],
     ] as const)
       for (const timeLimitMs of [10_000, 20_000, 30_000, 60_000])
-        for (const seed of seeds.slice(0, 40)) {
+        for (const seed of seeds.slice(0, cases(40))) {
           const limits = limitsOf(nodes, replication, timeLimitMs);
           const faults = drawSchedule({ ...limits, seed, preset: "standard" });
           expect(checkSchedule(faults, limits)).toEqual([]);
@@ -43,7 +44,7 @@ describe("a drawn schedule", () => {
       [6, 3],
       [5, 5],
     ] as const)
-      for (const seed of seeds.slice(0, 60)) {
+      for (const seed of seeds.slice(0, cases(60))) {
         const limits = limitsOf(nodes, replication);
         const faults = drawSchedule({ ...limits, seed, preset });
         expect(checkSchedule(faults, limits), `seed ${seed}`).toEqual([]);

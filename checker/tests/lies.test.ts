@@ -14,9 +14,10 @@ import { checkLinearizability } from "../linearizability/linearizability.js";
 import { simulateRegister } from "../testing/simulated-register.js";
 import { registerSpecification, verifyLinearization } from "../verifier/verifier.js";
 import { verifyCore } from "../verifier/verifier-core.js";
+import { isNightly } from "../../test/testing/cases.js";
 
 const load = { clients: 10, keys: 4, operations: 1_200, unknownShare: 0.04 };
-const seeds = [1, 2, 3];
+const seeds = isNightly ? [1, 2, 3] : [1];
 
 function verdictOf(events: readonly HistoryEvent[], initial: null | number = null) {
   return checkLinearizability(operationsOf(events), "cas-register", { initial, explainMs: 300 }).valid;

@@ -7,6 +7,7 @@ import { createRandom, type JsonValue, type Operation } from "../../history/inde
 import { deterministicSystem } from "../../system/store/runtime/deterministic.js";
 import { MaelstromNode } from "./node.js";
 import type { MaelstromBody, MaelstromMessage } from "./protocol.js";
+import { isNightly } from "../../test/testing/cases.js";
 
 const names = ["n1", "n2", "n3"];
 
@@ -61,7 +62,7 @@ function initialise(bench: Bench): void {
     bench.send({ src: "c0", dest: name, body: { type: "init", msg_id: 1, node_id: name, node_ids: names } });
 }
 
-test.each([1, 2, 3])("three nodes over a poor network are linearizable (seed %i)", async (seed) => {
+test.each(isNightly ? [1, 2, 3] : [1])("three nodes over a poor network are linearizable (seed %i)", async (seed) => {
   const random = createRandom(seed, "maelstrom clients");
   const open = new Map<string, { readonly body: MaelstromBody; readonly calledMs: number }>();
   const operations: Operation[] = [];
