@@ -46,25 +46,26 @@ async function kill(owner: ChildProcess): Promise<void> {
 }
 
 await describeWithDocker("cleaning up after dead runs", () => {
-  test("after its owner was killed a run is removed whole, and a run whose owner lives is not touched", async () => {
-    const { runId, owner } = await bootElsewhere();
-    const living = await bootTiny();
-    const before = await cleanDocker();
-    expect(before.kept).toContain(`run ${runId}: its owner, process ${owner.pid}, lives`);
-    // Two nodes and Toxiproxy; a network for each and one that leads to the host.
-    expect(await leftoversOf(runId)).toHaveLength(6);
-    await kill(owner);
-    // The containers of a dead run keep running until a cleanup.
-    expect(await leftoversOf(runId)).toHaveLength(6);
-    const report = await cleanDocker();
-    expect(report.failed).toEqual([]);
-    expect(report.removed).toContain(`run ${runId}: containers, networks and volumes`);
-    expect(report.kept).toContain(`run ${living.runId}: its owner, process ${process.pid}, lives`);
-    expect(await leftoversOf(runId)).toEqual([]);
-    expect(await leftoversOf(living.runId)).toHaveLength(6);
-    for (const node of living.cluster.nodes)
-      expect((await living.cluster.status(node, AbortSignal.timeout(5_000))).ready).toBe(true);
-  });
+  if (isNightly)
+    test("after its owner was killed a run is removed whole, and a run whose owner lives is not touched", async () => {
+      const { runId, owner } = await bootElsewhere();
+      const living = await bootTiny();
+      const before = await cleanDocker();
+      expect(before.kept).toContain(`run ${runId}: its owner, process ${owner.pid}, lives`);
+      // Two nodes and Toxiproxy; a network for each and one that leads to the host.
+      expect(await leftoversOf(runId)).toHaveLength(6);
+      await kill(owner);
+      // The containers of a dead run keep running until a cleanup.
+      expect(await leftoversOf(runId)).toHaveLength(6);
+      const report = await cleanDocker();
+      expect(report.failed).toEqual([]);
+      expect(report.removed).toContain(`run ${runId}: containers, networks and volumes`);
+      expect(report.kept).toContain(`run ${living.runId}: its owner, process ${process.pid}, lives`);
+      expect(await leftoversOf(runId)).toEqual([]);
+      expect(await leftoversOf(living.runId)).toHaveLength(6);
+      for (const node of living.cluster.nodes)
+        expect((await living.cluster.status(node, AbortSignal.timeout(5_000))).ready).toBe(true);
+    });
 
   if (isNightly)
     test("a dead run's volumes are removed; resources without an owner or without our labels stay", async () => {

@@ -12,6 +12,7 @@ import { bootTiny, containerOf, containersOf, prepareTiny, type Booted } from ".
 import { leftoversOf } from "./testing/leftovers.js";
 import { describeWithDocker } from "./testing/require-docker.js";
 import { evaluate, dial } from "./testing/evaluate.js";
+import { isNightly } from "../test/testing/cases.js";
 
 const n1 = nodeName("n1");
 const n2 = nodeName("n2");
@@ -100,21 +101,22 @@ await describeWithDocker("a Docker cluster at rest", () => {
     expect(await dial(runId, "toxiproxy", [{ host: other, port: peer }])).toEqual(["connected"]);
   });
 
-  test("a peer's name leads to Toxiproxy in the observer's own network, by the engine's name server too", async () => {
-    const { runId } = booted;
-    const networks = (await containerOf(runId, "toxiproxy")).facts.NetworkSettings.Networks;
-    for (const observer of ["n1", "n2", "n3"]) {
-      const own = Object.entries(networks).find(([name]) => name.endsWith(`-${observer}`))?.[1].IPAddress;
-      for (const peer of ["n1", "n2", "n3"].filter((name) => name !== observer)) {
-        const seen = await evaluate(
-          runId,
-          observer,
-          `const dns = require("dns"); dns.lookup("${peer}", (e, a) => dns.resolve4("${peer}", (f, b) => console.log(a, b[0])))`,
-        );
-        expect(seen).toBe(`${own} ${own}`);
+  if (isNightly)
+    test("a peer's name leads to Toxiproxy in the observer's own network, by the engine's name server too", async () => {
+      const { runId } = booted;
+      const networks = (await containerOf(runId, "toxiproxy")).facts.NetworkSettings.Networks;
+      for (const observer of ["n1", "n2", "n3"]) {
+        const own = Object.entries(networks).find(([name]) => name.endsWith(`-${observer}`))?.[1].IPAddress;
+        for (const peer of ["n1", "n2", "n3"].filter((name) => name !== observer)) {
+          const seen = await evaluate(
+            runId,
+            observer,
+            `const dns = require("dns"); dns.lookup("${peer}", (e, a) => dns.resolve4("${peer}", (f, b) => console.log(a, b[0])))`,
+          );
+          expect(seen).toBe(`${own} ${own}`);
+        }
       }
-    }
-  });
+    });
 });
 
 await describeWithDocker("the Docker cluster", () => {
@@ -127,19 +129,20 @@ await describeWithDocker("the Docker cluster", () => {
     await expect(cluster.cut([{ from: n1, to: n2 }], "drop")).rejects.toThrow();
   });
 
-  test("the files that a system wants kept are in the run's directory after teardown", async () => {
-    const { cluster, directory } = await bootTiny();
-    const client = await tinySystem().connect(cluster.clientAddress(n1), AbortSignal.timeout(5_000));
-    const hooks = { called: () => undefined, returned: () => undefined };
-    const put = { function: "put", key: "k", input: "kept", timeoutMs: 2_000 };
-    expect(await client.invoke(put, hooks)).toMatchObject({ outcome: "ok" });
-    client.close();
-    await cluster.kill(n1);
-    expect((await cluster.teardown()).leftBehind).toEqual([]);
-    const kept = join(directory, "nodes", "n1", "data", "registers.json");
-    expect(JSON.parse(readFileSync(kept, "utf8"))).toEqual({ '"k"': "kept" });
-    expect(existsSync(join(directory, "nodes", "n2", "log.txt"))).toBe(true);
-  });
+  if (isNightly)
+    test("the files that a system wants kept are in the run's directory after teardown", async () => {
+      const { cluster, directory } = await bootTiny();
+      const client = await tinySystem().connect(cluster.clientAddress(n1), AbortSignal.timeout(5_000));
+      const hooks = { called: () => undefined, returned: () => undefined };
+      const put = { function: "put", key: "k", input: "kept", timeoutMs: 2_000 };
+      expect(await client.invoke(put, hooks)).toMatchObject({ outcome: "ok" });
+      client.close();
+      await cluster.kill(n1);
+      expect((await cluster.teardown()).leftBehind).toEqual([]);
+      const kept = join(directory, "nodes", "n1", "data", "registers.json");
+      expect(JSON.parse(readFileSync(kept, "utf8"))).toEqual({ '"k"': "kept" });
+      expect(existsSync(join(directory, "nodes", "n2", "log.txt"))).toBe(true);
+    });
 
   test("a boot that is interrupted leaves nothing", async () => {
     const { cluster, runId } = prepareTiny();

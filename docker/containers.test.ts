@@ -80,11 +80,11 @@ test("a log is written as it comes, and its tail is the last lines, also one wit
     const log = new ContainerLog(path, (detail) => expect.fail(detail));
     const stream = new PassThrough();
     log.attach(new Docker({ socketPath: "/nonexistent" }), stream);
-    const parts = [frame(1, "one\n"), frame(2, "two "), frame(2, "ends\nthree"), frame(1, "\nlast ü")];
+    const parts = [frame(1, "one\n"), frame(2, "two "), frame(2, "ends\nthree"), frame(2, "\nlast ü")];
     for (const part of parts) stream.write(part);
     stream.end();
     expect(await log.tail()).toEqual(["one", "two ends", "three", "last ü"]);
-    expect(readFileSync(path, "utf8")).toBe("one\ntwo ends\nthree\nlast ü");
+    expect(readFileSync(path, "utf8")).toBe("one\ntwo ends\nthree\nlast ü\n");
     log.close();
   } finally {
     rmSync(directory, { recursive: true, force: true });

@@ -53,27 +53,28 @@ describeInBrowser("exports of the timeline", ({ open }) => {
     expect(judged.violations[0]?.operations).toEqual(recorded.violations[0]?.operations);
   });
 
-  test("a history that ends in the middle of operations leaves them open, and what was valid stays valid", async () => {
-    const run = sampleRun({ outcome: "valid", loadSeconds: 12 });
-    const page = await open(run);
-    const called = run.events.find((event) => event.type === "invoke" && event.key === "k3" && event.time > 6e9);
-    if (called?.type !== "invoke") throw new Error("the sample calls nothing on k3");
-    const cut = called.time + 50_000;
-    await page.evaluate(`window.minos.draw(4e9, ${cut})`);
-    await page.locator(".toolbar select").selectOption({ label: 'key "k3"' });
-    await page.getByText("Export", { exact: true }).click();
-    const document = await exportedHistory(page, "History to check");
-    const { fromNs, toNs } = await viewOf(page);
-    const ofKey = run.events.filter((event) => event.type === "invoke" && event.key === "k3");
-    expect(document.operations).toHaveLength(ofKey.filter((event) => "time" in event && event.time <= toNs).length);
-    expect(document.events.at(-1)).toMatchObject({ type: "invoke", process: called.process });
-    expect(document.operations.at(-1)).toMatchObject({ outcome: "info", process: called.process });
-    expect((await check(document, document.model)).valid).toBe(true);
-    const alone = await exportedHistory(page, "These operations");
-    const inView = ofKey.filter((event) => "time" in event && event.time >= fromNs && event.time <= toNs);
-    expect(alone.operations).toHaveLength(inView.length);
-    expect(await page.locator(".export [role=status]").innerText()).toContain(`${inView.length} operations`);
-  });
+  if (isNightly)
+    test("a history that ends in the middle of operations leaves them open, and what was valid stays valid", async () => {
+      const run = sampleRun({ outcome: "valid", loadSeconds: 12 });
+      const page = await open(run);
+      const called = run.events.find((event) => event.type === "invoke" && event.key === "k3" && event.time > 6e9);
+      if (called?.type !== "invoke") throw new Error("the sample calls nothing on k3");
+      const cut = called.time + 50_000;
+      await page.evaluate(`window.minos.draw(4e9, ${cut})`);
+      await page.locator(".toolbar select").selectOption({ label: 'key "k3"' });
+      await page.getByText("Export", { exact: true }).click();
+      const document = await exportedHistory(page, "History to check");
+      const { fromNs, toNs } = await viewOf(page);
+      const ofKey = run.events.filter((event) => event.type === "invoke" && event.key === "k3");
+      expect(document.operations).toHaveLength(ofKey.filter((event) => "time" in event && event.time <= toNs).length);
+      expect(document.events.at(-1)).toMatchObject({ type: "invoke", process: called.process });
+      expect(document.operations.at(-1)).toMatchObject({ outcome: "info", process: called.process });
+      expect((await check(document, document.model)).valid).toBe(true);
+      const alone = await exportedHistory(page, "These operations");
+      const inView = ofKey.filter((event) => "time" in event && event.time >= fromNs && event.time <= toNs);
+      expect(alone.operations).toHaveLength(inView.length);
+      expect(await page.locator(".export [role=status]").innerText()).toContain(`${inView.length} operations`);
+    });
 
   if (isNightly)
     test("what a search found is exported alone", async () => {

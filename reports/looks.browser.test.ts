@@ -105,11 +105,12 @@ describeInBrowser("the looks of the report in a browser", ({ open, close }) => {
       }
     });
 
-  test("a narrow screen shows everything without scrolling sideways", async () => {
-    const page = await open({ outcome: "stale read" }, { width: 390, height: 800 });
-    expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(390);
-    expect(await page.locator("h1").innerText()).toBe("Violation: stale read");
-  });
+  if (isNightly)
+    test("a narrow screen shows everything without scrolling sideways", async () => {
+      const page = await open({ outcome: "stale read" }, { width: 390, height: 800 });
+      expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(390);
+      expect(await page.locator("h1").innerText()).toBe("Violation: stale read");
+    });
 
   if (isNightly)
     test("on paper the controls are gone, the colours are light and the sections stay", async () => {

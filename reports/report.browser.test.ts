@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { describeInBrowser } from "./testing/browser-suite.js";
 import { sampleRun } from "./testing/sample-run.js";
+import { isNightly } from "../test/testing/cases.js";
 
 describeInBrowser("the report in a browser", ({ open, openText, text, viewer, close }) => {
   test("a violation says in words what broke, when and why, and how to run it again", async () => {
@@ -35,20 +36,23 @@ describeInBrowser("the report in a browser", ({ open, openText, text, viewer, cl
     expect(await page.locator("#faults").innerText()).toContain("unconfirmed");
   });
 
-  test("keys sort by what they cost, and a valid key shows the order that explains it", async () => {
-    const run = sampleRun({ outcome: "valid", loadSeconds: 12 });
-    const page = await open(run);
-    const table = page.locator("#keys table");
-    await table.getByRole("button", { name: "operations" }).click();
-    const counts = await table.locator("tbody td:nth-child(3)").allInnerTexts();
-    const numbers = counts.map((cell) => Number(cell.replaceAll(/\D/g, "")));
-    expect(numbers).toEqual(numbers.toSorted((a, b) => b - a));
-    await expect.poll(async () => await table.locator("th[aria-sort=descending]").innerText()).toContain("operations");
-    await table.getByRole("button", { name: "order" }).first().click();
-    const items = await page.locator(".linearization li").allInnerTexts();
-    expect(items.length).toBeGreaterThan(50);
-    expect(items[0]).toMatch(/^(get|put|cas)/);
-  });
+  if (isNightly)
+    test("keys sort by what they cost, and a valid key shows the order that explains it", async () => {
+      const run = sampleRun({ outcome: "valid", loadSeconds: 12 });
+      const page = await open(run);
+      const table = page.locator("#keys table");
+      await table.getByRole("button", { name: "operations" }).click();
+      const counts = await table.locator("tbody td:nth-child(3)").allInnerTexts();
+      const numbers = counts.map((cell) => Number(cell.replaceAll(/\D/g, "")));
+      expect(numbers).toEqual(numbers.toSorted((a, b) => b - a));
+      await expect
+        .poll(async () => await table.locator("th[aria-sort=descending]").innerText())
+        .toContain("operations");
+      await table.getByRole("button", { name: "order" }).first().click();
+      const items = await page.locator(".linearization li").allInnerTexts();
+      expect(items.length).toBeGreaterThan(50);
+      expect(items[0]).toMatch(/^(get|put|cas)/);
+    });
 
   test("each fault shows its four times and opens its evidence", async () => {
     const page = await open({ outcome: "valid", loadSeconds: 12 });
@@ -59,13 +63,14 @@ describeInBrowser("the report in a browser", ({ open, openText, text, viewer, cl
     await expect.poll(async () => await page.locator(".evidence").innerText()).toContain('"signal": "SIGKILL"');
   });
 
-  test("each confirmed heal shows how long clients waited after it", async () => {
-    const run = sampleRun({ outcome: "valid", loadSeconds: 12 });
-    const page = await open(run);
-    const rows = await page.locator("#recovery tbody tr").allInnerTexts();
-    expect(rows.length).toBeGreaterThan(3);
-    for (const row of rows) expect(row).toMatch(/\d s\t(never|[\d.]+ (µs|ms|s))\t/);
-  });
+  if (isNightly)
+    test("each confirmed heal shows how long clients waited after it", async () => {
+      const run = sampleRun({ outcome: "valid", loadSeconds: 12 });
+      const page = await open(run);
+      const rows = await page.locator("#recovery tbody tr").allInnerTexts();
+      expect(rows.length).toBeGreaterThan(3);
+      for (const row of rows) expect(row).toMatch(/\d s\t(never|[\d.]+ (µs|ms|s))\t/);
+    });
 
   test("the test strength names each floor that was not asked of the run, and why", async () => {
     const page = await open({ outcome: "valid", loadSeconds: 12 });

@@ -136,19 +136,20 @@ describeInBrowser("the timeline in a browser", ({ open, close }) => {
       expect(await page.evaluate("document.activeElement.id")).not.toBe("timeline-lanes");
     });
 
-  test("lanes turn to keys and nodes, one key can be shown alone, and the table follows the view", async () => {
-    const run = sampleRun({ outcome: "valid", loadSeconds: 12 });
-    const page = await open(run);
-    await page.getByText("by key", { exact: true }).click();
-    expect((await viewOf(page)).lanes).toBe("key");
-    await page.getByText("by node", { exact: true }).click();
-    expect((await viewOf(page)).lanes).toBe("node");
-    await page.locator(".toolbar select").selectOption({ label: 'key "k3"' });
-    await page.getByText("The operations in view as a table").click();
-    await expect.poll(async () => await page.locator(".alternative table tbody tr").count()).toBeGreaterThan(20);
-    const keys = await page.locator(".alternative table tbody td:nth-child(4)").allInnerTexts();
-    expect(new Set(keys)).toEqual(new Set(['"k3"']));
-  });
+  if (isNightly)
+    test("lanes turn to keys and nodes, one key can be shown alone, and the table follows the view", async () => {
+      const run = sampleRun({ outcome: "valid", loadSeconds: 12 });
+      const page = await open(run);
+      await page.getByText("by key", { exact: true }).click();
+      expect((await viewOf(page)).lanes).toBe("key");
+      await page.getByText("by node", { exact: true }).click();
+      expect((await viewOf(page)).lanes).toBe("node");
+      await page.locator(".toolbar select").selectOption({ label: 'key "k3"' });
+      await page.getByText("The operations in view as a table").click();
+      await expect.poll(async () => await page.locator(".alternative table tbody tr").count()).toBeGreaterThan(20);
+      const keys = await page.locator(".alternative table tbody td:nth-child(4)").allInnerTexts();
+      expect(new Set(keys)).toEqual(new Set(['"k3"']));
+    });
 
   if (isNightly)
     test("50 000 operations open, all of them there, and the page answers keys and searches", async () => {

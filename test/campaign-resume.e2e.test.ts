@@ -67,18 +67,19 @@ const fields =
     " ",
   );
 
-test("standard output contains only events, and they name each run", async () => {
-  const cwd = temporaryFolder();
-  campaignIn(cwd, "simulation", "1..2");
-  const ended = await minos(["campaign", "c.yaml", "--events", "-"], { cwd });
-  expect(ended.code, ended.err).toBe(0);
-  const events = ended.out.trimEnd().split("\n");
-  const parsed = events.map((line) => JSON.parse(line) as { type: string; run?: number; valid?: boolean });
-  expect([parsed[0]?.type, parsed.at(-1)?.type]).toEqual(["campaign-started", "campaign-ended"]);
-  const runs = parsed.filter(({ type }) => type === "run-ended");
-  expect(new Map(runs.map(({ run, valid }) => [run, valid]))).toEqual(new Map([1, 2].map((run) => [run, true])));
-  expect(ended.err).toContain("2 runs: 2 valid");
-});
+if (isNightly)
+  test("standard output contains only events, and they name each run", async () => {
+    const cwd = temporaryFolder();
+    campaignIn(cwd, "simulation", "1..2");
+    const ended = await minos(["campaign", "c.yaml", "--events", "-"], { cwd });
+    expect(ended.code, ended.err).toBe(0);
+    const events = ended.out.trimEnd().split("\n");
+    const parsed = events.map((line) => JSON.parse(line) as { type: string; run?: number; valid?: boolean });
+    expect([parsed[0]?.type, parsed.at(-1)?.type]).toEqual(["campaign-started", "campaign-ended"]);
+    const runs = parsed.filter(({ type }) => type === "run-ended");
+    expect(new Map(runs.map(({ run, valid }) => [run, valid]))).toEqual(new Map([1, 2].map((run) => [run, true])));
+    expect(ended.err).toContain("2 runs: 2 valid");
+  });
 
 if (isNightly)
   test("two shards, merged, have the verdicts of one session", async () => {

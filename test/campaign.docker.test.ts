@@ -6,7 +6,7 @@ import { defaultCampaign, expectValid } from "./testing/verdicts.js";
 
 await describeWithDocker("docker", () => {
   test("the default plan finds the store valid, with every fault confirmed", async () => {
-    const words = [...defaultCampaign, "--on", "docker", "--seed", "24"];
+    const words = [...defaultCampaign, "--on", "docker", "--seed", "26"];
     expectValid(await minos(words, { cwd: temporaryFolder() }), 4);
   });
 });

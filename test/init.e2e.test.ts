@@ -29,7 +29,7 @@ test("the scaffold in an empty folder is valid when run by the printed steps, an
   });
   expect(JSON.parse(printed.slice(printed.indexOf("{")))).toMatchObject({ valid: true });
   const compiler = resolve("node_modules/typescript/bin/tsc");
-  expect(execFileSync(process.execPath, [compiler, "-p", "."], { cwd: folder, encoding: "utf8" })).toBe("");
+  expect(execFileSync(process.execPath, [compiler, "--checkers", "1"], { cwd: folder, encoding: "utf8" })).toBe("");
 });
 
 test("in a project of the user's own, package.json stays and Minos is added to it", async () => {

@@ -154,8 +154,6 @@ function breakShelf(): void {
 
 test("the example type-checks, and a misplaced model is a type error", () => {
   const words = ["--noEmit", "--strict", "--module", "nodenext", "--target", "es2023", "--types", "node"];
-  const { code, text } = inExample("tsc", [...words, "history.spec.ts", "shelf.spec.ts"]);
-  expect(code, text).toBe(0);
   const wrong = [
     'import { expect } from "vitest";',
     'import "minos-suite/vitest";',
@@ -164,8 +162,8 @@ test("the example type-checks, and a misplaced model is a type error", () => {
     "expect(1).toSatisfy((value) => value > 0);",
   ];
   writeFileSync(join(project, "vitest", "wrong.ts"), wrong.join("\n"));
-  const refused = inExample("tsc", [...words, "wrong.ts"]);
-  expect(refused.text.match(/wrong\.ts\(\d+/g)).toEqual(["wrong.ts(3", "wrong.ts(4"]);
+  const refused = inExample("tsc", [...words, "--checkers", "1", "history.spec.ts", "shelf.spec.ts", "wrong.ts"]);
+  expect(refused.text.match(/^\S[^,\n]*/gm), refused.text).toEqual(["wrong.ts(3", "wrong.ts(4"]);
 });
 
 if (isNightly)

@@ -55,7 +55,7 @@ beforeAll(async () => {
   symlinkSync(resolve("."), join(template, "node_modules/minos-suite"));
   for (const folder of ["examples", "regressions"]) cpSync(folder, join(template, folder), { recursive: true });
   cpSync("docs/examples", template, { recursive: true });
-  const run = await shell("npx minos run --mutant M15 --nodes 3 --seed 1", template);
+  const run = await shell("npx minos run --mutant M15 --nodes 3 --keys 2 --seed 1", template);
   expect(run.code, run.text).toBe(1);
   const copies = {
     "history.edn": "test/histories/public-reports/04-keyed-one-timeout.edn",

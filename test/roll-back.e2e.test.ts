@@ -44,11 +44,14 @@ const shows = (on: string): void => {
 shows("local");
 await describeAtNight("docker", () => shows("docker"));
 
-test.each(["local", "docker", "simulation"])("%s: a roll-back of our store is refused, with the reason", async (on) => {
-  const ended = await run("store", on);
-  expect(ended.code).toBe(254);
-  expect(ended.err).toContain(
-    'faults[0] (roll-back): the cluster cannot do "roll-back": store does not say that it survives a disk that forgets what was durable: ' +
-      "a node that forgets what it promised or accepted may lie, and cannot notice",
-  );
-});
+test.each(isNightly ? ["local", "docker", "simulation"] : ["local"])(
+  "%s: a roll-back of our store is refused, with the reason",
+  async (on) => {
+    const ended = await run("store", on);
+    expect(ended.code).toBe(254);
+    expect(ended.err).toContain(
+      'faults[0] (roll-back): the cluster cannot do "roll-back": store does not say that it survives a disk that forgets what was durable: ' +
+        "a node that forgets what it promised or accepted may lie, and cannot notice",
+    );
+  },
+);

@@ -8,7 +8,20 @@ import { isNightly } from "./testing/cases.js";
 
 test("minos run --on simulation gives a verdict, a report, and the same history for the same seed", async () => {
   const cwd = temporaryFolder();
-  const words = ["run", "--on", "simulation", "--seed", "1", "--time-limit", "12s", "--rate", "50", "--json"];
+  const words = [
+    "run",
+    "--on",
+    "simulation",
+    "--seed",
+    "1",
+    "--nodes",
+    "3",
+    "--time-limit",
+    "8s",
+    "--rate",
+    "50",
+    "--json",
+  ];
   const histories: string[] = [];
   for (let turn = 0; turn < 2; turn += 1) {
     const ended = await minos(words, { cwd });

@@ -90,27 +90,28 @@ test("no Docker engine with --on docker: 255, the reason and what to do", async 
   expect(ended.err).toContain("/nowhere/docker.sock");
 });
 
-test("a full disk under the store ends the run with 255 and a sentence that says so", async (context) => {
-  const cwd = temporaryFolder();
-  const store = join(cwd, "small");
-  mkdirSync(store);
-  try {
-    execFileSync("mount", ["-t", "tmpfs", "-o", "size=220m", "tmpfs", store], { stdio: "pipe" });
-  } catch (error) {
-    if (process.env["MINOS_REQUIRE_DOCKER"] === "1") throw error;
-    console.warn("skipped: a full disk needs the right to mount a small one");
-    context.skip("needs the right to mount");
-    return;
-  }
-  onTestFinished(() => void execFileSync("umount", [store]));
-  const started = startMinos(["run", ...small, "--time-limit", "60s", "--seed", "5", "--store", store], { cwd });
-  await underLoad(started);
-  execFileSync("sh", ["-c", `head -c 300m /dev/zero > ${store}/ballast 2>/dev/null || true`]);
-  const ended = await started.ended;
-  expect(ended.err).toContain("disk is full");
-  expect(ended.code).toBe(255);
-  expect(processesWith(store)).toEqual([]);
-});
+if (isNightly)
+  test("a full disk under the store ends the run with 255 and a sentence that says so", async (context) => {
+    const cwd = temporaryFolder();
+    const store = join(cwd, "small");
+    mkdirSync(store);
+    try {
+      execFileSync("mount", ["-t", "tmpfs", "-o", "size=220m", "tmpfs", store], { stdio: "pipe" });
+    } catch (error) {
+      if (process.env["MINOS_REQUIRE_DOCKER"] === "1") throw error;
+      console.warn("skipped: a full disk needs the right to mount a small one");
+      context.skip("needs the right to mount");
+      return;
+    }
+    onTestFinished(() => void execFileSync("umount", [store]));
+    const started = startMinos(["run", ...small, "--time-limit", "60s", "--seed", "5", "--store", store], { cwd });
+    await underLoad(started);
+    execFileSync("sh", ["-c", `head -c 300m /dev/zero > ${store}/ballast 2>/dev/null || true`]);
+    const ended = await started.ended;
+    expect(ended.err).toContain("disk is full");
+    expect(ended.code).toBe(255);
+    expect(processesWith(store)).toEqual([]);
+  });
 
 if (isNightly)
   test("two concurrent campaigns on one machine are isolated", async () => {

@@ -117,7 +117,8 @@ async function test(of: readonly string[], priority: number, more = ""): Promise
 
 async function checkSources(paths = ""): Promise<void> {
   await check("format", `oxfmt --check --no-error-on-unmatched-pattern ${paths}`);
-  await check("types", "tsc -p tsconfig.json && tsc -p reports/viewer/tsconfig.json");
+  // Several checkers repeat much of each other's work.
+  await check("types", "tsc --checkers 1 && tsc --checkers 1 -p reports/viewer");
   await check("lint", `oxlint --type-aware --no-error-on-unmatched-pattern ${paths}`);
   await check("import rules", "tsx tools/check-imports.ts");
 }

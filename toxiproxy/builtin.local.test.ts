@@ -7,6 +7,7 @@ import { busyMeshCases } from "./testing/busy-mesh.case.js";
 import { clientCases } from "./testing/client.case.js";
 import { meshCases } from "./testing/mesh.case.js";
 import { toxicCases } from "./testing/toxics.case.js";
+import { isNightly } from "../test/testing/cases.js";
 
 const start = () => startProxyServer({ kind: "builtin" });
 
@@ -15,5 +16,5 @@ describe("built-in proxy server", () => {
   clientCases(start);
   toxicCases(start);
   meshCases(start, (server) => builtinCounters(server.api));
-  busyMeshCases(start, (server) => builtinCounters(server.api));
+  if (isNightly) busyMeshCases(start, (server) => builtinCounters(server.api));
 });

@@ -7,6 +7,7 @@ import { cas, failedCas, get, operations, put } from "../testing/builders.js";
 import { exponentialHistory } from "../testing/exponential.js";
 import { slowRegister } from "../testing/slow-register.js";
 import { judgeOnThreads, type ThreadsOptions } from "./judge-on-threads.js";
+import { isNightly } from "../../test/testing/cases.js";
 
 /** Merges the histories of several keys. */
 function together(histories: readonly (readonly Operation[])[]): Operation[] {
@@ -145,18 +146,22 @@ describe("check", () => {
     expect(whole.unknown[0]?.sentence).toMatch(/time budget ran out/);
   });
 
-  test("judges a user's model here, or on threads if given its module", async () => {
-    const history = together([operations(put(1, 0, 1), get(1, 2, 3), get(1, 2, 3))]);
-    const here = await check(history, slowRegister, { initial: 0 });
-    expect(here.valid).toBe(true);
-    const modelModule = { url: new URL("../testing/slow-register.ts", import.meta.url).href, exported: "slowRegister" };
-    const there = await check(history, slowRegister, { initial: 0, modelModule });
-    expect(there.keys.map(({ linearization }) => linearization)).toEqual(
-      here.keys.map(({ linearization }) => linearization),
-    );
-    const wrongName = { ...modelModule, exported: "missing" };
-    await expect(check(history, slowRegister, { initial: 0, modelModule: wrongName })).rejects.toThrow(
-      /exports no model called missing/,
-    );
-  });
+  if (isNightly)
+    test("judges a user's model here, or on threads if given its module", async () => {
+      const history = together([operations(put(1, 0, 1), get(1, 2, 3), get(1, 2, 3))]);
+      const here = await check(history, slowRegister, { initial: 0 });
+      expect(here.valid).toBe(true);
+      const modelModule = {
+        url: new URL("../testing/slow-register.ts", import.meta.url).href,
+        exported: "slowRegister",
+      };
+      const there = await check(history, slowRegister, { initial: 0, modelModule });
+      expect(there.keys.map(({ linearization }) => linearization)).toEqual(
+        here.keys.map(({ linearization }) => linearization),
+      );
+      const wrongName = { ...modelModule, exported: "missing" };
+      await expect(check(history, slowRegister, { initial: 0, modelModule: wrongName })).rejects.toThrow(
+        /exports no model called missing/,
+      );
+    });
 });

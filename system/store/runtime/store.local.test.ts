@@ -3,6 +3,7 @@
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
+import { isNightly } from "../../../test/testing/cases.js";
 
 import {
   invokeClient,
@@ -70,126 +71,127 @@ async function leaderOf(cluster: DirectCluster, node: NodeName): Promise<NodeNam
   });
 }
 
-describe("three nodes", () => {
-  it("give each client what the others wrote, through any node", async () => {
-    const cluster = await boot(3);
-    const clients = await Promise.all(cluster.nodes.map((node) => clientOf(cluster, node)));
-    for (const [index, client] of clients.entries()) {
-      expect(await output(client, get(index))).toBeNull();
-      expect(await output(client, put(index, `v${index}`))).toEqual({ previous: null });
-    }
-    for (const client of clients) {
-      for (let key = 0; key < 3; key++) expect(await output(client, get(key))).toBe(`v${key}`);
-      expect(await output(client, cas(0, "v0", "v0"))).toEqual({ status: "ok", observed: "v0" });
-      expect(await output(client, cas(1, "other", "x"))).toEqual({ status: "mismatch", observed: "v1" });
-      expect(await output(client, cas(99, "a", "b"))).toMatchObject({ status: "not-found" });
-    }
-    for (const client of clients) client.close();
-  });
-
-  it("keep every answered write through kill -9 of each node in turn, leaders included, and agree on one log", async () => {
-    const cluster = await boot(3);
-    const written = new Map<number, string>();
-    let key = 0;
-    for (const victim of cluster.nodes) {
-      const survivor = nodeAt(cluster, (cluster.nodes.indexOf(victim) + 1) % 3);
-      const client = await clientOf(cluster, survivor);
-      for (let count = 0; count < 20; count++) {
-        if (count === 10) {
-          const ended = await cluster.end(victim, "SIGKILL");
-          expect(ended.signal).toBe("SIGKILL");
-        }
-        key++;
-        await output(client, put(key, `v${key}`));
-        written.set(key, `v${key}`);
+if (isNightly)
+  describe("three nodes", () => {
+    it("give each client what the others wrote, through any node", async () => {
+      const cluster = await boot(3);
+      const clients = await Promise.all(cluster.nodes.map((node) => clientOf(cluster, node)));
+      for (const [index, client] of clients.entries()) {
+        expect(await output(client, get(index))).toBeNull();
+        expect(await output(client, put(index, `v${index}`))).toEqual({ previous: null });
       }
-      client.close();
-      cluster.start(victim);
-      await cluster.ready(victim);
-    }
-    for (const node of cluster.nodes) {
-      const client = await clientOf(cluster, node);
-      for (const [key, value] of written) expect(await output(client, get(key))).toBe(value);
-      client.close();
-    }
-    await expectAgreement(cluster);
-  });
-
-  it("keep every answered write when all are killed at once and started again", async () => {
-    const cluster = await boot(3);
-    const client = await clientOf(cluster, first(cluster));
-    for (let key = 0; key < 50; key++) await output(client, put(key, `v${key}`));
-    client.close();
-    await Promise.all(cluster.nodes.map((node) => cluster.end(node, "SIGKILL")));
-    await cluster.boot();
-    const status = await cluster.status(first(cluster));
-    expect(status.incarnation).toBe(2);
-    const again = await clientOf(cluster, nodeAt(cluster, 2));
-    for (let key = 0; key < 50; key++) expect(await output(again, get(key))).toBe(`v${key}`);
-    again.close();
-  });
-
-  it("keep an operation open over the death of the leader that has it, and apply it once", async () => {
-    const cluster = await boot(3);
-    const leader = await leaderOf(cluster, first(cluster));
-    const other = nodeAt(cluster, (cluster.nodes.indexOf(leader) + 1) % 3);
-    const client = await clientOf(cluster, other);
-    await output(client, put(1, "before"));
-    const open = invoke(client, cas(1, "before", "after"));
-    await cluster.end(leader, "SIGKILL");
-    const reply = await open;
-    expect(reply).toMatchObject({ outcome: "ok", output: { status: "ok", observed: "before" } });
-    expect(await output(client, get(1))).toBe("after");
-    client.close();
-  });
-
-  it("stop cleanly on SIGTERM", async () => {
-    const cluster = await boot(3);
-    for (const node of cluster.nodes) {
-      expect(await cluster.end(node, "SIGTERM")).toEqual({ code: 0, signal: null });
-      expect(cluster.output(node)).toContain('"event":"stopping"');
-      expect(cluster.output(node)).not.toMatch(/^FATAL /m);
-    }
-  });
-
-  it("serve status, metrics and decisions, and nothing else, on the admin port", async () => {
-    const cluster = await boot(3);
-    const client = await clientOf(cluster, first(cluster));
-    for (let key = 0; key < 5; key++) await output(client, put(key, "v"));
-    client.close();
-    const leader = await leaderOf(cluster, first(cluster));
-    const metrics = await cluster.metrics(leader);
-    expect(metrics.get("minos_store_is_leader")).toBe(1);
-    expect(metrics.get("minos_store_log_fdatasyncs_total")).toBeGreaterThan(0);
-    expect(metrics.get("minos_store_decided_index")).toBeGreaterThanOrEqual(6);
-    const decisions = await cluster.system.decisions?.(cluster.admin(leader), 0, 0, AbortSignal.timeout(2_000));
-    expect(decisions?.length).toBeGreaterThanOrEqual(6);
-    expect(decisions?.[0]).toEqual({
-      group: 0,
-      index: 1,
-      hash: expect.stringMatching(/^[0-9a-f]{16}$/),
-      command: null,
+      for (const client of clients) {
+        for (let key = 0; key < 3; key++) expect(await output(client, get(key))).toBe(`v${key}`);
+        expect(await output(client, cas(0, "v0", "v0"))).toEqual({ status: "ok", observed: "v0" });
+        expect(await output(client, cas(1, "other", "x"))).toEqual({ status: "mismatch", observed: "v1" });
+        expect(await output(client, cas(99, "a", "b"))).toMatchObject({ status: "not-found" });
+      }
+      for (const client of clients) client.close();
     });
-    const { host, port } = cluster.admin(leader);
-    expect((await fetch(`http://${host}:${port}/`)).status).toBe(404);
-    expect((await fetch(`http://${host}:${port}/status`, { method: "POST" })).status).toBe(405);
-    expect((await fetch(`http://${host}:${port}/decisions?from=-1`)).status).toBe(400);
-  });
 
-  it("run single operations for the command line", async () => {
-    const cluster = await boot(3);
-    const build = await shippedBuild();
-    const address = cluster.address(first(cluster));
-    const say = async (command: Parameters<typeof runKv>[2]): Promise<string> =>
-      describeKvReply(command, await runKv(build, address, command, 3_000));
-    expect(await say({ function: "get", key: "k" })).toBe("not found");
-    expect(await say({ function: "put", key: "k", value: "v" })).toBe("ok, previously null");
-    expect(await say({ function: "get", key: "k" })).toBe('"v"');
-    expect(await say({ function: "cas", key: "k", expected: "x", new: "w" })).toBe('mismatch: the value is "v"');
-    expect(await say({ function: "cas", key: "k", expected: "v", new: "w" })).toBe('ok, was "v"');
-    expect(await say({ function: "cas", key: "none", expected: "v", new: "w" })).toBe("not found");
+    it("keep every answered write through kill -9 of each node in turn, leaders included, and agree on one log", async () => {
+      const cluster = await boot(3);
+      const written = new Map<number, string>();
+      let key = 0;
+      for (const victim of cluster.nodes) {
+        const survivor = nodeAt(cluster, (cluster.nodes.indexOf(victim) + 1) % 3);
+        const client = await clientOf(cluster, survivor);
+        for (let count = 0; count < 20; count++) {
+          if (count === 10) {
+            const ended = await cluster.end(victim, "SIGKILL");
+            expect(ended.signal).toBe("SIGKILL");
+          }
+          key++;
+          await output(client, put(key, `v${key}`));
+          written.set(key, `v${key}`);
+        }
+        client.close();
+        cluster.start(victim);
+        await cluster.ready(victim);
+      }
+      for (const node of cluster.nodes) {
+        const client = await clientOf(cluster, node);
+        for (const [key, value] of written) expect(await output(client, get(key))).toBe(value);
+        client.close();
+      }
+      await expectAgreement(cluster);
+    });
+
+    it("keep every answered write when all are killed at once and started again", async () => {
+      const cluster = await boot(3);
+      const client = await clientOf(cluster, first(cluster));
+      for (let key = 0; key < 50; key++) await output(client, put(key, `v${key}`));
+      client.close();
+      await Promise.all(cluster.nodes.map((node) => cluster.end(node, "SIGKILL")));
+      await cluster.boot();
+      const status = await cluster.status(first(cluster));
+      expect(status.incarnation).toBe(2);
+      const again = await clientOf(cluster, nodeAt(cluster, 2));
+      for (let key = 0; key < 50; key++) expect(await output(again, get(key))).toBe(`v${key}`);
+      again.close();
+    });
+
+    it("keep an operation open over the death of the leader that has it, and apply it once", async () => {
+      const cluster = await boot(3);
+      const leader = await leaderOf(cluster, first(cluster));
+      const other = nodeAt(cluster, (cluster.nodes.indexOf(leader) + 1) % 3);
+      const client = await clientOf(cluster, other);
+      await output(client, put(1, "before"));
+      const open = invoke(client, cas(1, "before", "after"));
+      await cluster.end(leader, "SIGKILL");
+      const reply = await open;
+      expect(reply).toMatchObject({ outcome: "ok", output: { status: "ok", observed: "before" } });
+      expect(await output(client, get(1))).toBe("after");
+      client.close();
+    });
+
+    it("stop cleanly on SIGTERM", async () => {
+      const cluster = await boot(3);
+      for (const node of cluster.nodes) {
+        expect(await cluster.end(node, "SIGTERM")).toEqual({ code: 0, signal: null });
+        expect(cluster.output(node)).toContain('"event":"stopping"');
+        expect(cluster.output(node)).not.toMatch(/^FATAL /m);
+      }
+    });
+
+    it("serve status, metrics and decisions, and nothing else, on the admin port", async () => {
+      const cluster = await boot(3);
+      const client = await clientOf(cluster, first(cluster));
+      for (let key = 0; key < 5; key++) await output(client, put(key, "v"));
+      client.close();
+      const leader = await leaderOf(cluster, first(cluster));
+      const metrics = await cluster.metrics(leader);
+      expect(metrics.get("minos_store_is_leader")).toBe(1);
+      expect(metrics.get("minos_store_log_fdatasyncs_total")).toBeGreaterThan(0);
+      expect(metrics.get("minos_store_decided_index")).toBeGreaterThanOrEqual(6);
+      const decisions = await cluster.system.decisions?.(cluster.admin(leader), 0, 0, AbortSignal.timeout(2_000));
+      expect(decisions?.length).toBeGreaterThanOrEqual(6);
+      expect(decisions?.[0]).toEqual({
+        group: 0,
+        index: 1,
+        hash: expect.stringMatching(/^[0-9a-f]{16}$/),
+        command: null,
+      });
+      const { host, port } = cluster.admin(leader);
+      expect((await fetch(`http://${host}:${port}/`)).status).toBe(404);
+      expect((await fetch(`http://${host}:${port}/status`, { method: "POST" })).status).toBe(405);
+      expect((await fetch(`http://${host}:${port}/decisions?from=-1`)).status).toBe(400);
+    });
+
+    it("run single operations for the command line", async () => {
+      const cluster = await boot(3);
+      const build = await shippedBuild();
+      const address = cluster.address(first(cluster));
+      const say = async (command: Parameters<typeof runKv>[2]): Promise<string> =>
+        describeKvReply(command, await runKv(build, address, command, 3_000));
+      expect(await say({ function: "get", key: "k" })).toBe("not found");
+      expect(await say({ function: "put", key: "k", value: "v" })).toBe("ok, previously null");
+      expect(await say({ function: "get", key: "k" })).toBe('"v"');
+      expect(await say({ function: "cas", key: "k", expected: "x", new: "w" })).toBe('mismatch: the value is "v"');
+      expect(await say({ function: "cas", key: "k", expected: "v", new: "w" })).toBe('ok, was "v"');
+      expect(await say({ function: "cas", key: "none", expected: "v", new: "w" })).toBe("not found");
+    });
   });
-});
 
 describe("a node", () => {
   it("whose disk was wiped is refused for good, and the others go on", async () => {

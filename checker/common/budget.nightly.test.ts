@@ -4,7 +4,6 @@ import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { describe, expect, test } from "vitest";
-import { isNightly } from "../../test/testing/cases.js";
 
 const script = fileURLToPath(new URL("../testing/judge-exponential.ts", import.meta.url));
 
@@ -19,17 +18,14 @@ const engines = [
 ];
 
 describe("with a heap of 64 MB and a budget of 100 GB,", () => {
-  test.each(isNightly ? engines : engines.slice(-1))(
-    "$engine says unknown before the heap is full",
-    async ({ engine, timeMs, reason }) => {
-      const { stdout } = await promisify(execFile)(
-        process.execPath,
-        ["--max-old-space-size=64", "--import", "tsx", script, "14", engine, String(timeMs)],
-        { timeout: 110_000 },
-      );
-      const reported = JSON.parse(stdout) as { readonly valid: unknown; readonly reason: string };
-      expect(reported.valid).toBe("unknown");
-      expect(reported.reason).toMatch(reason);
-    },
-  );
+  test.each(engines)("$engine says unknown before the heap is full", async ({ engine, timeMs, reason }) => {
+    const { stdout } = await promisify(execFile)(
+      process.execPath,
+      ["--max-old-space-size=64", "--import", "tsx", script, "14", engine, String(timeMs)],
+      { timeout: 110_000 },
+    );
+    const reported = JSON.parse(stdout) as { readonly valid: unknown; readonly reason: string };
+    expect(reported.valid).toBe("unknown");
+    expect(reported.reason).toMatch(reason);
+  });
 });
