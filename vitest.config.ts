@@ -18,27 +18,34 @@ const kinds = {
   nightly: { group: 2, workers: 1 },
 };
 
-const filesOf = (kind: string): string => `**/*.${kind}.test.ts`;
+type Kind = keyof typeof kinds;
+const all = Object.keys(kinds) as Kind[];
+const filesOf = (kind: Kind): string => `**/*.${kind}.test.ts`;
 const ignored = ["node_modules/**", "dist/**", "store/**", ".cache/**"];
 
-export default defineConfig({
-  test: {
-    projects: Object.entries(kinds).map(([name, { group, workers }]) => ({
-      test: {
-        name,
-        include: [name === "unit" ? "**/*.test.ts" : filesOf(name)],
-        exclude: name === "unit" ? [...ignored, ...Object.keys(kinds).map(filesOf)] : ignored,
-        maxWorkers: workers,
-        sequence: { groupOrder: group },
-        // Loading the sources again for each file costs more than most files' tests.
-        isolate: false,
-        globalSetup: group === 0 ? [] : ["test/testing/build.ts"],
-        setupFiles: ["test/testing/environment.ts", ...(group === 0 ? ["test/testing/processor-clock.ts"] : [])],
-        // These limits only end a test that hangs. No test depends on speed.
-        testTimeout: 300_000,
-        hookTimeout: 300_000,
-        expect: { poll: { timeout: 30_000 } },
-      },
-    })),
-  },
-});
+/** One project for kinds of the same group. */
+function projectOf(some: readonly Kind[]) {
+  const { group, workers } = kinds[some[0] ?? "unit"];
+  return {
+    test: {
+      name: some.join("+"),
+      include: some.includes("unit") ? ["**/*.test.ts"] : some.map(filesOf),
+      exclude: [...ignored, ...all.filter((kind) => !some.includes(kind)).map(filesOf)],
+      maxWorkers: workers,
+      sequence: { groupOrder: group },
+      // Loading the sources again for each file costs more than most files' tests.
+      isolate: false,
+      globalSetup: group === 0 ? [] : ["test/testing/build.ts"],
+      setupFiles: ["test/testing/environment.ts", ...(group === 0 ? ["test/testing/processor-clock.ts"] : [])],
+      // These limits only end a test that hangs.
+      testTimeout: 300_000,
+      hookTimeout: 300_000,
+      expect: { poll: { timeout: 30_000 } },
+    },
+  };
+}
+
+// Each project compiles and loads the sources again, so `npm test` joins the kinds of a lane.
+const lane = process.env["MINOS_KINDS"]?.split(",") as Kind[] | undefined;
+
+export default defineConfig({ test: { projects: (lane ? [lane] : all.map((kind) => [kind])).map(projectOf) } });

@@ -1,4 +1,4 @@
-// Runs the cluster conformance suite on containers, with the built-in proxy and with the store.
+// Runs the conformance suite of clusters on containers: behind both proxies, and with the store.
 import { clusterConformance } from "../cluster/testing/cluster-conformance.js";
 import { shippedBuild, storeSystem } from "../system/index.js";
 import { createDockerCluster } from "./index.js";
@@ -8,6 +8,7 @@ import { describeWithDocker } from "./testing/require-docker.js";
 const system = await storeSystem(await shippedBuild());
 
 await describeWithDocker("conformance of the Docker cluster", () => {
+  clusterConformance("docker behind the real Toxiproxy", createDockerCluster, { leftovers: leftoversOf });
   clusterConformance(
     "docker behind the built-in proxy",
     (options) => createDockerCluster({ ...options, toxiproxy: { kind: "builtin" } }),

@@ -22,6 +22,7 @@ const words = (on: string): readonly string[] =>
 
 function expectFrozen(document: Record<string, unknown>, attach: RegExp, released: string): void {
   expect(document["valid"]).toBe(false);
+  expect(document["violations"]).toContainEqual(expect.objectContaining({ class: "stale read" }));
   expect(document["left_behind"]).toEqual([]);
   const frozen = document["frozen"] as Frozen;
   expect(frozen.released).toBe(released);

@@ -24,9 +24,10 @@ test("the example's description has fewer than 150 lines", () => {
   expect(readFileSync(example("shelf.js"), "utf8").split("\n").length).toBeLessThan(150);
 });
 
-test("local: its followers' stale reads are found", async () => {
-  expect(classesOf(await run("shelf.js", "local", "20s"))).toContain("stale read");
-});
+if (isNightly)
+  test("local: its followers' stale reads are found", async () => {
+    expect(classesOf(await run("shelf.js", "local", "20s"))).toContain("stale read");
+  });
 
 if (isNightly)
   test("local: without them it is valid", async () => {

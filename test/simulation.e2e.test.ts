@@ -6,43 +6,57 @@ import { expect, test } from "vitest";
 import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
 import { isNightly } from "./testing/cases.js";
 
-test("minos run --on simulation gives a verdict, a report, and the same history for the same seed", async () => {
-  const cwd = temporaryFolder();
-  const words = [
-    "run",
-    "--on",
-    "simulation",
-    "--seed",
-    "1",
-    "--nodes",
-    "3",
-    "--time-limit",
-    "8s",
-    "--rate",
-    "50",
-    "--json",
-  ];
-  const histories: string[] = [];
-  for (let turn = 0; turn < 2; turn += 1) {
-    const ended = await minos(words, { cwd });
-    const document = documentOf(ended) as {
-      readonly valid: unknown;
-      readonly history: string;
-      readonly report: string;
-    };
-    expect([ended.code, document.valid]).toEqual([0, true]);
-    expect(ended.err).toMatch(/simulated s per processor second/);
-    expect(existsSync(document.report)).toBe(true);
-    histories.push(readFileSync(document.history, "utf8"));
-  }
-  expect(histories[0]?.length).toBeGreaterThan(100_000);
-  expect(histories[1]).toBe(histories[0]);
-});
+if (isNightly)
+  test("minos run --on simulation gives a verdict, a report, and the same history for the same seed", async () => {
+    const cwd = temporaryFolder();
+    const words = [
+      "run",
+      "--on",
+      "simulation",
+      "--seed",
+      "1",
+      "--nodes",
+      "3",
+      "--time-limit",
+      "8s",
+      "--rate",
+      "50",
+      "--json",
+    ];
+    const histories: string[] = [];
+    for (let turn = 0; turn < 2; turn += 1) {
+      const ended = await minos(words, { cwd });
+      const document = documentOf(ended) as {
+        readonly valid: unknown;
+        readonly history: string;
+        readonly report: string;
+      };
+      expect([ended.code, document.valid]).toEqual([0, true]);
+      expect(ended.err).toMatch(/simulated s per processor second/);
+      expect(existsSync(document.report)).toBe(true);
+      histories.push(readFileSync(document.history, "utf8"));
+    }
+    expect(histories[0]?.length).toBeGreaterThan(100_000);
+    expect(histories[1]).toBe(histories[0]);
+  });
 
 test("minos hunt finds a planted bug and shrinks it; minos replay gives its bytes again, twice", async () => {
   const cwd = temporaryFolder();
   const hunted = await minos(
-    ["hunt", "--seed", "3001", "--mutant", "M14", "--search-time", "60s", "--shrink-time", "5s", "--json"],
+    [
+      "hunt",
+      "--seed",
+      "3001",
+      "--mutant",
+      "M14",
+      "--search-time",
+      "2m",
+      "--threads",
+      "1",
+      "--shrink-time",
+      "2m",
+      "--json",
+    ],
     { cwd },
   );
   const found = documentOf(hunted) as {

@@ -82,9 +82,8 @@ async function test(of: readonly string[], priority: number, more = ""): Promise
   if (of.length === 0) return;
   const report = `${cache}/vitest-${of.join("-")}.json`;
   rmSync(report, { force: true });
-  const projects = of.map((kind) => `--project ${kind}`).join(" ");
   const reporters = `--reporter=default --reporter=json --outputFile.json=${report}`;
-  const isGood = await run(`vitest run ${projects} ${reporters} ${more}`, priority);
+  const isGood = await run(`MINOS_KINDS=${of.join()} vitest run ${reporters} ${more}`, priority);
   let parsed: VitestReport;
   try {
     parsed = JSON.parse(readFileSync(report, "utf8")) as VitestReport;
@@ -161,7 +160,7 @@ async function testChanges(since: string): Promise<void> {
   await build();
   const filter = `--passWithNoTests ${quoted(folders.map((folder) => resolve(folder) + sep))}`;
   const importing = `${filter} --changed ${quoted([since])}`;
-  const mayRun = folders.length > 0 ? [computing, ["local", "e2e", "docker"]] : [];
+  const mayRun = folders.length > 0 ? [computing, ["local", "e2e"], ["docker"]] : [];
   await Promise.all([
     checked,
     ...mayRun.map((lane) => test(lane, lane === computing ? low : normal, importing)),

@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { describeAtNight } from "../docker/testing/require-docker.js";
 import { documentOf, isolateCleaning, minos, startMinos, temporaryFolder } from "./testing/minos.js";
-import { isNightly } from "./testing/cases.js";
 
 interface Row {
   readonly run: number;
@@ -67,39 +66,37 @@ const fields =
     " ",
   );
 
-if (isNightly)
-  test("standard output contains only events, and they name each run", async () => {
-    const cwd = temporaryFolder();
-    campaignIn(cwd, "simulation", "1..2");
-    const ended = await minos(["campaign", "c.yaml", "--events", "-"], { cwd });
-    expect(ended.code, ended.err).toBe(0);
-    const events = ended.out.trimEnd().split("\n");
-    const parsed = events.map((line) => JSON.parse(line) as { type: string; run?: number; valid?: boolean });
-    expect([parsed[0]?.type, parsed.at(-1)?.type]).toEqual(["campaign-started", "campaign-ended"]);
-    const runs = parsed.filter(({ type }) => type === "run-ended");
-    expect(new Map(runs.map(({ run, valid }) => [run, valid]))).toEqual(new Map([1, 2].map((run) => [run, true])));
-    expect(ended.err).toContain("2 runs: 2 valid");
-  });
+test("standard output contains only events, and they name each run", async () => {
+  const cwd = temporaryFolder();
+  campaignIn(cwd, "simulation", "1..2");
+  const ended = await minos(["campaign", "c.yaml", "--events", "-"], { cwd });
+  expect(ended.code, ended.err).toBe(0);
+  const events = ended.out.trimEnd().split("\n");
+  const parsed = events.map((line) => JSON.parse(line) as { type: string; run?: number; valid?: boolean });
+  expect([parsed[0]?.type, parsed.at(-1)?.type]).toEqual(["campaign-started", "campaign-ended"]);
+  const runs = parsed.filter(({ type }) => type === "run-ended");
+  expect(new Map(runs.map(({ run, valid }) => [run, valid]))).toEqual(new Map([1, 2].map((run) => [run, true])));
+  expect(ended.err).toContain("2 runs: 2 valid");
+});
 
-if (isNightly)
-  test("two shards, merged, have the verdicts of one session", async () => {
-    const cwd = temporaryFolder();
-    campaignIn(cwd, "simulation", "1..2");
-    const whole = await minos(["campaign", "c.yaml", "--json"], { cwd });
-    expect(Object.keys(documentOf(whole)).toSorted()).toEqual(fields);
-    const files: string[] = [];
-    for (const shard of ["1/2", "2/2"]) {
-      const ended = await minos(["campaign", "c.yaml", "--shard", shard, "--json"], { cwd });
-      expect(ended.code, ended.err).toBe(0);
-      files.push(join(realpathSync(join(cwd, "store/campaigns/latest")), `summary-${shard.replace("/", "-of-")}.json`));
-    }
-    const merged = await minos(["merge", ...files, "--out", "merged", "--json"], { cwd });
-    expect(merged.code, merged.err).toBe(0);
-    expect(plain(documentOf(merged))).toEqual(plain(documentOf(whole)));
-    expect(JSON.parse(readFileSync(join(cwd, "merged/summary.json"), "utf8"))).toEqual(documentOf(merged));
-    const alone = await minos(["merge", files[0] ?? "", "--json"], { cwd });
-    expect([alone.code, alone.err]).toEqual([254, expect.stringContaining("missing: 2")]);
-  });
+test("two shards, merged, have the verdicts of one session", async () => {
+  const cwd = temporaryFolder();
+  campaignIn(cwd, "simulation", "1..2");
+  const whole = await minos(["campaign", "c.yaml", "--json"], { cwd });
+  expect(Object.keys(documentOf(whole)).toSorted()).toEqual(fields);
+  const files: string[] = [];
+  for (const shard of ["1/2", "2/2"]) {
+    const ended = await minos(["campaign", "c.yaml", "--shard", shard, "--json"], { cwd });
+    expect(ended.code, ended.err).toBe(0);
+    files.push(join(realpathSync(join(cwd, "store/campaigns/latest")), `summary-${shard.replace("/", "-of-")}.json`));
+  }
+  const merged = await minos(["merge", ...files, "--out", "merged", "--json"], { cwd });
+  expect(merged.code, merged.err).toBe(0);
+  expect(plain(documentOf(merged))).toEqual(plain(documentOf(whole)));
+  expect(JSON.parse(readFileSync(join(cwd, "merged/summary.json"), "utf8"))).toEqual(documentOf(merged));
+  const alone = await minos(["merge", files[0] ?? "", "--json"], { cwd });
+  expect([alone.code, alone.err]).toEqual([254, expect.stringContaining("missing: 2")]);
+});
 
 interface EngineSocket {
   /** The value for DOCKER_HOST. */
