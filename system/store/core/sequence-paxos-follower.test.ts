@@ -371,3 +371,13 @@ describe("links and timers", () => {
     expect(operations(follower)).toEqual([{ type: "decided", length: 2 }]);
   });
 });
+
+test("a follower promises again if its leader sends nothing but Prepare", () => {
+  const forgotten = accepting().receive(1, prepare()).tick(5);
+  expect(forgotten.messages("PrepareReq").map(({ to }) => to)).toEqual([1]);
+  expect(forgotten.receive(1, prepare()).status).toMatchObject({ phase: "prepare" });
+  const served = accepting()
+    .receive(1, prepare())
+    .receive(1, decide(1, 1, 2));
+  expect(served.tick(5).status).toMatchObject({ phase: "accept" });
+});

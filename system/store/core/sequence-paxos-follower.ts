@@ -26,6 +26,8 @@ export class FollowerRole {
   #prepare: Prepare | null = null;
   /** Whom to ask for a Prepare: all peers after a restart, the leader after a gap. */
   #recoverFrom: readonly NodeId[] = [];
+  /** The counter when a Prepare came in phase "accept"; null if none came since the last timer. */
+  #counterAtPrepare: number | null = null;
 
   constructor(state: PaxosState) {
     this.#state = state;
@@ -39,6 +41,7 @@ export class FollowerRole {
   onPrepare(from: NodeId, message: Prepare): void {
     const state = this.#state;
     const order = compareBallots(message.ballot, state.promised);
+    this.#counterAtPrepare = order === 0 && state.phase === "accept" ? this.#counter : null;
     // Outside "recover", a Prepare of the promised ballot is a duplicate. The first answer is in
     // flight, or the timer resends it.
     if (order === 0 && (state.phase !== "recover" || state.role === "leader")) return;
@@ -105,6 +108,11 @@ export class FollowerRole {
 
   onResendTimer(): void {
     const { phase, promised } = this.#state;
+    // A late PrepareReq makes the leader forget a promise that it has already answered. It then
+    // sends nothing but Prepare, so this node must promise again.
+    const isForgotten = phase === "accept" && this.#counterAtPrepare === this.#counter;
+    this.#counterAtPrepare = null;
+    if (isForgotten) return this.#recover([promised.node]);
     if (phase === "recover") this.#askForPrepare();
     else if (phase === "prepare" && this.#prepare !== null) this.#sendPromise(promised.node, this.#prepare);
     else if (phase === "accept") this.#acceptedDue = true;
