@@ -4,7 +4,9 @@ import { expect, test } from "vitest";
 import { combineExitCodes, exitCodeOf, exitCodes } from "./exit-code.js";
 
 test("a verdict's exit code is 0 valid, 1 violation, 2 unknown", () => {
-  expect([true, false, "unknown"].map((valid) => exitCodeOf(valid as true | false | "unknown"))).toEqual([0, 1, 2]);
+  expect([true, false, "unknown"].map((valid) => exitCodeOf({ valid: valid as true | false | "unknown" }))).toEqual([
+    0, 1, 2,
+  ]);
 });
 
 test("no crash, usage error or unknown hides another run's violation, and no valid run hides any of them", () => {

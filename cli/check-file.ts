@@ -33,7 +33,7 @@ export function checkFile(file: string, settings: JudgeSettings, onStatus: (doin
       onStatus(`${doing}, ${visited} configurations visited`);
     };
     const judged = judgeDocument(document, { asked: settings.reading, budget, engine, onVisited });
-    return { file, judged, error: null, exitCode: exitCodeOf(judged.verdict.valid) };
+    return { file, judged, error: null, exitCode: exitCodeOf(judged.verdict) };
   } catch (error) {
     return failed(`Minos failed: ${messageOf(error)}`, exitCodes.crash);
   }

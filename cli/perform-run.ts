@@ -89,7 +89,7 @@ export async function runAndPrint(
   };
   for (const line of endOfRun(end, terminal.colors)) terminal.out(line);
   terminal.document(resultDocument(result, prepared.plan.seed));
-  return exitCodeOf(verdict.valid);
+  return exitCodeOf(verdict);
 }
 
 function explain({ verdict, directory }: RunResult, terminal: Terminal): void {

@@ -1,4 +1,4 @@
-// Tests the filters, content and escaping of a store's pages. test/serve.browser.test.ts opens them
+// Tests the filters, content and escaping of a store's pages. test/serve.nightly.test.ts opens them
 // in a browser.
 import { expect, test } from "vitest";
 import { boundOf, measurePart, measureRun } from "../checker/index.js";

@@ -25,6 +25,9 @@ const slow = / (run(?! --help)|campaign(?!.*--dry-run)|hunt|replay|trace|check-s
  */
 const mayViolate = /--mutant|--canary \w|shelf\.js|primary-backup|store\/latest| (check|replay|report|triage)( |$)/;
 
+/** A shrunk schedule is too short to be valid on a real cluster, so it is unknown or a violation. */
+const mayBeUnknown = / replay .* --on local/;
+
 const pages = ["README.md", ...readdirSync("docs").flatMap((name) => (name.endsWith(".md") ? [`docs/${name}`] : []))];
 
 function commandsOf(page: string): readonly string[] {
@@ -75,7 +78,8 @@ test.each(pages.filter((page) => commandsOf(page).some(runsNow)))(
     if (!isNightly) isolateCleaning();
     for (const command of commandsOf(page).filter(runsNow)) {
       const { code, text } = await shell(command, cwd);
-      expect.soft(mayViolate.test(command) ? [0, 1] : [0], text).toContain(code);
+      const allowed = [0, ...(mayViolate.test(command) ? [1] : []), ...(mayBeUnknown.test(command) ? [2] : [])];
+      expect.soft(allowed, text).toContain(code);
     }
   },
 );

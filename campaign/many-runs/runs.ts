@@ -137,7 +137,7 @@ export function parseDocument(text: string): RunDocument | null {
 /** The run's exit code. A missing document, or a code that contradicts it, means a crash. */
 function knownCode(code: number | null, document: RunDocument | null): ExitCode {
   if (document === null) return exitCodes.crash;
-  const expected = document.valid === undefined ? null : exitCodeOf(document.valid);
+  const expected = document.valid === undefined ? null : exitCodeOf({ ...document, valid: document.valid });
   if (expected !== null && code !== expected) return exitCodes.crash;
   const known = Object.values(exitCodes).find((one) => one === code);
   // Without a verdict only usage and crash can be meant.

@@ -33,7 +33,7 @@ export function registerCheckSystem(program: Command, session: Session): void {
       terminal.out(`\n${conclusionOf(findings, valid, result.verdict.summary)}`);
       terminal.out(`report   ${result.directory.reportFile}`);
       terminal.document({ valid, findings, summary: result.verdict.summary, directory: result.directory.path });
-      session.exitCode = exitCodeOf(valid);
+      session.exitCode = exitCodeOf({ ...result.verdict, valid });
     });
 }
 

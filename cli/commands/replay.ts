@@ -83,6 +83,6 @@ export function registerReplay(program: Command, session: Session): void {
       unknown: verdict.unknown,
     });
     // The same build must give the same bytes. Anything else is a bug of Minos.
-    session.exitCode = !identical && system.buildHash === plan.build ? exitCodes.crash : exitCodeOf(verdict.valid);
+    session.exitCode = !identical && system.buildHash === plan.build ? exitCodes.crash : exitCodeOf(verdict);
   });
 }

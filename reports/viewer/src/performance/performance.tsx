@@ -9,7 +9,7 @@ import { bucketsOf, overallQuantiles } from "./buckets.js";
 import { ByNode } from "./by-node.js";
 import { Lines, type Line } from "./lines.js";
 import { RecoveryTable } from "./recovery-table.js";
-import { Scatter } from "./scatter.js";
+import { Scatter } from "./latency-scatter.js";
 
 const quantiles: readonly Line[] = [
   { label: "median", values: (buckets) => buckets.p50, colour: (colours) => colours.put },
