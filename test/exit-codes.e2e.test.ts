@@ -117,6 +117,8 @@ test("a module that throws in or outside a call, or exits, is named and makes th
     replication: 3,
     time_limit_ms: "2s",
     rate_per_s: 50,
+    keys: 1,
+    operation_timeout_ms: "5s",
     nemesis: "none",
     concurrency: 9,
     floors: patientFloors,

@@ -10,7 +10,8 @@ import { isNightly } from "./testing/cases.js";
 import { npmEnvironment } from "./testing/environment.js";
 
 // Few operations and long timeouts, so that the test does not depend on the machine's speed.
-const run = "run --plan plan.yaml --nemesis none --rate 20 --time-limit 5s --operation-timeout 5s --seed 1 --json";
+const run =
+  "run --plan plan.yaml --nemesis none --keys 1 --rate 20 --time-limit 5s --operation-timeout 5s --seed 1 --json";
 
 test("the scaffold in an empty folder is valid when run by the printed steps, and type-checks", async () => {
   const cwd = temporaryFolder();

@@ -19,6 +19,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { describeAtNight } from "../docker/testing/require-docker.js";
 import { isNightly } from "./testing/cases.js";
 import { npmEnvironment } from "./testing/environment.js";
+import { patientFloors } from "./testing/minos.js";
 
 let folder = "";
 let project = "";
@@ -60,6 +61,11 @@ beforeAll(() => {
   const tarball = readdirSync(folder).find((name) => name.endsWith(".tgz"));
   if (tarball === undefined) throw new Error("npm pack made no tarball");
   writeFileSync(join(project, "package.json"), '{ "name": "empty", "private": true, "type": "module" }\n');
+  const load = { keys: 1, rate_per_s: 40, time_limit_ms: "4s", operation_timeout_ms: "10s" };
+  writeFileSync(
+    join(project, "small.json"),
+    JSON.stringify({ nodes: 3, nemesis: "none", seed: 1, ...load, floors: patientFloors }),
+  );
   (isNightly ? install : unpack)(join(folder, tarball));
   for (const name of ["own-system", "vitest"])
     cpSync(join(project, "node_modules", "minos-suite", "examples", name), join(project, name), { recursive: true });
@@ -71,26 +77,10 @@ function npx(...words: readonly string[]): string {
   return spawnSync("npx", ["--no-install", ...words], { cwd: project, encoding: "utf8" }).stdout;
 }
 
-const small = [
-  "minos",
-  "run",
-  "--nodes",
-  "3",
-  "--rate",
-  "40",
-  "--nemesis",
-  "none",
-  "--time-limit",
-  "4s",
-  "--operation-timeout",
-  "5s",
-  "--seed",
-  "1",
-  "--json",
-];
+const small = ["minos", "run", "--plan", "small.json", "--json"];
 
 test("npx minos run on local", () => {
-  expect(JSON.parse(npx(...small))).toMatchObject({ valid: true });
+  expect(JSON.parse(npx(...small))).toMatchObject({ valid: true, unknown: [] });
 });
 
 if (isNightly)
@@ -111,7 +101,7 @@ test("every entry of the package can be imported", () => {
 
 await describeAtNight("docker", () => {
   test("npx minos run on docker", () => {
-    expect(JSON.parse(npx(...small, "--on", "docker"))).toMatchObject({ valid: true });
+    expect(JSON.parse(npx(...small, "--on", "docker"))).toMatchObject({ valid: true, unknown: [] });
   });
 });
 

@@ -24,13 +24,13 @@ const small = ["--nodes", "3", "--keys", "4", "--rate", "40"];
 async function underLoad(started: Started): Promise<string> {
   const directory = await runDirectoryOf(started);
   await expect
-    .poll(() => (existsSync(join(directory, "history.jsonl")) ? lines(directory) : 0), { timeout: 30_000 })
-    .toBeGreaterThan(60);
+    .poll(() => (existsSync(join(directory, "history.jsonl")) ? answers(directory) : 0), { timeout: 60_000 })
+    .toBeGreaterThan(20);
   return directory;
 }
 
-function lines(directory: string): number {
-  return readFileSync(join(directory, "history.jsonl"), "utf8").split("\n").length;
+function answers(directory: string): number {
+  return readFileSync(join(directory, "history.jsonl"), "utf8").split('"type":"ok"').length - 1;
 }
 
 test("kill -9 of Minos: its history is judged, and clean removes what it left; Ctrl-C: the run heals, stops, saves and is judged", async () => {

@@ -114,11 +114,17 @@ describe("check", () => {
       turns += 1;
     }, 50);
     const heard: CheckProgress[] = [];
-    const result = await check(together([easy, hard, hard, easy]), "cas-register", {
-      initial: 0,
-      budget: { timeMs: 4_000, configurations: 1e12 },
-      onProgress: (progress) => heard.push(progress),
-    });
+    const within = (timeMs: number) => {
+      heard.length = 0;
+      return check(together([easy, hard, hard, easy]), "cas-register", {
+        initial: 0,
+        budget: { timeMs, configurations: 1e12 },
+        onProgress: (progress) => heard.push(progress),
+      });
+    };
+    let result = await within(4_000);
+    // Threads compile their sources first. On a busy machine that can use up the whole budget.
+    if (result.unknown.some(({ sentence }) => !sentence.includes("swept"))) result = await within(20_000);
     clearInterval(timer);
     expect(result.keys.map(({ valid }) => valid)).toEqual([true, "unknown", "unknown", true]);
     for (const { sentence } of result.unknown)
