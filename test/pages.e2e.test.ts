@@ -25,7 +25,9 @@ const slow = / (run(?! --help)|campaign(?!.*--dry-run)|hunt|replay|trace|check-s
  */
 const mayViolate = /--mutant|--canary \w|shelf\.js|primary-backup|store\/latest| (check|replay|report|triage)( |$)/;
 
-/** A shrunk schedule is too short to be valid on a real cluster, so it is unknown or a violation. */
+/**
+ * A shrunk schedule is too short to be valid on a real cluster, so it is unknown or a violation.
+ */
 const mayBeUnknown = / replay .* --on local/;
 
 const pages = ["README.md", ...readdirSync("docs").flatMap((name) => (name.endsWith(".md") ? [`docs/${name}`] : []))];

@@ -1,6 +1,6 @@
 // On small random histories, cores agree with the verifier and are minimal, and the first
 // contradiction agrees with brute force. A failure prints its seed.
-import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { createRandom, type JsonValue, type Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
 import { normaliseRegister, type NormalisedRegister } from "../engines/register/normalise.js";
@@ -192,8 +192,10 @@ test("a machine that stalls between two looks at the clock finds the same core",
   const calm = cores();
   expect(calm.some((core) => core !== null)).toBe(true);
   let nowMs = 0;
-  const clock = vi.spyOn(performance, "now").mockImplementation(() => (nowMs += 300));
-  onTestFinished(() => clock.mockRestore());
+  // Not a spy: vitest restores spies again after the file, which would bring back its test clock.
+  const { now } = performance;
+  performance.now = () => (nowMs += 300);
+  onTestFinished(() => void (performance.now = now));
   expect(cores()).toEqual(calm);
 });
 
