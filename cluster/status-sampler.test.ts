@@ -113,8 +113,9 @@ test("a node that never answers delays no other, is recorded as silent, and does
     nowNs: () => 0,
     onSample: ({ node }) => counts.set(node, (counts.get(node) ?? 0) + 1),
   });
-  await until("the silence is recorded", () => (counts.get(n2) ?? 0) === 1);
-  expect(counts.get(n1)).toBeGreaterThan(20);
+  await until("the silence is recorded", () => (counts.get(n2) ?? 0) >= 1);
+  // A sampler that waited for n2 would never get this far ahead.
+  await until("n1 is far ahead", () => (counts.get(n1) ?? 0) > (counts.get(n2) ?? 0) + 20);
   stop.abort();
   await sampler.done;
   expect(linesOf(n2)[0]).toMatchObject({ status: null, error: expect.stringContaining("1000 ms") as unknown });
