@@ -4,7 +4,6 @@ import { expect, test } from "vitest";
 import { findFaketime, installFaketime, nodeName, type NodeName } from "../cluster/index.js";
 import { bootTiny, containerOf } from "./testing/boot.js";
 import { describeWithDocker } from "./testing/require-docker.js";
-import { isNightly } from "../test/testing/cases.js";
 
 const n1 = nodeName("n1");
 const n2 = nodeName("n2");
@@ -37,13 +36,12 @@ await describeWithDocker("clocks in containers", () => {
     },
   );
 
-  if (isNightly)
-    test("a run without clock faults does not load the library and cannot change clocks", async () => {
-      const { cluster, runId } = await bootTiny();
-      const { facts } = await containerOf(runId, "n1");
-      expect(facts.Config.Env.join()).not.toContain("FAKETIME");
-      expect(facts.HostConfig.Binds ?? []).toEqual([]);
-      const reason = findFaketime() === null ? "libfaketime is not installed" : "without a clock";
-      await expect(cluster.setClock?.(n1, { how: "jump", offsetMs: 1_000 })).rejects.toThrow(reason);
-    });
+  test("a run without clock faults does not load the library and cannot change clocks", async () => {
+    const { cluster, runId } = await bootTiny();
+    const { facts } = await containerOf(runId, "n1");
+    expect(facts.Config.Env.join()).not.toContain("FAKETIME");
+    expect(facts.HostConfig.Binds ?? []).toEqual([]);
+    const reason = findFaketime() === null ? "libfaketime is not installed" : "without a clock";
+    await expect(cluster.setClock?.(n1, { how: "jump", offsetMs: 1_000 })).rejects.toThrow(reason);
+  });
 });

@@ -1,14 +1,8 @@
-// Tests the parsers for ldd, /proc, the engine's port table, labels and logs.
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { PassThrough } from "node:stream";
-import Docker from "dockerode";
+// Tests the parsers for ldd, /proc, the engine's port table and labels.
 import { expect, test } from "vitest";
 import { currentOwner } from "../cluster/index.js";
 import { parseLdd } from "./host-files.js";
 import { labelsOf, ownerOf } from "./labels.js";
-import { ContainerLog } from "./log.js";
 import { parseCgroups } from "./process.js";
 import { publishedPorts } from "./proxy-container.js";
 
@@ -62,31 +56,4 @@ test("an owner is read back from the labels, and labels that lack a part name no
   }
   expect(ownerOf({ ...labels, "minos.owner-pid": "1; rm" })).toBeNull();
   expect(ownerOf(null)).toBeNull();
-});
-
-/** A frame of the engine's stream: 1 is stdout, 2 stderr. */
-function frame(output: 1 | 2, text: string): Buffer {
-  const body = Buffer.from(text);
-  const header = Buffer.alloc(8);
-  header[0] = output;
-  header.writeUInt32BE(body.length, 4);
-  return Buffer.concat([header, body]);
-}
-
-test("a log is written as it comes, and its tail is the last lines, also one without an end", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "minos-log-"));
-  try {
-    const path = join(directory, "log.txt");
-    const log = new ContainerLog(path, (detail) => expect.fail(detail));
-    const stream = new PassThrough();
-    log.attach(new Docker({ socketPath: "/nonexistent" }), stream);
-    const parts = [frame(1, "one\n"), frame(2, "two "), frame(2, "ends\nthree"), frame(2, "\nlast ü")];
-    for (const part of parts) stream.write(part);
-    stream.end();
-    expect(await log.tail()).toEqual(["one", "two ends", "three", "last ü"]);
-    expect(readFileSync(path, "utf8")).toBe("one\ntwo ends\nthree\nlast ü\n");
-    log.close();
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-  }
 });

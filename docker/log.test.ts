@@ -1,8 +1,8 @@
-// Tests which output of a container counts as a crash, with streams framed as the engine does it.
-import { mkdtempSync, rmSync } from "node:fs";
+// Tests a container's log and the crashes in it, with streams framed as the engine does it.
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Readable } from "node:stream";
+import { PassThrough, Readable } from "node:stream";
 import { finished } from "node:stream/promises";
 import Docker from "dockerode";
 import { expect, onTestFinished, test } from "vitest";
@@ -46,4 +46,22 @@ test("a pattern matches a split UTF-8 character, and the end of a line with CRLF
 
 test("a crash is seen although the log cannot be written", async () => {
   expect(await crashesIn(/FATAL/, [frame("out", "up\n"), frame("err", "FATAL\n")], "/dev/full")).toEqual(["FATAL"]);
+});
+
+test("a log is written as it comes, and its tail is the last lines, also one without an end", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "minos-log-"));
+  try {
+    const path = join(directory, "log.txt");
+    const log = new ContainerLog(path, (detail) => expect.fail(detail));
+    const stream = new PassThrough();
+    log.attach(new Docker({ socketPath: "/nonexistent" }), stream);
+    const parts = [frame("out", "one\n"), frame("err", "two "), frame("err", "ends\nthree"), frame("err", "\nlast ü")];
+    for (const part of parts) stream.write(part);
+    stream.end();
+    expect(await log.tail()).toEqual(["one", "two ends", "three", "last ü"]);
+    expect(readFileSync(path, "utf8")).toBe("one\ntwo ends\nthree\nlast ü\n");
+    log.close();
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
 });

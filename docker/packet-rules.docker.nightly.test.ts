@@ -5,7 +5,6 @@ import { expect, test } from "vitest";
 import { linkName, nodeName } from "../cluster/index.js";
 import { bootTiny, containerOf } from "./testing/boot.js";
 import { describeWithDocker } from "./testing/require-docker.js";
-import { isNightly } from "../test/testing/cases.js";
 
 const [n1, n2] = [nodeName("n1"), nodeName("n2")];
 const cut = { from: n1, to: n2 };
@@ -37,10 +36,9 @@ await describeWithDocker("packets of links", () => {
     await grows("n1>n2");
   });
 
-  if (isNightly)
-    test("a cluster without packet faults has no sidecar that could change rules", async () => {
-      const { cluster, runId } = await bootTiny({ count: 2 });
-      await expect(cluster.dropPackets?.([cut], 10)).rejects.toThrow("without rules for packets");
-      await expect(containerOf(runId, "packets")).rejects.toThrow();
-    });
+  test("a cluster without packet faults has no sidecar that could change rules", async () => {
+    const { cluster, runId } = await bootTiny({ count: 2 });
+    await expect(cluster.dropPackets?.([cut], 10)).rejects.toThrow("without rules for packets");
+    await expect(containerOf(runId, "packets")).rejects.toThrow();
+  });
 });

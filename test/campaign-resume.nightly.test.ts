@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync, realpathSync, writeFileSync } fr
 import { connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { describeAtNight } from "../docker/testing/require-docker.js";
+import { describeWithDocker } from "../docker/testing/require-docker.js";
 import { documentOf, isolateCleaning, minos, startMinos, temporaryFolder } from "./testing/minos.js";
 
 interface Row {
@@ -132,7 +132,7 @@ function engineSocket(path: string): EngineSocket {
   return { address: `unix://${path}`, open: () => new Promise((done) => server.listen(path, done)), close };
 }
 
-await describeAtNight("docker", () => {
+await describeWithDocker("docker", () => {
   test("a campaign that loses the engine during a run can be resumed when the engine returns", async () => {
     const cwd = temporaryFolder();
     campaignIn(cwd, "docker", "1");

@@ -1,7 +1,7 @@
 // Tests that `minos logs` merges a run's node logs and faults, in full or for a time window. A
 // clock fault must not change the position of a node's lines.
 import { expect, test } from "vitest";
-import { describeAtNight } from "../docker/testing/require-docker.js";
+import { describeWithDocker } from "../docker/testing/require-docker.js";
 import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
 
 interface Entry {
@@ -65,7 +65,7 @@ test("a simulated run is refused with an alternative", async () => {
   expect(ended.err).toContain("minos trace");
 });
 
-await describeAtNight("docker", () => {
+await describeWithDocker("docker", () => {
   test("docker: boot lines come before the load starts, and lines caused by the load come after", async () => {
     const cwd = temporaryFolder();
     await minos(["run", "--on", "docker", ...nodes, "--nemesis", "none"], { cwd });

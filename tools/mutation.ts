@@ -1,6 +1,6 @@
 // Mutation testing of the checker with Stryker: `npm run mutation [-- verifier weaker]`. Each part
 // runs only against its own tests, so that a mutant costs a second or two.
-// While MUTATION_TESTS is set, property tests use fewer histories and fixed seeds. A surviving
+// Property tests try the same sample of cases as in `npm test`. A surviving
 // mutant of `live` or `corruptions` still costs several seconds.
 // Code that needs real threads is left out, because they start too slowly: checker/parallel,
 // checker/common/worker-file.ts and the two worker files of checker/live. So is checker/testing.

@@ -2,10 +2,10 @@
 //   npm test                    the checks, the regressions, and a sample of each kind of test
 //   npm run nightly             the same with all cases, and the kind `nightly`
 //   npm test -- unit property   only these kinds
-//   npm test -- --changed       what the changes since the last commit can break
+//   npm test -- --changed       affected tests in the folders changed since the last commit
 //   npm test -- --changed main  the same, since another commit
 // The last line is `N passed, N failed, N skipped`; a check counts as one test. The exit code is
-// not zero if anything failed or nothing ran.
+// not zero if anything failed.
 import { execFileSync, spawn } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { relative, resolve, sep } from "node:path";
@@ -128,15 +128,9 @@ const checkRegressions = (): Promise<void> => check("regressions", `node dist/cl
 async function testKinds(wanted: readonly string[], withChecks: boolean): Promise<void> {
   const only = (lane: readonly string[]) => lane.filter((kind) => wanted.includes(kind));
   const built = build();
+  const checkAll = () => Promise.all([checkSources(), built]).then(checkRegressions);
   const lanes = [
-    ...(withChecks
-      ? [
-          () =>
-            checkSources()
-              .then(() => built)
-              .then(checkRegressions),
-        ]
-      : []),
+    ...(withChecks ? [checkAll] : []),
     () => built.then(() => test(only(computing), low)),
     ...waitingLanes.map((lane) => () => built.then(() => test(only(lane), normal))),
   ];
@@ -169,9 +163,10 @@ async function testChanges(since: string): Promise<void> {
     ...(touches(/\.md$/) ? [test(["unit"], low, "tools/pages tools/generated-docs")] : []),
     ...(touches(/^(system|mutants|simulation|regressions)\//) ? [checkRegressions()] : []),
   ]);
-  console.log(
-    `Tested: ${folders.join(", ") || "no folder"}. Other folders were only type-checked; npm test runs their tests.`,
-  );
+  const ran = kinds.some((kind) => rows.has(kind))
+    ? "Only affected tests of the changed folders ran"
+    : "No test ran, only checks";
+  console.log(`${ran}. npm test runs the tests of all folders.`);
 }
 
 const words = process.argv.slice(2);

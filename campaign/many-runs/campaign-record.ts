@@ -55,7 +55,7 @@ export interface CellState {
 }
 
 type Line =
-  /** A session begins. Format version 1 calls it "sitting". */
+  /** A session begins. Stored records fix the name of this type. */
   | { readonly type: "sitting"; readonly at: string }
   | { readonly type: "started"; readonly cell: number; readonly pid: number; readonly at: string }
   | ({ readonly type: "ended"; readonly cell: number; readonly final: boolean; readonly at: string } & Ended);

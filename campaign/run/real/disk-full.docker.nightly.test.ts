@@ -6,7 +6,6 @@ import { createDockerCluster } from "../../../docker/index.js";
 import { describeWithDocker } from "../../../docker/testing/require-docker.js";
 import { systemNamed } from "../../systems.js";
 import { withStore } from "./testing/disk-cases.js";
-import { isNightly } from "../../../test/testing/cases.js";
 
 const three = nodeNames(3);
 const n3 = three[2] ?? expect.fail("no node");
@@ -47,18 +46,17 @@ await describeWithDocker("full disks in containers", () => {
     );
   });
 
-  if (isNightly)
-    test("a size-limited disk is not wiped, because its volume would be reused", async () => {
-      await withStore(
-        limited,
-        await systemNamed("store")(null),
-        async (store) => {
-          const { records } = await store.damage([
-            { kind: "wipe-disk", target: { by: "name", nodes: [n3] }, at_ms: 0, for_ms: 300 },
-          ]);
-          expect(records[1]).toMatchObject({ stage: "unconfirmed" });
-        },
-        three,
-      );
-    });
+  test("a size-limited disk is not wiped, because its volume would be reused", async () => {
+    await withStore(
+      limited,
+      await systemNamed("store")(null),
+      async (store) => {
+        const { records } = await store.damage([
+          { kind: "wipe-disk", target: { by: "name", nodes: [n3] }, at_ms: 0, for_ms: 300 },
+        ]);
+        expect(records[1]).toMatchObject({ stage: "unconfirmed" });
+      },
+      three,
+    );
+  });
 });
