@@ -9,18 +9,25 @@ export {
   type CampaignFile,
   type PlanFields,
 } from "./many-runs/campaign-file.js";
-export { CampaignRecord, headerOf, isInShard, planFile, type Shard } from "./many-runs/campaign-record.js";
-export { performCampaign } from "./many-runs/campaign-runs.js";
+export { CampaignRecord, headerFile, headerOf } from "./many-runs/campaign-record.js";
+export { isWorker, openPlaces, performCampaign, performRuns, timeIsUp } from "./many-runs/campaign-runs.js";
+export { canaryFile, summaryOfFolder } from "./many-runs/folder-summary.js";
+export { runFolders } from "./many-runs/run-folders.js";
+export { estimatedRunMs, placesOf } from "./many-runs/slow-first.js";
+export { starvedOnce, takeStarved } from "./many-runs/starved-runs.js";
+export { coverageOf, reasonOf, sentenceOf, summaryPage } from "./many-runs/summary-page.js";
+export { JobFolder, parseJobId } from "./shards/job-folder.js";
+export { missingShardsSentence, parseShard, type Shard } from "./shards/shards.js";
+export { waitForJob } from "./shards/wait-for-job.js";
 export {
   campaignOfHeader,
   mergeSummaries,
-  rowOf,
+  rowsOf,
   summarise,
   wordOf,
   type CampaignSummary,
-  type SummaryRow,
 } from "./many-runs/campaign-summary.js";
-export { canaryLines, canaryRows, type CanarySummary } from "./many-runs/canary-summary.js";
+export { canaryLines, type CanarySummary } from "./many-runs/canary-summary.js";
 export { runCanary } from "./many-runs/canary-campaign.js";
 export { baseOf, withAttributions } from "./regressions/attribution.js";
 export { junitOf, sarifOf } from "./regressions/ci-files.js";
@@ -29,7 +36,6 @@ export { againOf, ciLines, doubtOfCi, exitCodeOfCi, whyOf, type CiResult } from 
 export { allowedUnknown, commitHere } from "./regressions/continuous-integration.js";
 export { clusterFactory, leftoverNotes, type ClusterSettings } from "./clusters.js";
 export { asTyped, isInstalledFor, minosCommand, quoted } from "./command-line.js";
-export { coverageLines } from "./many-runs/coverage.js";
 export type { Finding } from "./description/findings.js";
 export { trialOf } from "./description/trial.js";
 export { tryDescription } from "./description/try-description.js";
@@ -43,7 +49,10 @@ export {
   type JudgedSimulation,
 } from "./run/simulated/simulate-and-judge.js";
 export { huntPlan, type HuntBase } from "./hunt/hunt-plan.js";
-export { distributionOf, hunt, type HuntProgress, type HuntReport } from "./hunt/hunt.js";
+export { hunt } from "./hunt/hunt.js";
+export { HuntRecord, isHuntFolder, readHunts, type HuntHeader } from "./hunt/hunt-record.js";
+export { huntPageOf, summariseHunt, type HuntSummary } from "./hunt/hunt-summary.js";
+export { distributionOf, type HuntProgress, type HuntReport } from "./hunt/tally.js";
 export { judgeDocument, type JudgedDocument } from "./judge-document.js";
 export { judgeTransactionDocument } from "./judge-transaction-document.js";
 export { documentReport } from "./report-document.js";
@@ -60,6 +69,7 @@ export {
   fixedParallel,
   roomOfCluster,
   roomOfSimulation,
+  isStarved,
   type Parallel,
 } from "./many-runs/parallel.js";
 export type { ClusterChoice, Plan } from "./plan.js";
@@ -84,9 +94,8 @@ export { readReplayFile, replayOf, rerunOfReplay, unpackPlan, type ReplayFile } 
 export type { RunAddresses } from "./run/real/real-run.js";
 export { historyHeader } from "./run/cluster-records.js";
 export { run, runIdOf, type RunResult } from "./run/run.js";
-export { previousCampaign } from "./many-runs/previous-campaign.js";
 export { parseDocument, runCells, type CellResult, type RunDocument } from "./many-runs/runs.js";
-export { oldRuns, removeDeadLinks, removeRun } from "./stored-runs/old-runs.js";
+export { oldRuns, removeDeadLinks, removeRun } from "./browse/old-runs.js";
 export { serveStore } from "./browse/store-server.js";
 export {
   createRunDirectory,
@@ -101,7 +110,7 @@ export { shrink } from "./hunt/shrink.js";
 export { simulate } from "./run/simulated/simulate.js";
 export { DamagedFile, orDamage } from "./stored-runs/damage.js";
 export { readStoredPlan, readStoredVerdict, sha256Of, storeVerdict } from "./stored-runs/run-files.js";
-export { readCanary, readSummary } from "./many-runs/stored-campaign.js";
+export { readCanary, readHeader, readSummary } from "./many-runs/stored-campaign.js";
 export { StoreIndex } from "./browse/store-index.js";
 export { triage, type TriageGroup } from "./browse/triage.js";
 export { installClient, installDebian, installVersion } from "./real-systems.js";

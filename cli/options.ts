@@ -2,7 +2,7 @@
 import { existsSync, lstatSync, statSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { Option } from "commander";
-import { parseDuration, UsageError } from "../campaign/index.js";
+import { parseDuration, parseJobId, UsageError } from "../campaign/index.js";
 import type { JsonValue } from "../history/index.js";
 
 /** An option for a whole number. `standard` is its default. */
@@ -65,6 +65,12 @@ export const failedCasMeanings = ["mismatch", "unknown-reason"] as const;
 
 export const threadsOption = (meaning: string): Option =>
   numberOption("--threads <n>", meaning, [1, 256]).default(availableParallelism(), "one per processor");
+
+export const jobOption = (): Option =>
+  new Option(
+    "--job <name>",
+    "with --shard: work in the folder that all shards of this job share, and resume there; exit with 0 when the shard is done, because `minos merge` gives the verdict",
+  ).argParser(parseJobId);
 
 const nameOf = ({ long, flags }: Option): string => long ?? flags;
 

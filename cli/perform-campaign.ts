@@ -1,19 +1,26 @@
 // Runs a campaign and its canary, and prints progress and the summary.
 import { existsSync } from "node:fs";
-import { join } from "node:path";
 import {
   campaignOfHeader,
+  canaryFile,
   cellTitle,
   DamagedFile,
+  exitCodes,
   formatDuration,
+  isStarved,
+  isWorker,
+  openPlaces,
   leftoverNotes,
   orDamage,
   performCampaign,
-  planFile,
+  performRuns,
   readCanary,
-  rowOf,
+  rowsOf,
+  runFolders,
   runCanary,
   summarise,
+  takeStarved,
+  timeIsUp,
   writeJson,
   type CampaignRecord,
   type CanarySummary,
@@ -71,7 +78,7 @@ export async function performSession(session: CampaignSession, terminal: Termina
   const events = openEvents(session.eventsTo);
   const startedMs = performance.now();
   const live = liveOf(session);
-  const open = (): number => record.places.filter((place) => !record.state(place).final).length;
+  const open = (): number => openPlaces(record).length;
   const all = record.places.length;
   const left = open();
   const part = header.shard === null ? "" : ` of shard ${header.shard.index}/${header.shard.of}`;
@@ -95,18 +102,17 @@ export async function performSession(session: CampaignSession, terminal: Termina
     });
     live.canary();
     const canary = await canaryOf(session, signal, reporter);
-    const stopped = ended ?? (signal.aborted ? "interrupted" : null);
-    const rows = record.places.flatMap((place) => {
-      const cell = header.cells[place];
-      return cell === undefined ? [] : [rowOf(place, cell, record.state(place))];
-    });
-    const summary = summarise(campaignOfHeader(header), rows, { shard: header.shard, stopped, canary });
     drawing.stop();
-    printSummary(summary, directory, performance.now() - startedMs, terminal);
-    if (stopped !== null || open() > 0) terminal.err(`resume  minos campaign --resume ${quoted(directory)}`);
+    if (isWorker(record) && ended === null) await helpOthers(session, signal, terminal);
+    const stopped = ended ?? (signal.aborted ? "interrupted" : null);
+    const rows = rowsOf(header.cells, record.places, (place) => record.state(place));
+    const summary = summarise(campaignOfHeader(header), rows, { shard: header.shard, stopped, canary });
+    printSummary(summary, isWorker(record) ? null : directory, performance.now() - startedMs, terminal);
+    if (!isWorker(record) && (stopped !== null || open() > 0))
+      terminal.err(`resume  minos campaign --resume ${quoted(directory)}`);
     const { valid, exit_code, counts, not_run } = summary;
     events({ type: "campaign-ended", valid, exit_code, counts, not_run, stopped });
-    return exit_code;
+    return isWorker(record) ? endWorker(record, stopped, terminal) : exit_code;
   };
   try {
     return await interruptible(terminal, "runs under way end cleanly, nothing more is started", perform);
@@ -114,6 +120,45 @@ export async function performSession(session: CampaignSession, terminal: Termina
     drawing.stop();
     record.close();
   }
+}
+
+/** A shard whose runs crash is given up in this attempt, so that the last step need not wait for it. */
+const lastAttempt = 3;
+
+/** Closes the shard, or returns an exit code that makes the engine start the worker again. */
+function endWorker(record: CampaignRecord, stopped: string | null, terminal: Terminal): ExitCode {
+  const { job, header, directory } = record;
+  const isDone = stopped === timeIsUp || openPlaces(record).length === 0 || record.sessions >= lastAttempt;
+  if (job === null || header.shard === null || stopped === "interrupted" || !isDone) {
+    terminal.err("this shard is not done; the same command resumes it");
+    return exitCodes.unknown;
+  }
+  job.close(header.shard);
+  terminal.err(`verdict  minos merge ${quoted(directory)}`);
+  return exitCodes.valid;
+}
+
+/** Repeats the starved runs of other machines, unless this one is too busy as well. */
+async function helpOthers(session: CampaignSession, signal: AbortSignal, terminal: Terminal): Promise<void> {
+  const { record } = session;
+  const starves = (place: number): boolean => isStarved(record.state(place).last?.document ?? null);
+  if (record.places.some(starves)) return;
+  while (!signal.aborted) {
+    const place = takeStarved(record);
+    if (place === null || (await repeatRuns(session, [place], signal, terminal)) !== null || starves(place)) return;
+  }
+}
+
+/** Makes starved runs again. Returns why it stopped early, or null. */
+export function repeatRuns(
+  { record, parallel, timeMs }: CampaignSession,
+  places: readonly number[],
+  signal: AbortSignal,
+  terminal: Terminal,
+): Promise<string | null> {
+  const onResult = (result: CellResult): void => terminal.err(`repeated  ${line(result)}`);
+  const program = process.argv[1] ?? "";
+  return performRuns({ record, parallel, timeMs, program, signal, note: terminal.err, onResult }, places);
 }
 
 function liveOf({ record, parallel, timeMs }: CampaignSession): CampaignLive {
@@ -177,7 +222,7 @@ async function canaryOf(
 ): Promise<CanarySummary | null> {
   const { header, directory } = record;
   if (!header.canary || (header.shard !== null && header.shard.index !== 1)) return null;
-  const file = join(directory, "canary.json");
+  const file = canaryFile(directory);
   const stored = existsSync(file) ? orDamage(() => readCanary(file)) : null;
   if (stored instanceof DamagedFile) reporter.terminal.err(`${stored.brief}, so the canary runs again`);
   const before = stored instanceof DamagedFile ? null : stored;
@@ -188,10 +233,7 @@ async function canaryOf(
     parallel,
     program: process.argv[1] ?? "",
     signal,
-    flags: (cell: Cell) => {
-      const plan = cell.entry === undefined ? [] : ["--plan", planFile(directory, cell.entry)];
-      return [...plan, ...header.flags, "--store", directory, "--name", `canary-${cell.canary ?? "none"}`];
-    },
+    ...runFolders(record, (cell) => `canary-${cell.canary ?? "none"}`),
     onStart: (cell: Cell) => reportStart(cell, whichOf(cell), reporter),
     onResult: (result: CellResult) => reportResult(result, "canary   ", whichOf(result.cell), reporter),
   };

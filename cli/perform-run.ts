@@ -46,7 +46,7 @@ export async function performRun(
   prepared: PreparedRun & { readonly rerun?: string; readonly freezeForMs?: number | null },
   storeRoot: string,
   terminal: Terminal,
-): Promise<RunResult & { readonly interrupted: boolean }> {
+): Promise<Awaited<ReturnType<typeof run>> & { readonly interrupted: boolean }> {
   const notice = "healing, stopping and judging what there is (once more to leave at once)";
   return interruptible(terminal, notice, async (signal) => {
     for (const note of await leftoverNotes(prepared.plan.on)) terminal.err(note);
@@ -90,7 +90,7 @@ export async function runAndPrint(
     isSimulated: prepared.plan.on === "simulation",
   };
   for (const line of endOfRun(end, terminal.colors)) terminal.out(line);
-  terminal.document(resultDocument(result, prepared.plan.seed));
+  terminal.document({ ...resultDocument(result, prepared.plan.seed), machine: result.machine });
   return exitCodeOf(verdict);
 }
 

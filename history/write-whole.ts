@@ -7,7 +7,8 @@ import { dirname } from "node:path";
  * `durable: false` skips the syncs, for a caller that must not wait for the disk.
  */
 export function writeWhole(path: string, content: string | Uint8Array, { durable = true, mode = 0o666 } = {}): void {
-  const draft = `${path}.${process.pid}.tmp`;
+  // Containers that share a folder have the same process ids.
+  const draft = `${path}.${Math.random().toString(36).slice(2)}.${process.pid}.tmp`;
   try {
     writeFileSync(draft, content, { mode });
     if (durable) syncToDisk(draft);

@@ -16,6 +16,8 @@ function run(
     unknownShare: 0.01,
     detail: state === "valid" ? "" : `why ${place}`,
     attempts: 1,
+    machine: null,
+    starvedBefore: null,
     answered: 1234,
     faults: 5,
   };

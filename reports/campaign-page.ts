@@ -27,6 +27,17 @@ export interface CampaignPageRun {
   readonly durationMs: number;
   /** The link to its report, relative to the page; null without a report. */
   readonly link: string | null;
+  readonly machine: Machine | null;
+  /** An earlier attempt, for which its machine was too busy. */
+  readonly starvedBefore: Pick<CampaignPageRun, "detail" | "durationMs" | "link" | "machine"> | null;
+}
+
+/** The machine of a run, and its load meanwhile. */
+interface Machine {
+  readonly name: string;
+  readonly processors: number;
+  readonly busy_share: number | null;
+  readonly load_average: number;
 }
 
 export interface CampaignPage {
@@ -40,17 +51,21 @@ export interface CampaignPage {
   /** Null if the campaign had no canary. */
   readonly canary: readonly CanaryRow[] | null;
   readonly previous: PreviousCampaign | null;
+  /** The campaign may still be under way, so the page reloads itself. */
+  readonly live?: boolean;
 }
 
 /** All states, the worst first. */
 const badness: readonly RunState[] = ["violation", "crash", "bad usage", "unknown", "not run", "valid"];
 
-export function campaignPage({ name, valid, headline, runs, lines, canary, previous }: CampaignPage): string {
+export function campaignPage(page: CampaignPage): string {
+  const { name, valid, headline, runs, lines, canary, previous, live = false } = page;
   const verdict = verdictTitles[`${valid}`];
   return htmlPage({
     title: `${verdict} · ${name}`,
     kind: looks[verdictNames[`${valid}`]].kind,
     heading: verdict,
+    live,
     headline: markup`<strong>${name}</strong> · ${headline}${planted(runs)}`,
     main: [
       section(`${name}: ${runs.length} run${runs.length === 1 ? "" : "s"}, workload by nemesis`, [
@@ -59,6 +74,7 @@ export function campaignPage({ name, valid, headline, runs, lines, canary, previ
       ]),
       fingerprints({ runs, mark: seedMark }),
       notValid(runs),
+      repeated(runs),
       trend({ runs, mark: seedMark }, previous, canary),
       scores({ runs, mark: seedMark }, canary),
       extremes({ runs, mark }),
@@ -67,6 +83,7 @@ export function campaignPage({ name, valid, headline, runs, lines, canary, previ
         markup`<ul class="lines">${lines.map((line) => markup`<li>${line}</li>`)}</ul>`,
       ),
       section("Every run", everyRun(runs)),
+      section("Machines and times", machinesAndTimes(runs)),
     ],
   });
 }
@@ -141,15 +158,38 @@ function notValid(runs: readonly CampaignPageRun[]): Content {
 
 function everyRun(runs: readonly CampaignPageRun[]): Html {
   return table(
-    ["run", "verdict", "what", "answered", "faults", "seconds", "attempts"],
-    runs.map((run) => [
-      String(run.run),
-      mark(run),
-      run.title,
-      run.answered,
-      run.faults,
-      run.state === "not run" ? "" : run.durationMs / 1000,
-      run.attempts,
+    ["run", "verdict", "what", "answered", "faults"],
+    runs.map((run) => [String(run.run), mark(run), run.title, run.answered, run.faults]),
+  );
+}
+
+/** Shows both results of each run that was starved and then repeated. */
+function repeated(runs: readonly CampaignPageRun[]): Content {
+  const result = (run: CampaignPageRun): Html => {
+    const { machine, state } = run;
+    const load = machine === null ? "" : ` on ${machine.name}, load ${machine.load_average}`;
+    return markup`${mark(run)} ${state}${load}`;
+  };
+  const rows = runs.flatMap((run) =>
+    run.starvedBefore === null
+      ? []
+      : [[String(run.run), run.title, result({ ...run, ...run.starvedBefore, state: "unknown" }), result(run)]],
+  );
+  return rows.length > 0 && section("Starved, and repeated", table(["run", "what", "first", "then"], rows));
+}
+
+/** Everything that depends on where and when a run was made. */
+function machinesAndTimes(runs: readonly CampaignPageRun[]): Html {
+  return table(
+    ["run", "seconds", "attempts", "machine", "processors", "busy, %", "load average"],
+    runs.map(({ run, state, durationMs, attempts, machine }) => [
+      String(run),
+      state === "not run" ? "" : durationMs / 1000,
+      attempts,
+      machine?.name ?? null,
+      machine?.processors ?? null,
+      machine?.busy_share == null ? null : Math.round(machine.busy_share * 100),
+      machine?.load_average ?? null,
     ]),
   );
 }

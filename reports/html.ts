@@ -74,10 +74,12 @@ export interface HtmlPage {
   readonly headline: Content;
   readonly main: Content;
   readonly links?: readonly (readonly [path: string, title: string])[];
+  /** The page reloads itself. */
+  readonly live?: boolean;
 }
 
 /** A complete page that has no script and loads nothing. */
-export function htmlPage({ title, kind, heading, headline, main, links = [] }: HtmlPage): string {
+export function htmlPage({ title, kind, heading, headline, main, links = [], live = false }: HtmlPage): string {
   const navigation =
     links.length > 0 &&
     markup`<nav aria-label="store">${links.map(([path, name]) => markup`<a href="${path}">${name}</a>`)}</nav>`;
@@ -87,7 +89,7 @@ export function htmlPage({ title, kind, heading, headline, main, links = [] }: H
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
-<title>${title} · Minos</title>
+${live && markup`<meta http-equiv="refresh" content="10">`}<title>${title} · Minos</title>
 <style>${new Html(links.length === 0 ? style : style + storeStyle)}</style>
 </head>
 <body>

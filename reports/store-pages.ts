@@ -259,26 +259,35 @@ export interface ListedCampaign {
   readonly valid: Valid;
   readonly runs: number;
   readonly hasPage: boolean;
+  /** The results so far, in a sentence. */
+  readonly sentence?: string;
+  /** Runs or seeds with a result, and all that are asked for. */
+  readonly progress?: { readonly done: number; readonly of: number };
   /** Which file is damaged. */
   readonly damage?: string;
 }
 
 export function campaignsPage(campaigns: readonly ListedCampaign[]): string {
-  const rows = campaigns.map(({ id, name, startedMs, valid, runs, hasPage, damage }) => {
+  const rows = campaigns.map(({ id, name, startedMs, valid, runs, hasPage, damage, sentence, progress }) => {
     const { word, sign, kind } = lookOf(valid);
     return [
       markup`<span class="mark ${kind}" role="img" aria-label="${word}">${sign}</span>`,
       when(startedMs),
       name,
-      markup`<a href="${campaignLink(id)}">${runs} runs</a>`,
+      progress !== undefined &&
+        markup`<progress aria-label="progress" value="${progress.done}" max="${progress.of}"></progress> ${progress.done} of ${progress.of}`,
+      sentence ?? null,
+      runs > 0 && markup`<a href="${campaignLink(id)}">${runs} runs</a>`,
       damage !== undefined
         ? `Damaged: ${damage}.`
         : hasPage && markup`<a href="${fileLink(id, "summary.html")}">summary</a>`,
     ];
   });
   const none = markup`<p class="muted">None yet: minos campaign makes one.</p>`;
-  const all = table(["", "began (UTC)", "name", "runs", ""], rows);
-  return shell("Campaigns", `${campaigns.length} in this store`, section("", rows.length === 0 ? none : all));
+  const all = table(["", "began (UTC)", "name", "progress", "results", "runs", ""], rows);
+  const [title, headline] = ["Campaigns and hunts", `${campaigns.length} in this store`];
+  const main = section("", rows.length === 0 ? none : all);
+  return htmlPage({ title, kind: "none", heading: title, headline, main, links, live: true });
 }
 
 export interface ListedViolation {

@@ -62,7 +62,7 @@ test("a campaign resumes to the same result after a kill and an interrupt", asyn
 
 /** Applies to every summary, interrupted or not. */
 const fields =
-  "campaign canary counts exit_code not_run pairs results runs shard starved stopped valid version violation_rate_below".split(
+  "campaign canary counts exit_code missing_shards not_run pairs results runs shard starved stopped valid version violation_rate_below".split(
     " ",
   );
 
@@ -95,7 +95,7 @@ test("two shards, merged, have the verdicts of one session", async () => {
   expect(plain(documentOf(merged))).toEqual(plain(documentOf(whole)));
   expect(JSON.parse(readFileSync(join(cwd, "merged/summary.json"), "utf8"))).toEqual(documentOf(merged));
   const alone = await minos(["merge", files[0] ?? "", "--json"], { cwd });
-  expect([alone.code, alone.err]).toEqual([254, expect.stringContaining("missing: 2")]);
+  expect([alone.code, documentOf(alone)["missing_shards"]]).toEqual([2, [2]]);
 });
 
 interface EngineSocket {

@@ -1,18 +1,17 @@
 // An index of stored runs. It rereads a run only when its plan, verdict or history changes.
-import { createReadStream, existsSync, type Dirent } from "node:fs";
+import { createReadStream, type Dirent } from "node:fs";
 import { lstat, readdir } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { Readable } from "node:stream";
 import * as v from "valibot";
 import type { Verdict } from "../../checker/index.js";
 import type { ListedCampaign, ListedRun } from "../../reports/index.js";
-import { timeOfStamp } from "../stored-runs/old-runs.js";
 import type { Plan } from "../plan.js";
-import { readHeader, readSummary } from "../many-runs/stored-campaign.js";
 import { readReport, type StoredReport } from "../run/rebuild-report.js";
 import { codeOfDamage, DamagedFile, orDamage } from "../stored-runs/damage.js";
 import { readRunFiles, type RunFiles } from "../stored-runs/run-files.js";
-import { runDirectoryAt } from "../stored-runs/store.js";
+import { runDirectoryAt, timeOfStamp } from "../stored-runs/store.js";
+import { CampaignProgress } from "./campaign-progress.js";
 import { triagedRun, type TriagedRun } from "./triage.js";
 
 /** One run, as a list shows it. */
@@ -46,6 +45,7 @@ const refreshAfterMs = 1_000;
 export class StoreIndex {
   readonly #root: string;
   readonly #cache = new Map<string, Cached>();
+  readonly #progress = new CampaignProgress();
   #known: Promise<Listing> | null = null;
   #knownAtMs = 0;
 
@@ -58,8 +58,21 @@ export class StoreIndex {
     return (await this.#list()).runs;
   }
 
+  /** All campaigns and hunts, newest first. */
   async campaigns(): Promise<readonly ListedCampaign[]> {
-    return (await this.#list()).campaigns;
+    const { campaigns, runs } = await this.#list();
+    const listed = campaigns.map((id) => ({
+      ...this.#progress.listed(join(this.#root, id)),
+      id,
+      name: id.split("/").at(-2) ?? id,
+      runs: runs.filter(({ campaign }) => campaign === id).length,
+    }));
+    return listed.toSorted(newestFirst);
+  }
+
+  /** The page of a campaign or hunt that has moved on since its summary; null for any other path. */
+  async livePage(id: string): Promise<string | null> {
+    return (await this.#list()).campaigns.includes(id) ? this.#progress.livePage(join(this.#root, id)) : null;
   }
 
   /** The runs with a verdict that counts, and those that are damaged or have none. */
@@ -105,8 +118,7 @@ export class StoreIndex {
     const read: Cached[] = [];
     for (const id of found.runs) read.push(await this.#readRun(id));
     const runs = read.map(({ run }) => run).toSorted(newestFirst);
-    const campaigns = found.campaigns.map((id) => readCampaign(this.#root, id, runs)).toSorted(newestFirst);
-    return { runs, campaigns, triaged: read.flatMap(({ triaged }) => triaged ?? []) };
+    return { runs, campaigns: found.campaigns, triaged: read.flatMap(({ triaged }) => triaged ?? []) };
   }
 
   async #readRun(id: string): Promise<Cached> {
@@ -129,7 +141,7 @@ export class StoreIndex {
 interface Listing {
   readonly triaged: readonly TriagedRun[];
   readonly runs: readonly StoredRun[];
-  readonly campaigns: readonly ListedCampaign[];
+  readonly campaigns: readonly string[];
 }
 
 /** Runs and campaigns, by their paths. */
@@ -148,7 +160,7 @@ async function foldersBelow(root: string): Promise<Found> {
     if (entries === null) return void found.runs.push(id);
     const has = (...names: readonly string[]): boolean => entries.some(({ name }) => names.includes(name));
     const isStamped = timeOfStamp(basename(id)) !== null;
-    if (has("campaign.json", "record.ndjson")) found.campaigns.push(id);
+    if (has("campaign.json", "record.ndjson", "hunt.json")) found.campaigns.push(id);
     else if (has("plan.json") || (isStamped && has("verdict.json", "history.jsonl"))) {
       found.runs.push(id);
       // A stray plan.json in another folder must not hide the runs below it.
@@ -190,23 +202,6 @@ function runOf(id: string, { plan, verdict, damage }: RunFiles): StoredRun {
         ? null
         : { operations: counts.operations, ok: counts.ok, fail: counts.fail, info: counts.info },
     campaign: parts[0] === "campaigns" ? parts.slice(0, 3).join("/") : null,
-  };
-}
-
-function readCampaign(root: string, id: string, runs: readonly StoredRun[]): ListedCampaign {
-  const parts = id.split("/");
-  const valid = orDamage(() => {
-    readHeader(join(root, id, "campaign.json"));
-    const summary = join(root, id, "summary.json");
-    return existsSync(summary) ? readSummary(summary).valid : null;
-  });
-  return {
-    id,
-    name: parts.at(-2) ?? id,
-    startedMs: timeOfStamp(parts.at(-1) ?? ""),
-    ...(valid instanceof DamagedFile ? { valid: "damaged", damage: valid.brief } : { valid }),
-    runs: runs.filter(({ campaign }) => campaign === id).length,
-    hasPage: existsSync(join(root, id, "summary.html")),
   };
 }
 

@@ -179,6 +179,8 @@ async function withRun(
 }
 
 async function file(response: ServerResponse, path: string, { store, index }: Context): Promise<void> {
+  const live = basename(path) === "summary.html" ? await index.livePage(dirname(path)) : null;
+  if (live !== null) return send(response, 200, html, live);
   const found = await storedFile(store, path);
   const run = basename(path) === "report.html" ? await index.run(dirname(path)) : null;
   const isWhole = async (): Promise<boolean> =>

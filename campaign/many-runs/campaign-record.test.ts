@@ -4,7 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { campaignOf } from "./campaign-file.js";
-import { CampaignRecord, headerOf, isFinal, type Ended, type Shard } from "./campaign-record.js";
+import { CampaignRecord, headerOf, isFinal } from "./campaign-record.js";
+import type { Ended } from "./run-states.js";
+import type { Shard } from "../shards/shards.js";
 import { exitCodes, type ExitCode } from "../exit-code.js";
 
 const store = mkdtempSync(join(tmpdir(), "minos-campaign-record-"));

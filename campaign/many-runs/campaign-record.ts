@@ -1,22 +1,19 @@
-// The folder of a campaign. `campaign.json` holds the runs to make; `record.ndjson` gets a line for
-// each start and end, so that a campaign can be resumed after any crash.
+// The folder of a campaign. `campaign.json` holds the runs to make. A record gets a line for each
+// start and end, so that a campaign can be resumed after any crash. A job has many records.
 import { createHash } from "node:crypto";
-import { closeSync, fsyncSync, mkdirSync, openSync, realpathSync, truncateSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, realpathSync, truncateSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { maxBytesOf, messageOf, readBounded } from "../../history/index.js";
 import type { Campaign } from "./campaign-file.js";
 import { exitCodes, UsageError } from "../exit-code.js";
+import { JobFolder, RecordFile } from "../shards/job-folder.js";
+import type { Shard } from "../shards/shards.js";
 import { isStarved } from "./parallel.js";
-import type { CellResult } from "./runs.js";
+import { recordFile, recordsOf, RunStates, type CellState, type Ended, type RecordLine } from "./run-states.js";
+import { placesOf } from "./slow-first.js";
 import { createRunDirectory, writeJson } from "../stored-runs/store.js";
 import { DamagedFile } from "../stored-runs/damage.js";
-import { parseRecordLine, readHeader } from "./stored-campaign.js";
-
-/** One of n parts of a campaign, counted from 1. It has the runs index, index + n, … */
-export interface Shard {
-  readonly index: number;
-  readonly of: number;
-}
+import { readHeader } from "./stored-campaign.js";
 
 /** `campaign.json`. */
 export interface CampaignHeader extends Pick<Campaign, "name" | "plans" | "cells" | "canary"> {
@@ -35,54 +32,37 @@ export interface CampaignHeader extends Pick<Campaign, "name" | "plans" | "cells
   readonly build: string | null;
 }
 
-export type Ended = Omit<CellResult, "cell">;
-
-/** The recorded state of one run. */
-export interface CellState {
-  readonly attempts: number;
-  /** The process of an attempt whose end was not recorded. */
-  readonly openPid: number | null;
-  readonly last: Ended | null;
-  /** The result in `last` stays, and the run is not repeated. */
-  readonly final: boolean;
-}
-
-export type RecordLine =
-  /** A session begins. Stored records fix the name of this type. */
-  | { readonly type: "sitting"; readonly at: string }
-  | { readonly type: "started"; readonly cell: number; readonly pid: number; readonly at: string }
-  | ({ readonly type: "ended"; readonly cell: number; readonly final: boolean; readonly at: string } & Ended);
-
-/** Minos never writes longer lines. */
-const lineMax = 16_000_000;
-
-/** Whether the run with this index belongs to the shard. Null is the whole campaign. */
-export const isInShard = (place: number, shard: Shard | null): boolean =>
-  shard === null || place % shard.of === shard.index - 1;
-
 export class CampaignRecord {
-  readonly #file: number;
-  readonly #states = new Map<number, CellState>();
-  /** Working time up to the last line, without gaps between sessions. */
-  #spentMs = 0;
-  #lastLineMs: number | null = null;
+  /** Indexes of the runs in this shard, in the order of their starts. */
+  readonly places: readonly number[];
+  readonly #states: RunStates;
+  #file: RecordFile | null = null;
 
   private constructor(
     readonly directory: string,
     readonly header: CampaignHeader,
-    known: readonly RecordLine[],
+    /** Set if several workers share the folder. */
+    readonly job: JobFolder | null,
   ) {
-    for (const line of known) this.#take(line);
+    this.places = placesOf(header, header.shard);
+    this.#states = new RunStates(directory, recordsOf(directory, job, header.shard));
     // These files only repeat the header, so a resume repairs them.
     mkdirSync(join(directory, "plans"), { recursive: true });
     header.plans.forEach((plan, entry) => writeJson(planFile(directory, entry), plan));
-    this.#file = openSync(recordFile(directory), "a");
   }
 
   static create(storeRoot: string, header: CampaignHeader, now: Date): CampaignRecord {
     const { path } = createRunDirectory(join(storeRoot, "campaigns"), header.name, now);
-    writeJson(join(path, "campaign.json"), header);
-    return new CampaignRecord(path, header, []);
+    writeJson(headerFile(path), header);
+    return new CampaignRecord(path, header, null);
+  }
+
+  /** Begins or resumes one shard of the job `id`. Throws UsageError if that job is other work. */
+  static join(storeRoot: string, header: CampaignHeader & { readonly shard: Shard }, id: string): CampaignRecord {
+    const directory = resolve(storeRoot, "campaigns", header.name, id);
+    const describe = (): void => writeJson(headerFile(directory), { ...header, shard: null });
+    const job = JobFolder.join(directory, { hash: header.hash, shards: header.shard.of }, describe);
+    return new CampaignRecord(directory, header, job);
   }
 
   /** Opens a campaign's folder, or `latest`. Throws UsageError if there is none. */
@@ -90,8 +70,7 @@ export class CampaignRecord {
     const path = word === "latest" ? join(storeRoot, "campaigns", "latest") : word;
     try {
       const directory = realpathSync(resolve(path));
-      const header = readHeader(join(directory, "campaign.json"));
-      return new CampaignRecord(directory, header, readLines(recordFile(directory)));
+      return new CampaignRecord(directory, readHeader(headerFile(directory)), JobFolder.at(directory));
     } catch (error) {
       throw new UsageError(
         `${path} is not a campaign that can be resumed: ${messageOf(error)}`,
@@ -100,14 +79,13 @@ export class CampaignRecord {
     }
   }
 
-  /** Indexes of the runs in this shard. */
-  get places(): readonly number[] {
-    const { cells, shard } = this.header;
-    return [...cells.keys()].filter((place) => isInShard(place, shard));
+  state(place: number): CellState {
+    return this.#states.state(place);
   }
 
-  state(place: number): CellState {
-    return this.#states.get(place) ?? { attempts: 0, openPid: null, last: null, final: false };
+  /** How often this campaign or shard has been started. */
+  get sessions(): number {
+    return this.#states.sessions;
   }
 
   /** Records that the campaign starts or resumes. */
@@ -115,9 +93,9 @@ export class CampaignRecord {
     this.#append({ type: "sitting", at: now.toISOString() });
   }
 
-  /** How long the campaign has been at work, over all sessions. */
+  /** The working time of all sessions. For a job it is the time since its first worker began. */
   spentMs(now: Date): number {
-    return this.#spentMs + Math.max(0, now.getTime() - (this.#lastLineMs ?? Infinity));
+    return this.job?.ageMs(now) ?? this.#states.spentMs(now);
   }
 
   started(cell: number, pid: number): void {
@@ -130,30 +108,13 @@ export class CampaignRecord {
   }
 
   close(): void {
-    closeSync(this.#file);
+    this.#file?.close();
   }
 
   #append(line: RecordLine): void {
-    writeFileSync(this.#file, `${JSON.stringify(line)}\n`);
-    fsyncSync(this.#file);
-    this.#take(line);
-  }
-
-  #take(line: RecordLine): void {
-    const atMs = Date.parse(line.at);
-    if (line.type !== "sitting") this.#spentMs = this.spentMs(new Date(atMs));
-    this.#lastLineMs = atMs;
-    if (line.type === "sitting") return;
-    const before = this.state(line.cell);
-    if (line.type === "started") {
-      this.#states.set(line.cell, { ...before, attempts: before.attempts + 1, openPid: line.pid });
-      return;
-    }
-    const { exitCode, document, durationMs, stderrTail, final } = line;
-    // A later line must not undo a violation.
-    if (before.final) return;
-    const last = { exitCode, document, durationMs, stderrTail };
-    this.#states.set(line.cell, { ...before, openPid: null, last, final });
+    this.#file ??= this.job?.newRecord(this.header.shard) ?? continued(recordFile(this.directory));
+    this.#file.append(line);
+    this.#states.take(line);
   }
 }
 
@@ -167,24 +128,12 @@ export function isFinal({ exitCode, document }: Pick<Ended, "exitCode" | "docume
 }
 
 export const planFile = (directory: string, entry: number): string => join(directory, "plans", `${entry}.json`);
-const recordFile = (directory: string): string => join(directory, "record.ndjson");
+export const headerFile = (directory: string): string => join(directory, "campaign.json");
 
-/** Reads the record. Drops a torn last line, because nothing has acted on it. */
-function readLines(path: string): readonly RecordLine[] {
-  let text: string;
-  try {
-    text = readBounded(path, maxBytesOf.text).toString();
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
-    throw error;
-  }
-  const lines = text.split("\n");
-  const rest = lines.pop();
-  if (rest !== undefined && rest !== "") truncateSync(path, Buffer.byteLength(text) - Buffer.byteLength(rest));
-  return lines.map((line, at) => {
-    if (line.length > lineMax) throw new Error(`line ${at + 1} of record.ndjson is too long`);
-    return parseRecordLine(line, path, at + 1);
-  });
+/** Opens a record for more lines. Drops a torn last line, because nothing has acted on it. */
+function continued(path: string): RecordFile {
+  if (existsSync(path)) truncateSync(path, readBounded(path, maxBytesOf.text).lastIndexOf("\n") + 1);
+  return new RecordFile(path);
 }
 
 export function headerOf(

@@ -4,13 +4,15 @@ import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { operatingSystem, sendSignal } from "../../cluster/index.js";
-import { planFile, type CampaignRecord } from "./campaign-record.js";
+import type { CampaignRecord } from "./campaign-record.js";
 import { exitCodes } from "../exit-code.js";
 import type { Cell } from "./matrix.js";
-import type { Parallel } from "./parallel.js";
+import { isStarved, type Parallel } from "./parallel.js";
 import { parseDocument, programWords, runCells, type CellResult, type RunDocument } from "./runs.js";
 import { DamagedFile, orDamage, readStored } from "../stored-runs/damage.js";
-import { timeOfStamp } from "../stored-runs/old-runs.js";
+import { timeOfStamp } from "../stored-runs/store.js";
+import { runFolders } from "./run-folders.js";
+import { offerStarved } from "./starved-runs.js";
 import { runDocumentSchema } from "./stored-campaign.js";
 
 export interface CampaignRunsOptions {
@@ -36,12 +38,34 @@ const orphanLookMs = 100;
 
 /** Why the campaign ended early; null if every run was started. */
 export type StoppedEarly = string | null;
+export const timeIsUp = "the time is up";
 
 export async function performCampaign(options: CampaignRunsOptions): Promise<StoppedEarly> {
-  const { record, signal, timeMs } = options;
-  await settle(options);
+  const { record } = options;
+  // The runs of a job leave nothing in its folder before they end, and their processes may be anywhere.
+  if (record.job === null) await settle(options);
   record.beginSession(new Date());
-  const open = record.places.filter((place) => !record.state(place).final);
+  const onResult: CampaignRunsOptions["onResult"] = (result, done, all, place) => {
+    if (isWorker(record) && isStarved(result.document)) offerStarved(record, place);
+    options.onResult(result, done, all, place);
+  };
+  return performRuns({ ...options, onResult }, openPlaces(record));
+}
+
+/** Whether the record is that of one worker of a job. */
+export const isWorker = ({ job, header }: CampaignRecord): boolean => job !== null && header.shard !== null;
+
+/** The runs that a session has to make. A worker leaves its starved runs to other machines. */
+export function openPlaces(record: CampaignRecord): readonly number[] {
+  return record.places.filter((place) => {
+    const { final, last } = record.state(place);
+    return !final && !(isWorker(record) && isStarved(last?.document ?? null));
+  });
+}
+
+/** Makes the runs with these indexes, and records them. */
+export async function performRuns(options: CampaignRunsOptions, open: readonly number[]): Promise<StoppedEarly> {
+  const { record, signal, timeMs } = options;
   const cells = open.map((place) => cellAt(record, place));
   const placeOf = new Map(cells.map((cell, at) => [cell, open[at] ?? 0]));
   let stopped: StoppedEarly = null;
@@ -52,9 +76,9 @@ export async function performCampaign(options: CampaignRunsOptions): Promise<Sto
     parallel: options.parallel,
     program: options.program,
     signal,
-    flags: (cell) => flagsOf(record, cell, placeOf.get(cell) ?? 0),
+    ...runFolders(record, (cell) => runNameOf(placeOf.get(cell) ?? 0)),
     mayStart: () => {
-      if (timeMs !== null && record.spentMs(new Date()) >= timeMs) stopped ??= "the time is up";
+      if (timeMs !== null && record.spentMs(new Date()) >= timeMs) stopped ??= timeIsUp;
       return stopped === null;
     },
     onStart: (cell, pid) => {
@@ -89,13 +113,6 @@ function cellAt(record: CampaignRecord, place: number): Cell {
   const cell = record.header.cells[place];
   if (cell === undefined) throw new Error(`the campaign has no run ${place}`);
   return cell;
-}
-
-/** The flags of a run. Each run gets its own folder, so that a resume can find its files. */
-function flagsOf(record: CampaignRecord, cell: Cell, place: number): readonly string[] {
-  const { header, directory } = record;
-  const plan = cell.entry === undefined ? [] : ["--plan", planFile(directory, cell.entry)];
-  return [...plan, ...header.flags, "--store", directory, "--name", runNameOf(place)];
 }
 
 /** Prepares a resume: ends orphaned runs, cleans up, and keeps the violations they recorded. */

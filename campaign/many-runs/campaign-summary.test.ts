@@ -3,7 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { campaignOf } from "./campaign-file.js";
 import { mergeSummaries, rowOf, summarise, type CampaignSummary } from "./campaign-summary.js";
-import type { CellState } from "./campaign-record.js";
+import type { CellState } from "./run-states.js";
 import { exitCodes, type ExitCode } from "../exit-code.js";
 
 const asked = campaignOf({ matrix: { workloads: ["register"], seeds: "1..4" } });
@@ -59,8 +59,18 @@ describe("shards", () => {
     expect(mergeSummaries([shard(2), shard(1)])).toEqual(summarise(about, rowsOf(codes), alone));
   });
 
+  test("with a gap are never valid, name the missing shard, and keep a violation", () => {
+    const valid = summarise(about, rowsOf([0, 0, 0, 0], [0, 2]), { ...alone, shard: { index: 1, of: 2 } });
+    expect(mergeSummaries([["1.json", valid]])).toMatchObject({ exit_code: 2, not_run: 2, missing_shards: [2] });
+    expect(mergeSummaries([shard(1)])).toMatchObject({ valid: false, missing_shards: [2] });
+  });
+
   test.each([
-    ["one that is missing", [shard(1)], "missing: 2"],
+    [
+      "one with the runs of another",
+      [shard(1), ["2.json", { ...shard(2)[1], results: shard(1)[1].results }] as const],
+      "2.json does not list",
+    ],
     ["one that comes twice", [shard(1), shard(1)], "are both shard 1"],
     ["another campaign's", [shard(1), shard(2, 2, { ...about, hash: "x" })], "a different campaign"],
     ["another division's", [shard(1), shard(2, 3)], "one of 3 shards"],

@@ -1,7 +1,10 @@
 // The summary of a campaign, from its record or from the summaries of its shards.
-import type { CampaignHeader, CellState, Shard } from "./campaign-record.js";
+import type { CampaignHeader } from "./campaign-record.js";
+import { allShards, type Shard } from "../shards/shards.js";
+import type { CellState } from "./run-states.js";
 import { canaryExitCode, type CanarySummary } from "./canary-summary.js";
-import { sumCoverage, violationBound } from "./coverage.js";
+import { violationBound } from "../run/coverage.js";
+import { sumCoverage } from "./coverage.js";
 import { combineExitCodes, exitCodes, UsageError, type ExitCode } from "../exit-code.js";
 import { cellTitle, type Cell } from "./matrix.js";
 import { isStarved } from "./parallel.js";
@@ -10,7 +13,7 @@ import type { RunDocument } from "./runs.js";
 /** One run of a summary. It also has all fields of the run's own document. */
 export interface SummaryRow
   extends
-    Pick<RunDocument, "valid" | "summary" | "report" | "violations" | "unknown" | "coverage">,
+    Pick<RunDocument, "valid" | "summary" | "report" | "violations" | "unknown" | "coverage" | "machine">,
     Pick<Cell, "workload" | "nemesis" | "mutant" | "seed"> {
   /** Place in the campaign, from 1. */
   readonly run: number;
@@ -21,6 +24,8 @@ export interface SummaryRow
   /** Above 1 if earlier attempts had no verdict. */
   readonly attempts: number;
   readonly duration_ms: number;
+  /** The result of an earlier attempt on a machine that was too busy. */
+  readonly starved_before?: RunDocument & { readonly duration_ms: number };
   readonly [more: string]: unknown;
 }
 
@@ -28,7 +33,7 @@ export type CampaignSummary = Readonly<ReturnType<typeof summarise>>;
 
 export const wordOf = { 0: "valid", 1: "violation", 2: "unknown", 254: "bad usage", 255: "crash" } as const;
 
-export function rowOf(place: number, cell: Cell, { last, attempts }: CellState): SummaryRow {
+export function rowOf(place: number, cell: Cell, { last, attempts, starvedBefore }: CellState): SummaryRow {
   return {
     ...last?.document,
     run: place + 1,
@@ -41,7 +46,15 @@ export function rowOf(place: number, cell: Cell, { last, attempts }: CellState):
     exit_code: last?.exitCode ?? null,
     attempts,
     duration_ms: Math.round(last?.durationMs ?? 0),
+    ...(starvedBefore === undefined
+      ? {}
+      : { starved_before: { ...starvedBefore.document, duration_ms: Math.round(starvedBefore.durationMs) } }),
   };
+}
+
+/** The rows of the runs with these indexes. */
+export function rowsOf(cells: readonly Cell[], places: readonly number[], state: (place: number) => CellState) {
+  return places.flatMap((place) => (cells[place] === undefined ? [] : [rowOf(place, cells[place], state(place))]));
 }
 
 interface About {
@@ -49,12 +62,14 @@ interface About {
   /** Why the campaign ended early. */
   readonly stopped: string | null;
   readonly canary: CanarySummary | null;
+  /** The shards whose runs a merge lacks, all or some. */
+  readonly missingShards?: readonly number[];
 }
 
 export function summarise(
   campaign: ReturnType<typeof campaignOfHeader>,
   rows: readonly SummaryRow[],
-  { shard, stopped, canary }: About,
+  { shard, stopped, canary, missingShards = [] }: About,
 ) {
   const results = rows.toSorted((one, other) => one.run - other.run);
   const ran = results.filter(({ exit_code: code }) => code !== null);
@@ -63,7 +78,7 @@ export function summarise(
   const notRun = results.length - ran.length;
   const codes: ExitCode[] = ran.flatMap(({ exit_code: code }) => (code === null ? [] : [code]));
   // A missing run cannot count as valid.
-  if (notRun > 0 || ran.length === 0) codes.push(exitCodes.unknown);
+  if (notRun > 0 || ran.length === 0 || missingShards.length > 0) codes.push(exitCodes.unknown);
   if (canary !== null) codes.push(canaryExitCode(canary));
   else if (campaign.canary && (shard === null || shard.index === 1)) codes.push(exitCodes.unknown);
   const exitCode = combineExitCodes(codes);
@@ -77,6 +92,7 @@ export function summarise(
     stopped,
     runs: ran.length,
     not_run: notRun,
+    missing_shards: missingShards,
     counts,
     /** Runs that are unknown because the machine was overloaded. */
     starved: ran.filter((row) => isStarved(row)).length,
@@ -91,7 +107,7 @@ export function campaignOfHeader({ name, hash, cells, canary }: CampaignHeader) 
   return { name, hash, runs: cells.length, canary };
 }
 
-/** Merges shards. Throws UsageError unless each shard of one campaign occurs exactly once. */
+/** Merges shards of one campaign. Throws UsageError for a foreign, repeated or incomplete summary. */
 export function mergeSummaries(
   shards: readonly (readonly [file: string, summary: CampaignSummary])[],
 ): CampaignSummary {
@@ -112,29 +128,35 @@ export function mergeSummaries(
     seen.set(shard.index, file);
   }
   const of = first[1].shard?.of ?? 0;
-  const missing = Array.from({ length: of }, (_, at) => at + 1).filter((index) => !seen.has(index));
-  if (missing.length > 0) throw new UsageError(`of ${of} shards these are missing: ${missing.join(", ")}`);
+  const listed = new Set<number>();
+  const all = first[1].campaign.runs;
   for (const [file, { shard, results }] of shards) {
     // A lost row might be the violation.
-    const index = shard?.index ?? 0;
-    const expected = Math.floor((first[1].campaign.runs - index) / of) + 1;
-    if (results.length !== expected || results.some(({ run }, at) => run !== index + at * of))
+    const expected = Math.floor((all - (shard?.index ?? 0)) / of) + 1;
+    const before = listed.size;
+    for (const { run } of results) if (run >= 1 && run <= all) listed.add(run);
+    if (results.length !== expected || listed.size !== before + expected)
       throw new UsageError(
         `${file} does not list the ${expected} runs of its shard`,
         "minos campaign --resume writes it again",
       );
   }
+  const unheardOf = Array.from({ length: all }, (_, place) => place).filter((place) => !listed.has(place + 1));
   const summaries = shards.map(([, summary]) => summary);
   const stops = summaries.flatMap(({ stopped, shard }) =>
     stopped === null ? [] : [`shard ${shard?.index ?? 0}: ${stopped}`],
   );
-  return summarise(
-    first[1].campaign,
-    summaries.flatMap(({ results }) => results),
-    {
-      shard: null,
-      stopped: stops.length === 0 ? null : stops.join("; "),
-      canary: summaries.find(({ canary }) => canary !== null)?.canary ?? null,
-    },
-  );
+  return summarise(first[1].campaign, [...summaries.flatMap(({ results }) => results), ...unheardOf.map(missingRow)], {
+    shard: null,
+    stopped: stops.length === 0 ? null : stops.join("; "),
+    canary: summaries.find(({ canary }) => canary !== null)?.canary ?? null,
+    missingShards: allShards(of).filter((index) => !seen.has(index)),
+  });
+}
+
+/** Only the summary of its shard says what a run is. */
+function missingRow(place: number): SummaryRow {
+  const cell = { workload: null, nemesis: null, mutant: null, seed: null };
+  const row = rowOf(place, cell, { attempts: 0, openPid: null, last: null, final: false });
+  return { ...row, title: "in a missing shard", workload: "missing" };
 }

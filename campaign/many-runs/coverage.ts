@@ -1,5 +1,5 @@
 // The fault coverage of a campaign, and the bound on its violation rate.
-import type { Coverage } from "../run/coverage.js";
+import { violationBound, type Coverage } from "../run/coverage.js";
 
 export type CampaignCoverage = Readonly<ReturnType<typeof sumCoverage>>;
 
@@ -7,11 +7,6 @@ export function sumCoverage(runs: readonly Coverage[]) {
   const seen = new Set(runs.flatMap((run) => run.seen));
   const possible = new Set(runs.flatMap((run) => [...run.possible, ...run.seen]));
   return { seen: seen.size, possible: possible.size, never_seen: [...possible].filter((pair) => !seen.has(pair)) };
-}
-
-/** Upper 95 % bound of the violation rate after `runs` valid runs; null without runs. */
-export function violationBound(runs: number): number | null {
-  return runs === 0 ? null : 1 - 0.05 ** (1 / runs);
 }
 
 /** Terminal lines for the coverage and, if there are no violations, the bound. */

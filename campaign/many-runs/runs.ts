@@ -2,6 +2,7 @@
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { Coverage } from "../run/coverage.js";
+import type { MachineLoad } from "../run/machine-load.js";
 import { frozenNote } from "../frozen-note.js";
 import { exitCodeOf, exitCodes, type ExitCode } from "../exit-code.js";
 import { cellFlags, type Cell } from "./matrix.js";
@@ -17,6 +18,7 @@ export interface RunDocument {
   readonly violations?: readonly { readonly class: string }[];
   readonly unknown?: readonly { readonly code: string; readonly sentence: string }[];
   readonly coverage?: Coverage;
+  readonly machine?: MachineLoad;
   readonly error?: { readonly code?: string; readonly message: string };
   readonly [more: string]: unknown;
 }
@@ -37,6 +39,8 @@ export interface RunCellsOptions {
   readonly program: string;
   /** Flags that a run gets beside its cell's. */
   readonly flags: (cell: Cell) => readonly string[];
+  /** Called when a run's process has ended. Returns the result that counts. */
+  readonly collect?: (result: CellResult) => CellResult;
   readonly signal: AbortSignal;
   /** False: start no more runs, and let current ones finish. */
   mayStart?(): boolean;
@@ -66,7 +70,8 @@ export async function runCells(options: RunCellsOptions): Promise<readonly CellR
   const upNext = (): Cell | undefined =>
     signal.aborted || next >= cells.length || options.mayStart?.() === false ? undefined : cells[next];
   const begin = (cell: Cell): void => {
-    const run = runCell(cell, options).then((result) => {
+    const run = runCell(cell, options).then((ended) => {
+      const result = options.collect?.(ended) ?? ended;
       underWay.delete(run);
       results.push(result);
       parallel.ended(result.document);

@@ -3,9 +3,9 @@
 import * as v from "valibot";
 import { lieKinds } from "../canary/lies.js";
 import { exitCodes } from "../exit-code.js";
-import { DamagedFile, readStored } from "../stored-runs/damage.js";
+import { readStored } from "../stored-runs/damage.js";
 import { validitySchema, withKnownMeasures } from "../stored-runs/run-files.js";
-import type { CampaignHeader, RecordLine } from "./campaign-record.js";
+import type { CampaignHeader } from "./campaign-record.js";
 import type { CampaignSummary } from "./campaign-summary.js";
 import type { CanarySummary } from "./canary-summary.js";
 
@@ -29,6 +29,8 @@ const cell = {
   on: v.nullish(text),
 };
 
+const machine = v.object({ name: text, processors: number, busy_share: v.nullable(number), load_average: number });
+
 const runDocument = <Fields extends v.ObjectEntries>(more: Fields) =>
   v.pipe(
     v.looseObject({
@@ -40,6 +42,7 @@ const runDocument = <Fields extends v.ObjectEntries>(more: Fields) =>
       ),
       unknown: v.optional(v.array(v.object({ code: text, sentence: text }))),
       coverage: v.optional(v.object({ seen: v.array(text), possible: v.array(text) })),
+      machine: v.optional(machine),
       ...more,
     }),
     v.check((document) => v.is(withKnownMeasures, document)),
@@ -87,38 +90,28 @@ const summarySchema = v.object({
       exit_code: v.nullable(exitCode),
       attempts: count,
       duration_ms: number,
+      starved_before: v.optional(runDocument({ duration_ms: number })),
     }),
   ),
   canary: v.nullable(canarySchema),
 });
 
 const at = v.pipe(text, v.isoTimestamp());
-const lineSchema = v.pipe(
-  text,
-  v.parseJson(),
-  v.variant("type", [
-    v.object({ type: v.literal("sitting"), at }),
-    v.object({ type: v.literal("started"), at, cell: count, pid: v.pipe(number, v.integer(), v.minValue(1)) }),
-    v.object({
-      type: v.literal("ended"),
-      at,
-      cell: count,
-      final: v.boolean(),
-      exitCode,
-      document: v.nullable(runDocumentSchema),
-      durationMs: number,
-      stderrTail: text,
-    }),
-  ]),
-);
+export const recordLineSchema = v.variant("type", [
+  v.object({ type: v.literal("sitting"), at }),
+  v.object({ type: v.literal("started"), at, cell: count, pid: v.pipe(number, v.integer(), v.minValue(1)) }),
+  v.object({
+    type: v.literal("ended"),
+    at,
+    cell: count,
+    final: v.boolean(),
+    exitCode,
+    document: v.nullable(runDocumentSchema),
+    durationMs: number,
+    stderrTail: text,
+  }),
+]);
 
 export const readHeader = (path: string) => readStored(path, headerSchema) as CampaignHeader;
 export const readSummary = (path: string) => readStored(path, summarySchema) as CampaignSummary;
 export const readCanary = (path: string) => readStored(path, canarySchema) as CanarySummary;
-
-/** Parses a line of the record at `path`. Lines count from 1. */
-export function parseRecordLine(line: string, path: string, lineNumber: number): RecordLine {
-  if (v.safeParse(lineSchema, line).success) return JSON.parse(line) as RecordLine;
-  const hint = "delete that line: Minos then repeats its run, unless the run's folder holds a violation";
-  throw new DamagedFile(path, `is damaged in line ${lineNumber}`, hint);
-}

@@ -3,7 +3,8 @@ import { createHash } from "node:crypto";
 import { availableParallelism } from "node:os";
 import type { DeterministicSystem, SystemUnderTest } from "../../cluster/index.js";
 import { UsageError } from "../exit-code.js";
-import { hunt, type HuntReport, type HuntResult } from "../hunt/hunt.js";
+import { hunt, type HuntResult } from "../hunt/hunt.js";
+import type { HuntReport } from "../hunt/tally.js";
 import { huntPlan, usualLoad, type HuntBase } from "../hunt/hunt-plan.js";
 import { simulateAndJudge, type JudgedSimulation } from "../run/simulated/simulate-and-judge.js";
 import { shrink } from "../hunt/shrink.js";
@@ -112,8 +113,7 @@ async function runSeeds(
     ...usualLoad,
     firstSeed: first,
     seeds: count,
-    // The maximum delay of a timer.
-    limitMs: Math.min(leftMs + graceMs, 2 ** 31 - 1),
+    limitMs: leftMs + graceMs,
     threads,
     keepGoing: false,
     signal,
@@ -123,12 +123,12 @@ async function runSeeds(
   const [found] = report.violated;
   if (found !== undefined) return violatedBy(simulated, found, report, leftMs - (performance.now() - beganMs));
   if (signal.aborted) return { kind: "undecided", why: "interrupted", runs: report.runs };
-  return outcomeOfSeeds(report, count === mostSeeds ? null : count, threads);
+  return outcomeOfSeeds(report, first, count === mostSeeds ? null : count, threads);
 }
 
 /** The outcome of seeds without a violation. `wanted` is null if only time limits them. */
-function outcomeOfSeeds(report: HuntReport, wanted: number | null, threads: number): Outcome {
-  const { runs, firstSeed, failed, doubtful } = report;
+function outcomeOfSeeds(report: HuntReport, firstSeed: number, wanted: number | null, threads: number): Outcome {
+  const { runs, failed, doubtful } = report;
   const [threw] = failed;
   if (threw !== undefined) return { kind: "crashed", why: `seed ${threw.seed}: ${threw.summary}` };
   if (runs === 0) return { kind: "skipped", why: "no run ended within the budget" };

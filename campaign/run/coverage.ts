@@ -34,3 +34,8 @@ export function coverageOf(events: readonly HistoryEvent[], functions: readonly 
   }
   return { seen: [...seen].sort(), possible: [...possible].sort() };
 }
+
+/** Upper 95 % bound of the violation rate after `runs` valid runs; null without runs. */
+export function violationBound(runs: number): number | null {
+  return runs === 0 ? null : 1 - 0.05 ** (1 / runs);
+}

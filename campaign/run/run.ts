@@ -1,12 +1,14 @@
 // Starts a run. All results go to its directory, so it can be judged even if this process dies.
 import type { Verdict } from "../../checker/index.js";
 import type { Cluster, ClusterOptions, SystemUnderTest } from "../../cluster/index.js";
+import { messageOf } from "../../history/index.js";
 import type { CanaryOutcome } from "../canary/canary.js";
 import type { Plan } from "../plan.js";
 import type { Provenance } from "../resolve-plan.js";
 import { createRunDirectory, writeJson, type RunDirectory } from "../stored-runs/store.js";
 import type { Coverage } from "./coverage.js";
 import { describeEnvironment } from "./environment.js";
+import { watchMachine, type MachineLoad } from "./machine-load.js";
 import type { RunObserver } from "./progress.js";
 import type { FrozenReport } from "./real/freeze.js";
 import { realRun } from "./real/real-run.js";
@@ -57,7 +59,7 @@ export function runIdOf(directory: RunDirectory, seed: number): string {
 }
 
 /** Runs a plan to its verdict. Rejects with ClusterError if the machine cannot run it. */
-export async function run(input: RunInput): Promise<RunResult> {
+export async function run(input: RunInput): Promise<RunResult & { readonly machine: MachineLoad }> {
   const { plan, system, provenance, observer } = input;
   const startedAt = new Date();
   const directory = createRunDirectory(input.storeRoot, plan.name, startedAt);
@@ -66,7 +68,15 @@ export async function run(input: RunInput): Promise<RunResult> {
   writeJson(directory.environmentFile, describeEnvironment(system, null, provenance));
   observer.note(`run ${id} in ${directory.path}`);
   const perform = plan.on === "simulation" ? simulatedRun : realRun;
+  const loadSoFar = watchMachine();
   const result = await perform(input, { id, directory, startedAt });
+  const machine = loadSoFar();
   if (result.verdict.valid === true) await trimData(directory.path, system.filesToCollect);
-  return result;
+  try {
+    writeJson(directory.machineFile, machine, { durable: false });
+  } catch (error) {
+    // A full disk must not cost the verdict.
+    observer.note(`the machine's load was not stored: ${messageOf(error)}`);
+  }
+  return { ...result, machine };
 }

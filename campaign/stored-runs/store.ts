@@ -18,6 +18,7 @@ export function runDirectoryAt(path: string) {
     historyFile: join(absolute, "history.jsonl"),
     ednFile: join(absolute, "history.edn"),
     faultsFile: join(absolute, "faults.jsonl"),
+    machineFile: join(absolute, "machine.json"),
     verdictFile: join(absolute, "verdict.json"),
     reportFile: join(absolute, "report.html"),
     /** Only simulated runs have one. */
@@ -28,6 +29,15 @@ export function runDirectoryAt(path: string) {
 /** `20261122T194530.123Z`: sorts by time and is a file name everywhere. */
 export function timestampName(date: Date): string {
   return date.toISOString().replaceAll(/[-:]/g, "");
+}
+
+/** `20261122T194530.123Z`, and `…Z-2` for a second one of the same moment. */
+const stampPattern = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)\.(\d{3})Z(?:-\d+)?$/;
+
+export function timeOfStamp(name: string): number | null {
+  const iso = name.replace(stampPattern, "$1-$2-$3T$4:$5:$6.$7Z");
+  const ms = Date.parse(iso);
+  return iso === name || Number.isNaN(ms) ? null : ms;
 }
 
 /** Like `mkdir -p`. Recursive `mkdirSync` hangs below folders such as /proc. */

@@ -9,13 +9,14 @@ import {
   exitCodes,
   fixedParallel,
   headerOf,
-  isInShard,
   matrixOf,
   ModuleError,
   onModuleError,
   parseDuration,
   parsePlanFile,
   parseSeeds,
+  parseShard,
+  placesOf,
   prepareRun,
   readCampaign,
   readPlanFields,
@@ -26,13 +27,12 @@ import {
   type Cell,
   type ExitCode,
   type PreparedRun,
-  type Shard,
 } from "../../campaign/index.js";
 import { besideEvents } from "../campaign-live.js";
 import type { Session } from "../cli.js";
 import { addFreezeOptions, freezeForMs, type FreezeWords } from "../freeze-options.js";
 import { addRunOptions, knobsFrom, requestFrom, settingsFrom, type RunWords } from "../knob-options.js";
-import { allowCodeOption } from "../options.js";
+import { allowCodeOption, jobOption } from "../options.js";
 import { performSession, type CampaignSession } from "../perform-campaign.js";
 import { runAndPrint } from "../perform-run.js";
 import type { Terminal } from "../terminal.js";
@@ -47,6 +47,7 @@ interface CampaignWords extends RunWords, FreezeWords {
   readonly canary?: boolean;
   readonly resume?: string;
   readonly shard?: string;
+  readonly job?: string;
   readonly events?: string;
   readonly dryRun?: boolean;
 }
@@ -70,6 +71,7 @@ export function registerCampaign(program: Command, session: Session): void {
     )
     .option("--budget <duration>", "start no new run after this much time, all sessions together, e.g. 2h")
     .option("--shard <i/n>", "run only part i of n; `minos merge` joins the summaries")
+    .addOption(jobOption())
     .option("--resume <folder>", "resume an interrupted campaign: its folder, or latest")
     .option("--events <file>", "append each event to this file, one JSON object per line; - is standard output")
     .option("--dry-run", "only list the runs");
@@ -84,10 +86,12 @@ export function registerCampaign(program: Command, session: Session): void {
 async function performWords(file: string | undefined, words: CampaignWords, terminal: Terminal): Promise<ExitCode> {
   if (words.budget !== undefined) parseDuration(words.budget, "--budget");
   const { resume: folder } = words;
-  if (folder !== undefined) return performMany(() => resume(words, folder), terminal);
+  if (words.job !== undefined && (words.shard === undefined || folder !== undefined))
+    throw new UsageError("--job goes with --shard, and resumes that shard by itself", "see docs/many-machines.md");
+  if (folder !== undefined) return performMany(() => resumeByHand(words, folder), terminal);
   if (file !== undefined) {
     const asked = overridden(await readCampaign(file), words);
-    if (words.dryRun === true) return printRuns(asked.cells, words, terminal);
+    if (words.dryRun === true) return printRuns(asked, words, terminal);
     return performMany(() => begin(words, asked), terminal);
   }
   const cells = matrixOf({
@@ -97,7 +101,7 @@ async function performWords(file: string | undefined, words: CampaignWords, term
     seeds: words.seeds === undefined ? [] : parseSeeds(words.seeds),
   });
   if (words.parallel !== undefined) parallelFrom(words.parallel);
-  if (words.dryRun === true) return printRuns(cells, words, terminal);
+  if (words.dryRun === true) return printRuns({ plans: [], cells }, words, terminal);
   if (cells.length === 1 && words.canary !== true && campaignOnlyOptions.every((word) => words[word] === undefined))
     return oneRun(words, cells[0], terminal);
   const { canary: _, ...rest } = words;
@@ -134,9 +138,9 @@ function overridden(asked: Campaign, words: CampaignWords): Campaign {
   return campaign({ ...asked, cells: [...cells.values()] });
 }
 
-function printRuns(cells: readonly Cell[], words: CampaignWords, terminal: Terminal): ExitCode {
-  const shard = shardFrom(words.shard, cells.length);
-  const runs = [...cells.entries()].filter(([at]) => isInShard(at, shard));
+function printRuns({ plans, cells }: Pick<Campaign, "plans" | "cells">, words: CampaignWords, terminal: Terminal) {
+  const places = placesOf({ plans, cells, words: runOptionsOf(words) }, parseShard(words.shard, cells.length));
+  const runs = places.flatMap((at) => (cells[at] === undefined ? [] : [[at, cells[at]] as const]));
   for (const [at, cell] of runs) terminal.out(`${String(at + 1).padStart(4)} ${cellTitle(cell)}`);
   terminal.out(`${runs.length} runs`);
   terminal.document({ runs: runs.map(([, cell]) => cell) });
@@ -205,20 +209,38 @@ async function prepareAll(
 
 async function begin(words: CampaignWords, asked: Campaign): Promise<CampaignSession> {
   const prepared = await prepareAll(words, asked);
-  const shard = shardFrom(words.shard, asked.cells.length);
-  const header = headerOf(asked, {
-    parallel: words.parallel === undefined ? asked.parallel : parallelFrom(words.parallel),
-    shard,
-    flags: passedOn(words),
-    words: runOptionsOf(words),
-    build: buildOf(prepared),
-  });
-  return sessionOf(words, CampaignRecord.create(words.store, header, new Date()), prepared);
+  const shard = parseShard(words.shard, asked.cells.length);
+  const timeMs =
+    words.job === undefined || words.budget === undefined ? asked.timeMs : parseDuration(words.budget, "--budget");
+  const header = headerOf(
+    { ...asked, timeMs },
+    {
+      parallel: words.parallel === undefined ? asked.parallel : parallelFrom(words.parallel),
+      shard,
+      flags: passedOn(words),
+      words: runOptionsOf(words),
+      build: buildOf(prepared),
+    },
+  );
+  const record =
+    words.job === undefined || shard === null
+      ? CampaignRecord.create(words.store, header, new Date())
+      : CampaignRecord.join(words.store, { ...header, shard }, words.job);
+  return sessionOf(words, record, prepared);
 }
 
 const buildOf = ({ plan }: PreparedRun): string | null => plan.build ?? plan.system_version ?? null;
 
-async function resume(words: CampaignWords, word: string): Promise<CampaignSession> {
+/** The time limit of a job is for its workers. A person who resumes it later starts a new clock. */
+async function resumeByHand(words: CampaignWords, word: string): Promise<CampaignSession> {
+  const session = await resume(words, word);
+  if (session.record.job === null) return session;
+  const timeMs = words.budget === undefined ? null : session.record.spentMs(new Date()) + (session.timeMs ?? 0);
+  return { ...session, timeMs };
+}
+
+/** Opens a stored campaign for more runs. Throws UsageError, also if its system has changed. */
+export async function resume(words: CampaignWords, word: string): Promise<CampaignSession> {
   const record = CampaignRecord.open(words.store, word);
   const { header } = record;
   const prepared = await prepareAll({ ...header.words, store: words.store }, header);
@@ -244,16 +266,6 @@ function sessionOf(words: CampaignWords, record: CampaignRecord, prepared: Prepa
   };
 }
 
-function shardFrom(text: string | undefined, cells: number): Shard | null {
-  if (text === undefined) return null;
-  const match = /^(\d+)\/(\d+)$/.exec(text);
-  const [index, of] = [Number(match?.[1]), Number(match?.[2])];
-  if (match === null || index < 1 || index > of)
-    throw new UsageError(`--shard: "${text}" is not a part`, 'write "1/4"');
-  if (of > cells) throw new UsageError(`--shard: ${cells} runs cannot be shared by ${of}`);
-  return { index, of };
-}
-
 /** Parses --parallel; null means auto. */
 function parallelFrom(text: string): number | null {
   if (text === "auto") return null;
@@ -265,7 +277,7 @@ function parallelFrom(text: string): number | null {
 }
 
 const ownWords: ReadonlySet<string> = new Set(
-  "seeds workloads nemeses mutants parallel budget shard resume events name json plan store".split(" "),
+  "seeds workloads nemeses mutants parallel budget shard job resume events name json plan store".split(" "),
 );
 
 /** The options that are passed on to each run. */

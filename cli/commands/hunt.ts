@@ -7,26 +7,30 @@ import {
   exitCodes,
   hunt,
   huntPlan,
-  knobByName,
+  HuntRecord,
   makeStoreFolder,
   parseDuration,
-  parseKnob,
+  parseShard,
+  quoted,
   replayOf,
   rerunOfReplay,
   shrink,
   simulateAndJudge,
+  summariseHunt,
   systemNamed,
   UsageError,
   writeJson,
   type ExitCode,
   type JudgedSimulation,
-  type HuntProgress,
+  type HuntBase,
+  type HuntHeader,
   type HuntReport,
 } from "../../campaign/index.js";
 import type { Session } from "../cli.js";
+import { printHunt, progressOf, writeHunt } from "../hunt-text.js";
 import { interruptible } from "../interrupt.js";
 import { knobsFrom, withEarlier } from "../knob-options.js";
-import { durationOption, largestSeed, numberOption, threadsOption } from "../options.js";
+import { durationOption, jobOption, largestSeed, numberOption, threadsOption } from "../options.js";
 import type { Terminal } from "../terminal.js";
 
 interface HuntWords {
@@ -47,10 +51,11 @@ interface HuntWords {
   readonly keepGoing?: boolean;
   readonly leastCompleted: number;
   readonly leastFaults: number;
+  readonly shard?: string;
+  readonly job?: string;
+  readonly resume?: string;
   readonly store: string;
 }
-
-const count = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
 
 export function registerHunt(program: Command, session: Session): void {
   program
@@ -58,7 +63,9 @@ export function registerHunt(program: Command, session: Session): void {
     .description("simulate seed after seed on all processors until a violation or a limit; write a replay file")
     .addOption(numberOption("--seed <n>", "the first seed (default: random, and printed)", [0, largestSeed]))
     .addOption(numberOption("--runs <n>", "end the search after this many seeds", [1]))
-    .addOption(durationOption("--search-time <duration>", "end the search after this time (default: 60s)"))
+    .addOption(
+      durationOption("--search-time <duration>", "end the search after this time (default: 60s; a shard has no limit)"),
+    )
     .option(
       "--time-limit <duration>",
       "how long clients load the system in each run; needs --search-time (default: 10s)",
@@ -78,6 +85,21 @@ export function registerHunt(program: Command, session: Session): void {
       numberOption("--least-completed <n>", "count a valid run as void if it answered fewer operations", [0], 0),
     )
     .addOption(numberOption("--least-faults <n>", "count a valid run as void if it confirmed fewer faults", [0], 0))
+    .option(
+      "--shard <i/n>",
+      "run only part i of n of the seeds; needs --seed and --runs; `minos merge` joins the parts",
+    )
+    .addOption(jobOption())
+    .addOption(
+      new Option(
+        "--resume <folder>",
+        "go on with a hunt: its folder, or latest; --search-time gives it more time",
+      ).conflicts(
+        "seed runs timeLimit rate system set workload isolation mutant keepGoing leastCompleted leastFaults shard job".split(
+          " ",
+        ),
+      ),
+    )
     .option("--store <folder>", "the folder of stored runs and replay files", "store")
     .hook("preAction", (command) => refuseEarlierFlags(command.opts()))
     .action(async (words: HuntWords) => {
@@ -107,92 +129,106 @@ function seedsAsRuns(seeds: string): string {
   return /^\d+$/.test(seeds) ? `--runs ${seeds}` : "--seed FIRST --runs COUNT";
 }
 
+/** Where output is not a terminal, progress is a line at this interval. */
+const quietEveryMs = 30_000;
+
 async function performHunt(words: HuntWords, terminal: Terminal): Promise<ExitCode> {
-  const { seed: firstSeed = Math.floor(Math.random() * 2 ** 31), threads, rate: ratePerS, keepGoing = false } = words;
-  const mutantKnob = knobByName("mutant");
-  const mutant =
-    words.mutant === undefined || mutantKnob === undefined
-      ? null
-      : String(parseKnob(mutantKnob, words.mutant, "--mutant"));
-  const timeLimitMs = parseDuration(words.timeLimit ?? "10s", "--time-limit");
-  // Build it and one plan first, so that a wrong name is reported before any thread starts.
-  const settings = knobsFrom({ set: words.set }).settings?.toString();
-  const system = await systemNamed(words.system, { on: "simulation", settings })(mutant);
-  const load = { mutant, timeLimitMs, ratePerS, workload: words.workload, isolation: words.isolation, settings };
-  const base = { system, deterministic: await deterministicOf(system), ...load };
-  huntPlan(firstSeed, base);
-  makeStoreFolder(words.store);
-  terminal.err(`hunting from seed ${firstSeed} on ${threads} threads${mutant === null ? "" : `, mutant ${mutant}`}`);
-  const report = await interruptible(terminal, null, (signal) =>
-    hunt({
-      system: words.system,
-      ...load,
-      firstSeed,
-      seeds: words.runs ?? null,
-      limitMs: words.searchTime ?? 60_000,
-      threads,
-      keepGoing,
-      least: { completed: words.leastCompleted, faults: words.leastFaults },
-      signal,
-      onResult: (result, progress) => {
-        terminal.status(progressOf(progress));
-        if (result.valid === "threw") terminal.err(`seed ${result.seed} came to no verdict: ${result.summary}`);
-        if (result.valid === false) terminal.err(`seed ${result.seed}: ${result.summary}`);
-      },
-    }),
+  const { record, base, limitMs } = await (words.resume === undefined ? begin(words) : resume(words, words.resume));
+  const { header, tally, directory } = record;
+  const { firstSeed, mutant, shard, seeds, keepGoing } = header;
+  const part = shard === null ? "" : `, shard ${shard.index}/${shard.of}`;
+  const { runs: before } = tally.progress();
+  terminal.err(
+    `hunting from seed ${firstSeed} on ${words.threads} threads${mutant === null ? "" : `, mutant ${mutant}`}${part}` +
+      (before === 0 ? "" : `, after ${before} earlier runs`),
   );
-  terminal.out(progressOf(report));
-  for (const line of sizesOf(report)) terminal.out(line);
+  let lastLineMs = performance.now();
+  const onResult: Parameters<typeof hunt>[0]["onResult"] = (result, progress) => {
+    record.add(result);
+    terminal.status(progressOf(progress));
+    if (!terminal.live && performance.now() - lastLineMs >= quietEveryMs) {
+      lastLineMs = performance.now();
+      terminal.err(progressOf(progress));
+    }
+    if (result.valid === "threw") terminal.err(`seed ${result.seed} came to no verdict: ${result.summary}`);
+    if (result.valid === false) terminal.err(`seed ${result.seed}: ${result.summary}`);
+  };
+  const { report, interrupted } = await interruptible(terminal, null, async (signal) => ({
+    report: await hunt({ ...header, limitMs, threads: words.threads, tally, signal, onResult }),
+    interrupted: signal.aborted,
+  })).finally(() => record.close());
+  const summary = summariseHunt(header, tally, record.shards);
+  printHunt(report, summary, terminal);
   const [found] = report.violated;
-  const replay = found === undefined ? null : await keepReplay(found, base, words, terminal);
-  terminal.document(documentOf(report, replay));
-  if (report.violations > 0) return exitCodes.violation;
-  if (report.threw > 0)
-    return report.failed.every(({ byModule }) => byModule === true) ? exitCodes.unknown : exitCodes.crash;
-  return hasShownNothing(report) ? exitCodes.unknown : exitCodes.valid;
+  const replay = found === undefined ? null : await keepReplay(found, base, { ...words, keepGoing }, terminal);
+  terminal.document({ ...summary, directory, replay });
+  if (words.job !== undefined && shard !== null) {
+    if (interrupted) return exitCodes.unknown;
+    record.folder.close(shard);
+    terminal.err(`verdict  minos merge ${quoted(directory)}`);
+    return exitCodes.valid;
+  }
+  writeHunt(summary, directory);
+  const isCutShort = interrupted || (seeds !== null && summary.not_run > 0 && (keepGoing || found === undefined));
+  if (isCutShort)
+    terminal.err(`resume   minos hunt --resume ${quoted(directory)}${interrupted ? "" : " --search-time MORE"}`);
+  else if (shard !== null) terminal.err(`folder   ${directory}`);
+  return summary.exit_code;
 }
 
-function hasShownNothing({ valid, void: voided }: HuntReport): boolean {
-  return valid - voided === 0;
+/** Builds the system and one plan, so that a wrong name is reported before any thread starts. */
+async function baseOf(asked: Omit<HuntHeader, "build">): Promise<HuntBase> {
+  const system = await systemNamed(asked.system, { on: "simulation", settings: asked.settings })(asked.mutant);
+  const base = { ...asked, system, deterministic: await deterministicOf(system) };
+  huntPlan(asked.firstSeed, base);
+  return base;
 }
 
-function progressOf(progress: HuntProgress): string {
-  const { runs, unknown, violations, threw, simulatedMs, elapsedMs, processorMs, states, chanceOfNews } = progress;
-  const parts = [
-    `${count.format(runs)} runs`,
-    `${(simulatedMs / 3_600_000).toFixed(2)} simulated hours`,
-    `${count.format(simulatedMs / elapsedMs)} simulated s/s (${count.format(simulatedMs / processorMs)} a processor)`,
-    `${count.format(states)} states`,
-    `${(chanceOfNews * 100).toFixed(chanceOfNews < 0.1 ? 1 : 0)} % chance of a new one`,
-    `${unknown} unknown`,
-    `${violations} violations`,
-  ];
-  if (progress.void > 0) parts.push(`${progress.void} void`);
-  if (threw > 0) parts.push(`${threw} crashed`);
-  return parts.join("  ");
+async function begin(words: HuntWords) {
+  const { seed, runs = null, job } = words;
+  if (words.shard !== undefined && (seed === undefined || runs === null))
+    throw new UsageError("--shard needs --seed and --runs, so that all shards share the same seeds");
+  if (job !== undefined && words.shard === undefined)
+    throw new UsageError("--job goes with --shard", "see docs/many-machines.md");
+  const shard = parseShard(words.shard, runs ?? 0);
+  const { mutant, settings } = knobsFrom({ mutant: words.mutant, set: words.set });
+  const asked = {
+    system: words.system,
+    mutant: mutant?.toString() ?? null,
+    timeLimitMs: parseDuration(words.timeLimit ?? "10s", "--time-limit"),
+    ratePerS: words.rate,
+    workload: words.workload,
+    isolation: words.isolation,
+    settings: settings?.toString(),
+    firstSeed: seed ?? Math.floor(Math.random() * 2 ** 31),
+    seeds: runs,
+    shard,
+    sharded: shard !== null,
+    // A shard that ends early leaves a gap, so it has no limit by default.
+    searchMs: words.searchTime ?? (shard === null ? 60_000 : null),
+    keepGoing: words.keepGoing === true,
+    least: { completed: words.leastCompleted, faults: words.leastFaults },
+  };
+  const base = await baseOf(asked);
+  const record = HuntRecord.begin(words.store, { ...asked, build: base.system.buildHash }, job ?? null);
+  return { record, base, limitMs: (asked.searchMs ?? Infinity) - record.folder.ageMs(new Date()) };
 }
 
-/** One line for the distribution of each size of a run. */
-function sizesOf({ perRun }: HuntReport): readonly string[] {
-  if (perRun === null) return [];
-  const line = (name: string, { least, p10, median, p90, most }: typeof perRun.faults, unit: number): string =>
-    `  ${name}: ${[least, p10, median, p90, most].map((number) => count.format(number / unit)).join(" / ")}`;
-  return [
-    "  in a run, least / p10 / median / p90 / most",
-    line("operations", perRun.operations, 1),
-    line("operations answered", perRun.completed, 1),
-    line("confirmed faults", perRun.faults, 1),
-    line("faults without a target", perRun.skippedFaults, 1),
-    line("simulated seconds", perRun.simulatedMs, 1000),
-  ];
+async function resume(words: HuntWords, folder: string) {
+  const record = HuntRecord.open(words.store, folder);
+  const { header, tally } = record;
+  const base = await baseOf(header);
+  if (base.system.buildHash !== header.build)
+    throw new UsageError(
+      "the hunt was begun with another build: its runs cannot be counted together",
+      "start a new hunt",
+    );
+  // The limit of a shard is for its worker. A person who resumes it wants the gap closed.
+  const leftMs = header.sharded || header.searchMs === null ? Infinity : header.searchMs - tally.progress().elapsedMs;
+  return { record, base, limitMs: words.searchTime ?? leftMs };
 }
 
-async function keepReplay(
-  found: HuntReport["violated"][number],
-  base: Parameters<typeof huntPlan>[1],
-  words: HuntWords,
-  terminal: Terminal,
-) {
+async function keepReplay(found: HuntReport["violated"][number], base: HuntBase, words: HuntWords, terminal: Terminal) {
   const { system, deterministic } = base;
   const plan = huntPlan(found.seed, base);
   const whole = await simulateAndJudge(plan, system, deterministic);
@@ -224,40 +260,6 @@ async function keepReplay(
   writeJson(file, replayOf(hunted));
   terminal.out(hunted.verdict.summary);
   terminal.out(`again    ${rerunOfReplay(file, hunted.plan)}`);
-  return { file, hunted, whole };
-}
-
-function documentOf(report: HuntReport, replay: Awaited<ReturnType<typeof keepReplay>> | null): object {
-  const { perRun } = report;
-  const { skippedFaults, simulatedMs, ...others } = perRun ?? {};
   const size = ({ run, verdict }: JudgedSimulation) => ({ faults: run.faults, operations: verdict.counts.operations });
-  return {
-    valid: report.violations > 0 ? false : hasShownNothing(report) ? "unknown" : true,
-    first_seed: report.firstSeed,
-    runs: report.runs,
-    unknown: report.unknown,
-    void: report.void,
-    violations: report.violations,
-    crashed: report.threw,
-    operations: report.operations,
-    faults: report.faults,
-    simulated_ms: Math.round(report.simulatedMs),
-    elapsed_ms: Math.round(report.elapsedMs),
-    processor_ms: Math.round(report.processorMs),
-    states: report.states,
-    chance_of_news: report.chanceOfNews,
-    per_run: perRun === null ? null : { ...others, skipped_faults: skippedFaults, simulated_ms: simulatedMs },
-    doubtful: report.doubtful.map(({ seed, summary }) => ({ seed, summary })),
-    crashes: report.failed.map(({ seed, summary }) => ({ seed, summary })),
-    found: report.violated.map(({ seed, classes, checkers, summary }) => ({ seed, classes, checkers, summary })),
-    replay:
-      replay === null
-        ? null
-        : {
-            file: replay.file,
-            summary: replay.hunted.verdict.summary,
-            found: size(replay.whole),
-            shrunk: size(replay.hunted),
-          },
-  };
+  return { file, summary: hunted.verdict.summary, found: size(whole), shrunk: size(hunted) };
 }

@@ -1,6 +1,7 @@
-// Finds old runs and campaigns to remove. Runs without a verdict may be active, and are kept.
+// Finds old runs, campaigns and hunts to remove. Runs without a verdict may be active, and are kept.
 import { existsSync, lstatSync, readdirSync, rmSync, unlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { beganMsOf } from "../shards/job-folder.js";
 
 export interface OldRun {
   readonly path: string;
@@ -8,30 +9,22 @@ export interface OldRun {
   readonly bytes: number;
 }
 
-/** `20261122T194530.123Z`, and `…Z-2` for a second one of the same moment. */
-const stampPattern = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)\.(\d{3})Z(?:-\d+)?$/;
-
-export function timeOfStamp(name: string): number | null {
-  const iso = name.replace(stampPattern, "$1-$2-$3T$4:$5:$6.$7Z");
-  const ms = Date.parse(iso);
-  return iso === name || Number.isNaN(ms) ? null : ms;
-}
-
-/** Lists the runs and campaigns that began before the Unix time `beforeMs`. */
+/** Lists the runs, campaigns and hunts that began before the Unix time `beforeMs`. */
 export function oldRuns(storeRoot: string, beforeMs: number) {
   const old: OldRun[] = [];
   const unfinished: string[] = [];
   const look = (folder: string, endedFile: string): void => {
     for (const name of foldersIn(folder)) {
-      const startedMs = timeOfStamp(name);
-      if (startedMs === null || startedMs >= beforeMs) continue;
       const path = join(folder, name);
+      const startedMs = beganMsOf(path);
+      if (startedMs === null || startedMs >= beforeMs) continue;
       if (existsSync(join(path, endedFile))) old.push({ path, startedMs, bytes: bytesOf(path) });
       else unfinished.push(path);
     }
   };
   const root = resolve(storeRoot);
-  for (const name of foldersIn(root)) if (name !== "campaigns") look(join(root, name), "verdict.json");
+  for (const name of foldersIn(root))
+    if (name !== "campaigns") look(join(root, name), name === "hunts" ? "summary.json" : "verdict.json");
   const campaigns = join(root, "campaigns");
   for (const name of foldersIn(campaigns)) look(join(campaigns, name), "summary.json");
   return { old: old.toSorted((one, other) => one.startedMs - other.startedMs), unfinished };
@@ -43,7 +36,7 @@ export function removeRun({ path }: OldRun): void {
 
 /** Removes `latest` links whose targets are gone. */
 export function removeDeadLinks(storeRoot: string): void {
-  for (const folder of [storeRoot, join(storeRoot, "campaigns")]) {
+  for (const folder of [storeRoot, join(storeRoot, "campaigns"), join(storeRoot, "hunts")]) {
     const link = join(resolve(folder), "latest");
     if (lstatSync(link, { throwIfNoEntry: false })?.isSymbolicLink() === true && !existsSync(link)) unlinkSync(link);
   }

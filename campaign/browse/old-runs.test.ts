@@ -4,8 +4,8 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync 
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { oldRuns, removeRun, timeOfStamp } from "./old-runs.js";
-import { timestampName } from "./store.js";
+import { oldRuns, removeRun } from "./old-runs.js";
+import { timeOfStamp, timestampName } from "../stored-runs/store.js";
 
 const store = mkdtempSync(join(tmpdir(), "minos-old-runs-"));
 afterAll(() => rmSync(store, { recursive: true }));

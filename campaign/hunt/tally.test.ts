@@ -1,6 +1,6 @@
 // Tests the distributions that a hunt prints.
 import { expect, test } from "vitest";
-import { distributionOf } from "./hunt.js";
+import { distributionOf } from "./tally.js";
 
 test("least, 10th percentile, median, 90th percentile and most are numbers that were there", () => {
   expect(distributionOf([5])).toEqual({ least: 5, p10: 5, median: 5, p90: 5, most: 5 });

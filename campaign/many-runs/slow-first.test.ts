@@ -1,0 +1,23 @@
+// Shards begin with the slow runs, and get equal shares of them.
+import { expect, test } from "vitest";
+import { campaignOf } from "./campaign-file.js";
+import { placesOf } from "./slow-first.js";
+
+const matrix = [
+  { seeds: "1..2", plan: { on: "simulation", time_limit_ms: "1m" } },
+  { seeds: "1..2" },
+  { seeds: "1..3", plan: { time_limit_ms: 600_000 } },
+];
+const asked = { ...campaignOf({ matrix }), words: {} };
+
+test("each shard makes its slow runs first, and the first shard is the slowest", () => {
+  const shards = [1, 2].map((index) => placesOf(asked, { index, of: 2 }));
+  expect(shards).toEqual([
+    [4, 6, 3, 1],
+    [5, 2, 0],
+  ]);
+});
+
+test("a campaign without shards keeps the order of its file", () => {
+  expect(placesOf(asked, null)).toEqual([0, 1, 2, 3, 4, 5, 6]);
+});

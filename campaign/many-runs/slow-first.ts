@@ -1,0 +1,43 @@
+// Deals a campaign's runs to its shards, the slow runs first. So the shards take about equally long,
+// and no slow run starts when all other workers are done. Every worker computes the same deal.
+import { parseDuration } from "../duration.js";
+import { isInShard, type Shard } from "../shards/shards.js";
+import { knobByName } from "../run-flags.js";
+import type { Campaign } from "./campaign-file.js";
+import type { Cell } from "./matrix.js";
+
+/** Options of the command line, which override the plans. */
+type Words = Readonly<Record<string, string>>;
+
+/** Rough costs of a run: its start and end, and each millisecond of its load. */
+const costs = {
+  simulation: { fixedMs: 1000, perMs: 0.03 },
+  local: { fixedMs: 5000, perMs: 1 },
+  docker: { fixedMs: 15_000, perMs: 1 },
+};
+
+/** About how long a run takes, from its cluster and its time limit. */
+export function estimatedRunMs(plans: Campaign["plans"], cell: Cell, words: Words = {}): number {
+  const plan = plans[cell.entry ?? 0] ?? {};
+  const limit = words["timeLimit"] ?? plan["time_limit_ms"] ?? knobByName("time_limit_ms")?.default;
+  const limitMs = typeof limit === "string" ? parseDuration(limit, "time_limit_ms") : Number(limit);
+  const on = cell.on ?? words["on"] ?? plan["on"];
+  const { fixedMs, perMs } = on === "simulation" || on === "docker" ? costs[on] : costs.local;
+  return fixedMs + perMs * limitMs;
+}
+
+type Dealt = Pick<Campaign, "plans" | "cells"> & { readonly words: Words };
+
+/** The indexes of all runs, the slowest first. Equal runs keep their order. */
+export function slowFirst({ plans, cells, words }: Dealt): readonly number[] {
+  return cells
+    .map((cell, place) => ({ place, ms: estimatedRunMs(plans, cell, words) }))
+    .toSorted((one, other) => other.ms - one.ms)
+    .map(({ place }) => place);
+}
+
+/** The indexes of a shard's runs, in the order in which it makes them. Null: all, as listed. */
+export function placesOf(campaign: Dealt, shard: Shard | null): readonly number[] {
+  if (shard === null) return [...campaign.cells.keys()];
+  return slowFirst(campaign).filter((_, turn) => isInShard(turn, shard));
+}

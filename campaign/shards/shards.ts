@@ -1,0 +1,42 @@
+// Shards: the parts of a campaign or a hunt that different workers make.
+import { UsageError } from "../exit-code.js";
+
+/** One of n parts, counted from 1. */
+export interface Shard {
+  readonly index: number;
+  readonly of: number;
+}
+
+/** Readers loop over the shards, so their number has a limit. */
+export const shardsAtMost = 100_000;
+
+/** Runs are dealt like cards. This is the shard that gets the run at `turn`, counted from 0. */
+export const shardAt = (turn: number, of: number): number => (turn % of) + 1;
+
+/** Whether the shard gets the run at `turn`. Null is the whole. */
+export const isInShard = (turn: number, shard: Shard | null): boolean =>
+  shard === null || shardAt(turn, shard.of) === shard.index;
+
+/** The numbers of all shards. */
+export const allShards = (of: number): readonly number[] => Array.from({ length: of }, (_, at) => at + 1);
+
+/** Parses `2/4`. Throws UsageError, also if a shard would get none of the runs. */
+export function parseShard(text: string | undefined, runs: number): Shard | null {
+  if (text === undefined) return null;
+  const match = /^(\d+)\/(\d+)$/.exec(text);
+  const [index, of] = [Number(match?.[1]), Number(match?.[2])];
+  if (match === null || index < 1 || index > of)
+    throw new UsageError(`--shard: "${text}" is not a part`, 'write "1/4"');
+  if (of > runs) throw new UsageError(`--shard: ${runs} runs cannot be shared by ${of}`);
+  if (of > shardsAtMost) throw new UsageError(`--shard: ${of} shards are more than ${shardsAtMost}`);
+  return { index, of };
+}
+
+/** `Missing shards: 3, 7..9.` for ascending numbers; empty if there are none. */
+export function missingShardsSentence(missing: readonly number[]): string {
+  const ranges = missing.flatMap((index, at) => {
+    if (missing[at - 1] !== index - 1) return [`, ${index}`];
+    return missing[at + 1] === index + 1 ? [] : [`..${index}`];
+  });
+  return missing.length === 0 ? "" : `Missing shards: ${ranges.join("").slice(2)}.`;
+}

@@ -1,0 +1,38 @@
+// The last step of a job waits for its workers, but never for ever.
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { JobFolder } from "./job-folder.js";
+import { waitForJob, type Waiting } from "./wait-for-job.js";
+
+function job() {
+  const root = mkdtempSync(join(tmpdir(), "minos-wait-"));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const directory = join(root, "job");
+  const { signal } = new AbortController();
+  const usual = { directory, limitMs: Infinity, patienceMs: () => Infinity, signal, onProgress: () => undefined };
+  return {
+    begin: () => JobFolder.join(directory, { hash: "abc", shards: 2 }, () => undefined),
+    wait: (more: Partial<Waiting>) => waitForJob({ ...usual, lookEveryMs: 1, ...more }),
+  };
+}
+
+test("it can begin before the first worker, and ends with the last shard", async () => {
+  const { begin, wait } = job();
+  const seen: number[] = [];
+  const waiting = wait({ onProgress: (closed) => void seen.push(closed) });
+  const folder = begin();
+  folder.close({ index: 2, of: 2 });
+  await expect.poll(() => seen).toEqual([1]);
+  folder.close({ index: 1, of: 2 });
+  expect([await waiting, seen]).toEqual([null, [1, 2]]);
+});
+
+test("it gives up at its limit, at a signal, and when the workers are silent", async () => {
+  const { begin, wait } = job();
+  begin().close({ index: 1, of: 2 });
+  expect(await wait({ limitMs: 5 })).toContain("did not end");
+  expect(await wait({ signal: AbortSignal.abort() })).toBe("interrupted");
+  expect(await wait({ patienceMs: () => 5 })).toContain("no worker has recorded anything");
+});

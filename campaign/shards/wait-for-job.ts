@@ -1,0 +1,47 @@
+// The last step of a job waits for the workers. Neither Kubernetes nor Swarm can order two jobs.
+import { setTimeout } from "node:timers/promises";
+import { formatDuration } from "../duration.js";
+import { growthOf, JobFolder } from "./job-folder.js";
+
+export interface Waiting {
+  /** It need not exist yet. */
+  readonly directory: string;
+  readonly limitMs: number;
+  /** How long all workers together may record nothing before they count as gone. */
+  patienceMs(folder: JobFolder | null): number;
+  readonly signal: AbortSignal;
+  /** Called when the number of closed shards changes. */
+  onProgress(closed: number, shards: number): void;
+  readonly lookEveryMs?: number;
+}
+
+/** Waits until all shards are closed. Returns null then, or else why it gave up. */
+export async function waitForJob(waiting: Waiting): Promise<string | null> {
+  const { directory, limitMs, signal, lookEveryMs = 500 } = waiting;
+  const beganMs = performance.now();
+  // Only this machine's clock counts, so clocks that differ do no harm.
+  let heard = { atMs: beganMs, bytes: 0 };
+  let openBefore: number | null = null;
+  let patienceMs = waiting.patienceMs(null);
+  for (;;) {
+    const folder = JobFolder.at(directory);
+    const nowMs = performance.now();
+    if (folder !== null) {
+      if (openBefore === null) patienceMs = waiting.patienceMs(folder);
+      const open = folder.openShards().length;
+      if (open !== openBefore) waiting.onProgress(folder.job.shards - open, folder.job.shards);
+      if (open === 0) return null;
+      if (open !== openBefore) heard = { ...heard, atMs: nowMs };
+      openBefore = open;
+    }
+    if (signal.aborted) return "interrupted";
+    if (nowMs - beganMs >= limitMs) return `the workers did not end within ${formatDuration(limitMs)}`;
+    if (nowMs - heard.atMs >= patienceMs) {
+      // A job can have thousands of records, so this look is rare.
+      const { bytes } = growthOf(folder?.records() ?? []);
+      if (bytes === heard.bytes) return `no worker has recorded anything for ${formatDuration(patienceMs)}`;
+      heard = { atMs: nowMs, bytes };
+    }
+    await setTimeout(lookEveryMs, undefined, { signal }).catch(() => undefined);
+  }
+}

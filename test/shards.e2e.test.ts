@@ -1,0 +1,91 @@
+// Runs the workers of a job as processes on this machine, and then its last step.
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { documentOf, minos, startMinos, temporaryFolder, type Ended } from "./testing/minos.js";
+
+const timeless = (ended: Ended) => ({
+  ...documentOf(ended),
+  elapsed_ms: 0,
+  processor_ms: 0,
+  directory: "",
+  replay: "",
+});
+
+test("four workers find exactly what one finds with the same seeds, although one is killed", async () => {
+  const cwd = temporaryFolder();
+  const seeds = "hunt --seed 1 --runs 16 --mutant M14 --keep-going --threads 1 --time-limit 4s --search-time 1h".split(
+    " ",
+  );
+  const worker = (index: number) => startMinos([...seeds, "--job", "night", "--shard", `${index}/4`], { cwd });
+  const one = await minos([...seeds, "--json"], { cwd });
+  const { found } = documentOf(one) as { found: readonly { seed: number }[] };
+  const unlucky = (((found[0]?.seed ?? 1) - 1) % 4) + 1;
+  const killed = worker(unlucky);
+  await killed.errMatches(/seed \d+: /);
+  killed.child.kill("SIGKILL");
+  await killed.ended;
+  const early = await minos(["merge", "store/hunts/night", "--json"], { cwd });
+  expect([early.code, documentOf(early)["missing_shards"]]).toEqual([1, expect.arrayContaining([(unlucky % 4) + 1])]);
+  const last = minos(["merge", "store/hunts/night", "--wait", "10m", "--json"], { cwd });
+  const workers = await Promise.all([1, 2, 3, 4].map((index) => worker(index).ended));
+  expect(workers.map(({ code }) => code)).toEqual([0, 0, 0, 0]);
+  expect(workers[unlucky - 1]?.err).toMatch(/after \d+ earlier runs/);
+  expect(timeless(await last)).toEqual(timeless(one));
+  expect((await last).code).toBe(1);
+});
+
+test("a hunt that ran out of time resumes with the seeds that it lacks", async () => {
+  const cwd = temporaryFolder();
+  const first = await minos("hunt --seed 1 --runs 3 --time-limit 2s --search-time 1ms --json".split(" "), { cwd });
+  expect([first.code, documentOf(first)["not_run"]]).toEqual([2, 3]);
+  const second = await minos("hunt --resume latest --search-time 1h --threads 1 --json".split(" "), { cwd });
+  expect(documentOf(second)).toMatchObject({ first_seed: 1, runs: 3, not_run: 0 });
+});
+
+/** No runner is this punctual, so each run of this plan is starved. */
+const starving = {
+  on: "local",
+  nodes: 3,
+  time_limit_ms: "1s",
+  nemesis: "none",
+  floors: { max_runner_lag_ms: 0.000_001 },
+};
+
+test.each([
+  ["another machine", "two"],
+  ["the last step, if there is no other machine", "last"],
+])("a starved run is repeated once by %s", async (_, repeater) => {
+  const cwd = temporaryFolder();
+  const matrix = [{ plan: starving }, { plan: { on: "simulation", nodes: 3, time_limit_ms: "2s" } }];
+  writeFileSync(join(cwd, "c.json"), JSON.stringify({ matrix }));
+  const on = (machine: string, words: string) =>
+    minos(words.split(" "), { cwd, environment: { MINOS_MACHINE: machine } });
+  for (const [at, machine] of ["one", repeater === "two" ? "two" : "one"].entries()) {
+    const worker = await on(machine, `campaign c.json --job night --shard ${at + 1}/2`);
+    expect(worker.code, worker.err).toBe(0);
+  }
+  const last = await on("last", "merge store/campaigns/campaign/night --wait 1m --repeat-starved --json");
+  const [row] = documentOf(last)["results"] as { report: string; starved_before: { report: string } }[];
+  expect(row, last.err).toMatchObject({
+    attempts: 2,
+    machine: { name: repeater },
+    starved_before: { machine: { name: "one" } },
+  });
+  expect([last.code, existsSync(row?.report ?? ""), existsSync(row?.starved_before.report ?? "")]).toEqual([
+    2,
+    true,
+    true,
+  ]);
+  expect(JSON.parse(readFileSync(join(row?.report ?? "", "../machine.json"), "utf8"))).toMatchObject({
+    name: repeater,
+  });
+});
+
+test("after a job's deadline its workers start nothing, and the page names their shards", async () => {
+  const cwd = temporaryFolder();
+  const words = "campaign --on simulation --seeds 1..2 --budget 0ms --job night --shard 2/2".split(" ");
+  expect((await minos(words, { cwd })).code).toBe(0);
+  const last = await minos(["merge", "store/campaigns/register/night", "--wait", "1ms"], { cwd });
+  expect([last.code, last.out]).toEqual([2, expect.stringContaining("Missing shards: 1..2.")]);
+});
