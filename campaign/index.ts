@@ -10,7 +10,7 @@ export {
   type PlanFields,
 } from "./many-runs/campaign-file.js";
 export { CampaignRecord, headerFile, headerOf } from "./many-runs/campaign-record.js";
-export { isWorker, openPlaces, performCampaign, performRuns, timeIsUp } from "./many-runs/campaign-runs.js";
+export { isWorker, openPlaces, performCampaign, performRuns, isShardDone } from "./many-runs/campaign-runs.js";
 export { canaryFile, summaryOfFolder } from "./many-runs/folder-summary.js";
 export { runFolders } from "./many-runs/run-folders.js";
 export { estimatedRunMs, placesOf } from "./many-runs/slow-first.js";

@@ -7,6 +7,7 @@ import {
   DamagedFile,
   exitCodes,
   formatDuration,
+  isShardDone,
   isStarved,
   isWorker,
   openPlaces,
@@ -20,7 +21,6 @@ import {
   runCanary,
   summarise,
   takeStarved,
-  timeIsUp,
   writeJson,
   type CampaignRecord,
   type CanarySummary,
@@ -112,7 +112,8 @@ export async function performSession(session: CampaignSession, terminal: Termina
       terminal.err(`resume  minos campaign --resume ${quoted(directory)}`);
     const { valid, exit_code, counts, not_run } = summary;
     events({ type: "campaign-ended", valid, exit_code, counts, not_run, stopped });
-    return isWorker(record) ? endWorker(record, stopped, terminal) : exit_code;
+    if (!isWorker(record)) return exit_code;
+    return endWorker(record, !signal.aborted && isShardDone(record, stopped, canary), terminal);
   };
   try {
     return await interruptible(terminal, "runs under way end cleanly, nothing more is started", perform);
@@ -122,14 +123,9 @@ export async function performSession(session: CampaignSession, terminal: Termina
   }
 }
 
-/** A shard whose runs crash is given up in this attempt, so that the last step need not wait for it. */
-const lastAttempt = 3;
-
 /** Closes the shard, or returns an exit code that makes the engine start the worker again. */
-function endWorker(record: CampaignRecord, stopped: string | null, terminal: Terminal): ExitCode {
-  const { job, header, directory } = record;
-  const isDone = stopped === timeIsUp || openPlaces(record).length === 0 || record.sessions >= lastAttempt;
-  if (job === null || header.shard === null || stopped === "interrupted" || !isDone) {
+function endWorker({ job, header, directory }: CampaignRecord, isDone: boolean, terminal: Terminal): ExitCode {
+  if (job === null || header.shard === null || !isDone) {
     terminal.err("this shard is not done; the same command resumes it");
     return exitCodes.unknown;
   }

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { operatingSystem, sendSignal } from "../../cluster/index.js";
 import type { CampaignRecord } from "./campaign-record.js";
+import type { CanarySummary } from "./canary-summary.js";
 import { exitCodes } from "../exit-code.js";
 import type { Cell } from "./matrix.js";
 import { isStarved, type Parallel } from "./parallel.js";
@@ -38,7 +39,7 @@ const orphanLookMs = 100;
 
 /** Why the campaign ended early; null if every run was started. */
 export type StoppedEarly = string | null;
-export const timeIsUp = "the time is up";
+const timeIsUp = "the time is up";
 
 export async function performCampaign(options: CampaignRunsOptions): Promise<StoppedEarly> {
   const { record } = options;
@@ -61,6 +62,15 @@ export function openPlaces(record: CampaignRecord): readonly number[] {
     const { final, last } = record.state(place);
     return !final && !(isWorker(record) && isStarved(last?.document ?? null));
   });
+}
+
+/** A shard whose runs crash is given up in this attempt, so that the last step need not wait for it. */
+const lastAttempt = 3;
+
+/** Whether another start of this worker is of no use. The canary has no time limit. */
+export function isShardDone(record: CampaignRecord, stopped: StoppedEarly, canary: CanarySummary | null): boolean {
+  if (record.sessions >= lastAttempt) return true;
+  return (stopped === timeIsUp || openPlaces(record).length === 0) && (canary?.not_finished.length ?? 0) === 0;
 }
 
 /** Makes the runs with these indexes, and records them. */

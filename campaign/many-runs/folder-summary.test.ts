@@ -1,13 +1,15 @@
 // Workers share a folder. Its summary holds every result that any of them recorded, and no more.
-import { appendFileSync, cpSync, mkdtempSync, renameSync, rmSync } from "node:fs";
+import { appendFileSync, cpSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { StoreIndex } from "../browse/store-index.js";
 import { campaignOf } from "./campaign-file.js";
 import { CampaignRecord, headerOf } from "./campaign-record.js";
-import { openPlaces } from "./campaign-runs.js";
-import { summaryOfFolder } from "./folder-summary.js";
+import { isShardDone, openPlaces } from "./campaign-runs.js";
+import { canaryResult } from "./canary-campaign.js";
+import { summariseCanary } from "./canary-summary.js";
+import { canaryFile, summaryOfFolder } from "./folder-summary.js";
 import type { Ended } from "./run-states.js";
 import { offerStarved, starvedOnce, takeStarved } from "./starved-runs.js";
 import { summaryPage } from "./summary-page.js";
@@ -59,6 +61,20 @@ test("a job without its canary lacks the first shard", () => {
   const store = newStore();
   const [first] = [1, 2].map((index) => finish(worker(store, index, { canary: true })));
   expect(summaryOfFolder(first?.directory ?? "")).toMatchObject({ valid: "unknown", missing_shards: [1] });
+});
+
+test("an unfinished canary keeps the first shard open, until its third attempt", () => {
+  const store = newStore();
+  finish(worker(store, 2, { canary: true }));
+  const first = finish(worker(store, 1, { canary: true }));
+  const canary = summariseCanary([canaryResult("stale-read", undefined)], []);
+  writeFileSync(canaryFile(first.directory), JSON.stringify(canary));
+  expect(summaryOfFolder(first.directory)).toMatchObject({ valid: "unknown", missing_shards: [1] });
+  const done = [null, "the time is up", null].map((stopped) => {
+    first.beginSession(new Date());
+    return isShardDone(first, stopped, canary);
+  });
+  expect(done).toEqual([false, false, true]);
 });
 
 test.each([

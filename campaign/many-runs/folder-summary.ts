@@ -22,7 +22,7 @@ export function summaryOfFolder(folder: string, stopped: string | null = null): 
     for (const [turn, place] of slowFirst(header).entries())
       if (states.state(place).last === null) missing.add(shardAt(turn, job.job.shards));
     // The first shard runs the canary.
-    if (header.canary && canary === null) missing.add(1);
+    if (header.canary && canary?.not_finished.length !== 0) missing.add(1);
   }
   const rows = rowsOf(header.cells, placesOf(header, header.shard), (place) => states.state(place));
   const missingShards = [...missing].toSorted((one, other) => one - other);
