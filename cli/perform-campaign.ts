@@ -229,7 +229,7 @@ async function canaryOf(
     parallel,
     program: process.argv[1] ?? "",
     signal,
-    ...runFolders(record, (cell) => `canary-${cell.canary ?? "none"}`),
+    ...runFolders(record, (cell) => `canary-${cell.canary ?? "none"}`, reporter.terminal.err),
     onStart: (cell: Cell) => reportStart(cell, whichOf(cell), reporter),
     onResult: (result: CellResult) => reportResult(result, "canary   ", whichOf(result.cell), reporter),
   };

@@ -1,5 +1,5 @@
 // Runs the workers of a job as processes on this machine, and then its last step.
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { documentOf, minos, startMinos, temporaryFolder, type Ended } from "./testing/minos.js";
@@ -88,4 +88,17 @@ test("after a job's deadline its workers start nothing, and the page names their
   expect((await minos(words, { cwd })).code).toBe(0);
   const last = await minos(["merge", "store/campaigns/register/night", "--wait", "1ms"], { cwd });
   expect([last.code, last.out]).toEqual([2, expect.stringContaining("Missing shards: 1..2.")]);
+});
+
+test("a violation counts although the store does not take the files of its run", async () => {
+  const cwd = temporaryFolder();
+  const plan = { on: "simulation", nodes: 3, time_limit_ms: "2s", canary: "dropped-put" };
+  writeFileSync(join(cwd, "c.json"), JSON.stringify({ matrix: [{ plan, seeds: "2" }] }));
+  const folder = join(cwd, "store/campaigns/campaign/night");
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, "run-0001"), "in the way");
+  const worker = await minos("campaign c.json --job night --shard 1/1".split(" "), { cwd });
+  const last = await minos(["merge", folder], { cwd });
+  expect([worker.code, last.code], worker.err).toEqual([0, 1]);
+  expect(last.out).toContain("The files of run-0001 could not be stored");
 });

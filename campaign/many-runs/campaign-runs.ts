@@ -86,7 +86,7 @@ export async function performRuns(options: CampaignRunsOptions, open: readonly n
     parallel: options.parallel,
     program: options.program,
     signal,
-    ...runFolders(record, (cell) => runNameOf(placeOf.get(cell) ?? 0)),
+    ...runFolders(record, (cell) => runNameOf(placeOf.get(cell) ?? 0), options.note),
     mayStart: () => {
       if (timeMs !== null && record.spentMs(new Date()) >= timeMs) stopped ??= timeIsUp;
       return stopped === null;

@@ -2,6 +2,7 @@
 import { cpSync, existsSync, lstatSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { processFolder } from "../../cluster/index.js";
+import { messageOf } from "../../history/index.js";
 import { planFile, type CampaignRecord } from "./campaign-record.js";
 import type { Cell } from "./matrix.js";
 import { movedTo } from "./run-states.js";
@@ -14,6 +15,7 @@ import type { RunCellsOptions } from "./runs.js";
 export function runFolders(
   { header, directory, job }: CampaignRecord,
   nameOf: (cell: Cell) => string,
+  note: (text: string) => void,
 ): Pick<RunCellsOptions, "flags" | "collect"> {
   const store = job === null ? directory : join(processFolder(), "runs");
   const flags = (cell: Cell): readonly string[] => {
@@ -25,9 +27,18 @@ export function runFolders(
     flags,
     collect: (result) => {
       const name = nameOf(result.cell);
-      if (existsSync(join(store, name))) {
-        cpSync(join(store, name), join(directory, name), { recursive: true, verbatimSymlinks: true, filter: isData });
-        rmSync(join(store, name), { recursive: true });
+      try {
+        if (existsSync(join(store, name)))
+          cpSync(join(store, name), join(directory, name), { recursive: true, verbatimSymlinks: true, filter: isData });
+      } catch (error) {
+        // A nearly full store may still take the verdict, and a violation may never show again.
+        const lost = `The files of ${name} could not be stored: ${messageOf(error)}`;
+        note(lost);
+        const { directory: _, report: __, history: ___, ...rest } = result.document ?? {};
+        const summary = `${rest.summary ?? ""} ${lost}`.trim();
+        return result.document === null ? result : { ...result, document: { ...rest, summary } };
+      } finally {
+        rmSync(join(store, name), { recursive: true, force: true });
       }
       return { ...result, document: movedTo(directory, result.document) };
     },
