@@ -132,6 +132,15 @@ test("a run that starves twice stays unknown, and is not repeated again", () => 
   expect([starvedOnce(whole), summaryOfFolder(whole.directory).starved]).toEqual([[], 1]);
 });
 
+test("the last step repeats a starved run whose repeat was interrupted", () => {
+  const store = newStore();
+  const record = worker(store, 1);
+  record.ended(0, result(2, "busy"), false);
+  const document = { valid: "unknown", unknown: [{ code: "interrupted", sentence: "" }] } as const;
+  record.ended(0, { ...result(2, "calm"), document }, true);
+  expect(starvedOnce(CampaignRecord.open(store, record.directory))).toEqual([0]);
+});
+
 test("the store lists a job's progress and violations while its workers run", async () => {
   const store = newStore();
   const [record, index] = [worker(store, 1), new StoreIndex(store)];

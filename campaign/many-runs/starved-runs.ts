@@ -33,10 +33,10 @@ export function takeStarved(record: CampaignRecord): number | null {
   return null;
 }
 
-/** The runs of the record that were starved and have no second result. */
+/** The runs of the record that were starved and have no second result. An aborted repeat is none. */
 export function starvedOnce(record: CampaignRecord): readonly number[] {
   return record.places.filter((place) => {
-    const { last, starvedBefore } = record.state(place);
-    return isStarved(last?.document ?? null) && starvedBefore === undefined;
+    const { last, final, starvedBefore } = record.state(place);
+    return isStarved(last?.document ?? null) ? starvedBefore === undefined : !final && starvedBefore !== undefined;
   });
 }

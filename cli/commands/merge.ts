@@ -20,6 +20,7 @@ import {
   type CampaignSummary,
   type ExitCode,
 } from "../../campaign/index.js";
+import { messageOf } from "../../history/index.js";
 import { printSummary } from "../campaign-text.js";
 import type { Session } from "../cli.js";
 import { printHunt, writeHunt } from "../hunt-text.js";
@@ -83,16 +84,18 @@ async function finishJob(directory: string, words: MergeWords, signal: AbortSign
       ? null
       : await waitForJob({ directory, limitMs: words.wait, patienceMs, signal, onProgress });
   if (words.repeatStarved !== true || signal.aborted || !existsSync(headerFile(directory))) return stopped;
-  if (summaryOfFolder(directory).starved === 0) return stopped;
-  try {
-    const session = await resume({ store: directory }, resolve(directory));
-    await repeatRuns(session, starvedOnce(session.record), signal, terminal).finally(() => session.record.close());
-  } catch (error) {
-    // The summary is worth more than these runs, and shows them as unknown.
-    if (!(error instanceof UsageError)) throw error;
-    terminal.err(`the starved runs cannot be repeated here: ${error.message}`);
-  }
+  // The summary is worth more than these runs, and shows them as unknown.
+  const whyNot = await repeatStarved(directory, signal, terminal).catch(messageOf);
+  if (whyNot !== null) terminal.err(`not all starved runs were repeated: ${whyNot}`);
   return stopped;
+}
+
+/** Returns why it stopped early, or null. */
+async function repeatStarved(directory: string, signal: AbortSignal, terminal: Terminal): Promise<string | null> {
+  const { starved, results } = summaryOfFolder(directory);
+  if (starved === 0 && results.every((row) => row.starved_before === undefined)) return null;
+  const session = await resume({ store: directory }, resolve(directory));
+  return repeatRuns(session, starvedOnce(session.record), signal, terminal).finally(() => session.record.close());
 }
 
 /** An engine may need this long to notice a dead machine and to start its workers elsewhere. */
