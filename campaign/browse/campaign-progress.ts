@@ -44,7 +44,7 @@ export class CampaignProgress {
       const known = this.#known.get(directory);
       if (known?.state === state) return known.progress;
       const isLive = records.changedMs > (statSync(summaryFile(directory), { throwIfNoEntry: false })?.mtimeMs ?? -1);
-      const progress = (isHuntFolder(directory) ? ofHunt : ofCampaign)(directory, isLive);
+      const progress = progressOf(directory, isLive);
       this.#known.set(directory, { state, progress });
       return progress;
     } catch (error) {
@@ -55,6 +55,16 @@ export class CampaignProgress {
 }
 
 const summaryFile = (directory: string): string => join(directory, "summary.json");
+
+function progressOf(directory: string, isLive: boolean): Progress {
+  const read = isHuntFolder(directory) ? ofHunt : ofCampaign;
+  const shown = read(directory, isLive);
+  const { done = 0, of = 0 } = shown.progress ?? {};
+  if (isLive || done === of || (JobFolder.at(directory)?.job.shards ?? 1) === 1) return shown;
+  // A summary with a gap can be the newest file and still be behind, such as in a copy of the store.
+  const recorded = read(directory, true);
+  return (recorded.progress?.done ?? 0) > done ? recorded : shown;
+}
 
 function ofCampaign(directory: string, isLive: boolean): Progress {
   readHeader(headerFile(directory));

@@ -152,3 +152,12 @@ test("the store lists a job's progress and violations while its workers run", as
   ]);
   expect(await index.livePage("campaigns/campaign/night")).toContain("Missing shards: 2.");
 });
+
+test("an early summary does not hide a later violation, whatever the times of the files say", async () => {
+  const store = newStore();
+  const record = worker(store, 1);
+  const early = summaryOfFolder(record.directory);
+  record.ended(0, result(1, "a"), false);
+  writeFileSync(join(record.directory, "summary.json"), JSON.stringify(early));
+  expect(await new StoreIndex(store).campaigns()).toMatchObject([{ valid: false, progress: { done: 1, of: 4 } }]);
+});
