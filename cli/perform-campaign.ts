@@ -20,6 +20,7 @@ import {
   runFolders,
   runCanary,
   summarise,
+  summaryOfFolder,
   takeStarved,
   writeJson,
   type CampaignRecord,
@@ -106,7 +107,11 @@ export async function performSession(session: CampaignSession, terminal: Termina
     if (isWorker(record) && ended === null) await helpOthers(session, signal, terminal);
     const stopped = ended ?? (signal.aborted ? "interrupted" : null);
     const rows = rowsOf(header.cells, record.places, (place) => record.state(place));
-    const summary = summarise(campaignOfHeader(header), rows, { shard: header.shard, stopped, canary });
+    // Workers may have recorded more since a person resumed their job.
+    const summary =
+      record.job !== null && !isWorker(record)
+        ? summaryOfFolder(directory, stopped)
+        : summarise(campaignOfHeader(header), rows, { shard: header.shard, stopped, canary });
     printSummary(summary, isWorker(record) ? null : directory, performance.now() - startedMs, terminal);
     if (!isWorker(record) && (stopped !== null || open() > 0))
       terminal.err(`resume  minos campaign --resume ${quoted(directory)}`);

@@ -88,6 +88,8 @@ test("after a job's deadline its workers start nothing, and the page names their
   expect((await minos(words, { cwd })).code).toBe(0);
   const last = await minos(["merge", "store/campaigns/register/night", "--wait", "1ms"], { cwd });
   expect([last.code, last.out]).toEqual([2, expect.stringContaining("Missing shards: 1..2.")]);
+  const byHand = await minos("campaign --resume store/campaigns/register/night --budget 0ms".split(" "), { cwd });
+  expect([byHand.code, byHand.out]).toEqual([2, expect.stringContaining("Missing shards: 1..2.")]);
 });
 
 test("a violation counts although the store does not take the files of its run", async () => {
