@@ -39,6 +39,7 @@ test("a hunt that ran out of time resumes with the seeds that it lacks", async (
   const cwd = temporaryFolder();
   const first = await minos("hunt --seed 1 --runs 3 --time-limit 2s --search-time 1ms --json".split(" "), { cwd });
   expect([first.code, documentOf(first)["not_run"]]).toEqual([2, 3]);
+  expect((await minos(["merge", "store/hunts/latest"], { cwd })).err).toContain("is a whole hunt");
   const second = await minos("hunt --resume latest --search-time 1h --threads 1 --json".split(" "), { cwd });
   expect(documentOf(second)).toMatchObject({ first_seed: 1, runs: 3, not_run: 0 });
 });
@@ -103,4 +104,9 @@ test("a violation counts although the store does not take the files of its run",
   const last = await minos(["merge", folder], { cwd });
   expect([worker.code, last.code], worker.err).toEqual([0, 1]);
   expect(last.out).toContain("The files of run-0001 could not be stored");
+});
+
+test("a shard of a hunt takes --time-limit without --search-time", async () => {
+  const words = "hunt --seed 1 --runs 2 --time-limit 2s --shard 2/2 --json".split(" ");
+  expect(documentOf(await minos(words, { cwd: temporaryFolder() }))).toMatchObject({ runs: 1, not_run: 0 });
 });

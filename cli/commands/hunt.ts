@@ -68,7 +68,7 @@ export function registerHunt(program: Command, session: Session): void {
     )
     .option(
       "--time-limit <duration>",
-      "how long clients load the system in each run; needs --search-time (default: 10s)",
+      "how long clients load the system in each run; needs --search-time or --shard (default: 10s)",
     )
     .addOption(new Option("--seeds <n>").hideHelp())
     .addOption(new Option("--run-time <duration>").hideHelp())
@@ -108,8 +108,8 @@ export function registerHunt(program: Command, session: Session): void {
 }
 
 /** Refuses the old flags of a hunt with a UsageError that gives the new spelling. */
-function refuseEarlierFlags({ seeds, runTime, timeLimit, searchTime }: HuntWords): void {
-  const isLimitOfSearch = timeLimit !== undefined && searchTime === undefined;
+function refuseEarlierFlags({ seeds, runTime, timeLimit, searchTime, shard }: HuntWords): void {
+  const isLimitOfSearch = timeLimit !== undefined && searchTime === undefined && shard === undefined;
   if (seeds === undefined && runTime === undefined && !isLimitOfSearch) return;
   const now: string[] = [];
   if (seeds !== undefined) now.push(seedsAsRuns(seeds));

@@ -121,6 +121,9 @@ const violationsShown = 10;
 
 function showHunt(folders: readonly string[], asked: string | undefined, terminal: Terminal): ExitCode {
   const { header, tally, shards } = readHunts(folders);
+  // A whole hunt does not promise its seeds, so even a killed one would be called valid.
+  if (!header.sharded)
+    throw new UsageError(`${folders[0] ?? ""} is a whole hunt, not a shard`, "minos hunt --resume finishes it");
   const summary = summariseHunt({ ...header, shard: null }, tally, shards);
   printHunt(tally.report(), summary, terminal);
   for (const { seed, summary: sentence, again } of summary.found.slice(0, violationsShown))
