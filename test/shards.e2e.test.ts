@@ -89,6 +89,7 @@ test("after a job's deadline its workers start nothing, and the page names their
   expect((await minos(words, { cwd })).code).toBe(0);
   const last = await minos(["merge", "store/campaigns/register/night", "--wait", "1ms"], { cwd });
   expect([last.code, last.out]).toEqual([2, expect.stringContaining("Missing shards: 1..2.")]);
+  expect(last.err).toMatch(/the job began .+ ago/);
   const byHand = await minos("campaign --resume store/campaigns/register/night --budget 0ms".split(" "), { cwd });
   expect([byHand.code, byHand.out]).toEqual([2, expect.stringContaining("Missing shards: 1..2.")]);
 });

@@ -4,6 +4,7 @@ import { resolve } from "node:path";
 import type { Command } from "commander";
 import {
   estimatedRunMs,
+  formatDuration,
   headerFile,
   isHuntFolder,
   JobFolder,
@@ -66,11 +67,14 @@ async function performMerge(parts: readonly string[], words: MergeWords, termina
     const summary = mergeSummaries(parts.map((file) => [file, readSummary(file)] as const));
     return showCampaign(summary, words.out ?? ".", terminal);
   }
-  if (JobFolder.at(first) === null)
+  const folder = JobFolder.at(first);
+  if (folder === null)
     throw new UsageError(
       `${first} is not the folder of a job: no worker has written job.json there`,
       "see the workers' output, and check that they share this folder",
     );
+  // A name that was used before gives the results of that time.
+  terminal.err(`the job began ${formatDuration(folder.ageMs(new Date()))} ago, at ${folder.job.began}`);
   if (isHuntFolder(first)) return showHunt(parts, words.out, terminal);
   if (parts.length > 1) throw new UsageError("a job has one folder", "copy the folders of its workers over each other");
   return showCampaign(summaryOfFolder(first, stopped), words.out ?? first, terminal);
@@ -79,6 +83,8 @@ async function performMerge(parts: readonly string[], words: MergeWords, termina
 /** Waits for the workers, then repeats starved runs. Returns why the job is incomplete, or null. */
 async function finishJob(directory: string, words: MergeWords, signal: AbortSignal, terminal: Terminal) {
   const onProgress = (closed: number, shards: number): void => terminal.err(`${closed} of ${shards} shards are done`);
+  if (words.wait !== undefined && JobFolder.at(directory) === null)
+    terminal.err(`waiting for the first worker in ${resolve(directory)}`);
   const stopped =
     words.wait === undefined
       ? null
