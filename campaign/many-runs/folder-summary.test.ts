@@ -93,6 +93,12 @@ test("a line that a worker is still writing is not read", () => {
   expect(summaryOfFolder(record.directory).runs).toBe(2);
 });
 
+test("a hidden file among the records is not one of them", () => {
+  const { directory } = finish(worker(newStore(), 1));
+  writeFileSync(join(directory, "records/._1.ndjson"), "\0\n");
+  expect(summaryOfFolder(directory).runs).toBe(2);
+});
+
 test("another build or division cannot join a job, not even as a copy", () => {
   const [store, other] = [newStore(), newStore()];
   const { directory } = finish(worker(store, 1));

@@ -106,7 +106,8 @@ export class JobFolder {
 
   /** The records of one shard, or all. Throws DamagedFile if one belongs to other work. */
   records(shard: Shard | null = null): readonly string[] {
-    const names = namesIn(this.#in("records")).filter((name) => name.endsWith(".ndjson"));
+    // Copies and shares of macOS keep a `._` file beside each file.
+    const names = namesIn(this.#in("records")).filter((name) => name.endsWith(".ndjson") && !name.startsWith("."));
     const foreign = names.find((name) => !name.includes(`-${this.#work}-`));
     if (foreign !== undefined)
       throw new DamagedFile(
