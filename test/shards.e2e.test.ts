@@ -111,3 +111,10 @@ test("a shard of a hunt takes --time-limit without --search-time", async () => {
   const words = "hunt --seed 1 --runs 2 --time-limit 2s --shard 2/2 --json".split(" ");
   expect(documentOf(await minos(words, { cwd: temporaryFolder() }))).toMatchObject({ runs: 1, not_run: 0 });
 });
+
+test("--canary adds the canary to a campaign file", async () => {
+  const cwd = temporaryFolder();
+  writeFileSync(join(cwd, "c.json"), JSON.stringify({ matrix: { seeds: "1..2" } }));
+  const words = "campaign c.json --on simulation --canary --budget 0ms --job night --shard 2/2 --json".split(" ");
+  expect(documentOf(await minos(words, { cwd }))).toMatchObject({ campaign: { canary: true } });
+});

@@ -89,10 +89,13 @@ async function performWords(file: string | undefined, words: CampaignWords, term
   if (words.job !== undefined && (words.shard === undefined || folder !== undefined))
     throw new UsageError("--job goes with --shard, and resumes that shard by itself", "see docs/many-machines.md");
   if (folder !== undefined) return performMany(() => resumeByHand(words, folder), terminal);
+  // For a single run, this word would name a lie.
+  const { canary, ...rest } = words;
   if (file !== undefined) {
-    const asked = overridden(await readCampaign(file), words);
+    const read = await readCampaign(file);
+    const asked = overridden(canary === true ? campaign({ ...read, canary }) : read, words);
     if (words.dryRun === true) return printRuns(asked, words, terminal);
-    return performMany(() => begin(words, asked), terminal);
+    return performMany(() => begin(rest, asked), terminal);
   }
   const cells = matrixOf({
     workloads: list(words.workloads),
@@ -104,7 +107,6 @@ async function performWords(file: string | undefined, words: CampaignWords, term
   if (words.dryRun === true) return printRuns({ plans: [], cells }, words, terminal);
   if (cells.length === 1 && words.canary !== true && campaignOnlyOptions.every((word) => words[word] === undefined))
     return oneRun(words, cells[0], terminal);
-  const { canary: _, ...rest } = words;
   const prepared = await prepareRun(requestFrom(rest), settingsFrom(rest));
   return performMany(() => begin(rest, campaignOfWords(words, cells, prepared)), terminal);
 }
