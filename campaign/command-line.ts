@@ -38,7 +38,7 @@ export function minosCommand({ directory, environment }: Surroundings = here()):
 }
 
 const commands =
-  "run|campaign|hunt|replay|bisect|check-system|check|report|trace|logs|triage|serve|systems|init|doctor|kv|maelstrom|merge|ci|clean";
+  "run|campaign|hunt|replay|bisect|check-system|check|report|trace|logs|triage|serve|systems|init|doctor|kv|maelstrom|jobs|merge|ci|clean";
 const written = new RegExp(`(?<![\\w./-]|npx )minos (?=(?:${commands})\\b)`, "g");
 
 /** Rewrites each `minos …` command in the text so that it works here. */

@@ -126,4 +126,5 @@ export { lookAtCommits, SeedThreads } from "./bisect/seed-threads.js";
 export { wilson, type Interval } from "./bisect/rates.js";
 export { readFailure } from "./bisect/failure.js";
 export { Repository, short, type Commit } from "./bisect/repository.js";
+export { engineNames, jobOf, textFor, type EngineName, type JobRequest } from "./jobs/engines.js";
 export { replicasUnseen } from "./run/verdict.js";

@@ -9,6 +9,7 @@ import { registerClean } from "./commands/clean.js";
 import { registerDoctor } from "./commands/doctor.js";
 import { registerHunt } from "./commands/hunt.js";
 import { registerInit } from "./commands/init.js";
+import { registerJobs } from "./commands/jobs.js";
 import { registerKv } from "./commands/kv.js";
 import { registerLogs } from "./commands/logs.js";
 import { registerMaelstrom } from "./commands/maelstrom.js";
@@ -41,6 +42,7 @@ export const commands: readonly Register[] = [
   registerDoctor,
   registerKv,
   registerMaelstrom,
+  registerJobs,
   registerMerge,
   registerCi,
   registerClean,

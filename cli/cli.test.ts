@@ -31,6 +31,7 @@ const refused: Readonly<Record<string, readonly string[]>> = {
   init: ["FOLDER"],
   doctor: ["too many"],
   kv: ["get", "k", "--address", "nowhere"],
+  jobs: ["swarm", "missing.yaml"],
   merge: ["missing.json"],
   ci: ["--regressions", "missing"],
   clean: ["--older", "never"],

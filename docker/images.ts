@@ -10,7 +10,7 @@ import type Docker from "dockerode";
 import { findProgram, ClusterError, type Program } from "../cluster/index.js";
 import { bundleProxyServer } from "../toxiproxy/index.js";
 import { hashEntries, packArchive, readTree, type ArchiveEntry } from "./archive.js";
-import { ask, EngineError, messageOf, type EngineFacts } from "./engine.js";
+import { ask, EngineError, engineTimeoutMs, messageOf, type EngineFacts } from "./engine.js";
 import { HostFiles } from "./host-files.js";
 
 /** Names a registry that does not exist, so an engine finds these images only locally. */
@@ -218,21 +218,32 @@ export class Images {
   async #buildFrom(base: string, reference: string, files: readonly ArchiveEntry[], copy: string): Promise<void> {
     const dockerfile = Buffer.from(`FROM ${base}\n${copy}\n`);
     const context = await packArchive([{ path: "Dockerfile", content: dockerfile, mode: 0o644 }, ...files]);
-    const progress = await this.#ask(`build the image ${reference}`, (abortSignal) => {
-      const labels = { ...this.labels };
-      const options = { t: reference, labels, rm: true, forcerm: true, networkmode: "none", abortSignal };
-      return this.docker.buildImage(asFile(context), options);
-    });
-    await this.#follow(progress);
+    await this.buildContext(reference, context, {}, engineTimeoutMs);
   }
 
-  /** Reads progress messages to the end. Fails after ten seconds without one. */
-  async #follow(stream: NodeJS.ReadableStream): Promise<void> {
+  /** Builds a tar archive with a Dockerfile, without a network. `patienceMs` limits each step. */
+  async buildContext(
+    reference: string,
+    context: Buffer,
+    more: Pick<Docker.ImageBuildOptions, "dockerfile" | "buildargs">,
+    patienceMs = importMs,
+  ): Promise<void> {
+    const options = { ...more, t: reference, labels: { ...this.labels }, rm: true, forcerm: true, networkmode: "none" };
+    const progress = await this.#ask(
+      `build the image ${reference}`,
+      (abortSignal) => this.docker.buildImage(asFile(context), { ...options, abortSignal }),
+      patienceMs,
+    );
+    await this.#follow(progress, patienceMs);
+  }
+
+  /** Reads progress messages to the end. Fails after `patienceMs` without one. */
+  async #follow(stream: NodeJS.ReadableStream, patienceMs = engineTimeoutMs): Promise<void> {
     const readable = stream as Readable;
     let idle: NodeJS.Timeout | undefined;
     const rearm = () => {
       clearTimeout(idle);
-      idle = setTimeout(() => readable.destroy(new Error("no progress within 10 s")), 10_000);
+      idle = setTimeout(() => readable.destroy(new Error(`no progress within ${patienceMs / 1000} s`)), patienceMs);
     };
     const stop = () => readable.destroy(new Error("stopped"));
     this.signal.addEventListener("abort", stop, { once: true });

@@ -4,6 +4,7 @@
 // `prepare.sh` installs the engine and Toxiproxy on Debian. docs/docker.md shows the layout.
 export { abandonedRuns, cleanDocker, type CleanDockerOptions } from "./clean.js";
 export { createDockerCluster } from "./cluster.js";
+export { buildMinosImage } from "./minos-image.js";
 export type { DockerClusterOptions } from "./options.js";
 export type { ToxiproxyChoice } from "./images.js";
 export type { ContainerLimits } from "./limits.js";

@@ -2,25 +2,29 @@
 # Prepares a Debian machine for Minos: Docker, Toxiproxy, ss (for byte counters) and libfaketime. It
 # is safe to run again. It installs only what is missing, and prints what it did.
 #
-#   bash docker/prepare.sh [--browser] [--systems] [--bin-dir DIRECTORY]
+#   bash docker/prepare.sh [--browser] [--systems] [--kubernetes] [--bin-dir DIRECTORY]
 #
-#   --browser   also Chromium, for the tests of the report
-#   --systems   also the real systems that `minos systems` lists, without starting their services
-#   --bin-dir   where toxiproxy-server goes (default: ~/.local/bin)
+#   --browser     also Chromium, for the tests of the report
+#   --systems     also the real systems that `minos systems` lists, without starting their services
+#   --kubernetes  also kubernetes-validate, for the tests of `minos jobs kubernetes`
+#   --bin-dir     where toxiproxy-server and kubernetes-validate go (default: ~/.local/bin)
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 # shellcheck source=docker/choose-go.sh
 . "$here/choose-go.sh"
 
 toxiproxy_version=v2.12.0
+kubernetes_validate_version=1.37.0
 go_wanted=1.23
 bin_dir=$HOME/.local/bin
 browser=no
 systems=no
+kubernetes=no
 while [ $# -gt 0 ]; do
   case $1 in
     --browser) browser=yes ;;
     --systems) systems=yes ;;
+    --kubernetes) kubernetes=yes ;;
     --bin-dir)
       [ $# -ge 2 ] || { echo "prepare: --bin-dir needs a directory" >&2; exit 254; }
       bin_dir=$2
@@ -149,11 +153,25 @@ prepare_toxiproxy() {
   say "built Toxiproxy $toxiproxy_version with $go ($(go_version_of "$go")) as $bin_dir/toxiproxy-server"
 }
 
+prepare_kubernetes_validate() {
+  local home=${XDG_DATA_HOME:-$HOME/.local/share}/minos/kubernetes-validate-$kubernetes_validate_version
+  if [ ! -x "$home/bin/kubernetes-validate" ]; then
+    python3 -c 'import ensurepip' 2>/dev/null || install_packages python3-venv
+    quietly python3 -m venv "$home"
+    quietly "$home/bin/pip" install "kubernetes-validate==$kubernetes_validate_version"
+    say "installed kubernetes-validate $kubernetes_validate_version in $home"
+  fi
+  mkdir -p "$bin_dir"
+  ln -sf "$home/bin/kubernetes-validate" "$bin_dir/kubernetes-validate"
+}
+
 prepare_engine
 have ss || install_packages iproute2
 # The tests also run local clusters the way that macOS does.
 have ps || install_packages procps
 have lsof || install_packages lsof
+# `npm run image` puts it into the image of Minos.
+have tini || install_packages tini
 # Only clock faults on local nodes need this.
 if ! ls /usr/lib/*/faketime/libfaketimeMT.so.1 >/dev/null 2>&1; then install_packages libfaketime; fi
 if [ "$browser" = yes ] && ! have chromium && ! have chromium-browser && ! have google-chrome; then
@@ -171,6 +189,7 @@ if [ "$systems" = yes ]; then
   done
   [ ${#missing[@]} = 0 ] || install_without_starting "${missing[@]}"
 fi
+if [ "$kubernetes" = yes ]; then prepare_kubernetes_validate; fi
 prepare_toxiproxy
 
 say "ready: Docker engine $(engine_version), Toxiproxy at $bin_dir/toxiproxy-server"

@@ -15,7 +15,7 @@ jobs:
       - uses: actions/setup-go@v5
         with:
           go-version: "1.24"
-      - run: bash docker/prepare.sh --browser --systems
+      - run: bash docker/prepare.sh --browser --systems --kubernetes
       - run: npm ci
       - run: npm run nightly
         env:

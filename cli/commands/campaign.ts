@@ -126,7 +126,7 @@ async function performMany(open: () => Promise<CampaignSession>, terminal: Termi
 const campaignOnlyOptions = ["seeds", "parallel", "budget", "shard", "events", "name"] as const;
 
 /** Applies `--on` to a campaign file, and refuses options that conflict with the file. */
-function overridden(asked: Campaign, words: CampaignWords): Campaign {
+export function overridden(asked: Campaign, words: CampaignWords): Campaign {
   for (const name of ["seeds", "workloads", "nemeses", "mutants", "plan"] as const)
     if (words[name] !== undefined)
       throw new UsageError(

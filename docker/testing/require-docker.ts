@@ -26,7 +26,11 @@ let asked: Promise<string | null> | null = null;
  */
 export async function describeWithDocker(name: string, define: () => void): Promise<void> {
   asked ??= whatIsMissing();
-  const missing = await asked;
+  describeUnless(await asked, name, define);
+}
+
+/** The same for any other part that tests of containers need. `missing` says what is not there. */
+export function describeUnless(missing: string | null, name: string, define: () => void): void {
   if (missing === null) {
     describe(name, define);
     return;

@@ -1,0 +1,161 @@
+// Turns what `minos jobs` was asked into a job, and refuses what could not work on the engine.
+import { mutants } from "../../mutants/index.js";
+import { unknownWord, UsageError } from "../exit-code.js";
+import type { Campaign } from "../many-runs/campaign-file.js";
+import { parsePlanFile } from "../plan-file.js";
+import { givenKnobs, parseNemesis, workloadNamed } from "../resolve-plan.js";
+import type { KnobValues } from "../run-flags.js";
+import { readText } from "../stored-runs/store.js";
+import { isModule, isPath } from "../systems.js";
+import { githubLimits, githubWorkflow } from "./github.js";
+import { defaultImage, durationWord, type Job } from "./job.js";
+import { kubernetesManifest } from "./kubernetes.js";
+import { swarmScript } from "./swarm.js";
+
+export const engineNames = ["kubernetes", "swarm", "github"] as const;
+export type EngineName = (typeof engineNames)[number];
+
+const texts = { kubernetes: kubernetesManifest, swarm: swarmScript, github: githubWorkflow } as const;
+export const textFor = (engine: EngineName, job: Job): string => texts[engine](job);
+
+export interface JobRequest {
+  readonly engine: EngineName;
+  readonly work: { readonly path: string; readonly campaign: Campaign } | { readonly seeds: number };
+  /** What every worker gets, and the knobs among it. */
+  readonly words: readonly string[];
+  readonly flags: KnobValues;
+  readonly workers: number;
+  readonly shards?: number;
+  readonly deadlineMs?: number;
+  readonly image?: string;
+  readonly cpus?: number;
+  readonly memoryGb?: number;
+  readonly volume?: string;
+}
+
+const hourMs = 3_600_000;
+/** A run that starts just before the deadline needs its time limit, and this for boot and verdict. */
+const lastRunMs = 1_800_000;
+/** About two minutes of one processor, which outweighs the start of a container. */
+const seedsOfShard = 1000;
+
+/** Throws UsageError. */
+export function jobOf(request: JobRequest): Job {
+  const { engine, work } = request;
+  const kinds = kindsOfRuns(request);
+  for (const kind of kinds) refuseUnknownNames(kind);
+  refuseOddWords(request);
+  if (engine === "github") refuseContainerOptions(request);
+  else refuseWhatImageLacks(request, kinds);
+  const isHunt = "seeds" in work;
+  const runs = isHunt ? work.seeds : work.campaign.cells.length;
+  const shards = shardsOf(request, runs);
+  const isSimulated = kinds.every(({ on }) => on === "simulation");
+  const cpus = request.cpus ?? (isSimulated ? 1 : 2);
+  const deadlineMs =
+    request.deadlineMs ?? (isHunt ? null : work.campaign.timeMs) ?? (engine === "github" ? 4 : 8) * hourMs;
+  const loadsMs = kinds.map((kind) => (kind.on === "simulation" ? 0 : Number(kind.time_limit_ms ?? 0)));
+  const endMs = Math.ceil((deadlineMs + Math.max(...loadsMs) + lastRunMs) / 60_000) * 60_000;
+  if (engine === "github" && endMs > githubLimits.jobMs)
+    throw new UsageError("GitHub ends a job after 6 hours", "choose an earlier --deadline, and more --shards");
+  // A container may see all processors of its machine. A runner of GitHub has its machine alone.
+  const [width, most] = isHunt ? ["--threads", cpus] : ["--parallel", isSimulated ? Math.min(8, cpus) : 1];
+  const setsWidth = engine !== "github" && !request.words.some((word) => word.split("=")[0] === width);
+  return {
+    kind: isHunt ? "hunt" : "campaign",
+    name: `minos-${isHunt ? "hunt" : work.campaign.name}`.slice(0, 36).replace(/-+$/, ""),
+    file: isHunt ? null : fileOf(work.path),
+    folder: isHunt ? "hunts" : `campaigns/${work.campaign.name}`,
+    words: [
+      isHunt ? "--search-time" : "--budget",
+      durationWord(deadlineMs),
+      ...(setsWidth ? [width, String(most)] : []),
+      ...request.words,
+    ],
+    runs,
+    shards,
+    workers: Math.min(request.workers, shards),
+    endMs,
+    image: request.image ?? defaultImage,
+    cpus,
+    memoryGb: request.memoryGb ?? 2 * cpus,
+    volume: request.volume ?? null,
+  };
+}
+
+const isCode = (path: string): boolean => /\.m?[jt]s$/.test(path);
+
+function fileOf(path: string): Job["file"] {
+  const text = isCode(path) ? null : readText(path, `the campaign ${path}`);
+  return { path: path.startsWith("-") ? `./${path}` : path, text };
+}
+
+/** The knobs of each run, without its seed. */
+function kindsOfRuns({ work, flags }: JobRequest): readonly KnobValues[] {
+  if ("seeds" in work) return [{ ...flags, on: "simulation" }];
+  const { plans, cells } = work.campaign;
+  const kinds = new Map(cells.map((cell) => [JSON.stringify({ ...cell, seed: null }), cell]));
+  return [...kinds.values()].map(({ entry = 0, workload, nemesis, mutant, on }) => {
+    const varied = Object.entries({ workload, nemesis, mutant, on }).filter(([, value]) => value != null);
+    const file = parsePlanFile(JSON.stringify(plans[entry] ?? {}), `plan ${entry}`);
+    return givenKnobs({ flags: { ...flags, ...Object.fromEntries(varied) }, file });
+  });
+}
+
+/** Checks only what no machine changes, because the workers may have what this machine lacks. */
+function refuseUnknownNames({ system, workload, nemesis, mutant }: KnobValues): void {
+  if (typeof workload === "string" && !isModule(String(system))) workloadNamed(workload);
+  if (typeof nemesis === "string") parseNemesis(nemesis);
+  if (typeof mutant === "string" && !isPath(mutant) && !mutants.has(mutant))
+    throw unknownWord("planted bug", mutant, mutants.keys());
+}
+
+function refuseOddWords({ engine, work, words, image, volume }: JobRequest): void {
+  const odd = [...words, "path" in work ? work.path : ""].find((word) => /[\p{Cc}\u2028\u2029]/u.test(word));
+  if (odd !== undefined) throw new UsageError(`${JSON.stringify(odd)} holds a line break or a control character`);
+  if (image !== undefined && !/^\w[\w.:/@-]*$/.test(image))
+    throw new UsageError(`--image: "${image}" is not the name of an image`);
+  if (volume === undefined) return;
+  if (engine === "kubernetes" && !/^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/.test(volume))
+    throw new UsageError(`--volume: "${volume}" is not the name of a PersistentVolumeClaim`);
+  // Docker reads a mount as comma-separated values, and Swarm also as a template.
+  if (engine === "swarm" && !/^(\w[\w.-]+|\/[^,"{\p{Cc}]*)$/u.test(volume))
+    throw new UsageError(
+      `--volume: "${volume}" is neither the name of a volume nor an absolute path without a comma, quote or brace`,
+    );
+}
+
+function refuseContainerOptions({ image, cpus, memoryGb, volume }: JobRequest): void {
+  for (const [name, value] of Object.entries({ image, cpus, memory: memoryGb, volume }))
+    if (value !== undefined)
+      throw new UsageError(`--${name} does not go with github`, "workers run on the runner itself; edit runs-on");
+}
+
+function refuseWhatImageLacks({ engine, work, words, image }: JobRequest, kinds: readonly KnobValues[]): void {
+  if (kinds.some(({ on }) => on === "docker"))
+    throw new UsageError(`a worker of ${engine} has no Docker engine for runs on docker`, "add: -- --on local");
+  if (image !== undefined && image !== defaultImage) return;
+  const [lacking] = [
+    ...("path" in work && isCode(work.path) ? [`the module ${work.path}`] : []),
+    ...kinds.flatMap(({ system }) => (typeof system === "string" && system !== "store" ? `the system ${system}` : [])),
+    ...kinds.flatMap(({ mutant }) => (typeof mutant === "string" && isPath(mutant) ? `the patch ${mutant}` : [])),
+    ...(words.some((word) => word.startsWith("--toxiproxy")) ? ["Toxiproxy"] : []),
+  ];
+  if (lacking !== undefined)
+    throw new UsageError(
+      `the image ${defaultImage} lacks ${lacking}`,
+      `build an image FROM ${defaultImage} that has it (paths start at /work), and name it with --image`,
+    );
+}
+
+/** Many more than workers, so that none idles long at the end. A runner is slow to start. */
+function shardsOf({ engine, work, workers, shards }: JobRequest, runs: number): number {
+  const isGithub = engine === "github";
+  if (shards !== undefined && shards > runs)
+    throw new UsageError(`--shards: ${runs} runs cannot be shared by ${shards}`);
+  if (shards !== undefined && isGithub && shards > githubLimits.shards)
+    throw new UsageError(`--shards: a matrix of GitHub has at most ${githubLimits.shards} jobs`);
+  const many = isGithub ? Math.min(githubLimits.shards, 3 * workers) : 10 * workers;
+  const worthwhile = "seeds" in work ? Math.max(workers, Math.floor(runs / seedsOfShard)) : runs;
+  return shards ?? Math.min(runs, many, worthwhile);
+}

@@ -1,0 +1,76 @@
+// A workflow of GitHub Actions. Runners share no disk, so each shard uploads its store.
+import { exitCodes } from "../exit-code.js";
+import { mergeMs, mergeWords, retries, titleOf, workerWords, type Job } from "./job.js";
+
+/** GitHub's limits for a matrix, and for a job on its own runners. */
+export const githubLimits = { shards: 256, jobMs: 6 * 3_600_000 } as const;
+
+/** "Re-run failed jobs" keeps this id, so the shards of both attempts fit together. */
+const place = { id: "$GITHUB_RUN_ID", store: "store" };
+
+const setUp = `      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with: { node-version: 22, cache: npm }
+      - run: npm ci`;
+
+const upload = (name: string): string => `      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: ${name}
+          path: |
+            store
+            !store/**/latest
+          include-hidden-files: true
+          overwrite: true`;
+
+const numbers = (count: number): readonly number[] => Array.from({ length: count }, (_, at) => at + 1);
+
+export function githubWorkflow(job: Job): string {
+  return `# ${titleOf(job)}
+# Keep it in .github/workflows of a project that has minos-suite among its packages.
+name: ${job.name}
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  shard:
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${Math.ceil(job.endMs / 60_000)}
+    strategy:
+      fail-fast: false
+      max-parallel: ${job.workers}
+      matrix:
+        shard: [${numbers(job.shards).join(", ")}]
+    steps:
+${setUp}
+      # A worker ends with 0 when its shard is closed, even with violations. Else it resumes.
+      - env:
+          SHARD: \${{ matrix.shard }}
+          MINOS_MACHINE: \${{ runner.name }}
+        run: |
+          for _ in ${numbers(retries + 1).join(" ")}; do
+            code=0
+            npx --no-install minos ${workerWords(job, place, "$SHARD", job.file?.path ?? null)} || code=$?
+            case $code in 0 | ${exitCodes.usage}) break ;; esac
+          done
+          exit "$code"
+${upload("minos-shard-${{ matrix.shard }}")}
+  merge:
+    needs: shard
+    if: \${{ !cancelled() }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${(2 * mergeMs) / 60_000}
+    steps:
+${setUp}
+      - uses: actions/download-artifact@v4
+        with: { pattern: minos-shard-*, merge-multiple: true, path: store }
+      # Its exit code is the verdict. A missing shard is never "valid".
+      - env:
+          MINOS_MACHINE: \${{ runner.name }}
+        run: npx --no-install minos ${mergeWords(job, place, false)}
+${upload("minos-store")}
+`;
+}

@@ -1,0 +1,74 @@
+// What the text for each engine is made of.
+import { quoted } from "../command-line.js";
+
+export interface Job {
+  readonly kind: "campaign" | "hunt";
+  /** Fits the names of all engines, with room for their suffixes. */
+  readonly name: string;
+  /** The campaign's file. Its text is null for a module, which must be in the image. */
+  readonly file: { readonly path: string; readonly text: string | null } | null;
+  /** Below the store. The folder of a submission lies in it. */
+  readonly folder: string;
+  /** What every worker gets besides its file, job, shard and store. */
+  readonly words: readonly string[];
+  readonly runs: number;
+  readonly shards: number;
+  readonly workers: number;
+  /** When even the last run must have ended, counted from the start of the job. */
+  readonly endMs: number;
+  readonly image: string;
+  readonly cpus: number;
+  readonly memoryGb: number;
+  /** Null: the engine's default. */
+  readonly volume: string | null;
+}
+
+export const defaultImage = "minos";
+/** The user of docker/minos/Dockerfile. */
+export const imageUser = 65_532;
+/** A worker gives up by itself in its third complete attempt. The others are for dying machines. */
+export const retries = 6;
+/** The merge needs time to repeat starved runs. */
+export const mergeMs = 1_800_000;
+/** Where a container finds the text of the campaign. JSON is YAML, too. */
+export const mounted = { folder: "/campaign", name: "campaign.yaml" } as const;
+
+/**
+ * Quotes a word for sh. A quote follows each `$`, because Kubernetes would expand `$(NAME)` and
+ * `$$`, and GitHub `${{ }}`, before the shell sees them.
+ */
+export const shellWord = (word: string): string => quoted(word).replaceAll("$", () => "$''");
+
+/** A duration in its largest whole unit, as options take it. */
+export function durationWord(milliseconds: number): string {
+  const seconds = Math.ceil(milliseconds / 1000);
+  if (seconds % 3600 === 0) return `${seconds / 3600}h`;
+  return seconds % 60 === 0 ? `${seconds / 60}m` : `${seconds}s`;
+}
+
+/** Text for sh, which may name variables. */
+interface Place {
+  readonly id: string;
+  readonly store: string;
+}
+
+/** The words after `minos` for a worker. `path` is where it finds the campaign. */
+export function workerWords(job: Job, { id, store }: Place, shard: string, path = pathInContainer(job)): string {
+  const own = `--job "${id}" --shard "${shard}/${job.shards}" --store ${store}`;
+  return [job.kind, ...(path === null ? [] : [shellWord(path)]), own, ...job.words.map(shellWord)].join(" ");
+}
+
+function pathInContainer({ file }: Job): string | null {
+  if (file === null) return null;
+  return file.text === null ? file.path : `${mounted.folder}/${mounted.name}`;
+}
+
+/** The words after `minos` for the last step. */
+export function mergeWords(job: Job, { id, store }: Place, waits: boolean): string {
+  const wait = waits ? ` --wait ${durationWord(job.endMs)}` : "";
+  return `merge "${store}/${job.folder}/${id}"${wait}${job.kind === "campaign" ? " --repeat-starved" : ""}`;
+}
+
+/** The first line of each text. */
+export const titleOf = ({ name, runs, shards, workers }: Job): string =>
+  `${name}: ${runs} runs in ${shards} shards, ${workers} at a time. Made by \`minos jobs\`.`;

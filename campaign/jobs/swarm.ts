@@ -1,0 +1,69 @@
+// A script that runs a replicated job of Docker Swarm. It handles three surprises of Docker 20.10,
+// which findings/swarm-jobs.sh shows: the first slot, restarts without a limit, and dead nodes.
+import { exitCodes } from "../exit-code.js";
+import { imageUser, mergeWords, mounted, shellWord, titleOf, workerWords, type Job } from "./job.js";
+
+const defaultStore = "/mnt/minos";
+
+export function swarmScript(job: Job): string {
+  const { usage, crash } = exitCodes;
+  const store = job.volume ?? defaultStore;
+  const path = job.file?.text == null ? null : job.file.path;
+  const config =
+    path === null
+      ? { create: "", mount: "", remove: "" }
+      : {
+          create: `docker config create "$job" ${shellWord(path)} >/dev/null || exit ${crash}\n`,
+          mount: ` \\\n  --config "source=$job,target=${mounted.folder}/${mounted.name}"`,
+          remove: '; docker config rm "$job" >/dev/null',
+        };
+  return `#!/bin/sh
+# ${titleOf(job)}
+# Run it on a manager of the swarm. Its exit code is the verdict.
+image=${shellWord(job.image)}
+# Every node must see the same files here, as with NFS. User ${imageUser} writes them.
+store=${shellWord(`type=${store.startsWith("/") ? "bind" : "volume"},source=${store},target=/store`)}
+job=${job.name}-$(date -u +%Y%m%d-%H%M%S)-$$
+
+worker() {
+  cat <<'WORKER'
+# A job counts its slots from 0, and Swarm puts the id of the node in place of the 0.
+[ "$SLOT" != "$NODE_ID" ] || SLOT=0
+shard=$((SLOT % ${job.shards} + 1))
+exec minos ${workerWords(job, { id: "$JOB_ID", store: "/store" }, "$shard")}
+WORKER
+}
+
+docker run --rm --mount "$store" --entrypoint sh "$image" -c 'test -w /store' ||
+  { echo "a container of $image cannot write to $store" >&2; exit ${usage}; }
+watch=
+trap '[ -z "$watch" ] || kill "$watch"; docker service rm "$job" >/dev/null${config.remove}' EXIT
+trap 'exit ${crash}' HUP INT TERM
+${config.create}
+# Restarts have no limit here, because Swarm ignores --restart-max-attempts once two tasks fail.
+# So a worker gives up by itself, and tini turns wrong usage (${usage}) into 0. The merge names the gap.
+docker service create --detach --name "$job" --with-registry-auth \\
+  --mode replicated-job --replicas ${job.shards} --max-concurrent ${job.workers} \\
+  --restart-condition on-failure --restart-delay 5s --stop-grace-period 60s \\
+  --reserve-cpu ${job.cpus} --limit-cpu ${job.cpus} --reserve-memory ${job.memoryGb}G --limit-memory ${job.memoryGb}G --cap-drop ALL \\
+  --env "JOB_ID=$job" --env 'SLOT={{.Task.Slot}}' --env 'NODE_ID={{.Node.ID}}' \\
+  --env 'MINOS_MACHINE={{.Node.Hostname}}' --mount "$store"${config.mount} \\
+  --entrypoint tini "$image" -e ${usage} -- sh -c "$(worker)" >/dev/null || exit ${crash}
+echo "started; to see the workers: docker service logs $job" >&2
+
+# Swarm does not replace a job's tasks on a dead node. So start the whole job again: closed shards
+# end at once, and the others resume.
+while sleep 5 >/dev/null 2>&1 && kill -0 $$; do
+  for node in $(docker node ls --format '{{.ID}} {{.Status}}' | sed -n 's/ Down$//p'); do
+    docker service ps "$job" --filter "node=$node" --format '{{.DesiredState}} {{.CurrentState}}' |
+      grep '^Complete' | grep -qv '^Complete Complete' || continue
+    echo "node $node died with workers; the job starts again" >&2
+    docker service update --detach --force "$job" >/dev/null
+  done
+done &
+watch=$!
+
+docker run --rm --cpus ${job.cpus} --memory ${job.memoryGb}G --cap-drop ALL --env "MINOS_MACHINE=$(uname -n)" --mount "$store" \\
+  "$image" ${mergeWords(job, { id: "$job", store: "/store" }, true)}
+`;
+}

@@ -1,0 +1,93 @@
+// minos jobs: prints what Kubernetes, Docker Swarm or GitHub Actions needs to run a campaign or a hunt.
+import { Argument, type Command } from "commander";
+import {
+  engineNames,
+  jobOf,
+  readCampaign,
+  textFor,
+  UsageError,
+  type EngineName,
+  type JobRequest,
+} from "../../campaign/index.js";
+import type { Session } from "../cli.js";
+import { knobsFrom } from "../knob-options.js";
+import { durationOption, largestSeed, numberOption } from "../options.js";
+import { overridden } from "./campaign.js";
+
+interface JobsWords extends Pick<JobRequest, "workers" | "shards" | "image" | "cpus" | "volume"> {
+  readonly deadline?: number;
+  readonly memory?: number;
+}
+
+export function registerJobs(program: Command, { terminal }: Session): void {
+  program
+    .command("jobs")
+    .description("print a manifest, script or workflow that runs a campaign or a hunt on many machines")
+    .addArgument(new Argument("<engine>", "what starts the workers").choices(engineNames))
+    .argument("<file>", "a campaign file, or the word hunt")
+    .argument("[words...]", "after --: options for every worker; a hunt needs --seed and --runs")
+    .addOption(numberOption("--workers <n>", "number of workers at a time", [1, 5000], 4))
+    .addOption(numberOption("--shards <n>", "number of parts (default: up to 10 per worker; on github 3)", [1, 50_000]))
+    .addOption(
+      durationOption(
+        "--deadline <duration>",
+        "start no run after this time (default: the campaign's budget, else 8h; on github 4h for each shard)",
+      ),
+    )
+    .option("--image <name>", "the image of the workers (default: minos)")
+    .addOption(numberOption("--cpus <n>", "processors of a worker (default: 2; 1 for simulation)", [1, 256]))
+    .addOption(numberOption("--memory <gigabytes>", "memory of a worker (default: 2 per processor)", [1, 4096]))
+    .option(
+      "--volume <name>",
+      "the shared store; kubernetes: an existing claim (default: a new one); swarm: a path or a volume (default: /mnt/minos)",
+    )
+    .action(async (engine: EngineName, file: string, words: string[], { deadline, memory, ...own }: JobsWords) => {
+      const job = jobOf({
+        ...own,
+        ...(await workOf(program, file, words)),
+        ...(deadline === undefined ? {} : { deadlineMs: deadline }),
+        ...(memory === undefined ? {} : { memoryGb: memory }),
+        engine,
+        words,
+      });
+      const text = textFor(engine, job);
+      // `terminal.out` would rewrite the commands in the text for this machine.
+      if (!terminal.json) terminal.output.write(text);
+      terminal.document({ engine, runs: job.runs, shards: job.shards, workers: job.workers, text });
+    });
+}
+
+/** Options that a worker must not get from the user, each with the reason. */
+const reserved: Readonly<Record<string, string>> = {
+  "--job": "the engine names the job",
+  "--shard": "the engine numbers the workers; see --shards",
+  "--store": "use --volume",
+  "--budget": "use --deadline",
+  "--search-time": "use --deadline",
+  "--resume": "a worker resumes its shard by itself",
+  "--dry-run": "it would run nothing",
+  "--seeds": "a campaign has them in its file, and a hunt takes --seed and --runs",
+  "--run-time": "use --time-limit",
+};
+
+/** Reads the words for the workers with the options of their own command. */
+async function workOf(program: Command, file: string, words: string[]): Promise<Pick<JobRequest, "work" | "flags">> {
+  const name = file === "hunt" ? "hunt" : "campaign";
+  for (const [flag, hint] of Object.entries(reserved))
+    if (words.some((word) => word.split("=")[0] === flag)) throw new UsageError(`${flag} is not for workers`, hint);
+  const command = program.commands.find((one) => one.name() === name);
+  if (command === undefined) throw new Error(`there is no command ${name}`);
+  const { operands, unknown } = command.parseOptions(words);
+  const [wrong] = [...unknown, ...operands];
+  if (wrong !== undefined)
+    throw new UsageError(`"${wrong}" is no option of a ${name}`, `minos ${name} --help lists them`);
+  if (name === "campaign") {
+    const campaign = overridden(await readCampaign(file), command.opts());
+    return { work: { path: file, campaign }, flags: knobsFrom(command.opts()) };
+  }
+  const { seed, runs, system, mutant, workload, isolation, set, timeLimit } = command.opts<Record<string, unknown>>();
+  if (typeof seed !== "number" || typeof runs !== "number")
+    throw new UsageError("the workers of a hunt must agree on their seeds", "add: -- --seed 1 --runs 100000");
+  if (seed + runs - 1 > largestSeed) throw new UsageError(`--runs: the last seed would be above ${largestSeed}`);
+  return { work: { seeds: runs }, flags: knobsFrom({ system, mutant, workload, isolation, set, timeLimit }) };
+}
