@@ -71,6 +71,6 @@ sleep 60
 echo "60 s after Down: service $(state service), job $(state job)"
 [ "$(on 1 service ps service --filter desired-state=running --format '{{.Node}}' | xargs)" = "e1 e1 e1 e1" ] ||
   changed "the replicated service has not moved"
-if is job '*(4/4 completed)'; then changed "the job has ended by itself"; fi
+if is job '*4/4 completed*'; then changed "the job has ended by itself"; fi
 on 1 service update --detach --force job >/dev/null
-within 60 is job '*(4/4 completed)' || changed "--force does not free the job"
+within 60 is job '*4/4 completed*' || changed "--force does not free the job"
