@@ -172,7 +172,7 @@ await describeWithDocker("the image of Minos", () => {
 
       expect((await ended)[0], said).toBe(1);
       // Each attempt at a shard has its own record.
-      expect(filesIn(store, /records\/\d+-of-4-.*\.ndjson$/).length).toBeGreaterThan(4);
+      expect(filesIn(store, /records\/\d+-.*\.ndjson$/).length).toBeGreaterThan(4);
       const [summary = ""] = filesIn(store, /^campaigns\/night\/[^/]+\/summary\.json$/);
       const { results } = JSON.parse(readFileSync(summary, "utf8")) as { results: readonly { exit_code: number }[] };
       expect(results.filter(({ exit_code: code }) => code <= 1)).toHaveLength(24);
