@@ -22,7 +22,8 @@ const guides: Readonly<Record<string, string>> = {
   "minos init": "own-system.md",
   "minos systems": "systems.md",
   "minos check-system": "own-system.md#check-your-description",
-  "minos merge": "campaigns.md#shards",
+  "minos merge": "many-machines.md",
+  "minos jobs": "many-machines.md",
   "minos ci": "ci.md",
   "minos maelstrom": "simulation.md#run-the-store-under-maelstrom",
 };

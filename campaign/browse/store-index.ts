@@ -64,7 +64,7 @@ export class StoreIndex {
     const listed = campaigns.map((id) => ({
       ...this.#progress.listed(join(this.#root, id)),
       id,
-      name: id.split("/").at(-2) ?? id,
+      name: id.startsWith("hunts/") ? "hunt" : (id.split("/").at(-2) ?? id),
       runs: runs.filter(({ campaign }) => campaign === id).length,
     }));
     return listed.toSorted(newestFirst);

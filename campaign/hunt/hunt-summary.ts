@@ -3,7 +3,7 @@ import { huntPage } from "../../reports/index.js";
 import { quoted } from "../command-line.js";
 import { exitCodes, type ExitCode } from "../exit-code.js";
 import { violationBound } from "../run/coverage.js";
-import { allShards, missingShardsSentence } from "../shards/shards.js";
+import { allShards, missingShardsSentence, shardAt } from "../shards/shards.js";
 import { usualLoad } from "./hunt-plan.js";
 import type { HuntHeader } from "./hunt-record.js";
 import type { HuntReport, HuntTally } from "./tally.js";
@@ -22,8 +22,12 @@ export function summariseHunt(header: HuntHeader, tally: HuntTally, shards: numb
     for (let at = 0; at < asked; at += 1) if (!tally.has(first + at * shards)) return true;
     return false;
   };
+  // A shard that ends at its first violation is complete.
+  const ended = new Set(header.keepGoing ? [] : report.violated.map(({ seed }) => shardAt(seed - firstSeed, shards)));
   // A single hunt ends at whichever limit comes first. Shards promise all their seeds.
-  const missing = header.sharded ? gaps.filter(lacks).map(({ index }) => index) : [];
+  const missing = header.sharded
+    ? gaps.filter((gap) => !ended.has(gap.index) && lacks(gap)).map(({ index }) => index)
+    : [];
   const exitCode = exitCodeOfHunt(report, missing.length > 0);
   const { skippedFaults, simulatedMs, ...sizes } = report.perRun ?? {};
   return {
@@ -89,7 +93,10 @@ function huntOfSeed(header: HuntHeader, seed: number): string {
 /** `400 seeds: 2 violations, 1 unknown, 100 not run`. */
 export function sentenceOfHunt({ runs, violations, unknown, crashed, not_run: notRun }: HuntSummary): string {
   const others = Object.entries({ unknown, crashed, "not run": notRun }).filter(([, count]) => count > 0);
-  return [`${runs} seeds: ${violations} violations`, ...others.map(([word, count]) => `${count} ${word}`)].join(", ");
+  return [
+    `${runs} seeds: ${violations} violation${violations === 1 ? "" : "s"}`,
+    ...others.map(([word, count]) => `${count} ${word}`),
+  ].join(", ");
 }
 
 /** A `live` page reloads itself. */

@@ -39,7 +39,7 @@ const orphanLookMs = 100;
 
 /** Why the campaign ended early; null if every run was started. */
 export type StoppedEarly = string | null;
-const timeIsUp = "the time is up";
+export const timeIsUp = "the time is up";
 
 export async function performCampaign(options: CampaignRunsOptions): Promise<StoppedEarly> {
   const { record } = options;

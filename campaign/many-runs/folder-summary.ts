@@ -4,6 +4,7 @@ import { join, resolve } from "node:path";
 import { JobFolder } from "../shards/job-folder.js";
 import { shardAt } from "../shards/shards.js";
 import { headerFile } from "./campaign-record.js";
+import { timeIsUp } from "./campaign-runs.js";
 import { campaignOfHeader, rowsOf, summarise, type CampaignSummary } from "./campaign-summary.js";
 import { recordsOf, RunStates } from "./run-states.js";
 import { placesOf, slowFirst } from "./slow-first.js";
@@ -26,5 +27,7 @@ export function summaryOfFolder(folder: string, stopped: string | null = null): 
   }
   const rows = rowsOf(header.cells, placesOf(header, header.shard), (place) => states.state(place));
   const missingShards = [...missing].toSorted((one, other) => one - other);
-  return summarise(campaignOfHeader(header), rows, { shard: header.shard, stopped, canary, missingShards });
+  const isLate = missing.size > 0 && (job?.ageMs(new Date()) ?? 0) >= (header.time_ms ?? Infinity);
+  const about = { shard: header.shard, stopped: stopped ?? (isLate ? timeIsUp : null), canary, missingShards };
+  return summarise(campaignOfHeader(header), rows, about);
 }
