@@ -42,6 +42,8 @@ export async function clusterFactory(on: ClusterChoice, settings: ClusterSetting
           : { toxiproxy: path === "PATH" ? { kind: "binary" as const } : { kind: "binary" as const, path } };
       return (options) => createDockerCluster({ ...options, ...baseImage, ...toxiproxy });
     }
+    case "stdio":
+      return (await import("../stdio/index.js")).createStdioCluster;
     case "simulation": {
       // This cluster only reports its capabilities. Each run creates its own world.
       const { SimulatedCluster } = await import("../simulation/index.js");

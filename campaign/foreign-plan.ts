@@ -12,11 +12,12 @@ import { listOption, parseOperations } from "./run/listed-load.js";
 import { settingsOption } from "./run/simulated/simulate.js";
 import { isPath } from "./systems.js";
 
-type NamesCode = Partial<Readonly<Record<"system" | "mutant", unknown>>>;
+type NamesCode = Partial<Readonly<Record<"system" | "mutant" | "program", unknown>>>;
 
-const codeOf = ({ system, mutant }: NamesCode) => [system, mutant].map(String).filter(isPath);
+const codeOf = ({ system, mutant, program }: NamesCode): readonly string[] =>
+  typeof program === "string" ? [program] : [system, mutant].map(String).filter(isPath);
 
-/** Throws UsageError if the plan from the file at `path` names a module or a patch. */
+/** Throws UsageError if the plan from the file at `path` names a module, a patch or a program. */
 export function refuseCode(plan: NamesCode, path: string): void {
   const code = codeOf(plan);
   if (code.length > 0)
@@ -59,6 +60,11 @@ const completePlan = v.looseObject({
 
 /** Checks a complete plan before it runs again. Throws UsageError naming the file and the field. */
 export function checkedPlan(value: unknown, path: string): Plan {
+  if ((value as Partial<Plan> | null)?.program != null)
+    throw new UsageError(
+      `${path} is the plan of a program, which has no builds to compare`,
+      "repeat it with minos run --plan",
+    );
   parseContent(completePlan, value, path);
   const plan = value as Plan;
   const { nemesis, workload } = plan;

@@ -4,7 +4,7 @@ import type { JsonValue } from "../history/index.js";
 import type { Fault } from "../nemesis/index.js";
 import type { LieName } from "./canary/lies.js";
 
-export type ClusterChoice = "simulation" | "local" | "docker";
+export type ClusterChoice = "simulation" | "local" | "docker" | "stdio";
 
 /** Below one of these a run is `unknown: weak`. */
 export interface Floors extends FurtherFloors {
@@ -31,6 +31,8 @@ export interface Plan {
   readonly version: 1;
   readonly name: string;
   readonly system: string;
+  /** The command of a program on standard input and output. `system` is then only its name. */
+  readonly program?: string;
   /** The exact version of a system of the catalogue. */
   readonly system_version?: string;
   /** The settings that were chosen for it, as `NAME=VALUE,NAME=VALUE`. A later one wins. */

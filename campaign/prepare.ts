@@ -3,10 +3,12 @@ import { relative } from "node:path";
 import type { SystemUnderTest } from "../cluster/index.js";
 import { capabilitiesOf, clusterFactory, type ClusterFactory, type ClusterSettings } from "./clusters.js";
 import { quoted } from "./command-line.js";
+import { UsageError } from "./exit-code.js";
 import { allowingCode } from "./foreign-plan.js";
 import { knobs } from "./run-flags.js";
 import { refuseTooFewFiles } from "./open-files.js";
 import type { Plan } from "./plan.js";
+import { systemOfProgram } from "./programs.js";
 import { givenKnobs, resolveKnobs, resolvePlan, type PlanRequest, type Provenance } from "./resolve-plan.js";
 import { isPath, systemNamed } from "./systems.js";
 
@@ -21,6 +23,8 @@ export interface PreparedRun {
 export function systemOfRequest(request: PlanRequest): Promise<SystemUnderTest> {
   const given = Object.entries(givenKnobs(request)).filter(([, value]) => value !== null);
   const words = Object.fromEntries(given.map(([name, value]) => [name, String(value)]));
+  if (words["program"] !== undefined) return Promise.resolve(systemOfProgram(words["program"], words));
+  if (words["on"] === "stdio") throw new UsageError("--on stdio needs --program", "see docs/maelstrom.md");
   return systemNamed(words["system"] ?? "store", words)(words["mutant"] ?? null);
 }
 
@@ -52,6 +56,7 @@ export function rerunLine(plan: Plan, provenance: Provenance | null, planFile: s
     const value = given[knob.name];
     if (typeof value !== "string" && typeof value !== "number") return [];
     if (knob.name === "name" && value === plan.workload.name) return [];
+    if (plan.program !== undefined && (knob.name === "system" || knob.name === "on")) return [];
     const from = provenance[knob.name]?.from;
     if (from === "system") return [];
     const usual = knob.name === "concurrency" ? 3 * plan.nodes : knob.default;

@@ -23,11 +23,12 @@ import {
   type PresetName,
 } from "../nemesis/index.js";
 import { messageOf, type JsonValue } from "../history/index.js";
-import { workloads, type Workload } from "../workloads/index.js";
+import { programWorkloads, workloads, type Workload } from "../workloads/index.js";
 import { unknownWord, UsageError } from "./exit-code.js";
 import { knobs, ofNodes, type KnobName, type KnobValue, type KnobValues } from "./run-flags.js";
 import { lieNames, whyNotApplicable } from "./canary/lies.js";
-import type { Floors, Plan } from "./plan.js";
+import { noFloors, type Floors, type Plan } from "./plan.js";
+import { faultsOfProgram } from "./programs.js";
 import { floorsOfPreset } from "./preset-floors.js";
 
 /** Where a knob's value came from. */
@@ -70,7 +71,8 @@ export function resolveKnobs(request: PlanRequest, defaults?: PlanDefaults): Res
   };
   const given = givenKnobs(request);
   const ofSystem: KnobValues = { ...defaults };
-  const prefers = preferencesOf(String(given.workload ?? ofSystem.workload ?? "register"));
+  const isProgram = typeof given.program === "string";
+  const prefers = isProgram ? {} : preferencesOf(String(given.workload ?? ofSystem.workload ?? "register"));
   for (const knob of knobs) {
     const asked = given[knob.name];
     const suitable = ofSystem[knob.name];
@@ -87,16 +89,19 @@ export function resolveKnobs(request: PlanRequest, defaults?: PlanDefaults): Res
   const threads = ofNodes("concurrency", values.concurrency, Number(values.nodes));
   if (threads !== values.concurrency) set("concurrency", threads, provenance["concurrency"]?.from ?? "derived");
   if (values.name === null) set("name", values.workload, "derived");
-  if (values.on === "auto") set("on", "local", "derived");
+  if (values.on === "auto") set("on", isProgram ? "stdio" : "local", "derived");
   return { values, provenance };
 }
 
 /** Throws UsageError for an unknown name. */
-export function workloadNamed(name: string, place = ""): Workload {
-  const workload = workloads.get(name);
+export function workloadNamed(name: string, place = "", on?: KnobValue): Workload {
+  const workload = workloadsOn(on).get(name);
   if (workload !== undefined) return workload;
-  throw unknownWord("workload", name, workloads.keys(), place);
+  throw unknownWord("workload", name, workloadsOn(on).keys(), place);
 }
+
+/** Programs have Maelstrom's workloads, and all other systems those of Minos. */
+export const workloadsOn = (on?: KnobValue): typeof workloads => (on === "stdio" ? programWorkloads : workloads);
 
 function preferencesOf(workload: string): KnobValues {
   const { keys, nodes } = workloadNamed(workload).prefers ?? {};
@@ -110,8 +115,13 @@ export interface PlanSurroundings {
 }
 
 /** Predicts the groups, to draw a schedule before boot. Only their number and size matter. */
-export function expectedGroups(nodes: number, replication: number, spareCount = 0): readonly GroupLayout[] {
-  const names = nodeNames(nodes);
+export function expectedGroups(
+  nodes: number,
+  replication: number,
+  spareCount = 0,
+  on?: string,
+): readonly GroupLayout[] {
+  const names = nodeNames(nodes, on);
   const count = Math.floor((nodes - spareCount) / replication);
   return Array.from({ length: count }, (_, group) => {
     const spares = names.slice(nodes - spareCount).filter((_name, at) => at % count === group);
@@ -147,7 +157,8 @@ export function resolvePlan(request: PlanRequest, resolved: ResolvedKnobs, aroun
   const { system } = around;
   const { faults: givenFaults = null, floors: givenFloors = {}, workloadOptions = {} } = request.file ?? {};
   const number = (name: KnobName): number => Number(values[name]);
-  const size = { nodes: number("nodes"), replication: number("replication"), seed: number("seed") };
+  const on = values.on as Plan["on"];
+  const size = { on, nodes: number("nodes"), replication: number("replication"), seed: number("seed") };
   const load = {
     time_limit_ms: number("time_limit_ms"),
     rate_per_s: number("rate_per_s"),
@@ -165,7 +176,7 @@ export function resolvePlan(request: PlanRequest, resolved: ResolvedKnobs, aroun
       "each node needs a thread of its own for the final reads",
     );
   }
-  const workload = workloadNamed(String(values.workload));
+  const workload = workloadNamed(String(values.workload), "", on);
   demandFunctions(workload, system);
   const lie = lieNames.find((name) => name === values.canary) ?? null;
   if (lie !== null) {
@@ -173,13 +184,13 @@ export function resolvePlan(request: PlanRequest, resolved: ResolvedKnobs, aroun
     if (why !== null) throw new UsageError(`--canary ${lie}: ${why} in ${workload.name} on ${system.name}`);
   }
   const sized = { ...size, ...load, workload: { name: workload.name, options: workloadOptions } };
-  const groups = expectedGroups(nodes, replication, sparesOf(system));
+  const groups = expectedGroups(nodes, replication, sparesOf(system), on);
   // The user's nemesis overrides the workload's own schedule.
   const yields = request.flags.nemesis !== undefined || request.file?.knobs.nemesis !== undefined;
   const ownFaults = yields ? null : (workload.ownFaults?.(workloadOptionsOf(sized, system, groups)) ?? null);
   const nemesis = parseNemesis(String(values.nemesis));
-  const faults = scheduleOf(givenFaults ?? ownFaults, nemesis, size.seed, scheduleLimits(sized, around));
-  const on = values.on as Plan["on"];
+  const drawn = on === "stdio" ? faultsOfProgram(system, String(values.nemesis), sized) : ownFaults;
+  const faults = scheduleOf(givenFaults ?? drawn, nemesis, size.seed, scheduleLimits(sized, around));
   const electsLeaders = system.electsLeaders === true;
   // A scripted load has its own floors.
   const further =
@@ -205,12 +216,11 @@ export function resolvePlan(request: PlanRequest, resolved: ResolvedKnobs, aroun
     version: 1,
     name: String(values.name),
     system: system.name,
-    ...variantOf(system, values.settings),
+    ...variantOf(system, values),
     build: system.buildHash,
     mutant: values.mutant === null ? null : String(values.mutant),
     ...(lie === null ? {} : { canary: lie }),
     ...(onViolation === "continue" || onViolation === "freeze" ? { on_violation: onViolation } : {}),
-    on,
     ...size,
     workload: { name: workload.name, options: { ...bursts, ...workloadOptions } },
     ...isolationOf(workload, values.isolation, request.flags.isolation !== undefined),
@@ -218,7 +228,7 @@ export function resolvePlan(request: PlanRequest, resolved: ResolvedKnobs, aroun
     ...load,
     floors: {
       ...floorsOfSize(sized, faults.length, system),
-      ...floorsOfWorkload(workload, load),
+      ...floorsOfWorkload(workload, sized),
       ...further?.asked,
       ...(on !== "simulation" && electsLeaders && faults.some(unseatsLeader) ? { leaders_deposed: 1 } : {}),
       ...givenFloors,
@@ -241,7 +251,8 @@ export function resolvePlan(request: PlanRequest, resolved: ResolvedKnobs, aroun
 }
 
 /** A release of the catalogue has a version. The store and modules have the hash of their build. */
-const variantOf = ({ buildHash, version }: SystemUnderTest, settings: KnobValue) => ({
+const variantOf = ({ buildHash, version }: SystemUnderTest, { program, settings }: ResolvedKnobs["values"]) => ({
+  ...(program === null ? {} : { program: String(program) }),
   ...(buildHash === null ? { system_version: version } : {}),
   ...(settings === null ? {} : { settings: String(settings) }),
 });
@@ -258,7 +269,9 @@ export function isolationOf({ name, model }: Workload, level: KnobValue, isAsked
 }
 
 /** Transactions that never meet need no isolation. One in 200 must, and at least five. */
-function floorsOfWorkload({ model }: Workload, load: Pick<Plan, "time_limit_ms" | "rate_per_s">): Partial<Floors> {
+function floorsOfWorkload({ model }: Workload, load: Sized): Partial<Floors> {
+  // A program promises no answers, unless its settings say so, and tutorials ask for few operations.
+  if (load.on === "stdio") return { max_info_share: noFloors.max_info_share };
   const arrivals = (load.time_limit_ms / 1000) * load.rate_per_s;
   return isTransactionModel(model) ? { contended_transactions: Math.max(5, Math.floor(arrivals / 200)) } : {};
 }
@@ -276,15 +289,18 @@ export function demandFunctions(workload: Workload, system: SystemUnderTest): vo
     );
 }
 
-type Sized = Omit<Plan, "nemesis" | "floors" | "checker" | "version" | "name" | "system" | "build" | "mutant" | "on">;
+type Sized = Omit<
+  Plan,
+  "nemesis" | "floors" | "checker" | "version" | "name" | "system" | "build" | "mutant" | "on"
+> & { readonly on?: Plan["on"] };
 
 /** What a schedule of faults must respect. */
 export const scheduleLimits = (
-  plan: Pick<Sized, "nodes" | "replication" | "time_limit_ms" | "operation_timeout_ms">,
+  plan: Pick<Sized, "on" | "nodes" | "replication" | "time_limit_ms" | "operation_timeout_ms">,
   { system, capabilities }: PlanSurroundings,
 ): Drawing["limits"] => ({
-  nodes: nodeNames(plan.nodes),
-  groups: expectedGroups(plan.nodes, plan.replication, sparesOf(system)),
+  nodes: nodeNames(plan.nodes, plan.on),
+  groups: expectedGroups(plan.nodes, plan.replication, sparesOf(system), plan.on),
   timeLimitMs: plan.time_limit_ms,
   operationTimeoutMs: plan.operation_timeout_ms,
   electionTimeoutMs: system.timing.electionTimeoutMs,
@@ -339,7 +355,7 @@ function givenFaults(given: JsonValue, drawing: Drawing): readonly Fault[] {
 /** The workload's view of a plan. */
 export function workloadOptionsOf(plan: Sized, system: SystemUnderTest, groups: readonly GroupLayout[]) {
   return {
-    nodes: nodeNames(plan.nodes),
+    nodes: nodeNames(plan.nodes, plan.on),
     groups,
     groupOfKey: (key: Parameters<SystemUnderTest["groupOfKey"]>[0]) => system.groupOfKey(key, groups),
     initialValue: system.initialValue,

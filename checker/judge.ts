@@ -24,6 +24,7 @@ import { countErrors } from "./common/errors.js";
 import { checkLinearizability, type LinearizabilityResult } from "./linearizability/linearizability.js";
 import { resolveModel } from "./models/index.js";
 import { notSettled, withoutLosses } from "./checkers/not-settled.js";
+import { checkProtocol, checkReplies, measureMessages } from "./programs/replies.js";
 import { isStarved } from "./strength/runner-lag.js";
 import { measureStrength, weaknesses } from "./strength/test-strength.js";
 import { vacuities } from "./strength/vacuity.js";
@@ -129,7 +130,7 @@ export const unseenInHistories: readonly string[] = [
   "Nothing is said about keys, nodes and times that the history does not contain.",
 ];
 
-const boundByTime: readonly string[] = ["availability", "catch-up"];
+const boundByTime: readonly string[] = ["availability", "catch-up", "convergence", "replies"];
 
 /** Turns missed time bounds into unknowns. A slow group on a starved machine is not a bug. */
 function excuseDelays(checker: CheckerResult): CheckerResult {
@@ -201,6 +202,13 @@ function withoutRepeats(violations: readonly Violation[]): readonly Violation[] 
 
 function runCheckers(run: JudgedRun, logs: DecidedLogs | null): readonly CheckerResult[] {
   const { groups, groupOfKey, recoveryBoundMs: boundMs, decisions, statuses, events, operations, faults } = run;
+  const { answeredShare } = run;
+  if (answeredShare !== undefined)
+    return [
+      runChecker("protocol", () => checkProtocol(run)),
+      runChecker("replies", () => checkReplies(run, answeredShare)),
+      runChecker("messages", () => measureMessages(run)),
+    ];
   const results: CheckerResult[] = [];
   // A run cut short has no quiet phase to judge: its unknown is the interruption.
   const whole = endsProperly(run) && troubleOf(run).length === 0;

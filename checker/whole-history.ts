@@ -6,6 +6,9 @@ import { checkDurability } from "./checkers/durability.js";
 import { checkIsolation } from "./checkers/isolation.js";
 import type { JudgedRun } from "./common/judge-input.js";
 import type { CheckerResult } from "./common/verdict.js";
+import { checkEventualCounter, checkEventualSet } from "./programs/convergence.js";
+import { checkOffsetLog } from "./programs/offset-log.js";
+import { checkEcho, checkUniqueIds } from "./programs/single-answers.js";
 
 interface NamedChecker {
   readonly checker: string;
@@ -34,6 +37,11 @@ const byModel = new Map<JudgedRun["model"], WholeHistoryChecker>([
     },
   ],
   ["rw-register", { checker: "isolation", check: (run) => checkIsolation(run, "rw-register") }],
+  ["echo", { checker: "echo", check: checkEcho }],
+  ["unique-ids", { checker: "unique-ids", check: checkUniqueIds }],
+  ["eventual-set", { checker: "convergence", check: checkEventualSet }],
+  ["eventual-counter", { checker: "convergence", check: checkEventualCounter }],
+  ["offset-log", { checker: "offset-log", check: checkOffsetLog }],
 ]);
 
 export const wholeHistoryChecker = (model: JudgedRun["model"]): WholeHistoryChecker | undefined => byModel.get(model);

@@ -32,6 +32,7 @@ const refused: Readonly<Record<string, readonly string[]>> = {
   doctor: ["too many"],
   kv: ["get", "k", "--address", "nowhere"],
   jobs: ["swarm", "missing.yaml"],
+  maelstrom: ["echo", "--program", "./missing"],
   merge: ["missing.json"],
   ci: ["--regressions", "missing"],
   clean: ["--older", "never"],
@@ -47,7 +48,7 @@ test("`systems` names each system's settings and how to install it", async () =>
 test("every command is in the table of this file", async () => {
   const { out, code } = await perform(["--help", "--json"]);
   const names = [...textOf(out).matchAll(/^ {2}([a-z]+) /gm)].map(([, name]) => name);
-  expect(new Set(names)).toEqual(new Set([...Object.keys(refused), "maelstrom", "help"]));
+  expect(new Set(names)).toEqual(new Set([...Object.keys(refused), "help"]));
   expect(code).toBe(0);
 });
 

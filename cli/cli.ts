@@ -60,8 +60,7 @@ export function programOf(commands: readonly Register[], session: Session): Comm
   const writeErr = (text: string): void => terminal.err(text.trimEnd());
   for (const command of allOf(program)) {
     command.exitOverride().configureOutput({ outputError: () => undefined, writeOut, writeErr });
-    // Maelstrom speaks its own protocol.
-    if (command.name() !== "maelstrom" && !command.options.some(({ long }) => long === "--json"))
+    if (!command.options.some(({ long }) => long === "--json"))
       command.option("--json", "print one JSON document on standard output");
   }
   return program;

@@ -10,6 +10,7 @@ import {
   rerunOfReplay,
   run,
   type ExitCode,
+  type Plan,
   type PreparedRun,
   type RunDirectory,
   type RunObserver,
@@ -17,6 +18,7 @@ import {
 } from "../campaign/index.js";
 import { faultSpans } from "../checker/index.js";
 import type { HistoryEvent } from "../history/index.js";
+import { costOf, systemOfPlan } from "../reports/index.js";
 import { printExplanation } from "./explanation-text.js";
 import { interruptible } from "./interrupt.js";
 import { endOfRun } from "./run-end.js";
@@ -39,6 +41,16 @@ function observerFor(terminal: Terminal): RunObserver {
       }
     },
   };
+}
+
+/** Says what is about to run. */
+export function announce(plan: Plan, terminal: Terminal): void {
+  const tested = plan.system_version === undefined ? "" : `${systemOfPlan(plan)}, `;
+  const size = plan.on === "stdio" ? `of ${plan.system}` : `in groups of ${plan.replication}`;
+  terminal.err(
+    `${tested}${plan.workload.name} on ${plan.on}: ${plan.nodes} nodes ${size}, ${plan.time_limit_ms / 1000} s, ` +
+      `${plan.nemesis.faults.length} faults, seed ${plan.seed}${plan.mutant === null ? "" : `, mutant ${plan.mutant}`}`,
+  );
 }
 
 /** One run with its progress; Ctrl-C ends it cleanly. */
@@ -74,7 +86,7 @@ export function runReplay(
 
 /** Runs a plan, prints its result (in detail with --explain), and returns the exit code. */
 export async function runAndPrint(
-  prepared: PreparedRun & { readonly freezeForMs?: number | null },
+  prepared: PreparedRun & { readonly rerun?: string; readonly freezeForMs?: number | null },
   words: { readonly store: string; readonly explain?: boolean },
   terminal: Terminal,
 ): Promise<ExitCode> {
@@ -86,11 +98,16 @@ export async function runAndPrint(
     faults: faultSpans(faultsOf(directory)),
     directory: fromHere(directory.path),
     report: fromHere(directory.reportFile),
-    again: rerunLine(prepared.plan, prepared.provenance, directory.planFile),
+    again: prepared.rerun ?? rerunLine(prepared.plan, prepared.provenance, directory.planFile),
     isSimulated: prepared.plan.on === "simulation",
   };
   for (const line of endOfRun(end, terminal.colors)) terminal.out(line);
-  terminal.document({ ...resultDocument(result, prepared.plan.seed), machine: result.machine });
+  const cost = costOf(verdict);
+  terminal.document({
+    ...resultDocument(result, prepared.plan.seed),
+    machine: result.machine,
+    ...(cost === null ? {} : { cost }),
+  });
   return exitCodeOf(verdict);
 }
 

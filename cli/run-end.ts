@@ -2,8 +2,9 @@
 // takes at most eight lines. Any other run first says what happened and what to do next.
 import { formatErrors, type FaultSpan, type UnknownReason, type Verdict } from "../checker/index.js";
 import { quoted, replicasUnseen } from "../campaign/index.js";
+import { fieldOf } from "../history/index.js";
 import { blindSpots } from "../nemesis/index.js";
-import { isolationOf, meaningOf } from "../reports/index.js";
+import { costOf, costText, isolationOf, meaningOf } from "../reports/index.js";
 import { counterexampleLines, levelLines } from "./isolation-text.js";
 import { folded, labelled } from "./labelled.js";
 import type { Terminal } from "./terminal.js";
@@ -25,17 +26,33 @@ export function endOfRun(end: EndOfRun, colors: Terminal["colors"]): readonly st
   const { verdict, report, again } = end;
   const word = verdictWord(verdict, colors);
   const linesOf = verdict.valid === "unknown" ? unknownLines : verdict.valid ? validLines : brokenLines;
-  return [...linesOf(end, word), labelled("report", report), labelled("again", again)];
+  return [...linesOf(end, word), ...programLines(verdict), labelled("report", report), labelled("again", again)];
+}
+
+/** For a program: its messages and latencies, and requests that it left unanswered. */
+function programLines(verdict: Verdict): readonly string[] {
+  const cost = costOf(verdict);
+  if (cost === null) return [];
+  const unanswered = fieldOf(
+    verdict.checkers.find(({ checker }) => checker === "replies")?.details ?? null,
+    "unanswered",
+  );
+  const warnings = Array.isArray(unanswered)
+    ? unanswered.flatMap((sentence) => folded("warning", String(sentence)))
+    : [];
+  return [...warnings, ...(cost.latency_ms === null ? [] : [labelled("cost", costText(cost))])];
 }
 
 function validLines({ verdict, faults }: EndOfRun, word: string): readonly string[] {
   const kinds = faults.flatMap(({ kind, confirmedOn }) => (confirmedOn === null ? [] : [kind]));
   const named = [...blindSpots([]), replicasUnseen].filter(({ sentence }) => verdict.cannotSee.includes(sentence));
-  const unseen = [...new Set([...blindSpots(kinds), ...named].flatMap(({ topic }) => topic ?? []))];
+  const topics = [...new Set([...blindSpots(kinds), ...named].flatMap(({ topic }) => topic ?? []))];
+  // A program has neither disks nor a status.
+  const unseen = costOf(verdict) === null ? topics : topics.filter((topic) => topic === "partitions");
   return [
     ...folded(word, meaningOf(verdict)),
     ...folded("did", whatWasDone(verdict, faults)),
-    ...folded("cannot see", unseen.join(", ")),
+    ...(unseen.length === 0 ? [] : folded("cannot see", unseen.join(", "))),
   ];
 }
 

@@ -46,13 +46,14 @@ export function printTrace(directory: RunDirectory, words: TraceWords, terminal:
   const filter = filterOf(words);
   const trace = readTrace(directory);
   if (trace === null) {
-    throw new UsageError(`${directory.path} has no trace.jsonl`, "only simulated runs have a trace");
+    throw new UsageError(`${directory.path} has no trace.jsonl`, "only simulated runs and programs have a trace");
   }
   const known = new Set(trace.events.map(({ node }) => node));
   for (const node of filter.nodes ?? [])
     if (!known.has(node)) throw new UsageError(`--node: the trace knows no node ${node}`);
   const { dropped } = trace.header;
-  if (dropped > 0) terminal.err(`${dropped} earlier events were not kept`);
+  if (dropped > 0)
+    terminal.err(`${dropped} ${trace.header.opaque === true ? "later" : "earlier"} events were not kept`);
   for (const event of filterTrace(trace.events, filter)) {
     terminal.line(event);
     terminal.out(coloured(event, terminal));

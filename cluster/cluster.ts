@@ -1,11 +1,12 @@
 // The contract of a cluster: where a system runs and what can be done to it there.
-import type { ClientReply } from "./client.js";
+import type { Client, ClientReply } from "./client.js";
 import type { DiskContents } from "./disk-contents.js";
 import type { MemberChange } from "./membership.js";
 import type { Address, DirectedLink, NodeName } from "./names.js";
+import type { ProtocolMistake } from "./protocol-mistake.js";
 import type { NodeStatus, SystemUnderTest } from "./system.js";
 
-export type ClusterKind = "simulation" | "local" | "docker";
+export type ClusterKind = "simulation" | "local" | "docker" | "stdio";
 
 /** The abilities that faults need. A cluster has each one, or gives a reason why not. */
 export const capabilityNames = [
@@ -62,6 +63,8 @@ export interface ProcessObservation {
   readonly cpuTimeMs: number | null;
   /** Memory in use, if it is cheap to read. */
   readonly residentBytes?: number | null;
+  /** What the node has written to the cluster so far, where the cluster reads its output. */
+  readonly outputBytes?: number;
   readonly exitCode: number | null;
   readonly exitSignal: string | null;
   /** Whether the kernel killed the process for lack of memory. Absent if unknown. */
@@ -174,7 +177,12 @@ export type ClusterEvent =
       /** True when kill or terminate of this cluster asked for it. */
       readonly expected: boolean;
       readonly logTail: readonly string[];
+      /** The exit decides the verdict, and nothing after it is judged. */
+      readonly endsRun?: true;
     }
+  | ({ readonly type: "protocol-error"; readonly endsRun?: true } & ProtocolMistake)
+  /** A line that the user asked to see at once. It is not recorded. */
+  | { readonly type: "output"; readonly line: string }
   | { readonly type: "panic"; readonly node: NodeName; readonly line: string }
   | { readonly type: "proxy-died"; readonly detail: string }
   /** `endsRun`: the machine has failed, so later events say nothing about the system. */
@@ -227,6 +235,12 @@ export interface Cluster {
    */
   boot(signal: AbortSignal): Promise<BootReport>;
   onEvent(listener: (event: ClusterEvent) => void): void;
+
+  /** For a cluster that carries all messages itself: a client of a node, in place of the system's. */
+  clientOf?(node: NodeName, thread: number): Client;
+  /** Such a cluster gets the run's clock, and counts the messages between its nodes. */
+  loadBegins?(nowNs: () => number): void;
+  messageCounts?(): { readonly sent: number; readonly dropped: number };
 
   /** The address of the node's client proxy. It stays the same across restarts. */
   clientAddress(node: NodeName): Address;

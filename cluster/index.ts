@@ -25,6 +25,7 @@ export * from "./names.js";
 export * from "./private-folder.js";
 export * from "./os/index.js";
 export * from "./programs.js";
+export * from "./protocol-mistake.js";
 export * from "./real-capabilities.js";
 export * from "./real-cluster.js";
 export * from "./ownership.js";

@@ -277,6 +277,11 @@ export interface SystemUnderTest {
   readonly electsLeaders?: boolean;
   /** Followers refuse all operations, so the final reads need only the leader. Default: false. */
   readonly onlyLeaderServes?: boolean;
+  /**
+   * The share of all operations that must succeed, from 0 to 1. It replaces the promise to serve
+   * again within the recovery bound. Programs on standard input and output have it.
+   */
+  readonly answeredShare?: number;
   /** Returns why the system cannot run in this size, or null. A simulation passes the `settings` of its plan. */
   refuses(nodes: number, replication: number, settings?: string): string | null;
   launch(context: NodeContext): Launch;

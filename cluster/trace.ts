@@ -1,4 +1,4 @@
-// A trace lists the events of a simulated run, one JSON object per line in `trace.jsonl`. Times are
+// A trace lists the events of a simulated run or of programs, one JSON object per line in `trace.jsonl`. Times are
 // virtual nanoseconds since the run began, and negative before that.
 //
 // A ballot is written as `3.n2` (number, node), `3.1.n2` (with a priority) or `none`.
@@ -83,7 +83,7 @@ export interface TraceDescriber {
 }
 
 /** What becomes of a message as it is sent; whether it arrives is another event. */
-export type SendFate = "sent" | "no connection" | "discarded by a cut" | "held by a cut";
+export type SendFate = "sent" | "no connection" | "discarded by a cut" | "held by a cut" | "lost";
 
 interface At {
   readonly time_ns: number;
@@ -128,8 +128,10 @@ export type TraceEvent =
 export interface TraceHeader {
   readonly format: "minos-trace";
   readonly version: 1;
-  /** The number of early events that were dropped to save space. */
+  /** The number of events that were dropped to save space: early ones, or late ones if `opaque`. */
   readonly dropped: number;
+  /** It shows real programs: their messages in real time, but neither states nor writes. */
+  readonly opaque?: true;
 }
 
 export interface TraceDocument {

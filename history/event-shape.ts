@@ -65,7 +65,7 @@ const shapes: Readonly<Record<Timed["type"], Readonly<Record<string, Check>>>> =
   node: {
     time: isTime,
     node: isString,
-    what: oneOf("started", "exited", "panic", "leader-change", "refused"),
+    what: oneOf("started", "exited", "panic", "leader-change", "refused", "protocol-error"),
     expected: isBoolean,
     detail: isPresent,
   },

@@ -91,13 +91,14 @@ export interface FaultEvent {
 
 /**
  * An observation of a node, such as a start, an exit or a panic in its log.
+ * `protocol-error`: a program broke Maelstrom's protocol.
  * `refused`: the node found its disk damaged, and correctly refuses to serve from now on.
  */
 export interface NodeEvent {
   readonly type: "node";
   readonly time: TimeNs;
   readonly node: string;
-  readonly what: "started" | "exited" | "panic" | "leader-change" | "refused";
+  readonly what: "started" | "exited" | "panic" | "leader-change" | "refused" | "protocol-error";
   /** For `exited`: did the nemesis ask for it? */
   readonly expected: boolean;
   readonly detail: JsonValue;

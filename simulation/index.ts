@@ -3,7 +3,6 @@
 export * from "./cluster.js";
 export { SimulatedClient, type InvocationHooks } from "./clients.js";
 export * from "./driver.js";
-export { MaelstromNode, type MaelstromOptions } from "./maelstrom/node.js";
 export * from "./invariants.js";
 export * from "./settings.js";
 export { simulatedSystem, type SimulatedSystemDescription } from "./simulated-system.js";

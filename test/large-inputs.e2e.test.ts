@@ -29,11 +29,6 @@ test("a history of several MiB is read from a pipe to its end", () => {
   ).toBe(1);
 });
 
-test("minos maelstrom refuses a line that does not end", () => {
-  const { status, stderr } = piped("maelstrom", "a".repeat(34e6));
-  expect([status, stderr]).toEqual([254, expect.stringContaining("a line of standard input is larger")]);
-});
-
 test("a pipe with a silent writer, or with none, is unknown after the time budget", async () => {
   const cwd = temporaryFolder();
   execFileSync("mkfifo", ["silent", "unused"], { cwd });

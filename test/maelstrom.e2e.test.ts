@@ -1,32 +1,113 @@
-// Runs three `minos maelstrom` processes on a slow, lossy network that isolates one for a while.
-// The clients' history is linearizable, and changing one answer makes it invalid.
-import { resolve } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
-import { check } from "../checker/index.js";
-import type { Operation } from "../history/index.js";
-import { linKvLoad, MaelstromNetwork } from "./testing/maelstrom.js";
+// Runs real programs on standard input and output: right ones, wrong ones, and under each fault.
+import { readFileSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { build } from "esbuild";
+import { describe, expect, test } from "vitest";
+import { documentOf, isolateCleaning, minos, processesWith, startMinos, temporaryFolder } from "./testing/minos.js";
 
-test("three nodes behind a poor network serve lin-kv and stay linearizable while one is cut off", async () => {
-  const network = new MaelstromNetwork({
-    command: [process.execPath, resolve("dist/cli/main.js"), "maelstrom"],
-    nodes: 3,
-    seed: 1,
-    latencyMs: 20,
-    lossShare: 0.02,
+const mistaken = (workload: string): string => resolve(`examples/maelstrom/mistakes/${workload}.mjs`);
+const short = "--node-count 3 --time-limit 2 --seed 1 --json";
+
+async function maelstrom(program: string, words: string, cwd = temporaryFolder()) {
+  const ended = await minos(["maelstrom", "--program", program, ...`${short} ${words}`.split(" ")], { cwd });
+  return { ...ended, ...(documentOf(ended) as { summary: string; directory: string; cost: object }) };
+}
+
+/** The latency of the services makes transactions overlap on any machine. */
+describe.each([
+  ["echo", "", "the text of an earlier request"],
+  ["unique-ids", "", "Ids must differ between nodes"],
+  ["broadcast", " --nemesis partition", "What a fault drops must be sent again"],
+  ["g-set", "", "never replace it"],
+  ["g-counter", "", "the counts are not merged"],
+  ["pn-counter", "", "forgets subtractions"],
+  ["kafka", " --latency 5", "Two messages have one offset"],
+  ["lin-kv", "", "stale read"],
+  ["txn-list-append", " --latency 5", "a list only grows at its end"],
+  ["txn-rw-register", " --latency 5", "Violation"],
+])("%s", (workload, options, words) => {
+  test("the verdict names the node's mistake", async () => {
+    const { code, summary } = await maelstrom(mistaken(workload), `-w ${workload} --recovery-time 1${options}`);
+    expect([code, summary]).toEqual([1, expect.stringContaining(words)]);
   });
-  onTestFinished(() => network.stop());
-  await network.start();
-  const cutting = [setTimeout(() => (network.cutOff = "n1"), 1_500), setTimeout(() => (network.cutOff = null), 3_000)];
-  onTestFinished(() => cutting.forEach(clearTimeout));
-  const operations = await linKvLoad(network, { seed: 1, threads: 6, forMs: 5_000, timeoutMs: 1_000 });
-  expect(network.errors).toBe("");
-  const ok = operations.filter(({ outcome }) => outcome === "ok");
-  expect(ok.length).toBeGreaterThan(30);
-  expect(new Set(ok.map((operation) => operation.function))).toEqual(new Set(["get", "put", "cas"]));
-  expect((await check(operations, "cas-register", { initial: null })).valid).toBe(true);
 
-  const read = ok.find((operation) => operation.function === "get" && operation.output !== null);
-  expect(read).toBeDefined();
-  const lie = operations.map((operation): Operation => (operation === read ? { ...operation, output: 99 } : operation));
-  expect((await check(lie, "cas-register", { initial: null })).valid).toBe(false);
+  test("the node without it is valid", async () => {
+    const { code, summary } = await maelstrom(mistaken(workload), `${workload} --recovery-time 3${options} fixed`);
+    expect([code, summary]).toEqual([0, expect.stringMatching(/^Valid/)]);
+  });
+});
+
+test("the page's node loses messages in a partition, the diagram shows where, and the page's line fixes it", async () => {
+  const cwd = temporaryFolder();
+  const blocks = [...readFileSync("docs/maelstrom.md", "utf8").matchAll(/^```js\n([^]*?)^```$/gm)].map(
+    ([, code]) => code,
+  );
+  expect(blocks[0]).toBe(readFileSync("examples/maelstrom/node.js", "utf8"));
+  const words = "test -w broadcast --nemesis partition --recovery-time 3";
+  writeFileSync(join(cwd, "node.js"), blocks[0] ?? "");
+  const { code, directory } = await maelstrom("./node.js", words, cwd);
+  const trace = await minos(["trace", directory], { cwd });
+  expect([code, trace.out]).toEqual([1, expect.stringContaining("[discarded by a cut]")]);
+  const again = await minos(["run", "--plan", join(directory, "plan.json")], { cwd });
+  expect([again.code, again.err]).toEqual([254, expect.stringContaining("--allow-code")]);
+  writeFileSync(join(cwd, "node.js"), blocks.join(""));
+  expect(await maelstrom("./node.js", words, cwd)).toMatchObject({ code: 0, cost: { stable_latency_ms: {} } });
+});
+
+test.each([
+  ['console.log("ready");', "not JSON: ready"],
+  ['throw new Error("no config");', "Its log says: Error: no config"],
+  ['process.stdout.write("a".repeat(34e6));', "32 MiB without a line break"],
+])("a node that begins with %s is a violation with a report", async (first, words) => {
+  const cwd = temporaryFolder();
+  writeFileSync(
+    join(cwd, "node.js"),
+    `${first}\n${first.includes("repeat") ? "process.stdin.resume();" : readFileSync("examples/maelstrom/node.js", "utf8")}`,
+  );
+  const { code, summary, directory } = await maelstrom("./node.js", "-w echo --node-count 1", cwd);
+  expect([code, summary]).toEqual([1, expect.stringContaining(words)]);
+  expect(readFileSync(join(directory, "report.html"), "utf8")).toContain("</html>");
+});
+
+test("each fault is confirmed although the nodes never talk, and a kill makes them repeat ids", async () => {
+  const faults =
+    "-w unique-ids --time-limit 6 --nemesis partition,latency,packet-loss,pause --availability total fixed";
+  const { code, summary } = await maelstrom(mistaken("unique-ids"), faults);
+  expect([code, summary]).toEqual([0, expect.stringMatching(/under [4-9] faults/)]);
+  const killed = await maelstrom(mistaken("unique-ids"), "-w unique-ids --time-limit 3 --nemesis kill fixed");
+  expect(killed.summary).toContain("A node must never repeat an id");
+});
+
+test("the logs of all nodes come on one clock", async () => {
+  const cwd = temporaryFolder();
+  const logging = readFileSync("examples/maelstrom/node.js", "utf8").replace(
+    "  const reply",
+    '  console.error("got", body.type);\n$&',
+  );
+  writeFileSync(join(cwd, "node.js"), logging);
+  await minos("run --program ./node.js --workload echo --nodes 2 --time-limit 1s".split(" "), { cwd });
+  const { out } = await minos(["logs"], { cwd });
+  expect(out).toMatch(/n0 +got init[^]*n1 +got echo/);
+});
+
+test("the included store stays linearizable on a slow, lossy network with partitions", async () => {
+  const cwd = temporaryFolder();
+  const outfile = join(cwd, "store.cjs");
+  await build({ entryPoints: ["test/store-node/main.ts"], bundle: true, platform: "node", outfile, logLevel: "error" });
+  const network = "--latency 10 --latency-dist uniform --loss 0.02 --nemesis partition --nemesis-interval 2";
+  const { code, summary } = await maelstrom(outfile, `-w lin-kv --time-limit 8 --rate 30 ${network}`, cwd);
+  expect([code, summary]).toEqual([0, expect.stringContaining("faults are consistent")]);
+});
+
+test("minos clean ends the programs of a killed run", async () => {
+  isolateCleaning();
+  const cwd = temporaryFolder();
+  const program = join(cwd, "stubborn.js");
+  writeFileSync(program, `setInterval(() => 0, 1000);\n${readFileSync("examples/maelstrom/node.js", "utf8")}`);
+  const started = startMinos(["maelstrom", "broadcast", "--program", "stubborn.js", "--node-count", "2"], { cwd });
+  await started.errMatches(/nodes up/);
+  started.child.kill("SIGKILL");
+  await started.ended;
+  await minos(["clean"], { cwd });
+  expect(processesWith(program)).toEqual([]);
 });

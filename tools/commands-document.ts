@@ -25,7 +25,7 @@ const guides: Readonly<Record<string, string>> = {
   "minos merge": "many-machines.md",
   "minos jobs": "many-machines.md",
   "minos ci": "ci.md",
-  "minos maelstrom": "simulation.md#run-the-store-under-maelstrom",
+  "minos maelstrom": "maelstrom.md",
 };
 
 /** Every command of `minos` by the words that call it, such as `minos ci add`. */
@@ -92,7 +92,7 @@ ${table(["command", "what it does", "guide"], overview)}
 
 - Durations need a unit: \`500ms\`, \`60s\`, \`2m\`, \`1h\`.
 - With \`--json\` a command prints one JSON document on standard output, also when it fails.
-  \`minos trace\` prints one object per line. \`minos maelstrom\` has no \`--json\`.
+  \`minos trace\` prints one object per line.
 - Progress and errors go to standard error.
 
 | exit code | meaning |

@@ -1,5 +1,5 @@
 // The table of faults by cluster. It comes from the same capabilities by which plans are refused.
-import type { Capabilities, ClusterKind, ClusterOptions } from "../cluster/index.js";
+import type { Capabilities, Cluster, ClusterOptions } from "../cluster/index.js";
 import { nodeNames } from "../cluster/index.js";
 import { createDockerCluster } from "../docker/index.js";
 import { createLocalCluster } from "../local/index.js";
@@ -19,6 +19,9 @@ const system = {
   repeatsRequests: true,
   membership: { spares: 1, request: () => ({ function: "", key: null, input: null }) },
 };
+
+/** The clusters that can run the store. */
+type ClusterKind = Exclude<Cluster["kind"], "stdio">;
 
 export function capabilitiesByCluster(): Readonly<Record<ClusterKind, Capabilities>> {
   const options: ClusterOptions = {

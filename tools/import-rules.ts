@@ -24,6 +24,7 @@ const allButCliAndBench = [
   "simulation",
   "local",
   "docker",
+  "stdio",
   "mutants",
   "reports",
 ];
@@ -39,6 +40,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   simulation: { may: value("history", "cluster") },
   local: { may: value("cluster", "toxiproxy") },
   docker: { may: value("cluster", "toxiproxy") },
+  stdio: { may: value("history", "cluster", "local") },
   mutants: { may: value("cluster") },
   campaign: { may: value(...allButCliAndBench) },
   reports: { may: { ...value("history", "checker", "nemesis"), ...type("cluster") } },

@@ -34,6 +34,13 @@ const pictures: readonly Picture[] = [
     sections: ["messages"],
   },
   {
+    name: "program",
+    options: "--program examples/maelstrom/node.js --workload broadcast --nemesis partition --rate 10 --seed 1",
+    exitCode: 1,
+    height: 1000,
+    sections: ["messages"],
+  },
+  {
     name: "unknown",
     options: "--on simulation --seed 5 --time-limit 60s --rate 1500 --keys 2 --checker-time 100ms",
     exitCode: 2,

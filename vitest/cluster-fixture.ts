@@ -98,6 +98,9 @@ function troubleOf(event: ClusterEvent): readonly string[] {
     case "proxy-died":
     case "error":
       return [event.detail];
+    case "protocol-error":
+      return [event.sentence];
+    case "output":
     case "started":
     case "notice":
       return [];

@@ -80,8 +80,8 @@ export function nextStep(
 }
 
 /** Each node's first thread only reads, if it has several: writers hang on an isolated leader. */
-export const readsOnly = (thread: number, { nodes, concurrency }: WorkloadOptions): boolean =>
-  thread < nodes.length && concurrency >= 2 * nodes.length;
+export const readsOnly = (thread: number, { nodes, concurrency, allThreadsWrite = false }: WorkloadOptions): boolean =>
+  !allThreadsWrite && thread < nodes.length && concurrency >= 2 * nodes.length;
 
 /** Picks a node with a free thread uniformly, and prefers its read-only thread. */
 export function readerAmong(

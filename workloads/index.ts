@@ -5,5 +5,6 @@ export { defineWorkload } from "./define-workload.js";
 export { workloadsDocument } from "./document.js";
 export { finalReads, getsOf } from "./final-reads.js";
 export * from "./generator.js";
+export { programWorkloads } from "./programs/registry.js";
 export * from "./workload.js";
 export * from "./registry.js";

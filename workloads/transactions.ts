@@ -21,12 +21,16 @@ const keysInFinalRead = 16;
 /** A lost update needs transactions that write what they have read. Random keys rarely do that. */
 const updateShare = 0.4;
 
-const table = [
+export const stepOptions = [
   wholeNumber("min_steps", 1, [1, mostSteps], "fewest reads and writes in a transaction"),
   wholeNumber("max_steps", 4, [1, mostSteps], "most reads and writes in a transaction"),
   share("read_only_share", 0.2, "share of transactions that only read"),
   share("read_share", 0.5, "share of reads among the steps of the others; each of these has at least one write"),
   wholeNumber("retire_after", 32, [1, 1000], "number of acknowledged writes after which a new key replaces a key"),
+];
+
+const table = [
+  ...stepOptions,
   ...shapeOptions,
   // A fast system ends one transaction before the next arrives, and needs no isolation then.
   { ...burstOption, default: 2 },
@@ -60,13 +64,15 @@ interface GroupKeys {
 const unwritten = (key: string): KeyState => ({ key, lastValue: 0, acknowledged: 0 });
 
 /** Draws transactions, each over the keys of one group. */
-class Transactions {
+export class Transactions {
   readonly #groups: readonly GroupKeys[];
   readonly #successorOf: (key: string) => string;
 
   constructor(
     private readonly action: "append" | "w",
     private readonly beginning: Beginning,
+    /** Turns a key such as `k3` into what the system takes. */
+    private readonly keyOf: (key: string) => string | number = (key) => key,
   ) {
     const { keys, options } = beginning;
     this.#groups = [...grouped(keys, options.groupOfKey).values()].map((own) => ({
@@ -88,7 +94,12 @@ class Transactions {
     });
   }
 
-  draw(random: Random, isReadOnly: boolean): Task {
+  readonly source = (random: Random) => ({
+    read: () => this.#draw(random, true),
+    write: () => this.#draw(random, false),
+  });
+
+  #draw(random: Random, isReadOnly: boolean): Task {
     const { own, options } = this.beginning;
     const pick = pickerOf(options);
     const group = random.pick(this.#groups);
@@ -101,7 +112,7 @@ class Transactions {
       const isUpdate = !isRead && read.length > 0 && random.chance(updateShare);
       const state = isUpdate ? random.pick(read) : pick(random, group.inUse);
       (isRead ? read : written).push(state);
-      return isRead ? ["r", state.key, null] : [this.action, state.key, (state.lastValue += 1)];
+      return isRead ? ["r", this.keyOf(state.key), null] : [this.action, this.keyOf(state.key), (state.lastValue += 1)];
     });
     return {
       first: transactionOf(steps),
@@ -137,12 +148,8 @@ function transactionWorkload(name: TransactionModel, action: "append" | "w", des
     (beginning) => {
       const { options, seed, own } = beginning;
       const transactions = new Transactions(action, beginning);
-      const source = (random: Random) => ({
-        read: () => transactions.draw(random, true),
-        write: () => transactions.draw(random, false),
-      });
       return {
-        load: new TaskLoad(source, options, name, seed, own("read_only_share"), own("burst")),
+        load: new TaskLoad(transactions.source, options, name, seed, own("read_only_share"), own("burst")),
         keys: () => transactions.owedKeys,
         finalReads: (boundMs, without) =>
           finalReads(readsOf(transactions.allKeys, options), options.nodes, boundMs, without),

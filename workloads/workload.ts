@@ -14,6 +14,8 @@ export interface WorkloadOptions {
   /** Threads; at least the number of nodes, so that the final reads reach every node. */
   readonly concurrency: number;
   readonly keys: number;
+  /** No thread is kept for reads. Default: false. */
+  readonly allThreadsWrite?: boolean;
   /** Mean arrivals a second over all threads; open loop. */
   readonly ratePerS: number;
   readonly timeLimitMs: number;

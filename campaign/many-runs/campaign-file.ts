@@ -149,7 +149,8 @@ export function campaignOf(value: unknown, place: (field: string) => string = ()
         for (const word of list) {
           const knob = knobByName(name);
           if (knob !== undefined) parseKnob(knob, word, what);
-          if (name === "workload" && !brings) workloadNamed(word, `${what}: `);
+          if (name === "workload" && !brings)
+            workloadNamed(word, `${what}: `, plans.at(-1)?.["program"] == null ? null : "stdio");
           if (name === "nemesis") parseNemesis(word, `${what}: `);
         }
       });

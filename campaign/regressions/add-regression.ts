@@ -87,6 +87,7 @@ async function makeOfPlan(
   const patches = isPatch ? [{ name: stored, from: knownBad }] : [];
   const plan: Plan = { ...source, mutant: null, build: null };
   const { on, seed } = plan;
+  if (on === "stdio") throw new UsageError("a run of a program cannot be a regression");
   if (measure === null && on === "simulation") {
     const { file, beside } = await makeSchedule(from, plan, { knownBad, stored });
     return { file, beside: [...patches, ...beside] };

@@ -80,6 +80,7 @@ type Runner = (seed: number, knownBad: string | null) => Promise<MeasuredRun | O
 
 async function runnerOf(comparison: Comparison, surroundings: CiSurroundings): Promise<Runner> {
   const { on, plan, planFile, knownBad } = comparison;
+  if (on === "stdio") throw new UsageError("a run of a program cannot be a regression");
   if (on !== "simulation") return (seed, build) => real({ planFile, on, seed, knownBad: build }, surroundings);
   const make = async (name: string | null): Promise<SimulatedBuild> => {
     const build = await buildNamed(plan.system, name);
@@ -177,7 +178,7 @@ export async function makePerformance(
     kind: "performance",
     title: `An operation takes ${words(now, plan.on, measure)}, and with ${basename(knownBad)} ${words(bad, plan.on, measure)}.`,
     took_ms: tookMs,
-    on: plan.on,
+    on: plan.on as Exclude<Plan["on"], "stdio">,
     measure,
     baseline: Number(now.toPrecision(5)),
     band,

@@ -36,6 +36,12 @@ export function recordOfClusterEvent(event: ClusterEvent): OtherRecord {
     }
     case "panic":
       return { type: "node", node: event.node, what: "panic", expected: false, detail: { line: event.line } };
+    case "protocol-error": {
+      const { node, mistake, sentence, thread } = event;
+      return { type: "node", node, what: "protocol-error", expected: false, detail: { mistake, sentence, thread } };
+    }
+    case "output":
+      return { type: "runner", what: "note", detail: event.line };
     case "proxy-died":
       return { type: "runner", what: "proxy-died", detail: event.detail };
     case "notice":

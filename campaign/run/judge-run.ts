@@ -12,11 +12,11 @@ import {
 } from "../../cluster/index.js";
 import { formatEdn, readHistory, type HistoryDocument } from "../../history/index.js";
 import { writeReport, type ReportInput } from "../../reports/index.js";
-import { workloads } from "../../workloads/index.js";
 import { keepCanary, warningsOfCanary } from "../canary/canary.js";
 import { asTyped } from "../command-line.js";
 import type { Plan } from "../plan.js";
 import { rerunLine } from "../prepare.js";
+import { workloadsOn } from "../resolve-plan.js";
 import { logExcerpt } from "../stored-runs/log-excerpts.js";
 import { jsonLines, readJsonLines, writeText, type RunDirectory } from "../stored-runs/store.js";
 import { coverageOf } from "./coverage.js";
@@ -69,7 +69,7 @@ export function judgeRun(input: RunInput, directory: RunDirectory, run: RunToJud
   storeVerdict(directory, verdict);
   demandAgreement(recorded, verdict, directory.path);
   const judged = { verdict, document };
-  const coverage = coverageOf(events, workloads.get(plan.workload.name)?.functions ?? []);
+  const coverage = coverageOf(events, workloadsOn(plan.on).get(plan.workload.name)?.functions ?? []);
   const canary = keepCanary(directory, recorded.lying, judged);
   observer.progress(noProgress(plan, "report"));
   const rerun = input.rerun ?? rerunLine(plan, provenance, directory.planFile);
@@ -114,7 +114,7 @@ export function reportInputOf({ directory, plan, environment, judged, samples, r
   const logs =
     plan.on === "simulation"
       ? []
-      : nodeNames(plan.nodes).flatMap(
+      : nodeNames(plan.nodes, plan.on).flatMap(
           (node) => logExcerpt({ folder: join(directory.path, "nodes", node), node, zeroMs, causeNs }) ?? [],
         );
   const trace = orDamage(() => readTrace(directory));
@@ -135,7 +135,7 @@ export function reportInputOf({ directory, plan, environment, judged, samples, r
 
 const traceEventSchema = v.object({ time_ns: v.number(), what: v.string() });
 
-/** The trace of a simulated run; null where there is none. Throws DamagedFile. */
+/** The trace of a simulated run or of programs; null where there is none. Throws DamagedFile. */
 export function readTrace(directory: RunDirectory): TraceDocument | null {
   if (!existsSync(directory.traceFile)) return null;
   const [header, ...events] = readJsonLines(directory.traceFile);

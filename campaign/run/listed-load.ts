@@ -67,7 +67,7 @@ export function parseOperations(value: JsonValue | undefined): readonly ListedOp
 
 /** Creates the plan's load, from its listed operations or else from its workload. */
 export function createLoad(plan: Plan, system: SystemUnderTest, groups: readonly GroupLayout[]): WorkloadRun {
-  const workload = workloadNamed(plan.workload.name);
+  const workload = workloadNamed(plan.workload.name, "", plan.on);
   const options = workloadOptionsOf(plan, system, groups);
   const { [listOption]: list, [finalReadsOption]: reads, ...own } = options.own;
   const drawn = workload.create({ ...options, own }, plan.seed);

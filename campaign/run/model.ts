@@ -1,11 +1,14 @@
 // What a run is judged by.
 import { isTransactionModel } from "../../checker/index.js";
 import type { SystemUnderTest } from "../../cluster/index.js";
-import { workloads } from "../../workloads/index.js";
 import type { Plan } from "../plan.js";
+import { workloadsOn } from "../resolve-plan.js";
 
 /** The system's model. A system with transactions has several, so the workload decides then. */
-export function modelOf({ workload }: Pick<Plan, "workload">, { model }: Pick<SystemUnderTest, "model">): string {
-  const ofWorkload = workloads.get(workload.name)?.model ?? model;
+export function modelOf(
+  { workload, on }: Pick<Plan, "workload" | "on">,
+  { model }: Pick<SystemUnderTest, "model">,
+): string {
+  const ofWorkload = workloadsOn(on).get(workload.name)?.model ?? model;
   return [ofWorkload, model].some(isTransactionModel) ? ofWorkload : model;
 }

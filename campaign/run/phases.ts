@@ -10,7 +10,7 @@ import { Settling } from "./settling.js";
 
 export interface PhasesOptions {
   readonly plan: Pick<Plan, "recovery_bound_ms">;
-  readonly system: Pick<SystemUnderTest, "timing" | "groupOfKey" | "onlyLeaderServes">;
+  readonly system: Pick<SystemUnderTest, "timing" | "groupOfKey" | "onlyLeaderServes" | "answeredShare">;
   readonly nodes: readonly NodeName[];
   readonly groups: () => readonly GroupLayout[];
   readonly statusOf: (node: NodeName, group: number) => Pick<GroupStatus, "decidedIndex" | "leader"> | null;
@@ -30,6 +30,8 @@ export interface PhasesOptions {
   readonly noMoreLoad: AbortSignal;
   /** Whether an interrupt or a machine failure ended the run. Later behaviour is not judged. */
   readonly isBrokenOff: () => boolean;
+  /** Whether a node's mistake has decided the verdict. The cluster is then only torn down. */
+  readonly isDecided?: () => boolean;
   /** Ends the final reads too. */
   readonly interrupted: AbortSignal;
   /** Called if the load or the nemesis fails. It must stop the other one. */
@@ -42,6 +44,7 @@ export interface PhasesOptions {
 }
 
 const lookEveryMs = 20;
+const notNeeded: HealReport = { healed: true, problems: [], linksHealed: true, refused: [] };
 
 /** A slow load may not reach every node and group. After this time, unasked ones are ignored. */
 const unaskedMs = 1_000;
@@ -68,7 +71,7 @@ export async function performPhases(options: PhasesOptions) {
   const dropped = run.load.droppedArrivals();
   if (dropped > 0) record({ type: "runner", what: "dropped-arrivals", detail: { count: dropped } });
   options.loadOver();
-  if (options.isBrokenOff()) return null;
+  if (options.isBrokenOff() || options.isDecided?.() === true) return null;
   record({ type: "phase", phase: "final-read" });
   await loop.drive(run.finalReads(boundMs, notServing(options, refused)), interrupted);
   const left = groups().map(({ group, members }) => ({
@@ -112,12 +115,12 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
   await options.faultsOver?.();
   record({ type: "phase", phase: "heal" });
   // Never interrupt healing: it must not leave paused nodes or cut links.
-  const report = await nemesis.finalHeal(new AbortController().signal);
+  const report = options.isDecided?.() === true ? notNeeded : await nemesis.finalHeal(new AbortController().signal);
   const quiet = { sinceNs: nowNs(), refused: options.healed(report) };
   // Whatever was still broken is back only now.
   if (!report.healed) settling.returned(quiet.sinceNs);
   record({ type: "phase", phase: "quiet" });
-  await untilSettled(options, settling, quiet, () => isLoaded);
+  if (options.system.answeredShare === undefined) await untilSettled(options, settling, quiet, () => isLoaded);
   isOver = true;
   // Most of the load may still lie ahead, so a later violation must end it too.
   noMoreFaults.addEventListener("abort", endLoad, { once: true });

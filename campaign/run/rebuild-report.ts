@@ -47,7 +47,7 @@ export function readReport(directory: RunDirectory, checkerMsAtMost = Infinity):
   const verdict = judgedAgain ? judgeAgain(document, plan, stored.brief, checkerMsAtMost) : stored;
   const environment = orDamage(() => readStored(directory.environmentFile, environmentSchema) as Environment);
   const rerun = rerunLine(plan, environment instanceof DamagedFile ? null : environment.knobs, directory.planFile);
-  const samples = readStatuses(directory, plan.nodes);
+  const samples = readStatuses(directory, plan.nodes, plan.on);
   const input = reportInputOf({ directory, plan, environment, judged: { verdict, document }, samples, rerun });
   return { ...input, plan, judgedAgain };
 }
@@ -69,8 +69,8 @@ function judgeAgain(document: HistoryDocument, plan: Plan, why: string, msAtMost
 }
 
 /** Reads the stored status samples of all nodes, without damaged lines. */
-export function readStatuses(directory: RunDirectory, nodes: number): readonly StatusSample[] {
-  return nodeNames(nodes).flatMap(
+export function readStatuses(directory: RunDirectory, nodes: number, on?: string): readonly StatusSample[] {
+  return nodeNames(nodes, on).flatMap(
     (node) =>
       readJsonLines(join(directory.path, "nodes", node, "status.jsonl"), sampleSchema) as readonly StatusSample[],
   );

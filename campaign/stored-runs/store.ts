@@ -21,7 +21,7 @@ export function runDirectoryAt(path: string) {
     machineFile: join(absolute, "machine.json"),
     verdictFile: join(absolute, "verdict.json"),
     reportFile: join(absolute, "report.html"),
-    /** Only simulated runs have one. */
+    /** Only simulated runs and programs have one. */
     traceFile: join(absolute, "trace.jsonl"),
   };
 }

@@ -1,7 +1,7 @@
 // Crashes: an exit that the nemesis did not ask for, or a line in a node's log that means a panic.
 import type { HistoryEvent, JsonValue } from "../../history/index.js";
 import { seconds } from "../explain/moments.js";
-import { fieldOf } from "../common/values.js";
+import { fieldOf, listOf } from "../common/values.js";
 import { resultOf, systemViolation, type CheckerResult, type Violation } from "../common/verdict.js";
 
 export function checkCrashes(events: readonly HistoryEvent[]): CheckerResult {
@@ -11,7 +11,7 @@ export function checkCrashes(events: readonly HistoryEvent[]): CheckerResult {
     if (event.what !== "exited" && event.what !== "panic") continue;
     const sentence =
       event.what === "exited"
-        ? `Node ${event.node} exited at ${seconds(event.time)}${howOf(event.detail)}, which was not requested.`
+        ? `Node ${event.node} exited at ${seconds(event.time)}${howOf(event.detail)}, which was not requested.${lastWordsOf(event.detail)}`
         : `Node ${event.node} panicked at ${seconds(event.time)}${lineOf(event.detail)}.`;
     violations.push(systemViolation("crash", "crash", event.what, event.time, sentence));
   }
@@ -23,6 +23,15 @@ function howOf(detail: JsonValue): string {
   if (typeof signal === "string") return ` by ${signal}`;
   const code = fieldOf(detail, "code");
   return typeof code === "number" ? ` with code ${code}` : "";
+}
+
+/** The last line of its log that speaks of an error, or else the last line. */
+function lastWordsOf(detail: JsonValue): string {
+  const lines = listOf(fieldOf(detail, "log_tail")).filter((line) => typeof line === "string");
+  const line =
+    lines.findLast((one) => /^\S.*(?:error|exception|panic)|^(?:error|panic)/i.test(one)) ??
+    lines.findLast((one) => one.trim() !== "");
+  return line === undefined ? "" : ` Its log says: ${line.trim().slice(0, 200)}`;
 }
 
 function lineOf(detail: JsonValue): string {

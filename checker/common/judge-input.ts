@@ -103,6 +103,8 @@ export interface JudgeInput {
   readonly groupOfKey?: (key: JsonValue) => number;
   /** mode run: after the final heal each group must serve within this bound. */
   readonly recoveryBoundMs?: number;
+  /** mode run, for a program: the share of operations that must succeed. Its protocol is judged too. */
+  readonly answeredShare?: number;
   /** mode run: whether the workload ends with every key read through every node. Default true. */
   readonly finalReads?: boolean;
   /** mode run: followers refuse reads, so one final read of each key is enough. */

@@ -62,7 +62,7 @@ async function queryOf(directory: RunDirectory, path: string, words: LogWords): 
   const plan = readStoredPlan(directory);
   if (plan.on === "simulation")
     throw new UsageError("nodes of a simulated run write no logs", `minos trace ${path} shows what happened inside`);
-  const known = nodeNames(plan.nodes).map(String);
+  const known = nodeNames(plan.nodes, plan.on).map(String);
   const nodes = words.node?.split(",").map((name) => name.trim()) ?? known;
   for (const node of nodes)
     if (!known.includes(node))

@@ -1,68 +1,182 @@
-// minos maelstrom: the store as a node of Maelstrom's lin-kv workload, on standard input and
-// output.
-import { randomUUID } from "node:crypto";
-import type { Command } from "commander";
-import { deterministicOf, systemNamed } from "../../campaign/index.js";
-import { MaelstromNode } from "../../simulation/index.js";
+// minos maelstrom: `minos run --program`, under the names and units of Maelstrom's command.
+import { Option, type Command } from "commander";
+import { exitCodes, prepareRun, quoted, UsageError, type ExitCode, type PlanRequest } from "../../campaign/index.js";
+import { isolationLevels, isTransactionModel } from "../../checker/index.js";
+import { commandText, latencyDistributions, topologies } from "../../stdio/index.js";
+import { programWorkloads } from "../../workloads/index.js";
 import type { Session } from "../cli.js";
-import { numberOption } from "../options.js";
-import type { Output } from "../output.js";
-import { InputTooLarge, maxBytesOf } from "../../history/index.js";
+import { knobsFrom } from "../knob-options.js";
+import { largestSeed, numberOption } from "../options.js";
+import { announce, runAndPrint } from "../perform-run.js";
+import type { Terminal } from "../terminal.js";
 
-interface MaelstromWords {
-  readonly mutant?: string;
-  readonly replication?: number;
+type Texts =
+  | "workload"
+  | "program"
+  | "bin"
+  | "nodeCount"
+  | "nodes"
+  | "concurrency"
+  | "rate"
+  | "timeLimit"
+  | "recoveryTime";
+type MoreTexts = "nemesis" | "nemesisInterval" | "latency" | "latencyDist" | "loss" | "topology" | "availability";
+
+interface MaelstromWords extends Readonly<
+  Partial<Record<Texts | MoreTexts | "consistencyModels" | "keyCount", string>>
+> {
+  readonly maxTxnLength?: number;
+  readonly maxWritesPerKey?: number;
+  readonly logStderr?: boolean;
+  readonly logNetSend?: boolean;
+  readonly logNetRecv?: boolean;
+  readonly testCount: number;
+  readonly seed?: number;
+  readonly store: string;
 }
 
 export function registerMaelstrom(program: Command, session: Session): void {
   program
     .command("maelstrom")
-    .description("act as one node of Maelstrom's lin-kv workload on standard input and output")
-    .option("--mutant <name>", "plant this bug in the node (docs/mutants.md)")
-    .addOption(numberOption("--replication <count>", "number of nodes in a group (default: all)", [1, 1000]))
-    .action(async (words: MaelstromWords) => {
-      const system = await systemNamed("store")(words.mutant ?? null);
-      const deterministic = await deterministicOf(system);
-      const { replication } = words;
-      const node = new MaelstromNode({
-        system: deterministic,
-        identity: randomUUID(),
-        ...(replication === undefined ? {} : { replication }),
-      });
-      await serve(node, deterministic.tickMs, session.terminal.output);
+    .description("test a program that was written for Maelstrom, with the options of `maelstrom test`")
+    .argument("[words...]", "the workload, unless -w names it; then arguments for the program")
+    .addOption(new Option("-w, --workload <name>", "what the clients do").choices([...programWorkloads.keys()]))
+    .option("--program <file>", 'the node: a program, a script, or words such as "python3 node.py"')
+    .option("--bin <file>", "the same as --program")
+    .option("--node-count <n>", "number of nodes, which are called n0, n1, … (default: 5)")
+    .option("--nodes <names>", "as many nodes as this list has names")
+    .option("--concurrency <n>", "number of clients; 2n means two per node (default: 3n)")
+    .option("--rate <n>", "requests per second, all clients together (default: 50)")
+    .option("--time-limit <seconds>", "how long clients send requests (default: 5)")
+    .option("--recovery-time <seconds>", "how long nodes get to converge before the final reads (default: 10)")
+    .option("--nemesis <faults>", "faults, separated by commas: partition, latency, packet-loss, pause, kill")
+    .option(
+      "--nemesis-interval <seconds>",
+      "mean length of a fault, and of the time between two (default: by the time limit, at most 10)",
+    )
+    .option("--latency <ms>", "mean delay of messages between nodes (default: 0)")
+    .addOption(
+      new Option("--latency-dist <name>", "how delays vary; all but constant reorder messages").choices(
+        latencyDistributions,
+      ),
+    )
+    .option("--loss <share>", "share of the messages between nodes that is lost, from 0 to 1 (default: 0)")
+    .addOption(
+      new Option("--topology <name>", "broadcast: the neighbours that nodes are offered (default: grid)").choices(
+        topologies,
+      ),
+    )
+    .option("--availability <share>", "share of the requests that must succeed: total, or from 0 to 1 (default: 0)")
+    .option("--consistency-models <level>", "the isolation level of transactions (default: strict-serializable)")
+    .option("--key-count <n>", "number of keys in use at a time (default: 4)")
+    .addOption(numberOption("--max-txn-length <n>", "most steps in a transaction (default: 4)", [1]))
+    .addOption(
+      numberOption("--max-writes-per-key <n>", "writes after which a new key replaces a key (default: 32)", [1]),
+    )
+    .option("--log-stderr", "show the nodes' standard error at once; it is always kept")
+    .option("--log-net-send", "show each message when it is sent")
+    .option("--log-net-recv", "show each message when it arrives")
+    .addOption(numberOption("--test-count <n>", "repeat the test with new seeds, until one is not valid", [1], 1))
+    .addOption(
+      numberOption("--seed <n>", "decides requests and faults (default: random, and printed)", [0, largestSeed]),
+    )
+    .option("--store <folder>", "the folder of stored runs", "store")
+    .action(async (given: readonly string[], words: MaelstromWords, command: Command) => {
+      session.exitCode = await performTests(given, words, command, session.terminal);
     });
 }
 
-/** Serves until standard input ends. Rejects on a panic, so that Maelstrom sees a dead process. */
-function serve(node: MaelstromNode, tickMs: number, output: Output): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const print = (lines: readonly string[]): void => {
-      if (lines.length > 0) output.write(`${lines.join("\n")}\n`);
-    };
-    const carefully = (work: () => void): void => {
-      try {
-        work();
-      } catch (error) {
-        clearInterval(ticks);
-        process.stdin.destroy();
-        reject(error instanceof Error ? error : new Error(String(error)));
-      }
-    };
-    const ticks = setInterval(() => carefully(() => print(node.tick(performance.now()))), tickMs);
-    let rest = "";
-    process.stdin.setEncoding("utf8");
-    process.stdin.on("data", (chunk: string) => {
-      const lines = chunk.split("\n");
-      lines[0] = rest + (lines[0] ?? "");
-      rest = lines.pop() ?? "";
-      carefully(() => {
-        if (rest.length > maxBytesOf.line) throw new InputTooLarge(maxBytesOf.line, "a line of standard input");
-        print(node.receive(lines, performance.now()));
-      });
+async function performTests(
+  given: readonly string[],
+  words: MaelstromWords,
+  command: Command,
+  terminal: Terminal,
+): Promise<ExitCode> {
+  // People replace either `./maelstrom` or `./maelstrom test -w`.
+  const rest = given.slice(given[0] === "test" ? 1 : 0);
+  const [workload = "lin-kv", ...parameters] = words.workload === undefined ? rest : [words.workload, ...rest];
+  for (let test = 0; ; test += 1) {
+    const seed = words.seed === undefined ? undefined : (words.seed + test) % (largestSeed + 1);
+    const prepared = await prepareRun(requestOf({ ...words, workload }, parameters, seed), {
+      toxiproxy: null,
+      baseImage: null,
     });
-    process.stdin.once("end", () => {
-      clearInterval(ticks);
-      resolve();
-    });
+    announce(prepared.plan, terminal);
+    const rerun = ["minos maelstrom", workload, ...optionsOf(command), `--seed ${prepared.plan.seed}`];
+    const tail = parameters.length === 0 ? [] : ["--", ...parameters.map(quoted)];
+    const code = await runAndPrint({ ...prepared, rerun: [...rerun, ...tail].join(" ") }, words, terminal);
+    if (code !== exitCodes.valid || test + 1 >= words.testCount) return code;
+  }
+}
+
+/** The options that the user gave, and that decide one test. */
+function optionsOf(command: Command): readonly string[] {
+  return command.options.flatMap((option) => {
+    const name = option.attributeName();
+    if (command.getOptionValueSource(name) !== "cli" || ["workload", "seed", "testCount", "json"].includes(name))
+      return [];
+    return option.isBoolean() ? `${option.long}` : `${option.long} ${quoted(String(command.getOptionValue(name)))}`;
   });
+}
+
+/** Maelstrom's durations are bare seconds. */
+const withUnit = (text: string | undefined): string | undefined => (/^[\d.]+$/.test(text ?? "") ? `${text}s` : text);
+
+function requestOf(
+  words: MaelstromWords & { readonly workload: string },
+  parameters: readonly string[],
+  seed?: number,
+): PlanRequest {
+  const { workload, nemesis, nemesisInterval, availability, maxTxnLength, maxWritesPerKey } = words;
+  const program = words.program ?? words.bin;
+  if (program === undefined)
+    throw new UsageError("name your node with --program", "minos maelstrom -w echo --program ./node.js");
+  const nodes = words.nodeCount ?? words.nodes?.split(",").length.toString();
+  const settings = Object.entries({
+    "latency-ms": words.latency,
+    "latency-dist": words.latencyDist,
+    loss: words.loss,
+    topology: words.topology,
+    availability: availability === "total" ? 1 : availability,
+    "fault-interval-ms": nemesisInterval === undefined ? undefined : Number(nemesisInterval) * 1000,
+    "log-stderr": words.logStderr,
+    "log-net-send": words.logNetSend,
+    "log-net-recv": words.logNetRecv,
+  }).flatMap(([name, value]) => (value === undefined ? [] : [`${name}=${value}`]));
+  const definition = programWorkloads.get(workload);
+  const flags = knobsFrom({
+    program:
+      parameters.length === 0
+        ? program
+        : `${/\s/.test(program) && words.bin === undefined ? program : commandText([program])} ${commandText(parameters)}`,
+    workload,
+    nodes,
+    nemesis,
+    seed,
+    // The final reads need a client at each node.
+    concurrency: Number(words.concurrency) < Number(nodes ?? 5) ? "1n" : words.concurrency,
+    // Tutorials use the rate 0 to watch elections.
+    rate: Number(words.rate) === 0 ? "0.1" : words.rate,
+    timeLimit: withUnit(words.timeLimit),
+    recoveryBound: withUnit(words.recoveryTime),
+    keys: words.keyCount,
+    isolation: isTransactionModel(definition?.model ?? "") ? levelOf(words.consistencyModels) : undefined,
+    set: settings.length === 0 ? undefined : settings.join(","),
+  });
+  // Maelstrom ignores the options of other workloads.
+  const own = Object.entries({ max_steps: maxTxnLength, retire_after: maxWritesPerKey }).flatMap(([name, value]) =>
+    value !== undefined && definition?.ownOptions.some((option) => option.name === name) === true
+      ? [[name, value] as const]
+      : [],
+  );
+  return { flags, file: { knobs: {}, faults: null, floors: {}, workloadOptions: Object.fromEntries(own) } };
+}
+
+function levelOf(model: string | undefined): string | undefined {
+  if (model === undefined || isolationLevels.some((level) => level === model)) return model;
+  if (model === "strong-serializable") return "strict-serializable";
+  throw new UsageError(
+    `--consistency-models: name one of ${isolationLevels.join(", ")}`,
+    "the report shows all other levels, too",
+  );
 }

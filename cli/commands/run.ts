@@ -1,12 +1,11 @@
 // minos run: one run, live progress, the verdict, the report's path.
 import type { Command } from "commander";
 import { prepareRun } from "../../campaign/index.js";
-import { systemOfPlan } from "../../reports/index.js";
 import type { Session } from "../cli.js";
 import { addFreezeOptions, freezeForMs, type FreezeWords } from "../freeze-options.js";
 import { addRunOptions, requestFrom, settingsFrom, type RunWords } from "../knob-options.js";
 import { allowCodeOption } from "../options.js";
-import { runAndPrint } from "../perform-run.js";
+import { announce, runAndPrint } from "../perform-run.js";
 
 export function registerRun(program: Command, session: Session): void {
   const command = program
@@ -19,11 +18,7 @@ export function registerRun(program: Command, session: Session): void {
     const prepared = await prepareRun(requestFrom(words), settingsFrom(words));
     const { plan } = prepared;
     const freeze = freezeForMs(words, plan);
-    const tested = plan.system_version === undefined ? "" : `${systemOfPlan(plan)}, `;
-    terminal.err(
-      `${tested}${plan.workload.name} on ${plan.on}: ${plan.nodes} nodes in groups of ${plan.replication}, ${plan.time_limit_ms / 1000} s, ` +
-        `${plan.nemesis.faults.length} faults, seed ${plan.seed}${plan.mutant === null ? "" : `, mutant ${plan.mutant}`}`,
-    );
+    announce(plan, terminal);
     session.exitCode = await runAndPrint({ ...prepared, freezeForMs: freeze }, words, terminal);
   });
 }

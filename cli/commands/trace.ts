@@ -9,7 +9,9 @@ export function registerTrace(program: Command, session: Session): void {
   addTraceOptions(
     program
       .command("trace")
-      .description("print what happened inside a simulated run: messages, writes, states and faults")
+      .description(
+        "print what happened inside a simulated run, or between programs: messages, writes, states and faults",
+      )
       .argument("[run]", "the run's directory", "store/latest")
       .option("--json", "print one JSON object per line"),
   ).action((path: string, words: TraceWords & { readonly json?: boolean }) => {

@@ -48,10 +48,15 @@ export function drawTrace(input: DiagramInput): Diagram | null {
   const found = violations.length === 0 ? [] : findBreaches(events, members, requestsOf({ ...input, events }));
   // A trace does not say who was a member when, so it cannot count a quorum after a change.
   const changesMembers = input.faults.some(({ kind }) => kind.startsWith("member-"));
-  const breaches = found.filter(({ rule }) => !changesMembers || !rule.endsWith("without a quorum"));
-  const story = storyOf({ ...input, events, breaches, groups: members });
+  const isOpaque = trace.header.opaque === true;
+  const breaches = found.filter(({ rule }) =>
+    isOpaque ? rule === "an invariant" : !changesMembers || !rule.endsWith("without a quorum"),
+  );
+  const story = storyOf({ ...input, events, breaches, groups: members, isOpaque });
   const { fromNs, toNs } = story ?? usualWindow(input);
-  const kept = select(events, fromNs, toNs, violations.length === 0 ? eventsMaxOfValid : eventsMax);
+  // The story of a program can span a whole run, from a write to the final read.
+  const moments = isOpaque ? (story?.steps ?? []).map(({ timeNs }) => timeNs) : [];
+  const kept = select(events, fromNs, toNs, violations.length === 0 ? eventsMaxOfValid : eventsMax, moments);
   const nodes = [...new Set(events.flatMap(({ node }) => (node === null ? [] : [node])))];
   return {
     nodes: nodes.toSorted(byName),
@@ -71,16 +76,24 @@ function usualWindow({ faults, operations, trace }: DiagramInput): { readonly fr
   return { fromNs: at - 10e6, toNs: at + 50e6 };
 }
 
-/** The events nearest to the window, in order. Heartbeats get only the remaining room. */
+/** The events nearest to the window, or to its `moments`, in order. Heartbeats get only the remaining room. */
 export function select(
   events: readonly TraceEvent[],
   fromNs: number,
   toNs: number,
   most: number,
+  moments: readonly number[] = [],
 ): readonly TraceEvent[] {
-  const distance = ({ time_ns: ns }: TraceEvent): number => (ns < fromNs ? fromNs - ns : ns > toNs ? ns - toNs : 0);
+  const distance = ({ time_ns: ns }: TraceEvent): number =>
+    moments.length > 0 ? Math.min(...moments.map((at) => Math.abs(at - ns))) : Math.max(0, fromNs - ns, ns - toNs);
   const nearest = (from: readonly TraceEvent[], count: number): readonly TraceEvent[] =>
-    from.length <= count ? from : from.toSorted((a, b) => distance(a) - distance(b)).slice(0, count);
+    from.length <= count
+      ? from
+      : from
+          .map((event) => ({ event, away: distance(event) }))
+          .toSorted((a, b) => a.away - b.away)
+          .slice(0, count)
+          .map(({ event }) => event);
   const important = nearest(
     events.filter((event) => !isChatter(event)),
     most,

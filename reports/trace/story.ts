@@ -7,7 +7,7 @@ import type { Pair } from "../columns.js";
 import type { FaultRecord } from "../payload.js";
 import type { Membership } from "./quorums.js";
 import { Replicas, sameRequest } from "./replicas.js";
-import { electionStep, type Breach, type Step } from "./steps.js";
+import { electionStep, step, type Breach, type Step } from "./steps.js";
 import { stuckSteps } from "./stuck.js";
 
 const stepsMax = 16;
@@ -24,6 +24,8 @@ export interface StoryInput {
   readonly operations: readonly Pair[];
   readonly faults: readonly FaultRecord[];
   readonly groups: Membership;
+  /** The trace shows only messages. */
+  readonly isOpaque?: boolean;
 }
 
 export interface Story {
@@ -47,8 +49,12 @@ export function storyOf(input: StoryInput): Story | null {
     all.flatMap(({ commands }) => commands);
   const breaches = related(input.breaches, commandsOf(traced), commandsOf(culprit));
   const clients = clientSteps(traced, input.events);
-  const stuck = violation.class === "unavailable" ? stuckSteps(input.events, input.groups, lastCalm(input.faults)) : [];
-  const broken = breaches.flatMap(({ steps }) => steps);
+  const isOpaque = input.isOpaque === true;
+  const stuck =
+    violation.class === "unavailable" && !isOpaque
+      ? stuckSteps(input.events, input.groups, lastCalm(input.faults))
+      : [];
+  const broken = [...breaches.flatMap(({ steps }) => steps), ...(isOpaque ? lostSteps(traced, input.events) : [])];
   const own = stuck.length === 0 ? [...broken, ...clients] : [...broken, ...stuck, ...clients.slice(0, 1)];
   if (own.length === 0) {
     const at = violation.timeNs ?? input.events.at(-1)?.time_ns ?? 0;
@@ -212,6 +218,25 @@ function clientSteps(traced: readonly TracedOperation[], events: readonly TraceE
     steps.push({ timeNs, node, kind: "client", text, messages: [], thread });
   }
   return steps;
+}
+
+/** A write spreads for about this long. */
+const spreadingNs = 1e9;
+const lossesMax = 2;
+
+/** The first messages that never arrived, after the violation's first request. Those to its last node come first. */
+function lostSteps(traced: readonly TracedOperation[], events: readonly TraceEvent[]): readonly Step[] {
+  const [first, last] = [traced[0]?.pair.call, traced.at(-1)?.pair.call];
+  if (first === undefined) return [];
+  const lost = events
+    .filter((event) => event.what === "send")
+    .filter(({ fate, time_ns: ns }) => fate !== "sent" && ns >= first.time && ns <= first.time + spreadingNs);
+  const toLast = lost.filter(({ to }) => to === last?.node);
+  return (toLast.length > 0 ? toLast : lost)
+    .slice(0, lossesMax)
+    .map(({ time_ns: ns, node, to, id, fate, message }) =>
+      step(ns, node, `${node} sends ${to} “${message.text}”, which does not arrive (${fate}).`, [id]),
+    );
 }
 
 /** The elections within a time span. */

@@ -3,6 +3,7 @@ import {
   invokeClient,
   type Address,
   type Client,
+  type Cluster,
   type NodeName,
   type SystemUnderTest,
 } from "../../../cluster/index.js";
@@ -16,6 +17,8 @@ export interface RealDriver extends Driver {
 export interface RealDriverOptions {
   readonly system: SystemUnderTest;
   readonly clientAddress: (node: NodeName) => Address;
+  /** Replaces the system's clients. */
+  readonly connect?: Cluster["clientOf"];
   readonly now: () => TimeNs;
   readonly signal: AbortSignal;
 }
@@ -30,7 +33,9 @@ export function createRealDriver(options: RealDriverOptions): RealDriver {
   function clientOf(thread: number, node: NodeName): Promise<Client> {
     const existing = clients.get(thread);
     if (existing !== undefined) return existing;
-    const made = options.system.connect(options.clientAddress(node), options.signal);
+    const own = options.connect?.(node, thread);
+    const made =
+      own === undefined ? options.system.connect(options.clientAddress(node), options.signal) : Promise.resolve(own);
     clients.set(thread, made);
     // If connecting fails, the next operation tries again.
     made.catch(() => clients.get(thread) === made && clients.delete(thread));

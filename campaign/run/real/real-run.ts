@@ -8,21 +8,21 @@ import {
   steadyUnixMs,
   type Address,
   type Cluster,
-  type ClusterEvent,
   type NodeName,
 } from "../../../cluster/index.js";
 import type { NodeDecisions } from "../../../checker/index.js";
 import { createRandom, FileSink, messageOf, Recorder, systemClock } from "../../../history/index.js";
 import { createNemesis, limitsOf, needsOf, type HealReport, type Nemesis } from "../../../nemesis/index.js";
-import { workloads, type WorkloadRun } from "../../../workloads/index.js";
+import type { WorkloadRun } from "../../../workloads/index.js";
 import { goesOnAfterViolation, lyingDriverOf } from "../../canary/canary.js";
 import type { LyingDriver } from "../../canary/lying-driver.js";
 import { quoted } from "../../command-line.js";
 import { frozenNote } from "../../frozen-note.js";
 import { ModuleError, onModuleError } from "../../module-errors.js";
+import { workloadsOn } from "../../resolve-plan.js";
 import { writeJson } from "../../stored-runs/store.js";
 import { isModule } from "../../systems.js";
-import { historyHeader, recordOfClusterEvent } from "../cluster-records.js";
+import { historyHeader } from "../cluster-records.js";
 import { writeDecisions } from "../decisions-file.js";
 import { describeEnvironment, type Environment } from "../environment.js";
 import { judgeRun, type JudgedParts } from "../judge-run.js";
@@ -50,7 +50,7 @@ export async function realRun(input: RunInput, begun: BegunRun): Promise<RunResu
   const { plan, system } = input;
   const cluster = input.createCluster({
     system,
-    nodes: nodeNames(plan.nodes),
+    nodes: nodeNames(plan.nodes, plan.on),
     replication: plan.replication,
     runId: begun.id,
     directory: begun.directory.path,
@@ -110,7 +110,7 @@ class Execution {
       onSample: (sample) => this.#collector.see(sample),
       onDivergence: () => this.#endByViolation(),
     });
-    cluster.onEvent((event) => this.#onClusterEvent(event));
+    cluster.onEvent((event) => this.#recording.see(event));
     this.#freeze =
       freezeForMs === null || input.plan.canary !== undefined
         ? null
@@ -126,7 +126,7 @@ class Execution {
 
   /** How many patient clients there are beside the load. */
   get #patient(): number {
-    const workload = workloads.get(this.input.plan.workload.name);
+    const workload = workloadsOn(this.input.plan.on).get(this.input.plan.workload.name);
     return workload === undefined ? 0 : patientCount(this.input.plan, workload);
   }
 
@@ -158,19 +158,6 @@ class Execution {
     return report.bootMs;
   }
 
-  #onClusterEvent(event: ClusterEvent): void {
-    this.#recording.record(recordOfClusterEvent(event));
-    const { observer } = this.input;
-    if (event.type === "proxy-died")
-      this.#recording.cut({ reason: `the proxy died: ${event.detail}`, cause: "infrastructure" });
-    if (event.type === "error" && event.endsRun === true)
-      this.#recording.cut({ reason: event.detail, cause: "infrastructure" });
-    if (!this.#recording.isOn) return;
-    if (event.type === "error") observer.note(`cluster: ${event.detail}`);
-    if (event.type === "exited" && !event.expected)
-      observer.note(`${event.node} exited by itself (${event.signal ?? event.code})`);
-  }
-
   async perform(): Promise<void> {
     const { plan, system } = this.input;
     this.#clock = systemClock();
@@ -188,6 +175,7 @@ class Execution {
       },
     });
     this.#recording.begin(recorder);
+    this.cluster.loadBegins?.(this.#clock);
     const onInterrupt = (): void => {
       this.#recording.record({ type: "runner", what: "interrupted", detail: "asked to stop" });
       this.#recording.cut({ reason: "interrupted", cause: "interrupted" });
@@ -202,6 +190,8 @@ class Execution {
     } finally {
       this.input.signal.removeEventListener("abort", onInterrupt);
       lag.stop();
+      const messages = this.cluster.messageCounts?.();
+      if (messages !== undefined) this.#recording.record({ type: "runner", what: "note", detail: { messages } });
       this.#recording.record({ type: "phase", phase: "end" });
       this.#recording.end();
       recorder.close();
@@ -215,6 +205,7 @@ class Execution {
     const driver = createRealDriver({
       system,
       clientAddress: (node) => this.cluster.clientAddress(node),
+      connect: this.cluster.clientOf?.bind(this.cluster),
       now: this.#clock,
       signal: new AbortController().signal,
     });
@@ -266,7 +257,8 @@ class Execution {
         noMoreLoad: this.#recording.stopLoad.signal,
         // After a violation, the final reads still show which conflicting value survived.
         isBrokenOff: () => this.#recording.brokenOff !== null,
-        interrupted: this.input.signal,
+        isDecided: () => this.#recording.decided.signal.aborted,
+        interrupted: AbortSignal.any([this.input.signal, this.#recording.decided.signal]),
         failed: (error) => this.#recording.cutByError(error),
         faultsOver: async () => this.#freeze?.done(),
         healed: (report) => this.#healed(report),

@@ -1,5 +1,7 @@
 // Records a run, and why it ended early. A full disk ends the run without a crash.
 import { messageOf, SinkError, type Recorder } from "../../../history/index.js";
+import type { ClusterEvent } from "../../../cluster/index.js";
+import { recordOfClusterEvent } from "../cluster-records.js";
 
 /** Why a run ended early. Unless it has a violation, its verdict is unknown. */
 export type CutShort = { readonly reason: string; readonly cause: "interrupted" | "infrastructure" | "violation" };
@@ -9,6 +11,8 @@ export class Recording {
   readonly stop = new AbortController();
   /** Ends the load at once. */
   readonly stopLoad = new AbortController();
+  /** A node's mistake has decided the verdict, so the run needs neither a heal nor final reads. */
+  readonly decided = new AbortController();
   #recorder: Recorder | null = null;
   #cutShort: CutShort | null = null;
   #diskFull: string | null = null;
@@ -49,6 +53,25 @@ export class Recording {
     } catch (error) {
       this.cutByError(error);
     }
+  }
+
+  /** Records an event of the cluster, tells the user of trouble, and ends the run if the event does. */
+  see(event: ClusterEvent): void {
+    if (event.type === "output") return this.note(event.line);
+    this.record(recordOfClusterEvent(event));
+    if (event.type === "proxy-died") this.cut({ reason: `the proxy died: ${event.detail}`, cause: "infrastructure" });
+    if (event.type === "error" && event.endsRun === true) this.cut({ reason: event.detail, cause: "infrastructure" });
+    if (!this.isOn) return;
+    if (event.type === "error") this.note(`cluster: ${event.detail}`);
+    if (event.type === "exited" && !event.expected)
+      this.note(`${event.node} exited by itself (${event.signal ?? event.code})`);
+    if ((event.type !== "exited" && event.type !== "protocol-error") || event.endsRun !== true) return;
+    this.decided.abort();
+    this.cut({
+      reason: `${event.node} ${event.type === "exited" ? "has ended" : "broke the protocol"}`,
+      cause: "violation",
+    });
+    this.stopLoad.abort();
   }
 
   cutByError(error: unknown): void {

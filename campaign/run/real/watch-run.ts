@@ -41,7 +41,8 @@ export function watchRun(options: WatchOptions): () => void {
   const { plan, system, observer, recorder, loop, nemesis } = options;
   let evidence: NodeJS.Timeout | undefined;
   const model = modelOf(plan, system);
-  if (isJudgedAsWhole(model)) observer.note(`no live verdict: ${model} is judged when the run has ended`);
+  if (isJudgedAsWhole(model) && plan.on !== "stdio")
+    observer.note(`no live verdict: ${model} is judged when the run has ended`);
   const live = isJudgedAsWhole(model)
     ? null
     : watchInWorker({

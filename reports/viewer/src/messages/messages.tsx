@@ -1,4 +1,4 @@
-// The space-time diagram of a simulated run, with its story and filters. It has its own time
+// The space-time diagram of a simulated run or of programs, with its story and filters. It has its own time
 // window, because microseconds matter here.
 import { useMemo, useState } from "preact/hooks";
 import type { Diagram } from "../../../trace/diagram.js";
@@ -29,7 +29,7 @@ export function Messages({ run }: { readonly run: Run }) {
   const { diagram } = run.payload;
   if (diagram === null) return null;
   const more = diagram.leftOut > 0 ? ` · ${plural(diagram.leftOut, "event")} further away are left out` : "";
-  const about = `what happened inside, in virtual time${more}`;
+  const about = `${run.payload.plan.on === "stdio" ? "what the nodes sent" : "what happened inside, in virtual time"}${more}`;
   return (
     <Section id="messages" title="Messages" about={about}>
       {diagram.story?.cause != null && (
@@ -275,8 +275,8 @@ function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }
       <p class="event-details" aria-live="polite">
         {item === null ? (
           <span class="muted">
-            Milliseconds of virtual time; the axis is shortened where nothing happens. Choose a line or mark by a click
-            or the arrow keys to see what led to it; Ctrl and the wheel zoom, the mouse drags.
+            Milliseconds of the run; the axis is shortened where nothing happens. Choose a line or mark by a click or
+            the arrow keys to see what led to it; Ctrl and the wheel zoom, the mouse drags.
           </span>
         ) : (
           <>

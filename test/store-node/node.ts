@@ -15,7 +15,20 @@ import type {
 } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import { OrderedLinks, type LinkMessage } from "./ordered-links.js";
-import { errorCodes, parseMessage, type ErrorName, type MaelstromBody, type MaelstromMessage } from "./protocol.js";
+import { errorCodes, parseMessage, type ErrorName } from "../../stdio/index.js";
+
+export interface MaelstromMessage {
+  readonly src: string;
+  readonly dest: string;
+  readonly body: MaelstromBody;
+}
+
+export interface MaelstromBody {
+  readonly type: string;
+  readonly msg_id?: number;
+  readonly in_reply_to?: number;
+  readonly [field: string]: JsonValue | undefined;
+}
 
 export interface MaelstromOptions {
   readonly system: DeterministicSystem;
@@ -49,6 +62,12 @@ interface Member {
   readonly links: OrderedLinks;
 }
 
+function messageIn(line: string): MaelstromMessage {
+  const message = parseMessage(line);
+  if (typeof message === "string") throw new Error(`a line without src or dest: ${line.slice(0, 200)}`);
+  return message as MaelstromMessage;
+}
+
 export class MaelstromNode {
   #member: Member | null = null;
   #inputs: NodeInput[] = [];
@@ -64,7 +83,7 @@ export class MaelstromNode {
   /** Handles input lines and returns output lines. Throws on a panic or an invalid line. */
   receive(lines: readonly string[], nowMs: number): readonly string[] {
     this.#nowMs = nowMs;
-    for (const line of lines) if (line.trim() !== "") this.#take(parseMessage(line));
+    for (const line of lines) if (line.trim() !== "") this.#take(messageIn(line));
     return this.#turn();
   }
 

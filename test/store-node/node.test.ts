@@ -5,9 +5,8 @@ import { expect, test } from "vitest";
 import { check } from "../../checker/index.js";
 import { createRandom, type JsonValue, type Operation } from "../../history/index.js";
 import { deterministicSystem } from "../../system/store/runtime/deterministic.js";
-import { MaelstromNode } from "./node.js";
-import type { MaelstromBody, MaelstromMessage } from "./protocol.js";
-import { isNightly } from "../../test/testing/cases.js";
+import { MaelstromNode, type MaelstromBody, type MaelstromMessage } from "./node.js";
+import { isNightly } from "../testing/cases.js";
 
 const names = ["n1", "n2", "n3"];
 

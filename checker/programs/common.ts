@@ -1,0 +1,63 @@
+// What the checkers of Maelstrom's workloads share.
+import type { Operation } from "../../history/index.js";
+import type { FaultSpan } from "../common/faults.js";
+import type { JudgedRun } from "../common/judge-input.js";
+import type { UnknownReason, Violation, ViolationClass } from "../common/verdict.js";
+import { seconds } from "../explain/moments.js";
+
+export type ProgramRun = Pick<JudgedRun, "events" | "operations" | "faults" | "nodes">;
+
+/** One mistake repeats all through a run, and a few examples show it. */
+export const shownAtMost = 5;
+
+export const answered = (operations: readonly Operation[], name: string): readonly Operation[] =>
+  operations.filter((one) => one.function === name && one.outcome === "ok");
+
+export const nodeOf = ({ node }: Operation): string => node ?? "a node";
+export const endOf = ({ returnNs, callNs }: Operation): string => seconds(returnNs ?? callNs);
+
+/** The last of `operations` shows the mistake. `shape` tells the mistakes of one checker apart. */
+export function mistake(
+  [checker, shape]: readonly [checker: string, shape: string],
+  name: ViolationClass,
+  operations: readonly Operation[],
+  sentence: string,
+): Violation {
+  const last = operations.at(-1);
+  return {
+    class: name,
+    checker,
+    sentence,
+    key: null,
+    operations: [...new Set(operations.map(({ index }) => index))],
+    timeNs: last?.returnNs ?? last?.callNs ?? null,
+    fingerprint: `${name}/${checker}/${shape}`,
+  };
+}
+
+/** The first fault that may have been in force between two times. */
+export function faultBetween(faults: readonly FaultSpan[], fromNs: number, toNs: number): FaultSpan | undefined {
+  return faults.find(
+    ({ requested, confirmedOff }) => (requested ?? Infinity) <= toNs && (confirmedOff ?? Infinity) >= fromNs,
+  );
+}
+
+/** The answered reads at the end of a run, and a doubt if some node has none. */
+export function finalReadsOf({ events, operations, nodes }: ProgramRun) {
+  const reads = answered(operations, "get").filter(({ callEvent }) => {
+    const call = events[callEvent];
+    return call?.type === "invoke" && call.phase === "final-read";
+  });
+  const all = nodes ?? [...new Set(operations.map(nodeOf))];
+  const unread = all.filter((node) => !reads.some((read) => nodeOf(read) === node));
+  const doubts: readonly UnknownReason[] =
+    unread.length === 0 ? [] : [{ code: "vacuous", sentence: `no final read was answered by ${unread.join(", ")}` }];
+  return { reads, doubts };
+}
+
+/** The median and the greatest of some durations, in milliseconds; null without any. */
+export function spreadOf(durationsNs: readonly number[]) {
+  const sorted = durationsNs.toSorted((one, other) => one - other);
+  const ms = (ns = 0): number => Math.round(ns / 1e5) / 10;
+  return sorted.length === 0 ? null : { median: ms(sorted[Math.floor(sorted.length / 2)]), max: ms(sorted.at(-1)) };
+}

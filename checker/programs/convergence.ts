@@ -1,0 +1,192 @@
+// Eventual consistency of a set and of a counter. Reads during the load may be stale. After a pause
+// without load and faults, each node must show all that was acknowledged.
+import type { JsonValue, Operation } from "../../history/index.js";
+import { checkCounter } from "../checkers/counter.js";
+import { canonical, listOf, show } from "../common/values.js";
+import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
+import { seconds } from "../explain/moments.js";
+import {
+  answered,
+  endOf,
+  faultBetween,
+  finalReadsOf,
+  mistake,
+  nodeOf,
+  shownAtMost,
+  spreadOf,
+  type ProgramRun,
+} from "./common.js";
+
+const checker = "convergence";
+/** An element is still spreading for about this long, so a fault can catch it. */
+const spreadingNs = 1e9;
+
+interface Element {
+  readonly add: Operation;
+  /** The first answer that proves it was added: its acknowledgement, or a read. */
+  known: Operation | null;
+  /** The call of the last read that lacks it. */
+  lackedNs: number;
+}
+
+/** The workloads add whole numbers. Any other value gets a text that no number has. */
+const nameOf = (value: JsonValue): string | number => (typeof value === "number" ? value : canonical(value));
+
+/** Judges `add` or `broadcast`, and `get`. A stable latency is defined as in Jepsen's set-full. */
+export function checkEventualSet(run: ProgramRun): CheckerResult {
+  const { operations } = run;
+  const adds = operations.filter((one) => one.function !== "get");
+  const elements = new Map<string | number, Element>(
+    adds.map((add) => [nameOf(add.input), { add, known: add.outcome === "ok" ? add : null, lackedNs: -Infinity }]),
+  );
+  const strangers: Violation[] = [];
+  for (const read of answered(operations, "get")) {
+    const shown = new Set(listOf(read.output).map(nameOf));
+    const readNs = read.returnNs ?? Infinity;
+    for (const [name, element] of elements) {
+      if (element.add.callNs > readNs) break;
+      if (!shown.has(name)) element.lackedNs = read.callNs;
+      else if (readNs < (element.known?.returnNs ?? Infinity)) element.known = read;
+    }
+    const stranger = listOf(read.output).find((value) => {
+      const add = elements.get(nameOf(value))?.add;
+      return add === undefined || add.outcome === "fail" || add.callNs > readNs;
+    });
+    if (stranger !== undefined && strangers.length < shownAtMost)
+      strangers.push(strangerIn(read, stranger, elements.get(nameOf(stranger))?.add));
+  }
+  const owed = [...elements.values()].filter(({ add, known }) => known !== null && add.outcome !== "fail");
+  const { reads, doubts } = finalReadsOf(run);
+  const lost = reads.flatMap((read) => lossIn(read, owed, run) ?? []).slice(0, shownAtMost);
+  const latencies = owed.map(({ known, lackedNs }) => Math.max(0, lackedNs - (known?.returnNs ?? 0)));
+  const figures = {
+    sentence: `In the end, every node holds all ${owed.length} values.`,
+    stable_latency_ms: spreadOf(latencies),
+  };
+  const isWhole = lost.length === 0 && doubts.length === 0;
+  return resultOf(checker, [...strangers, ...lost], isWhole ? figures : {}, doubts);
+}
+
+function strangerIn(read: Operation, value: JsonValue, add: Operation | undefined): Violation {
+  const shown = `${nodeOf(read)} shows ${show(value)} at ${endOf(read)}`;
+  if (add?.outcome === "fail") {
+    const sentence = `${shown}, although ${nodeOf(add)} refused it with ${add.error ?? "an error"}. That promises that nothing happened.`;
+    return mistake([checker, "refused"], "read of a failed write", [add, read], sentence);
+  }
+  const hint = typeof value === "number" ? "" : " Clients send numbers, and must get numbers back.";
+  return mistake([checker, "stranger"], "value from nowhere", [read], `${shown}, but no client had sent that.${hint}`);
+}
+
+function lossIn(read: Operation, owed: readonly Element[], run: ProgramRun): Violation | null {
+  const shown = new Set(listOf(read.output).map(nameOf));
+  const missing = owed.filter(({ add }) => !shown.has(nameOf(add.input)));
+  const own = answered(run.operations, "get").filter(({ node }) => node === read.node);
+  const lacked = new Map(missing.map((element) => [nameOf(element.add.input), element]));
+  const lackedIn = ({ output }: Operation) => listOf(output).find((value) => lacked.has(nameOf(value)));
+  const before = missing.length === 0 ? undefined : own.find((one) => lackedIn(one) !== undefined);
+  // An element that the node has forgotten says most about the mistake.
+  const first = before === undefined ? missing[0] : lacked.get(nameOf(lackedIn(before) ?? null));
+  if (first?.known == null) return null;
+  const { add, known } = first;
+  const noun = add.function === "broadcast" ? "message" : "element";
+  const proof =
+    add.outcome === "ok"
+      ? `${nodeOf(add)} acknowledged at ${endOf(add)}`
+      : `${nodeOf(known)} showed at ${endOf(known)}`;
+  const others = missing.length === 1 ? "" : ` It lacks ${missing.length} of ${owed.length} ${noun}s.`;
+  const [shape, why] = whyLost(read, first, { owed, missing, noun, before }, run);
+  const sentence = `${nodeOf(read)} still lacks the ${noun} ${show(add.input)} at ${endOf(read)}, which ${proof}.${others} ${why}`;
+  return mistake([checker, shape], "lost write", [add, read], sentence);
+}
+
+interface Loss {
+  readonly owed: readonly Element[];
+  readonly missing: readonly Element[];
+  readonly noun: string;
+  /** An earlier read through the same node that shows the element. */
+  readonly before: Operation | undefined;
+}
+
+/** Names the likely mistake, from what the node has and lacks. */
+function whyLost(
+  read: Operation,
+  first: Element,
+  { owed, missing, noun, before }: Loss,
+  { faults }: ProgramRun,
+): readonly [shape: string, sentence: string] {
+  const node = nodeOf(read);
+  if (before !== undefined) {
+    const kill = faults.some(({ kind, targets }) => kind === "kill" && targets.includes(node));
+    const why = kill
+      ? "It was killed, and must recover its state."
+      : "A merge must add to a node's state, and never replace it.";
+    return ["forgotten", `${node} had shown it at ${endOf(before)}, and has forgotten it. ${why}`];
+  }
+  const lacks = new Set(missing);
+  const foreign = owed.filter(({ add }) => add.node !== read.node);
+  if (foreign.length > 0 && foreign.every((element) => lacks.has(element)))
+    return ["alone", `It has no ${noun} from any other node: the nodes do not pass them on.`];
+  const faultOf = ({ add }: Element) => faultBetween(faults, add.callNs, (add.returnNs ?? add.callNs) + spreadingNs);
+  const fault = faultOf(first);
+  if (fault !== undefined && missing.every((element) => faultOf(element) !== undefined))
+    return [
+      "not sent again",
+      `It was spreading during the ${fault.kind} that began at ${seconds(fault.requested ?? 0)}. What a fault drops must be sent again until it arrives.`,
+    ];
+  return [
+    "not passed on",
+    `Each ${noun} must reach every node, also one that is not a neighbour, and also if a message is lost.`,
+  ];
+}
+
+const sumOf = (adds: readonly Operation[]): number => adds.reduce((sum, { input }) => sum + Number(input), 0);
+
+/** Judges `add` of a whole number, and `get` of the total. */
+export function checkEventualCounter(run: ProgramRun): CheckerResult {
+  const { operations } = run;
+  const adds = operations.filter((one) => one.function === "add");
+  const acknowledged = answered(adds, "add");
+  const total = sumOf(acknowledged);
+  const unsure = adds.filter(({ outcome }) => outcome === "info").length;
+  const { reads, doubts } = finalReadsOf(run);
+  const wrong = checkCounter([...adds, ...reads], 0).violations.flatMap(
+    ({ operations: [at = -1] }) => operations[at] ?? [],
+  );
+  const violations = wrong.map((read) => {
+    const value = Number(read.output);
+    const [shape, why] = whyMiscounted(read, reads, acknowledged);
+    const allowance = unsure === 0 ? "" : ` The ${unsure} additions of unknown outcome cannot explain that.`;
+    const sentence = `${nodeOf(read)} reads ${value} at ${endOf(read)}, but the ${acknowledged.length} acknowledged additions make ${total}.${allowance} ${why}`;
+    const foreign = acknowledged.filter(({ node, input }) => node !== read.node && input !== 0).slice(0, 1);
+    return mistake(
+      [checker, shape],
+      shape === "twice" ? "resurrected write" : "lost write",
+      [...foreign, read],
+      sentence,
+    );
+  });
+  const sentence = `In the end, the nodes read ${[...new Set(reads.map(({ output }) => show(output)))].join(" or ")}.`;
+  return resultOf(checker, violations, violations.length + doubts.length === 0 ? { sentence } : {}, doubts);
+}
+
+function whyMiscounted(
+  read: Operation,
+  reads: readonly Operation[],
+  adds: readonly Operation[],
+): readonly [string, string] {
+  const [value, total] = [Number(read.output), sumOf(adds)];
+  const own = (one: Operation): number => sumOf(adds.filter(({ node }) => node === one.node));
+  if (reads.length > 1 && reads.every((one) => one.output === own(one)))
+    return ["not merged", "Each node shows only the additions of its own clients: the counts are not merged."];
+  if (reads.some(({ output }) => output === total))
+    return ["behind", "Another node has the right total, so this one missed an update or read an old value."];
+  const gains = sumOf(adds.filter(({ input }) => Number(input) > 0));
+  if (value > gains)
+    return ["twice", "Some additions count twice. A merge must give the same result when it is repeated."];
+  if (gains > total && value > total)
+    return [
+      "subtractions",
+      "The total is too high. A merge that keeps the greater count forgets subtractions: count them apart.",
+    ];
+  return ["lost", "Some additions are lost or count twice. Can one node's update overwrite that of another?"];
+}

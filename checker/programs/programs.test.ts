@@ -1,0 +1,145 @@
+// The checkers of Maelstrom's workloads accept what its rules allow, and name each mistake.
+import { describe, expect, test } from "vitest";
+import type { HistoryEvent, JsonValue, Operation, Outcome } from "../../history/index.js";
+import type { CheckerResult } from "../common/verdict.js";
+import type { ProgramRun } from "./common.js";
+import { checkEventualCounter, checkEventualSet } from "./convergence.js";
+import { checkOffsetLog } from "./offset-log.js";
+import { checkReplies } from "./replies.js";
+import { checkUniqueIds } from "./single-answers.js";
+
+/** Node, function, input, output and outcome. `last` is a final read. */
+type Row = readonly [node: number, name: string, input: JsonValue, output?: JsonValue, outcome?: Outcome];
+
+/** Operations one after another, a second each. */
+function runOf(rows: readonly Row[]): ProgramRun {
+  const operations = rows.map(([node, name, input, output = null, outcome = "ok"], index): Operation => ({
+    index,
+    process: node,
+    node: `n${node}`,
+    function: name === "last" ? "get" : name,
+    key: name === "send" ? "k" : null,
+    input,
+    output,
+    outcome,
+    error: outcome === "info" ? "no reply" : null,
+    callNs: index * 1e9,
+    returnNs: outcome === "info" ? null : index * 1e9 + 1e6,
+    callEvent: index,
+    returnEvent: null,
+  }));
+  const events = rows.map(([node, name]) => ({
+    type: "invoke",
+    thread: node,
+    phase: name === "last" ? "final-read" : "load",
+  }));
+  return { operations, events: events as HistoryEvent[], faults: [], nodes: ["n0", "n1"] };
+}
+
+const shapeOf = ({ valid, violations }: CheckerResult) => violations[0]?.fingerprint.split("/")[2] ?? valid;
+const last = (first: JsonValue, second: JsonValue): readonly Row[] => [
+  [0, "last", null, first],
+  [1, "last", null, second],
+];
+type Case = readonly [claim: string, rows: readonly Row[], expected: string | boolean];
+
+describe("an eventual set", () => {
+  const [add, addToo]: readonly [Row, Row] = [
+    [0, "add", 1],
+    [0, "add", 2],
+  ];
+  test.each<Case>([
+    ["may be stale during the load, and repeat elements", [add, [1, "get", null, []], ...last([1], [1, 1])], true],
+    ["may drop an unanswered addition everywhere", [[0, "add", 1, null, "info"], ...last([], [])], true],
+    ["must spread it once it is seen", [[0, "add", 1, null, "info"], ...last([1], [])], "alone"],
+    ["must be complete at each node", [add, addToo, ...last([1, 2], [2])], "not passed on"],
+    ["must not forget", [add, addToo, [1, "get", null, [2]], ...last([1, 2], [])], "forgotten"],
+    ["must not turn numbers into text", [add, ...last(["1"], ["1"])], "stranger"],
+    ["must not show what it refused", [[0, "add", 1, null, "fail"], ...last([1], [1])], "refused"],
+    ["is unknown without a node's final read", [add, [0, "last", null, [1]]], "unknown"],
+  ])("%s", (_, rows, expected) => expect(shapeOf(checkEventualSet(runOf(rows)))).toBe(expected));
+
+  test("is stable after the last read that lacks an element", () => {
+    const { details } = checkEventualSet(runOf([add, [1, "get", null, []], [1, "get", null, []], ...last([1], [1])]));
+    expect(details).toMatchObject({ stable_latency_ms: { median: 1999, max: 1999 } });
+  });
+});
+
+describe("an eventual counter", () => {
+  const adds: readonly Row[] = [
+    [0, "add", 3],
+    [1, "add", 4],
+    [1, "get", null, 0],
+  ];
+  test.each<Case>([
+    ["may be stale during the load", [...adds, ...last(7, 7)], true],
+    ["may count an unanswered addition or not", [...adds, [0, "add", -2, null, "info"], ...last(5, 7)], true],
+    ["must merge", [...adds, ...last(3, 4)], "not merged"],
+    ["must be right at each node", [...adds, ...last(7, 4)], "behind"],
+    ["must count nothing twice", [...adds, ...last(11, 11)], "twice"],
+    ["is unknown without final reads", adds, "unknown"],
+  ])("%s", (_, rows, expected) => expect(shapeOf(checkEventualCounter(runOf(rows)))).toBe(expected));
+});
+
+describe("a log with offsets", () => {
+  const sends: readonly Row[] = [
+    [0, "send", "a", 10],
+    [1, "send", "b", 20],
+  ];
+  const poll = (from: number, ...k: readonly JsonValue[]): Row => [0, "poll", { k: from }, { k }];
+  const all = poll(0, [10, "a"], [20, "b"]);
+  const listed = (k: number): readonly Row[] => [
+    [0, "commit", { k: 10 }],
+    [1, "list-committed", ["k"], { k }],
+  ];
+  test.each<Case>([
+    [
+      "may have gaps, and polls may be short or stale",
+      [...sends, poll(0), poll(0, [10, "a"]), poll(11, [20, "b"])],
+      true,
+    ],
+    ["may list the offset after the committed one", [...sends, all, ...listed(20)], true],
+    ["must not list one beyond it", [...sends, all, ...listed(21)], "commit"],
+    ["must not skip a message", [...sends, poll(0, [20, "b"])], "skip"],
+    ["must not go back", [...sends, poll(20, [10, "a"], [20, "b"])], "poll start"],
+    ["must ascend", [...sends, poll(0, [20, "b"], [10, "a"])], "poll order"],
+    ["must not give an offset twice", [...sends, [0, "send", "c", 20]], "two messages"],
+    ["must not move a message", [...sends, poll(20, [20, "b"], [30, "a"])], "two offsets"],
+    ["must give one client rising offsets", [...sends, [1, "send", "c", 15]], "send order"],
+    ["must not invent a message", [poll(0, [1, "z"])], "stranger"],
+    ["must not show what it refused", [[0, "send", "a", null, "fail"], poll(0, [1, "a"])], "refused"],
+    ["is unknown if no poll shows a message", [...sends, poll(0, [10, "a"])], "unknown"],
+  ])("%s", (_, rows, expected) => expect(shapeOf(checkOffsetLog(runOf(rows)))).toBe(expected));
+});
+
+test("ids differ by their text, also beyond 53 bits", () => {
+  const shapeOfIds = (...ids: readonly string[]) =>
+    shapeOf(checkUniqueIds(runOf(ids.map((id, node) => [node, "generate", null, id]))));
+  expect([shapeOfIds("9007199254740992", "9007199254740993"), shapeOfIds("1", "1")]).toEqual([true, "two nodes"]);
+});
+
+describe("replies", () => {
+  const [silent, fine]: readonly [Row, Row] = [
+    [0, "add", 1, null, "info"],
+    [1, "add", 2],
+  ];
+  const detail = { mistake: "no-reply", sentence: "n0 did not answer", thread: 0 };
+  const complaint = { type: "node", node: "n0", what: "protocol-error", expected: false, time: 5e9, detail } as const;
+  test.each([
+    ["one that is missing is allowed", [silent, fine], "eventual-set", 0, true],
+    ["but not if all must succeed", [silent, fine], "eventual-set", 1, "share"],
+    ["nor for an echo", [silent, fine], "echo", 0, "no-reply"],
+    ["a type of request must get some", [silent], "eventual-set", 0, "no-reply"],
+    ["nodes that must agree first may be silent, which proves nothing", [silent], "cas-register", 0, "unknown"],
+    [
+      "a type of request that is always refused proves nothing",
+      [silent, [1, "add", 2, null, "fail"]],
+      "eventual-set",
+      0,
+      "unknown",
+    ],
+  ] as const)("%s", (_, rows, model, share, expected) => {
+    const run = runOf(rows);
+    expect(shapeOf(checkReplies({ ...run, events: [...run.events, complaint], model }, share))).toBe(expected);
+  });
+});

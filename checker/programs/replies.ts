@@ -1,0 +1,105 @@
+// Whether a program keeps Maelstrom's protocol, answers its clients, and how many messages it needs.
+import type { JsonValue, Operation } from "../../history/index.js";
+import type { JudgedRun } from "../common/judge-input.js";
+import { fieldOf, grouped, numberIn } from "../common/values.js";
+import { resultOf, type CheckerResult, type UnknownReason, type Violation } from "../common/verdict.js";
+import { endOf, faultBetween, mistake, nodeOf, spreadOf, type ProgramRun } from "./common.js";
+
+function textIn(detail: JsonValue, name: string): string {
+  const text = fieldOf(detail, name);
+  return typeof text === "string" ? text : "";
+}
+
+/** The mistakes that the cluster recorded, each with the operation that it concerns. */
+function mistakesOf({ events, operations }: ProgramRun) {
+  return events.flatMap((event, at) => {
+    if (event.type !== "node" || event.what !== "protocol-error") return [];
+    const { detail, time } = event;
+    const operation = operations.findLast(({ callEvent }) => {
+      const call = events[callEvent];
+      return callEvent < at && call?.type === "invoke" && call.thread === fieldOf(detail, "thread");
+    });
+    const [shape, sentence] = [textIn(detail, "mistake"), textIn(detail, "sentence")];
+    const shown = operation === undefined ? [] : [operation];
+    return [
+      {
+        shape,
+        operation,
+        violation: { ...mistake(["protocol", shape], "protocol error", shown, sentence), timeNs: time },
+      },
+    ];
+  });
+}
+
+/** A busy machine can cause these, so `checkReplies` judges them. */
+const silences: readonly string[] = ["no-reply", "no-setup"];
+
+export function checkProtocol(run: ProgramRun): CheckerResult {
+  const certain = mistakesOf(run).filter(({ shape }) => !silences.includes(shape));
+  return resultOf(
+    "protocol",
+    certain.map(({ violation }) => violation),
+  );
+}
+
+/** The nodes of these models must agree before they answer, which may rightly take long. */
+const needAgreement: readonly unknown[] = ["cas-register", "list-append", "rw-register"];
+
+/**
+ * A request may go unanswered. But it is a violation if no request of a type ever gets a reply,
+ * although no fault was in the way, or if fewer than `share` of all requests succeed.
+ */
+export function checkReplies(
+  run: ProgramRun & Pick<JudgedRun, "model" | "endedByViolation">,
+  share: number,
+): CheckerResult {
+  const { operations, faults, model, endedByViolation = false } = run;
+  const violations: Violation[] = [];
+  const doubts: UnknownReason[] = [];
+  const unanswered: string[] = [];
+  const byFunction = grouped(operations, ({ function: name }) => name);
+  const isSilent = ({ error }: Operation): boolean => error === "no reply";
+  for (const { shape, operation, violation } of mistakesOf(run)) {
+    if (shape === "no-setup") violations.push(violation);
+    if (shape !== "no-reply" || operation === undefined) continue;
+    const same = byFunction.get(operation.function) ?? [];
+    const isCalm = faultBetween(faults, operation.callNs, violation.timeNs) === undefined;
+    const isOwed = model === "echo" || (same.every(isSilent) && !needAgreement.includes(model));
+    if (isCalm && isOwed) violations.push(violation);
+    else if (same.every(isSilent)) doubts.push({ code: "nothing-to-judge", sentence: violation.sentence });
+    else if (isCalm)
+      unanswered.push(
+        `${same.filter(isSilent).length} of ${same.length} requests of one type got no reply. ${violation.sentence}`,
+      );
+  }
+  for (const [name, same] of byFunction) {
+    const refused = same.find((one) => !isSilent(one));
+    if (endedByViolation || refused === undefined || same.some(({ outcome }) => outcome === "ok")) continue;
+    doubts.push({
+      code: "vacuous",
+      sentence: `no ${name} succeeded; ${nodeOf(refused)} answered with ${refused.error ?? "an error"}`,
+    });
+  }
+  const others = operations.filter(({ outcome }) => outcome !== "ok");
+  const [first] = others;
+  if (first !== undefined && !endedByViolation && operations.length - others.length < share * operations.length) {
+    const fault = faultBetween(faults, first.callNs, first.returnNs ?? first.callNs);
+    const during = fault === undefined ? "" : `, during a ${fault.kind}`;
+    const sentence = `${others.length} of ${operations.length} requests did not succeed, and ${share === 1 ? "all" : `${share * 100} %`} must. The first was a ${first.function} through ${nodeOf(first)} at ${endOf(first)}${during}: ${first.error ?? "no reply"}.`;
+    violations.push(mistake(["replies", "share"], "unavailable", [first], sentence));
+  }
+  return resultOf("replies", violations, { unanswered }, doubts);
+}
+
+/** The figures that learners compare. Messages to and from services count, as in Maelstrom. */
+export function measureMessages({ events, operations }: ProgramRun): CheckerResult {
+  const [counts = null] = events.flatMap((event) =>
+    event.type === "runner" ? (fieldOf(event.detail, "messages") ?? []) : [],
+  );
+  const [sent, dropped] = [numberIn(counts, "sent"), numberIn(counts, "dropped")];
+  const waits = operations.flatMap(({ outcome, callNs, returnNs }) =>
+    outcome === "ok" ? [(returnNs ?? callNs) - callNs] : [],
+  );
+  const each = sent === null || operations.length === 0 ? null : Math.round((100 * sent) / operations.length) / 100;
+  return resultOf("messages", [], { sent, dropped, per_operation: each, latency_ms: spreadOf(waits) });
+}

@@ -1,0 +1,34 @@
+// Minos starts a program as its user means it, or says why it cannot.
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, relative } from "node:path";
+import { afterAll, expect, test } from "vitest";
+import { commandOf, commandText } from "./command.js";
+
+const folder = mkdtempSync(join(tmpdir(), "minos command-"));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function file(name: string, text: string, mode: number): string {
+  writeFileSync(join(folder, name), text, { mode });
+  return join(folder, name);
+}
+
+test("a script runs by its first line if it can, and else by its extension", () => {
+  const [own, plain, marked] = [
+    file("a.py", "#!/bin/sh", 0o755),
+    file("b.py", "#!/bin/sh", 0o644),
+    file("c.js", "", 0o755),
+  ];
+  expect([own, plain, marked].map(commandOf)).toEqual([[own], ["python3", plain], [process.execPath, marked]]);
+});
+
+test("words survive quoting, and a file among them becomes absolute", () => {
+  const script = file("d.sh", "", 0o644);
+  const words = ["sh", relative(".", script), `it's "so"`, ""];
+  expect(commandOf(commandText(words))).toEqual(["sh", script, `it's "so"`, ""]);
+});
+
+test("a missing program and one that may not run are refused", () => {
+  expect(() => commandOf("./missing")).toThrow("there is no program ./missing");
+  expect(() => commandOf(file("node", "", 0o644))).toThrow("chmod +x");
+});

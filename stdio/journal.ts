@@ -1,0 +1,68 @@
+// Keeps the messages of a run, and writes them as its trace. The report draws them.
+import type { SendFate, TracedCommand, TraceEvent, TraceHeader } from "../cluster/index.js";
+import { writeWhole } from "../history/index.js";
+import { shortened, type Body } from "./protocol.js";
+
+/** For messages between nodes, and again for those of clients. Later ones are only counted. */
+const eventsAtMost = 120_000;
+
+type Untimed<Event> = Event extends unknown ? Omit<Event, "time_ns"> : never;
+
+/** The body of a message as a person sees it. A long one is not worth writing out in full. */
+export const textOf = (line: string, body: Body): string =>
+  shortened(line.length < 1_000 ? JSON.stringify(body) : line.slice(line.indexOf('"body"') + '"body":'.length));
+
+/** Notes what becomes of a message. */
+export interface Sent {
+  arrived(): void;
+  dropped(fate: SendFate): void;
+}
+
+export class Journal {
+  readonly #events: { readonly atMs: number; event: Untimed<TraceEvent> }[] = [];
+  readonly #room = { nodes: eventsAtMost, clients: eventsAtMost };
+  readonly #unnoted: Sent = { arrived: () => void (this.#leftOut += 1), dropped: () => undefined };
+  #leftOut = 0;
+
+  note(event: Untimed<TraceEvent>): void {
+    this.#events.push({ atMs: performance.now(), event });
+  }
+
+  /** Notes a message between nodes, or between a node and a service. */
+  sent(id: number, from: string, to: string, line: string, body: Body): Sent {
+    if (!this.#hasRoom("nodes")) return this.#unnoted;
+    const { type } = body;
+    const message = {
+      kind: typeof type === "string" ? shortened(type) : "",
+      topic: "agreement",
+      text: textOf(line, body),
+    };
+    const send = { what: "send", node: from, id, to, fate: "sent", message } as const;
+    const entry: { readonly atMs: number; event: Untimed<TraceEvent> } = { atMs: performance.now(), event: send };
+    this.#events.push(entry);
+    return {
+      arrived: () => this.note({ what: "receive", node: to, id, from, message }),
+      dropped: (fate) => void (entry.event = { ...send, fate }),
+    };
+  }
+
+  /** Notes a client's request or its reply. Neither has a latency. */
+  ofClient(way: "ask" | "answer", node: string, thread: number, commandOf: () => TracedCommand): void {
+    if (!this.#hasRoom("clients")) return;
+    const command = commandOf();
+    for (const what of [way, `${way}ed`] as const) this.note({ what, node, thread, command });
+  }
+
+  /** `zeroMs` is the start of the load, by `performance.now`. */
+  write(path: string, zeroMs: number): void {
+    const header: TraceHeader = { format: "minos-trace", version: 1, dropped: this.#leftOut, opaque: true };
+    const events = this.#events.map(({ atMs, event }) => ({ time_ns: Math.round((atMs - zeroMs) * 1e6), ...event }));
+    writeWhole(path, [header, ...events].map((line) => `${JSON.stringify(line)}\n`).join(""), { durable: false });
+  }
+
+  #hasRoom(kind: "nodes" | "clients"): boolean {
+    this.#room[kind] -= 2;
+    if (this.#room[kind] < 0) this.#leftOut += kind === "nodes" ? 1 : 2;
+    return this.#room[kind] >= 0;
+  }
+}

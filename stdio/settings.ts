@@ -1,0 +1,46 @@
+// The settings of a program's run, as `--set NAME=VALUE,…` gives them.
+import * as v from "valibot";
+import { topologies } from "./topologies.js";
+
+const number = (most: number, usual: string) => {
+  const expected = `expected a number from 0 to ${most}`;
+  return v.optional(
+    v.pipe(v.string(), v.regex(/^\d*\.?\d+$/, expected), v.transform(Number), v.maxValue(most, expected)),
+    usual,
+  );
+};
+const choice = <Word extends string>(words: readonly Word[], usual: NoInfer<Word>) =>
+  v.optional(v.picklist(words, `expected one of ${words.join(", ")}`), usual);
+const flag = v.pipe(
+  choice(["true", "false"], "false"),
+  v.transform((word) => word === "true"),
+);
+
+export const latencyDistributions = ["constant", "uniform", "exponential"] as const;
+
+const entries = {
+  /** The mean delay of a message between nodes, or to a service. */
+  "latency-ms": number(10_000, "0"),
+  "latency-dist": choice(latencyDistributions, "constant"),
+  /** The share of the messages between nodes that is lost. */
+  loss: number(1, "0"),
+  topology: choice(topologies, "grid"),
+  /** The share of the requests that must succeed. */
+  availability: number(1, "0"),
+  /** The mean length of a fault, and of the time between two; 0 lets the time limit decide. */
+  "fault-interval-ms": number(3_600_000, "0"),
+  "log-stderr": flag,
+  "log-net-send": flag,
+  "log-net-recv": flag,
+};
+const schema = v.strictObject(entries, `no such setting; there are ${Object.keys(entries).join(", ")}`);
+
+export type ProgramSettings = Readonly<v.InferOutput<typeof schema>>;
+
+/** Throws an Error that names the wrong setting. */
+export function parseProgramSettings(text = ""): ProgramSettings {
+  const pairs = text.split(",").flatMap((pair) => (pair === "" ? [] : [pair.split("=")]));
+  const read = v.safeParse(schema, Object.fromEntries(pairs));
+  if (read.success) return read.output;
+  throw new Error(`${v.getDotPath(read.issues[0]) ?? text}: ${read.issues[0].message}`);
+}

@@ -1,0 +1,128 @@
+// Logs with offsets: clients send messages, poll them, and commit how far they have come.
+import type { JsonValue, Random } from "../../history/index.js";
+import type { Generator } from "../generator.js";
+import { wholeNumber } from "../options.js";
+import type { Task, TaskSource, TaskStep } from "../task-load.js";
+import { programWorkload } from "./load.js";
+
+type Offsets = Record<string, number>;
+
+const step = (name: string, input: JsonValue, key: JsonValue = null): TaskStep => ({ function: name, key, input });
+
+/** The highest offset that a poll returned for each key. */
+function highestIn(output: JsonValue): Offsets {
+  const lists = Object.entries((output ?? {}) as Readonly<Record<string, readonly (readonly [number, JsonValue])[]>>);
+  const highest = (pairs: (typeof lists)[number][1]): number =>
+    pairs.reduce((most, [offset]) => Math.max(most, offset), 0);
+  return Object.fromEntries(lists.flatMap(([key, pairs]) => (pairs.length === 0 ? [] : [[key, highest(pairs)]])));
+}
+
+/** The share of polls by a new consumer, which starts at the committed offsets. */
+const newConsumerShare = 0.25;
+
+class Logs {
+  readonly #inUse: { readonly key: string; sent: number }[];
+  /** The highest acknowledged offset of each key. */
+  readonly acknowledged = new Map<string, number>();
+  readonly #next: Offsets = {};
+  #keys: number;
+
+  constructor(
+    keys: number,
+    private readonly retireAfter: number,
+  ) {
+    this.#inUse = Array.from({ length: keys }, (_, at) => ({ key: String(at), sent: 0 }));
+    this.#keys = keys;
+  }
+
+  source = (random: Random): TaskSource => ({ write: () => this.#send(random), read: () => this.#consume(random) });
+
+  #send(random: Random): Task {
+    const log = random.pick(this.#inUse);
+    const { key } = log;
+    log.sent += 1;
+    if (log.sent >= this.retireAfter) this.#inUse[this.#inUse.indexOf(log)] = { key: String(this.#keys++), sent: 0 };
+    return {
+      // No message equals its offset, so a program that confuses the two is caught.
+      first: step("send", 100 + 3 * log.sent, key),
+      after: ({ outcome, output }) => {
+        if (outcome === "ok") this.acknowledged.set(key, Math.max(Number(output), this.acknowledged.get(key) ?? 0));
+        return null;
+      },
+    };
+  }
+
+  #consume(random: Random): Task {
+    const keys = random.shuffle(this.#inUse.map(({ key }) => key)).slice(0, random.integer(1, 3));
+    const poll = (from: Offsets): TaskStep =>
+      step("poll", Object.fromEntries(keys.map((key) => [key, Math.max(0, from[key] ?? 0)])));
+    return {
+      first: random.chance(newConsumerShare) ? step("list-committed", keys) : poll(this.#next),
+      after: ({ outcome, output }, { function: name }) => {
+        if (outcome !== "ok" || name === "commit") return null;
+        if (name === "list-committed") return poll(output as Offsets);
+        const highest = Object.entries(highestIn(output)).filter(([key]) => keys.includes(key));
+        for (const [key, offset] of highest) this.#next[key] = Math.max(offset + 1, this.#next[key] ?? 0);
+        return highest.length === 0 ? null : step("commit", Object.fromEntries(highest));
+      },
+    };
+  }
+}
+
+const keysInPoll = 16;
+const pollAgainMs = 200;
+
+/** Polls each log from its start through each node, until all is seen or `boundMs` has passed. */
+function finalPolls(acknowledged: ReadonlyMap<string, number>, nodes: number, boundMs: number): Generator {
+  const readers = Array.from({ length: nodes }, () => ({
+    dueMs: 0,
+    next: new Map([...acknowledged.keys()].map((key) => [key, 0])),
+  }));
+  return {
+    next({ nowMs, freeThreads }) {
+      if (nowMs >= boundMs || readers.every(({ next }) => next.size === 0)) return { type: "done" };
+      const dueOf = (thread: number): number =>
+        (readers[thread]?.next.size ?? 0) > 0 ? (readers[thread]?.dueMs ?? 0) : boundMs;
+      const thread = freeThreads.find((one) => dueOf(one) <= nowMs);
+      if (thread === undefined) return { type: "wait", untilMs: Math.min(boundMs, ...freeThreads.map(dueOf)) };
+      const input = Object.fromEntries([...(readers[thread]?.next ?? [])].slice(0, keysInPoll));
+      return {
+        type: "operation",
+        operation: { ...step("poll", input), thread, intendedMs: nowMs, phase: "final-read" },
+      };
+    },
+    update({ nowMs, operation, reply }) {
+      const reader = readers[operation.thread];
+      if (reader === undefined) return;
+      const highest = highestIn(reply.output);
+      reader.dueMs = nowMs + pollAgainMs;
+      for (const [key, from] of Object.entries(operation.input as Offsets)) {
+        const next = Math.max(from, (highest[key] ?? -1) + 1);
+        // The key goes to the back, so that a stuck one does not block the others.
+        reader.next.delete(key);
+        if (next <= (acknowledged.get(key) ?? 0)) reader.next.set(key, next);
+        if (next > from) reader.dueMs = nowMs;
+      }
+    },
+    droppedArrivals: () => 0,
+  };
+}
+
+export const kafka = programWorkload(
+  {
+    name: "kafka",
+    description: "Clients append to logs, poll them from an offset, and commit offsets.",
+    model: "offset-log",
+    functions: ["send", "poll", "commit", "list-committed"],
+    options: [wholeNumber("retire_after", 32, [1, 1000], "number of sends after which a new key replaces a key")],
+    overlaps: true,
+  },
+  ({ options, own }) => {
+    const logs = new Logs(options.keys, own("retire_after"));
+    return {
+      source: logs.source,
+      readShare: 0.5,
+      finalReads: (boundMs) => finalPolls(logs.acknowledged, options.nodes.length, boundMs),
+    };
+  },
+);
