@@ -80,11 +80,15 @@ export function costOf({
     : { ...messages, stable_latency_ms: of("convergence")?.stable_latency_ms ?? null };
 }
 
-export function costText({ per_operation: each, latency_ms: latency, stable_latency_ms: stable }: Cost): string {
+/** The stable latency if the workload has one, else the time until a client has its answer. */
+export function latencyText({ latency_ms: latency, stable_latency_ms: stable }: Cost): string {
   const [name, spread] = stable === null ? ["latency", latency] : ["stable latency", stable];
-  const ms = (value = 0): string => `${value < 10 ? value : Math.round(value)} ms`;
-  return `${each ?? 0} messages per operation; ${name}: median ${ms(spread?.median)}, max ${ms(spread?.max)}`;
+  const ms = (value: number): string => `${value < 10 ? value : Math.round(value)} ms`;
+  return spread === null ? "no request succeeded" : `${name}: median ${ms(spread.median)}, max ${ms(spread.max)}`;
 }
+
+export const costText = (cost: Cost): string =>
+  `${cost.per_operation ?? 0} messages per operation; ${latencyText(cost)}`;
 
 /** The verdicts' signs, 48 units wide: a tick, a cross and a question mark, each on a shape. */
 export const signPaths = {

@@ -2,7 +2,7 @@
 import type { ClientAnswer, ClientHooks, NodeName, ProtocolMistake } from "../cluster/index.js";
 import type { JsonValue } from "../history/index.js";
 import type { Call } from "./calls.js";
-import { textOf, type Journal } from "./journal.js";
+import { briefOf, type Journal } from "./journal.js";
 import { errorNameOf, exactBody, isDefinite, shortened, type Message } from "./protocol.js";
 
 export interface Asking {
@@ -50,7 +50,7 @@ export class Caller {
       // After a stall of this process, the reply may already wait in its pipe.
       const timer = setTimeout(() => setImmediate(() => this.#giveUp(id)), timeoutMs);
       this.#open = { ...asking, id, line, timer, stray: null, done };
-      this.#note("ask", this.#open, () => textOf(line, body));
+      this.#note("ask", this.#open, () => briefOf(body));
     });
   }
 
@@ -69,7 +69,7 @@ export class Caller {
       return;
     }
     open.operation?.hooks.returned();
-    this.#note("answer", open, () => textOf(line, body));
+    this.#note("answer", open, () => briefOf(body));
     if (type === "error" && typeof code === "number" && open.operation !== null) {
       const output = open.call.answers?.[code];
       const error = `error ${code} (${errorNameOf(code) ?? "own code"})${typeof text === "string" ? `: ${shortened(text)}` : ""}`;

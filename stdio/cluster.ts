@@ -19,6 +19,7 @@ import {
 import { createRandom } from "../history/index.js";
 import { RunRegistration } from "../local/index.js";
 import { acknowledged, callsOf } from "./calls.js";
+import type { Caller } from "./callers.js";
 import { isWindows } from "./command.js";
 import { lineBytesAtMost, NodeProgram } from "./node-program.js";
 import { shortened } from "./protocol.js";
@@ -54,6 +55,8 @@ class StdioCluster implements Cluster {
   readonly #ready = new Set<NodeName>();
   readonly #listeners: ((event: ClusterEvent) => void)[] = [];
   readonly #router: Router;
+  /** By thread: the client that sent a node its first `init`, until that thread takes it over. */
+  readonly #introducers = new Map<number, Caller>();
   /** The requests that have gone unanswered. One example of each type is enough. */
   readonly #unanswered = new Set<string | null>();
   /** Events that end the run. They wait until the load begins, because only then is there a history. */
@@ -114,7 +117,8 @@ class StdioCluster implements Cluster {
   messageCounts = () => ({ ...this.#router.counts });
 
   clientOf(node: NodeName, thread: number): Client {
-    const caller = this.#router.newCaller();
+    const caller = this.#introducers.get(thread) ?? this.#router.newCaller(thread);
+    this.#introducers.delete(thread);
     return {
       invoke: async (invocation, hooks) => {
         const call = callsOf[this.program.workload]?.[invocation.function]?.(invocation);
@@ -197,7 +201,9 @@ class StdioCluster implements Cluster {
   async #introduce(node: NodeName): Promise<void> {
     const { workload, settings } = this.program;
     const topology = { type: "topology", topology: neighboursIn(settings.topology, this.nodes) };
-    const caller = this.#router.newCaller();
+    const thread = this.nodes.indexOf(node);
+    const caller = this.#router.newCaller(thread);
+    if (this.#held !== null) this.#introducers.set(thread, caller);
     // Many nodes share few processors while they start.
     const timeoutMs = this.options.system.timing.bootTimeoutMs + 1_000 * Math.max(0, this.nodes.length - 5);
     for (const request of [

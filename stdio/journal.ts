@@ -9,8 +9,14 @@ const eventsAtMost = 120_000;
 type Untimed<Event> = Event extends unknown ? Omit<Event, "time_ns"> : never;
 
 /** The body of a message as a person sees it. A long one is not worth writing out in full. */
-export const textOf = (line: string, body: Body): string =>
+const textOf = (line: string, body: Body): string =>
   shortened(line.length < 1_000 ? JSON.stringify(body) : line.slice(line.indexOf('"body"') + '"body":'.length));
+
+/** `read_ok {"value":3}`. The arrows of a diagram say who answers what, so the ids are left out. */
+export function briefOf({ type, msg_id: _, in_reply_to: __, ...fields }: Body): string {
+  const rest = JSON.stringify(fields);
+  return shortened(`${typeof type === "string" ? type : "?"}${rest === "{}" ? "" : ` ${rest}`}`);
+}
 
 /** Notes what becomes of a message. */
 export interface Sent {

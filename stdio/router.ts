@@ -29,6 +29,7 @@ export interface RouterOptions {
   show(line: string): void;
 }
 
+const threadsAtMost = 1_000;
 const waitingBytesAtMost = 64 * 2 ** 20;
 const example = (node: string): string => `{"src":"${node}","dest":"c1","body":{"type":"…"}}`;
 
@@ -47,9 +48,11 @@ export class Router {
     this.#services = createServices(random.fork("services"));
   }
 
-  newCaller(): Caller {
+  /** The first client of thread 3 is `c3`, so that a node's log and the report agree. */
+  newCaller(thread = 0): Caller {
     const { inboxes, complain } = this.options;
-    const caller = new Caller(`c${this.#callers.size}`, {
+    const name = this.#callers.has(`c${thread}`) ? `c${threadsAtMost + this.#callers.size}` : `c${thread}`;
+    const caller = new Caller(name, {
       journal: this.journal,
       deliver: (message) => {
         const line = JSON.stringify({ id: (this.#lastId += 1), ...message });

@@ -28,6 +28,9 @@ export interface Run {
   readonly cores: readonly ReadonlyMap<number, number>[];
 }
 
+/** Whether the nodes were programs on standard input and output. They have no leaders and no disks. */
+export const isOfProgram = ({ payload }: Pick<Run, "payload">): boolean => payload.plan.on === "stdio";
+
 function keyRows(
   checkers: readonly PayloadChecker[],
   section: Uint8Array,

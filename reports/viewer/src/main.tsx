@@ -14,7 +14,7 @@ import { followAddress } from "./deep-link.js";
 import { watchScrollers } from "./keyboard-scroll.js";
 import { isRecorded, pageClock } from "../../payload.js";
 import { isolationOf, verdictNames, verdictTitles } from "../../verdict-words.js";
-import type { Run } from "./load.js";
+import { isOfProgram, type Run } from "./load.js";
 import { watchPageScroll } from "./navigate.js";
 import { watchPalette } from "./palette.js";
 import { loadRun } from "./read-page.js";
@@ -58,8 +58,9 @@ type Part = readonly [id: string, title: string, Component: FunctionComponent<Pa
  * The sections of the page, in order. Messages come early only if they explain a violation.
  * A history file says nothing about nodes and faults, so their sections are omitted.
  */
-function partsOf({ payload }: Run): readonly Part[] {
-  const { plan, verdict, diagram } = payload;
+function partsOf(run: Run): readonly Part[] {
+  const { plan, verdict, diagram } = run.payload;
+  const isKeyless = isOfProgram(run) && run.keyRows.length === 0;
   const isExplained = verdict.violations.length > 0;
   const messages: readonly Part[] = diagram === null ? [] : [["messages", "Messages", Messages]];
   const isolation: readonly Part[] = isolationOf(verdict) === undefined ? [] : [["isolation", "Isolation", Isolation]];
@@ -74,11 +75,13 @@ function partsOf({ payload }: Run): readonly Part[] {
     ...(isTimed ? [["performance", "Latency", Performance] as const] : []),
     ...(isExplained ? [] : messages),
     ...ofRuns(["faults", "Faults", Faults]),
-    ...(isolation.length > 0 ? [] : [["keys", "Keys", Keys] as const]),
+    ...(isolation.length > 0 || isKeyless ? [] : [["keys", "Keys", Keys] as const]),
     ...(isolation.length > 0 && verdict.strength.length === 0
       ? []
       : [["strength", "Test strength", Strength] as const]),
-    ...ofRuns(["nodes", "Nodes", Nodes], ["leaders", "Leaders", Leaders], ["environment", "Run", Environment]),
+    ...ofRuns(["nodes", "Nodes", Nodes]),
+    ...(isOfProgram(run) ? [] : ofRuns(["leaders", "Leaders", Leaders])),
+    ...ofRuns(["environment", "Run", Environment]),
   ];
 }
 

@@ -4,7 +4,7 @@ import { useMemo, useState } from "preact/hooks";
 import type { Diagram } from "../../../trace/diagram.js";
 import { faultsDuring, type Span } from "../faults.js";
 import { plural } from "../format.js";
-import type { Run } from "../load.js";
+import { isOfProgram, type Run } from "../load.js";
 import { handleKey } from "../navigate.js";
 import { Section, useWidth } from "../parts.js";
 import { messageAxis, sampled, sentenceHeight, type Stop } from "./axis.js";
@@ -29,7 +29,7 @@ export function Messages({ run }: { readonly run: Run }) {
   const { diagram } = run.payload;
   if (diagram === null) return null;
   const more = diagram.leftOut > 0 ? ` · ${plural(diagram.leftOut, "event")} further away are left out` : "";
-  const about = `${run.payload.plan.on === "stdio" ? "what the nodes sent" : "what happened inside, in virtual time"}${more}`;
+  const about = `${isOfProgram(run) ? "what the nodes sent" : "what happened inside, in virtual time"}${more}`;
   return (
     <Section id="messages" title="Messages" about={about}>
       {diagram.story?.cause != null && (
@@ -171,31 +171,33 @@ function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }
             </button>
           ))}
         </div>
-        <fieldset class="topics">
-          <legend class="hidden">What is shown around the story</legend>
-          {topics.map(({ topic, title }) => (
-            <label key={topic}>
-              <input
-                type="checkbox"
-                checked={shown.has(topic)}
-                onChange={() => {
-                  const next = new Set(shown);
-                  if (!next.delete(topic)) next.add(topic);
-                  setShown(next);
-                }}
-              />{" "}
-              <svg width="20" height="8" aria-hidden="true">
-                <line x2="20" y1="4" y2="4" stroke-width="2" {...messageLook(topic)} />
-              </svg>{" "}
-              {title}
-            </label>
-          ))}
-          {inStory !== null && (
-            <label>
-              <input type="checkbox" checked={elsewhere} onChange={() => setElsewhere(!elsewhere)} /> other groups
-            </label>
-          )}
-        </fieldset>
+        {!isOfProgram(run) && (
+          <fieldset class="topics">
+            <legend class="hidden">What is shown around the story</legend>
+            {topics.map(({ topic, title }) => (
+              <label key={topic}>
+                <input
+                  type="checkbox"
+                  checked={shown.has(topic)}
+                  onChange={() => {
+                    const next = new Set(shown);
+                    if (!next.delete(topic)) next.add(topic);
+                    setShown(next);
+                  }}
+                />{" "}
+                <svg width="20" height="8" aria-hidden="true">
+                  <line x2="20" y1="4" y2="4" stroke-width="2" {...messageLook(topic)} />
+                </svg>{" "}
+                {title}
+              </label>
+            ))}
+            {inStory !== null && (
+              <label>
+                <input type="checkbox" checked={elsewhere} onChange={() => setElsewhere(!elsewhere)} /> other groups
+              </label>
+            )}
+          </fieldset>
+        )}
       </div>
       <div
         class={narrow ? "space-time narrow" : "space-time"}
@@ -284,7 +286,7 @@ function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }
           </>
         )}
       </p>
-      <Legend />
+      {!isOfProgram(run) && <Legend />}
       {view.leftOut > 0 && (
         <p class="muted">{plural(view.leftOut, "more message")} of this stretch are not drawn: look closer.</p>
       )}

@@ -3,7 +3,9 @@ import { useState } from "preact/hooks";
 import type { Validity, Violation } from "../../../../checker/index.js";
 import { isRecorded } from "../../../payload.js";
 import {
+  costOf,
   isolationOf,
+  latencyText,
   kindsOf,
   meaningOf,
   signPaths,
@@ -14,7 +16,7 @@ import {
 import { faultsDuring, isConfirmed, targetText } from "../faults.js";
 import { count, duration, plural, seconds } from "../format.js";
 import { coreOperations, coreSpan } from "../core.js";
-import type { Run } from "../load.js";
+import { isOfProgram, type Run } from "../load.js";
 import { setTheme, type Theme } from "../palette.js";
 import { jumpToTimeline } from "../around.js";
 import { showViolation } from "../show-violation.js";
@@ -108,6 +110,7 @@ function judgedOf(run: Run): Fact {
 function Facts({ run }: { readonly run: Run }) {
   const { plan, verdict, faults } = run.payload;
   const confirmed = faults.filter(isConfirmed).length;
+  const cost = costOf(verdict);
   const weak = verdict.strength.filter(({ enough }) => !enough).length;
   const broken: Fact = [
     "faults confirmed",
@@ -123,7 +126,10 @@ function Facts({ run }: { readonly run: Run }) {
       false,
     ],
     ...(isRecorded(plan) ? [] : [broken]),
-    judgedOf(run),
+    ...(isOfProgram(run) && run.keyRows.length === 0 && isolationOf(verdict) === undefined ? [] : [judgedOf(run)]),
+    ...(cost === null
+      ? []
+      : [["messages per operation", String(cost.per_operation ?? 0), latencyText(cost), false] as const]),
     [
       "test strength",
       isRecorded(plan)
@@ -199,9 +205,10 @@ function Beside({ run, store, violation }: Viewed & { readonly violation: Violat
         {verdict.violations.length > 1 && (
           <span>{plural(verdict.violations.length, "violation")} in all; this is the first. </span>
         )}
-        {toNs !== null && acting.length === 0 && run.payload.faults.length > 0 && (
-          <span>No fault acted at that moment. </span>
-        )}
+        {toNs !== null &&
+          acting.length === 0 &&
+          run.payload.faults.length > 0 &&
+          violation.checker !== "convergence" && <span>No fault acted at that moment. </span>}
         {acting.map((fault, index) => (
           <span key={fault.record.fault}>
             {index === 0 ? "Meanwhile: " : "; "}

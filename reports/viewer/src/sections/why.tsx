@@ -12,7 +12,7 @@ import { Orders, Promises } from "./orders.js";
 import { keysOf } from "../../../columns.js";
 import { nameOf } from "../../../verdict-words.js";
 import { Anomaly, LevelSets } from "../transactions/isolation.js";
-import { badgeOf } from "../load.js";
+import { badgeOf, isOfProgram } from "../load.js";
 
 const shownAtFirst = 20;
 
@@ -73,10 +73,12 @@ function One({ run, store, violation, place }: Viewed & { readonly violation: Vi
                 <span class="value-text">{edgeSentence(run, edge)}</span>
               </li>
             ))}
-            <li class="conclusion">
-              No order of {core.length === 1 ? "this operation" : `these ${core.length} operations`} explains every
-              answer: that is the violation.
-            </li>
+            {(!isOfProgram(run) || violation.checker === "linearizability") && (
+              <li class="conclusion">
+                No order of {core.length === 1 ? "this operation" : `these ${core.length} operations`} explains every
+                answer: that is the violation.
+              </li>
+            )}
           </ol>
           {explanation !== undefined && (
             <>
@@ -85,12 +87,14 @@ function One({ run, store, violation, place }: Viewed & { readonly violation: Vi
             </>
           )}
           <details class="alternative" open={explanation === undefined}>
-            <summary>All operations around it on this key ({nearby.length})</summary>
+            <summary>
+              All operations around it{violation.key !== null && " on this key"} ({nearby.length})
+            </summary>
             <OperationsTable
               run={run}
               store={store}
               rows={nearby}
-              caption={`Around it on key ${key.slice(0, 200)}: its operations are numbered`}
+              caption={`Around it${violation.key === null ? "" : ` on key ${key.slice(0, 200)}`}: its operations are numbered`}
               marked={numbers}
             />
           </details>
