@@ -1,6 +1,7 @@
 // The checkers of Maelstrom's workloads accept what its rules allow, and name each mistake.
 import { describe, expect, test } from "vitest";
 import type { HistoryEvent, JsonValue, Operation, Outcome } from "../../history/index.js";
+import type { FaultSpan } from "../common/faults.js";
 import type { CheckerResult } from "../common/verdict.js";
 import type { ProgramRun } from "./common.js";
 import { checkEventualCounter, checkEventualSet } from "./convergence.js";
@@ -141,5 +142,24 @@ describe("replies", () => {
   ] as const)("%s", (_, rows, model, share, expected) => {
     const run = runOf(rows);
     expect(shapeOf(checkReplies({ ...run, events: [...run.events, complaint], model }, share))).toBe(expected);
+  });
+
+  test.each([
+    ["kill", "n0", true],
+    ["pause", "n0", true],
+    ["kill", "n1", "share"],
+    ["partition", "n0", "share"],
+  ])("with a %s of %s, total availability despite the silence of n0 is %s", (kind, node, expected) => {
+    const faults = [{ kind, targets: [node], requested: 1e6, confirmedOff: 2e9 } as unknown as FaultSpan];
+    expect(shapeOf(checkReplies({ ...runOf([silent, fine]), faults, model: "eventual-set" }, 1))).toBe(expected);
+  });
+
+  test.each([
+    ['[["r",1,null],["r",2,[]]]', "unknown"],
+    ['[["append",1,5],["r",1,[5]]]', "unknown"],
+    ['[["append",2,5],["r",1,[5]]]', true],
+  ])("transactions must see each other: the answer %s alone is %s", (steps, expected) => {
+    const run = runOf([[0, "transaction", null, JSON.parse(steps) as JsonValue]]);
+    expect(shapeOf(checkReplies({ ...run, model: "list-append" }, 0))).toBe(expected);
   });
 });

@@ -1,7 +1,7 @@
 // Whether a program keeps Maelstrom's protocol, answers its clients, and how many messages it needs.
-import type { JsonValue, Operation } from "../../history/index.js";
+import { transactionFunction, type JsonValue, type Operation } from "../../history/index.js";
 import type { JudgedRun } from "../common/judge-input.js";
-import { fieldOf, grouped, numberIn } from "../common/values.js";
+import { fieldOf, grouped, listOf, numberIn } from "../common/values.js";
 import { resultOf, type CheckerResult, type UnknownReason, type Violation } from "../common/verdict.js";
 import { endOf, faultBetween, mistake, nodeOf, spreadOf, type ProgramRun } from "./common.js";
 
@@ -43,7 +43,26 @@ export function checkProtocol(run: ProgramRun): CheckerResult {
 }
 
 /** The nodes of these models must agree before they answer, which may rightly take long. */
-const needAgreement: readonly unknown[] = ["cas-register", "list-append", "rw-register"];
+const needAgreement: readonly unknown[] = ["cas-register", "list-append", "rw-register", "offset-log"];
+
+/** No program can answer while its process is killed or stopped. */
+function metStoppedNode({ events, faults }: ProgramRun, { node, error, callNs, returnEvent }: Operation): boolean {
+  const end = events[returnEvent ?? -1];
+  const stops = faults.filter(({ kind, targets }) => ["kill", "pause"].includes(kind) && targets.includes(node ?? ""));
+  const endNs = end === undefined || end.type === "header" ? Infinity : end.time;
+  return error === "the node is down" || faultBetween(stops, callNs, endNs) !== undefined;
+}
+
+/** Whether a transaction read a value before it wrote that key itself. */
+function readsForeignWrite({ outcome, output }: Operation): boolean {
+  const steps = outcome === "ok" ? listOf(output).map((step) => listOf(step)) : [];
+  return steps.some(
+    ([action, key, value = null], at) =>
+      action === "r" &&
+      (Array.isArray(value) ? value.length > 0 : value !== null) &&
+      !steps.slice(0, at).some(([earlier, same]) => earlier !== "r" && same === key),
+  );
+}
 
 /**
  * A request may go unanswered. But it is a violation if no request of a type ever gets a reply,
@@ -80,12 +99,15 @@ export function checkReplies(
       sentence: `no ${name} succeeded; ${nodeOf(refused)} answered with ${refused.error ?? "an error"}`,
     });
   }
-  const others = operations.filter(({ outcome }) => outcome !== "ok");
+  if (!endedByViolation && byFunction.get(transactionFunction)?.some(readsForeignWrite) === false)
+    doubts.push({ code: "vacuous", sentence: "no transaction read what another one wrote" });
+  const owed = operations.filter((one) => one.outcome === "ok" || !metStoppedNode(run, one));
+  const others = owed.filter(({ outcome }) => outcome !== "ok");
   const [first] = others;
-  if (first !== undefined && !endedByViolation && operations.length - others.length < share * operations.length) {
+  if (first !== undefined && !endedByViolation && owed.length - others.length < share * owed.length) {
     const fault = faultBetween(faults, first.callNs, first.returnNs ?? first.callNs);
     const during = fault === undefined ? "" : `, during a ${fault.kind}`;
-    const sentence = `${others.length} of ${operations.length} requests did not succeed, and ${share === 1 ? "all" : `${share * 100} %`} must. The first was a ${first.function} through ${nodeOf(first)} at ${endOf(first)}${during}: ${first.error ?? "no reply"}.`;
+    const sentence = `${others.length} of ${owed.length} requests did not succeed, and ${share === 1 ? "all" : `${share * 100} %`} must. The first was the ${first.function} through ${nodeOf(first)} at ${endOf(first)}${during}: ${first.error ?? "no reply"}.`;
     violations.push(mistake(["replies", "share"], "unavailable", [first], sentence));
   }
   return resultOf("replies", violations, { unanswered }, doubts);
