@@ -21,9 +21,12 @@ export interface ProgramSystem extends SystemUnderTest {
 
 export const isProgramSystem = (system: SystemUnderTest): system is ProgramSystem => "program" in system;
 
+/** On a slow network, the usual limits grow to the time of this many messages in a row. */
+const hopsAtMost = 10;
+
 function defaultsOf({ workload, settings }: ProgramDescription): PlanDefaults {
   // Maelstrom's time-outs. Clients of a consensus protocol must give up soon on a lost leader.
-  const timeoutMs = workload === "lin-kv" ? Math.max(1_000, 10 * settings["latency-ms"]) : 5_000;
+  const timeoutMs = Math.max(workload === "lin-kv" ? 1_000 : 5_000, hopsAtMost * settings["latency-ms"]);
   return {
     nodes: 5,
     workload,
@@ -32,6 +35,7 @@ function defaultsOf({ workload, settings }: ProgramDescription): PlanDefaults {
     rate_per_s: 50,
     keys: 4,
     operation_timeout_ms: Math.min(timeoutMs, 60_000),
+    recovery_bound_ms: Math.max(10_000, hopsAtMost * settings["latency-ms"]),
   };
 }
 

@@ -1,5 +1,5 @@
 // What the checkers of Maelstrom's workloads share.
-import type { Operation } from "../../history/index.js";
+import type { Operation, Phase } from "../../history/index.js";
 import type { FaultSpan } from "../common/faults.js";
 import type { JudgedRun } from "../common/judge-input.js";
 import type { UnknownReason, Violation, ViolationClass } from "../common/verdict.js";
@@ -42,12 +42,16 @@ export function faultBetween(faults: readonly FaultSpan[], fromNs: number, toNs:
   );
 }
 
-/** The answered reads at the end of a run, and a doubt if some node has none. */
-export function finalReadsOf({ events, operations, nodes }: ProgramRun) {
-  const reads = answered(operations, "get").filter(({ callEvent }) => {
+export const readsIn = ({ events, operations }: ProgramRun, phase: Phase): readonly Operation[] =>
+  answered(operations, "get").filter(({ callEvent }) => {
     const call = events[callEvent];
-    return call?.type === "invoke" && call.phase === "final-read";
+    return call?.type === "invoke" && call.phase === phase;
   });
+
+/** The answered reads at the end of a run, and a doubt if some node has none. */
+export function finalReadsOf(run: ProgramRun) {
+  const { operations, nodes } = run;
+  const reads = readsIn(run, "final-read");
   const all = nodes ?? [...new Set(operations.map(nodeOf))];
   const unread = all.filter((node) => !reads.some((read) => nodeOf(read) === node));
   const doubts: readonly UnknownReason[] =

@@ -12,6 +12,7 @@ import {
   finalReadsOf,
   mistake,
   nodeOf,
+  readsIn,
   shownAtMost,
   spreadOf,
   type ProgramRun,
@@ -58,6 +59,11 @@ export function checkEventualSet(run: ProgramRun): CheckerResult {
   const owed = [...elements.values()].filter(({ add, known }) => known !== null && add.outcome !== "fail");
   const { reads, doubts } = finalReadsOf(run);
   const lost = reads.flatMap((read) => lossIn(read, owed, run) ?? []).slice(0, shownAtMost);
+  const gainer = lost.some(({ fingerprint }) => fingerprint.endsWith("/forgotten")) ? undefined : lateGainerOf(run);
+  if (lost.length > 0 && gainer !== undefined) {
+    const sentence = `the values were still spreading: ${nodeOf(gainer)} got some in the second half of the wait, and not all nodes had all at ${endOf(gainer)}`;
+    return resultOf(checker, strangers, {}, [{ code: "not-settled", sentence }, ...doubts]);
+  }
   const latencies = owed.map(({ known, lackedNs }) => Math.max(0, lackedNs - (known?.returnNs ?? 0)));
   const figures = {
     sentence: `In the end, every node holds all ${owed.length} values.`,
@@ -65,6 +71,13 @@ export function checkEventualSet(run: ProgramRun): CheckerResult {
   };
   const isWhole = lost.length === 0 && doubts.length === 0;
   return resultOf(checker, [...strangers, ...lost], isWhole ? figures : {}, doubts);
+}
+
+/** A final read that shows more than its node had halfway through the wait. Slow gossip is no loss. */
+function lateGainerOf(run: ProgramRun): Operation | undefined {
+  const sizeOf = ({ output }: Operation): number => new Set(listOf(output).map(nameOf)).size;
+  const halfway = new Map(readsIn(run, "quiet").map((read) => [read.node, sizeOf(read)]));
+  return readsIn(run, "final-read").find((read) => sizeOf(read) > (halfway.get(read.node) ?? Infinity));
 }
 
 function strangerIn(read: Operation, value: JsonValue, add: Operation | undefined): Violation {
@@ -125,7 +138,7 @@ function whyLost(
   const lacks = new Set(missing);
   const foreign = owed.filter(({ add }) => add.node !== read.node);
   if (foreign.length > 0 && foreign.every((element) => lacks.has(element)))
-    return ["alone", `It has no ${noun} from any other node: the nodes do not pass them on.`];
+    return ["alone", `It has no ${noun} from any other node: the nodes do not pass them on, or none arrives.`];
   const faultOf = ({ add }: Element) => faultBetween(faults, add.callNs, (add.returnNs ?? add.callNs) + spreadingNs);
   const fault = faultOf(first);
   if (fault !== undefined && missing.every((element) => faultOf(element) !== undefined))
@@ -179,7 +192,7 @@ function whyMiscounted(
   if (reads.length > 1 && reads.every((one) => one.output === own(one)))
     return ["not merged", "Each node shows only the additions of its own clients: the counts are not merged."];
   if (reads.some(({ output }) => output === total))
-    return ["behind", "Another node has the right total, so this one missed an update or read an old value."];
+    return ["behind", "Another node has the right total, so this one missed an update, read an old value, or needs more time."];
   const gains = sumOf(adds.filter(({ input }) => Number(input) > 0));
   if (value > gains)
     return ["twice", "Some additions count twice. A merge must give the same result when it is repeated."];

@@ -12,13 +12,15 @@ import { checkUniqueIds } from "./single-answers.js";
 /** Node, function, input, output and outcome. `last` is a final read. */
 type Row = readonly [node: number, name: string, input: JsonValue, output?: JsonValue, outcome?: Outcome];
 
+const phases: Readonly<Record<string, string>> = { halfway: "quiet", last: "final-read" };
+
 /** Operations one after another, a second each. */
 function runOf(rows: readonly Row[]): ProgramRun {
   const operations = rows.map(([node, name, input, output = null, outcome = "ok"], index): Operation => ({
     index,
     process: node,
     node: `n${node}`,
-    function: name === "last" ? "get" : name,
+    function: name in phases ? "get" : name,
     key: name === "send" ? "k" : null,
     input,
     output,
@@ -32,7 +34,7 @@ function runOf(rows: readonly Row[]): ProgramRun {
   const events = rows.map(([node, name]) => ({
     type: "invoke",
     thread: node,
-    phase: name === "last" ? "final-read" : "load",
+    phase: phases[name] ?? "load",
   }));
   return { operations, events: events as HistoryEvent[], faults: [], nodes: ["n0", "n1"] };
 }
@@ -54,6 +56,8 @@ describe("an eventual set", () => {
     ["may drop an unanswered addition everywhere", [[0, "add", 1, null, "info"], ...last([], [])], true],
     ["must spread it once it is seen", [[0, "add", 1, null, "info"], ...last([1], [])], "alone"],
     ["must be complete at each node", [add, addToo, ...last([1, 2], [2])], "not passed on"],
+    ["is unknown while it still spreads", [add, addToo, [1, "halfway", null, []], ...last([1, 2], [2])], "unknown"],
+    ["but not if it has stopped", [add, addToo, [1, "halfway", null, [2]], ...last([1, 2], [2])], "not passed on"],
     ["must not forget", [add, addToo, [1, "get", null, [2]], ...last([1, 2], [])], "forgotten"],
     ["must not turn numbers into text", [add, ...last(["1"], ["1"])], "stranger"],
     ["must not show what it refused", [[0, "add", 1, null, "fail"], ...last([1], [1])], "refused"],

@@ -25,6 +25,7 @@ type MoreTexts = "nemesis" | "nemesisInterval" | "latency" | "latencyDist" | "lo
 interface MaelstromWords extends Readonly<
   Partial<Record<Texts | MoreTexts | "consistencyModels" | "keyCount", string>>
 > {
+  readonly recoveryBound?: string;
   readonly maxTxnLength?: number;
   readonly maxWritesPerKey?: number;
   readonly logStderr?: boolean;
@@ -49,6 +50,7 @@ export function registerMaelstrom(program: Command, session: Session): void {
     .option("--rate <n>", "requests per second, all clients together (default: 50)")
     .option("--time-limit <seconds>", "how long clients send requests (default: 5)")
     .option("--recovery-time <seconds>", "how long nodes get to converge before the final reads (default: 10)")
+    .addOption(new Option("--recovery-bound <duration>", "the name that Minos's advice uses").hideHelp())
     .option("--nemesis <faults>", "faults, separated by commas: partition, latency, packet-loss, pause, kill")
     .option(
       "--nemesis-interval <seconds>",
@@ -158,7 +160,7 @@ function requestOf(
     // Tutorials use the rate 0 to watch elections.
     rate: Number(words.rate) === 0 ? "0.1" : words.rate,
     timeLimit: withUnit(words.timeLimit),
-    recoveryBound: withUnit(words.recoveryTime),
+    recoveryBound: withUnit(words.recoveryBound ?? words.recoveryTime),
     keys: words.keyCount,
     isolation: isTransactionModel(definition?.model ?? "") ? levelOf(words.consistencyModels) : undefined,
     set: settings.length === 0 ? undefined : settings.join(","),

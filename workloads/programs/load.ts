@@ -51,13 +51,26 @@ export const once = (name: string, input: JsonValue = null, key: JsonValue = nul
   after: () => null,
 });
 
-/** Gives the nodes `pauseMs` to converge, as Maelstrom does, and then reads through each. */
+/**
+ * Gives the nodes `pauseMs` to converge, as Maelstrom does, and then reads through each. With
+ * `looksHalfway`, one more read through each shows whether values were still spreading.
+ */
 export const readsAfterPause =
-  ({ nodes, operationTimeoutMs }: WorkloadOptions): WorkloadRun["finalReads"] =>
+  ({ nodes, operationTimeoutMs }: WorkloadOptions, looksHalfway = false): WorkloadRun["finalReads"] =>
   (pauseMs) => {
     const reads = finalReads([getOf(null)], nodes, pauseMs + operationTimeoutMs);
+    const unread = new Set(looksHalfway ? nodes.keys() : []);
     return {
       ...reads,
-      next: (context) => (context.nowMs < pauseMs ? { type: "wait", untilMs: pauseMs } : reads.next(context)),
+      next(context) {
+        const { nowMs, freeThreads } = context;
+        if (nowMs >= pauseMs) return reads.next(context);
+        if (nowMs < pauseMs / 2) return { type: "wait", untilMs: pauseMs / 2 };
+        const thread = freeThreads.find((one) => unread.has(one));
+        if (thread === undefined) return { type: "wait", untilMs: pauseMs };
+        unread.delete(thread);
+        return { type: "operation", operation: { ...getOf(null), thread, intendedMs: nowMs, phase: "quiet" } };
+      },
+      update: (update) => (update.operation.phase === "final-read" ? reads.update(update) : undefined),
     };
   };
