@@ -29,6 +29,9 @@ export function endOfRun(end: EndOfRun, colors: Terminal["colors"]): readonly st
   return [...linesOf(end, word), ...programLines(verdict), labelled("report", report), labelled("again", again)];
 }
 
+const stormPerOperation = 1_000;
+const stormWarning = "The nodes flood each other, which delays everything. Do they pass on what they already know?";
+
 /** For a program: its messages and latencies, and requests that it left unanswered. */
 function programLines(verdict: Verdict): readonly string[] {
   const cost = costOf(verdict);
@@ -40,7 +43,8 @@ function programLines(verdict: Verdict): readonly string[] {
   const warnings = Array.isArray(unanswered)
     ? unanswered.flatMap((sentence) => folded("warning", String(sentence)))
     : [];
-  return [...warnings, ...(cost.latency_ms === null ? [] : [labelled("cost", costText(cost))])];
+  const storm = (cost.per_operation ?? 0) >= stormPerOperation ? folded("warning", stormWarning) : [];
+  return [...storm, ...warnings, ...(cost.latency_ms === null ? [] : [labelled("cost", costText(cost))])];
 }
 
 function validLines({ verdict, faults }: EndOfRun, word: string): readonly string[] {

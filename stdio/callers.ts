@@ -19,6 +19,8 @@ export interface CallerOptions {
   deliver(message: Message): string;
   /** What the node has written since the end of its last line. */
   unfinishedLineOf(node: NodeName): string;
+  /** How long ago the node wrote its last line. */
+  silentMsOf(node: NodeName): number;
   complain(mistake: ProtocolMistake): void;
 }
 
@@ -30,6 +32,11 @@ interface Open extends Asking {
   stray: string | null;
   done(answer: ClientAnswer): void;
 }
+
+const silenceHint = (isSetup: boolean): string =>
+  isSetup
+    ? " Does it read one line at a time, and flush standard output after each line?"
+    : " It has stopped writing. Does it forget to reply or to flush, or wait for a reply inside its read loop?";
 
 export class Caller {
   #lastId = 0;
@@ -85,6 +92,16 @@ export class Caller {
     this.#end({ outcome: "info", error: "a malformed reply" });
   }
 
+  /** Takes a message that a node wrote to itself under this client's name. */
+  overhear(from: NodeName, line: string, { body }: Message): void {
+    const open = this.#open;
+    // A node may put off a request of the load in this way.
+    if (open?.node !== from || (open.operation !== null && body["type"] !== `${open.call.request.type}_ok`)) return;
+    const what = `wrote ${shortened(line)} to itself. A reply swaps the "src" and the "dest" of its request.`;
+    this.#complain(open, from, "wrong-reply", what);
+    this.#end({ outcome: "info", error: "a malformed reply" });
+  }
+
   /** Ends the open request with an unknown outcome. */
   hangUp(): void {
     this.#end({ outcome: "info", error: "the client was closed" });
@@ -106,7 +123,7 @@ export class Caller {
       const hints = [
         stray === null ? "" : ` Its reply ${shortened(stray)} names an earlier request.`,
         unfinished === "" ? "" : ` It wrote ${shortened(unfinished)}, but no line break after it.`,
-        unfinished === "" && operation === null ? " Does it flush standard output after each line?" : "",
+        unfinished === "" && this.options.silentMsOf(node) > timeoutMs / 2 ? silenceHint(operation === null) : "",
       ];
       const what = `did not answer ${request} within ${timeoutMs / 1000} s.${hints.join("")}`;
       this.#complain(open, node, operation === null ? "no-setup" : "no-reply", what);

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { nodeName, type ProtocolMistake } from "../cluster/index.js";
 import { createRandom } from "../history/index.js";
-import { callsOf } from "./calls.js";
+import { acknowledged, callsOf } from "./calls.js";
 import { Router } from "./router.js";
 import { parseProgramSettings } from "./settings.js";
 
@@ -98,6 +98,9 @@ test("a node that does not read its input ends the run before the memory does", 
 
 test.each([
   ["starting up", "not-json", "standard error"],
+  ["{", "not-json", "without indentation"],
+  ["{'src': 'n0'}", "not-json", "into JSON"],
+  ['{"src":"n0"}{"src":"n0"}', "not-json", "line break"],
   ['{"type":"init_ok"}', "not-a-message", '"body"'],
   ['{"src":"","dest":"n1","body":{}}', "unknown-name", '"node_id"'],
   ['{"src":"n0","dest":"n7","body":{}}', "unknown-name", "n0, n1, lin-kv"],
@@ -109,7 +112,7 @@ test.each([
 });
 
 test.each([
-  [[], "no-reply", "did not answer"],
+  [[], "no-reply", "It has stopped writing"],
   [['{"type":"read_ok","messages":[]}'], "wrong-id", 'has no "in_reply_to"'],
   [['{"type":"read_ok","in_reply_to":"1","messages":[]}'], "wrong-id", 'a wrong "in_reply_to"'],
   [['{"type":"read","in_reply_to":1,"messages":[]}'], "wrong-reply", '"type":"read","in_reply_to"'],
@@ -145,4 +148,15 @@ test("a reply with another transaction is malformed", async () => {
   const { ask, mistakes } = routerWith();
   await ask("txn-rw-register", "transaction", '{"type":"txn_ok","in_reply_to":1,"txn":[["w",1,3]]}');
   expect(mistakes).toMatchObject([{ mistake: "wrong-reply" }]);
+});
+
+test("a reply with the addresses of its request is named at once, but a request may be put off", () => {
+  const { router, write, mistakes } = routerWith();
+  const caller = router.newCaller();
+  const operation = { thread: 0, key: null, hooks };
+  void caller.ask({ node: n0, call: acknowledged({ type: "add" }), timeoutMs: 100, operation });
+  write("n0", '{"type":"add","msg_id":1}', caller.name);
+  expect(mistakes).toEqual([]);
+  write("n0", '{"type":"add_ok","in_reply_to":1}', caller.name);
+  expect(mistakes).toMatchObject([{ sentence: expect.stringContaining('swaps the "src"') }]);
 });

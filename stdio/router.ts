@@ -33,6 +33,14 @@ const threadsAtMost = 1_000;
 const waitingBytesAtMost = 64 * 2 ** 20;
 const example = (node: string): string => `{"src":"${node}","dest":"c1","body":{"type":"…"}}`;
 
+function adviceFor(line: string): string {
+  if (line === "{") return "Write JSON without indentation.";
+  if (/^\{\s*'?\w+'?:/.test(line)) return "Turn the value into JSON before you print it.";
+  return /^\{".*\}\s*\{"/.test(line.slice(0, 10_000))
+    ? "End each message with a line break, and let one thread write at a time."
+    : "Write everything else to standard error.";
+}
+
 export class Router {
   readonly network: Network;
   readonly journal = new Journal();
@@ -40,6 +48,7 @@ export class Router {
   readonly counts = { sent: 0, dropped: 0 };
   readonly #services: ReadonlyMap<string, Service>;
   readonly #callers = new Map<string, Caller>();
+  readonly #lastLineMs = new Map<NodeName, number>();
   #lastId = 0;
 
   constructor(private readonly options: RouterOptions) {
@@ -61,6 +70,7 @@ export class Router {
         return line;
       },
       unfinishedLineOf: (node) => inboxes.get(node)?.unfinishedLine ?? "",
+      silentMsOf: (node) => performance.now() - (this.#lastLineMs.get(node) ?? -Infinity),
       complain,
     });
     this.#callers.set(caller.name, caller);
@@ -76,13 +86,14 @@ export class Router {
   route(from: NodeName, text: string): void {
     const line = text.trim();
     if (line === "") return;
+    this.#lastLineMs.set(from, performance.now());
     const message = parseMessage(line);
     const complain = (mistake: ProtocolMistake["mistake"], what: string): void =>
       this.options.complain({ node: from, mistake, sentence: `${from} ${what}`, thread: null, request: null });
     if (message === "not-json")
       return complain(
         message,
-        `wrote a line to standard output that is not JSON: ${shortened(line)} Expected: one message on each line, such as ${example(from)}. Write everything else to standard error.`,
+        `wrote a line to standard output that is not JSON: ${shortened(line)} Expected: one message on each line, such as ${example(from)}. ${adviceFor(line)}`,
       );
     if (message === "not-a-message")
       return complain(
@@ -101,6 +112,7 @@ export class Router {
       );
     }
     this.#show("log-net-send", "send", line);
+    if (message.dest === from) this.#callers.get(message.src)?.overhear(from, line, message);
     const caller = this.#callers.get(message.dest);
     if (caller === undefined) return this.#carry(from, line, message);
     this.#show("log-net-recv", "recv", line);

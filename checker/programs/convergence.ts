@@ -192,7 +192,10 @@ function whyMiscounted(
   if (reads.length > 1 && reads.every((one) => one.output === own(one)))
     return ["not merged", "Each node shows only the additions of its own clients: the counts are not merged."];
   if (reads.some(({ output }) => output === total))
-    return ["behind", "Another node has the right total, so this one missed an update, read an old value, or needs more time."];
+    return [
+      "behind",
+      "Another node has the right total, so this one missed an update, read an old value, or needs more time.",
+    ];
   const gains = sumOf(adds.filter(({ input }) => Number(input) > 0));
   if (value > gains)
     return ["twice", "Some additions count twice. A merge must give the same result when it is repeated."];
