@@ -3,7 +3,7 @@ import type { ClientAnswer, ClientHooks, NodeName, ProtocolMistake } from "../cl
 import type { JsonValue } from "../history/index.js";
 import type { Call } from "./calls.js";
 import { briefOf, type Journal } from "./journal.js";
-import { errorNameOf, exactBody, isDefinite, shortened, type Message } from "./protocol.js";
+import { errorCodes, errorNameOf, exactBody, isDefinite, shortened, type Message } from "./protocol.js";
 
 export interface Asking {
   readonly node: NodeName;
@@ -66,7 +66,8 @@ export class Caller {
     const open = this.#open;
     if (open === null) return;
     const { body } = message;
-    const { type, code, text, in_reply_to: id } = body;
+    // Maelstrom's Go library leaves the code of a time-out out: findings/maelstrom-go-timeout.sh.
+    const { type, code = errorCodes.timeout, text, in_reply_to: id } = body;
     const isEarlier = typeof id === "number" && id >= 1 && id < open.id;
     if (id !== open.id) {
       const isMeantAsReply = type === `${open.call.request.type}_ok` || type === "error";

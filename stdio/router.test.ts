@@ -133,6 +133,7 @@ test.each([
   ["lin-kv", "put", '"type":"error","code":11', { outcome: "fail" }],
   ["lin-kv", "put", '"type":"error","code":13', { outcome: "info" }],
   ["lin-kv", "put", '"type":"error","code":0', { outcome: "info" }],
+  ["lin-kv", "put", '"type":"error"', { outcome: "info", error: "error 0 (timeout)" }],
   ["lin-kv", "put", '"type":"error","code":1000', { outcome: "info" }],
   ["txn-rw-register", "transaction", '"type":"txn_ok","txn":[["w",1,2]]', { outcome: "ok" }],
 ])(

@@ -83,9 +83,22 @@ export function registerMaelstrom(program: Command, session: Session): void {
       numberOption("--seed <n>", "decides requests and faults (default: random, and printed)", [0, largestSeed]),
     )
     .option("--store <folder>", "the folder of stored runs", "store")
-    .action(async (given: readonly string[], words: MaelstromWords, command: Command) => {
-      session.exitCode = await performTests(given, words, command, session.terminal);
+    .action(async (given: readonly string[], _: unknown, command: Command) => {
+      const rest = withoutDashedOptions(given, command);
+      session.exitCode = await performTests(rest, command.opts(), command, session.terminal);
     });
+}
+
+/**
+ * Public solutions have `–-nemesis` with an en dash in their commands. As an argument for the program
+ * it would give a valid run without faults, so it is read as the option. Returns the other words.
+ */
+function withoutDashedOptions(given: readonly string[], command: Command): readonly string[] {
+  const plain = given.map((word) => word.replace(/^(?:[–—]-?|-[–—])(?=[a-z])/, "--"));
+  const first = plain.findIndex((word, at) => word !== given[at] && command.options.some(({ long }) => long === word));
+  if (first === -1) return given;
+  const { operands, unknown } = command.parseOptions(plain.slice(first));
+  return [...given.slice(0, first), ...operands, ...unknown];
 }
 
 async function performTests(
