@@ -32,17 +32,14 @@ export function endOfRun(end: EndOfRun, colors: Terminal["colors"]): readonly st
 const stormPerOperation = 1_000;
 const stormWarning = "The nodes flood each other, which delays everything. Do they pass on what they already know?";
 
-/** For a program: its messages and latencies, and requests that it left unanswered. */
+/** For a program: its messages and latencies, and what is odd but allowed. */
 function programLines(verdict: Verdict): readonly string[] {
   const cost = costOf(verdict);
   if (cost === null) return [];
-  const unanswered = fieldOf(
-    verdict.checkers.find(({ checker }) => checker === "replies")?.details ?? null,
-    "unanswered",
-  );
-  const warnings = Array.isArray(unanswered)
-    ? unanswered.flatMap((sentence) => folded("warning", String(sentence)))
-    : [];
+  const warnings = verdict.checkers.flatMap(({ checker, details }) => {
+    const sentences = ["replies", "messages"].includes(checker) ? fieldOf(details, "warnings") : null;
+    return Array.isArray(sentences) ? sentences.flatMap((sentence) => folded("warning", String(sentence))) : [];
+  });
   const storm = (cost.per_operation ?? 0) >= stormPerOperation ? folded("warning", stormWarning) : [];
   return [...storm, ...warnings, ...(cost.latency_ms === null ? [] : [labelled("cost", costText(cost))])];
 }

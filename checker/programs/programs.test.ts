@@ -6,7 +6,7 @@ import type { CheckerResult } from "../common/verdict.js";
 import type { ProgramRun } from "./common.js";
 import { checkEventualCounter, checkEventualSet } from "./convergence.js";
 import { checkOffsetLog } from "./offset-log.js";
-import { checkReplies } from "./replies.js";
+import { checkReplies, measureMessages } from "./replies.js";
 import { checkUniqueIds } from "./single-answers.js";
 
 /** Node, function, input, output and outcome. `last` is a final read. */
@@ -166,4 +166,13 @@ describe("replies", () => {
     const run = runOf([[0, "transaction", null, JSON.parse(steps) as JsonValue]]);
     expect(shapeOf(checkReplies({ ...run, model: "list-append" }, 0))).toBe(expected);
   });
+});
+
+test.each([
+  ["rw-register", 0, 1],
+  ["rw-register", 5, 0],
+  ["unique-ids", 0, 0],
+] as const)("nodes of %s that send %i messages get %i warnings", (model, sent, count) => {
+  const events = [{ type: "runner", detail: { messages: { sent } } }] as unknown as HistoryEvent[];
+  expect(measureMessages({ ...runOf([]), events, model }).details).toHaveProperty("warnings.length", count);
 });

@@ -1,5 +1,5 @@
 // Whether a program keeps Maelstrom's protocol, answers its clients, and how many messages it needs.
-import { transactionFunction, type JsonValue, type Operation } from "../../history/index.js";
+import { transactionFunction, transactionModels, type JsonValue, type Operation } from "../../history/index.js";
 import type { JudgedRun } from "../common/judge-input.js";
 import { fieldOf, grouped, listOf, numberIn } from "../common/values.js";
 import { resultOf, type CheckerResult, type UnknownReason, type Violation } from "../common/verdict.js";
@@ -75,7 +75,7 @@ export function checkReplies(
   const { operations, faults, model, endedByViolation = false } = run;
   const violations: Violation[] = [];
   const doubts: UnknownReason[] = [];
-  const unanswered: string[] = [];
+  const warnings: string[] = [];
   const byFunction = grouped(operations, ({ function: name }) => name);
   const isSilent = ({ error }: Operation): boolean => error === "no reply";
   for (const { shape, operation, violation } of mistakesOf(run)) {
@@ -87,7 +87,7 @@ export function checkReplies(
     if (isCalm && isOwed) violations.push(violation);
     else if (same.every(isSilent)) doubts.push({ code: "nothing-to-judge", sentence: violation.sentence });
     else if (isCalm)
-      unanswered.push(
+      warnings.push(
         `${same.filter(isSilent).length} of ${same.length} requests of one type got no reply. ${violation.sentence}`,
       );
   }
@@ -110,11 +110,16 @@ export function checkReplies(
     const sentence = `${others.length} of ${owed.length} requests did not succeed, and ${share === 1 ? "all" : `${share * 100} %`} must. The first was the ${first.function} through ${nodeOf(first)} at ${endOf(first)}${during}: ${first.error ?? "no reply"}.`;
     violations.push(mistake(["replies", "share"], "unavailable", [first], sentence));
   }
-  return resultOf("replies", violations, { unanswered }, doubts);
+  return resultOf("replies", violations, { warnings }, doubts);
 }
 
 /** The figures that learners compare. Messages to and from services count, as in Maelstrom. */
-export function measureMessages({ events, operations }: ProgramRun): CheckerResult {
+export function measureMessages({
+  events,
+  operations,
+  nodes = [],
+  model,
+}: ProgramRun & Pick<JudgedRun, "model">): CheckerResult {
   const [counts = null] = events.flatMap((event) =>
     event.type === "runner" ? (fieldOf(event.detail, "messages") ?? []) : [],
   );
@@ -123,5 +128,10 @@ export function measureMessages({ events, operations }: ProgramRun): CheckerResu
     outcome === "ok" ? [(returnNs ?? callNs) - callNs] : [],
   );
   const each = sent === null || operations.length === 0 ? null : Math.round((100 * sent) / operations.length) / 100;
-  return resultOf("messages", [], { sent, dropped, per_operation: each, latency_ms: spreadOf(waits) });
+  // Other workloads have a check that such nodes fail.
+  const isAlone = sent === 0 && nodes.length > 1 && transactionModels.some((one) => one === model);
+  const warnings = isAlone
+    ? ["The nodes sent no message, so none knows the writes of another. A weak isolation level allows that."]
+    : [];
+  return resultOf("messages", [], { sent, dropped, per_operation: each, latency_ms: spreadOf(waits), warnings });
 }

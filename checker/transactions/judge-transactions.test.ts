@@ -67,6 +67,11 @@ test.each(cases)("%s gets the same answers whichever level is asked", async (_, 
   }
 });
 
+test("a register that is read as 0 before any write gets a hint", async () => {
+  const { violations } = await checkTransactions(written("r x 0 | w x 1"));
+  expect(violations[0]?.counterexample.sentence).toContain("must be read as null");
+});
+
 test("each anomaly has its name, its sentence and a reason for each edge", async () => {
   const lines: string[] = [];
   for (const [, text] of cases) {

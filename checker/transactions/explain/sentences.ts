@@ -17,7 +17,9 @@ const flawClauses: Readonly<Record<FlawName, (say: Words, ...steps: number[]) =>
   "value from nowhere": (say, read) => {
     const { history, writeOf } = say.facts;
     const value = show(history.valueAt(valuesOf(history, read).find((one) => writeOf[one] === -1) ?? 0));
-    return `${say.by(read)} read ${value} from ${say.key(read)}, but no transaction ${say.wrote} that value`;
+    // In Go and other languages, a map returns 0 for a missing key.
+    const hint = value === "0" && !say.isList ? ". A key without a value must be read as null, not as 0" : "";
+    return `${say.by(read)} read ${value} from ${say.key(read)}, but no transaction ${say.wrote} that value${hint}`;
   },
   "duplicate append": (say, read, write) =>
     `${say.by(read)} saw ${say.value(write)} more than once in ${say.key(read)}, but ${say.by(write)} appended it only once`,
