@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { asTyped, isInstalledFor, minosCommand, quoted } from "./command-line.js";
+import { asTyped, isInstalledFor, minosCommand, quoted, quotedForWindows } from "./command-line.js";
 
 const root = resolve(".");
 const program = join(root, "dist", "cli", "main.js");
@@ -47,4 +47,14 @@ test("rewrites every command in a text, and leaves similar words alone", () => {
   for (const text of ["npx minos run", "minos: run ended", "/opt/minos run", "my-minos run", "minos runs"])
     expect(typed(text)).toBe(text);
   expect([quoted("a/b.yaml"), quoted("it's mine")]).toEqual(["a/b.yaml", "'it'\\''s mine'"]);
+});
+
+test("a word for Windows gets double quotes, and keeps its own quotes and backslashes", () => {
+  const words = ["./node.js", "kill,partition", "C:\\my work\\", 'say "a\\"'];
+  expect(words.map(quotedForWindows)).toEqual([
+    "./node.js",
+    '"kill,partition"',
+    '"C:\\my work\\\\"',
+    '"say ""a\\\\"""',
+  ]);
 });

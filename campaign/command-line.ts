@@ -47,7 +47,17 @@ export function asTyped(text: string, called: () => string = minosCommand): stri
   return text.includes("minos ") ? text.replaceAll(written, () => `${called()} `) : text;
 }
 
-/** Quotes a word for a POSIX shell. */
-export function quoted(word: string): string {
+/** Quotes a word for the user's shell. */
+export const quoted = (word: string): string =>
+  process.platform === "win32" ? quotedForWindows(word) : quotedForPosix(word);
+
+/** cmd.exe knows only double quotes. PowerShell splits at a bare comma, and Git Bash drops a bare backslash. */
+export function quotedForWindows(word: string): string {
+  if (/^[\w./:=+-]+$/.test(word)) return word;
+  // Backslashes count as escapes only in front of a quote.
+  return `"${word.replaceAll(/\\+(?="|$)/g, "$&$&").replaceAll('"', '""')}"`;
+}
+
+export function quotedForPosix(word: string): string {
   return /^[\w./:=@%+,-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }

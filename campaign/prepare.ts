@@ -34,6 +34,8 @@ export async function prepareRun(request: PlanRequest, settings: ClusterSettings
   const system = await systemOfRequest(request);
   const resolved = resolveKnobs(request, system.defaults);
   const { values } = resolved;
+  if (process.platform === "win32" && (values.on === "local" || values.on === "docker"))
+    throw new UsageError(`the cluster ${values.on} needs Linux or macOS`, "use --on simulation, --program, or WSL");
   const createCluster = await clusterFactory(values.on as Plan["on"], settings);
   const size = { nodes: Number(values.nodes), replication: Number(values.replication) };
   const plan = resolvePlan(request, resolved, { system, capabilities: capabilitiesOf(createCluster, system, size) });

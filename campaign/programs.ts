@@ -65,6 +65,11 @@ export function faultsOfProgram(
   for (const kind of asked) {
     if (!(kind in kinds))
       throw unknownWord("fault", kind, ["none", "standard", ...Object.keys(kinds)], "for a program: ");
+    if (kind === "pause" && process.platform === "win32")
+      throw new UsageError(
+        "--nemesis pause needs Linux or macOS: Windows has no signal that stops a process",
+        "leave it out, or use WSL",
+      );
     if (nodes < (kinds[kind]?.leastNodes ?? 1)) throw new UsageError(`--nemesis ${kind} needs two nodes or more`);
   }
   const random = createRandom(seed, "faults of a program");

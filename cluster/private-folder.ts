@@ -18,6 +18,8 @@ const stickyBit = 0o1000;
 
 /** The real path of the temporary folder. Throws if another user could swap what lies in it. */
 function sharedFolder(): string {
+  // Windows has no modes, so we cannot tell who else may write there.
+  if (process.platform === "win32") throw new ClusterError("this needs Linux or macOS", "on Windows, use WSL");
   mkdirSync(tmpdir(), { recursive: true, mode: 0o700 });
   const shared = realpathSync(tmpdir());
   for (let path = shared; path !== dirname(path); path = dirname(path)) {

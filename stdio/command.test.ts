@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
-import { afterAll, expect, test } from "vitest";
-import { commandOf, commandText } from "./command.js";
+import { afterAll, expect, onTestFinished, test, vi } from "vitest";
+import { commandOf, commandText, windowsCommandOf } from "./command.js";
 
 const folder = mkdtempSync(join(tmpdir(), "minos command-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -31,4 +31,22 @@ test("words survive quoting, and a file among them becomes absolute", () => {
 test("a missing program and one that may not run are refused", () => {
   expect(() => commandOf("./missing")).toThrow("there is no program ./missing");
   expect(() => commandOf(file("node", "", 0o644))).toThrow("chmod +x");
+});
+
+test("Windows starts a file by its ending, and finds a batch file beside a shell script or on PATH", () => {
+  const [script, batch, program] = [
+    file("app", "#!/bin/sh", 0o755),
+    file("app.bat", "", 0o644),
+    file("e.exe", "", 0o644),
+  ];
+  vi.stubEnv("PATH", folder);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const found = [script, "app", join(folder, "e"), "e"].map((first) => windowsCommandOf(first, []));
+  expect(found).toEqual([[batch], [batch], [program], ["e"]]);
+});
+
+test("Windows refuses a file that it cannot start, and a word that cmd.exe would change", () => {
+  expect(() => windowsCommandOf(file("f.sh", "", 0o755), [])).toThrow("name its interpreter");
+  expect(() => windowsCommandOf("missing.js", [])).toThrow("there is no program missing.js");
+  expect(() => windowsCommandOf(file("g.cmd", "", 0o644), ["%PATH%"])).toThrow("cmd.exe would change %PATH%");
 });

@@ -1,6 +1,6 @@
 // Finds out how to start a user's program.
-import { closeSync, openSync, readSync, statSync } from "node:fs";
-import { extname, resolve } from "node:path";
+import { closeSync, existsSync, openSync, readSync, statSync } from "node:fs";
+import { delimiter, extname, resolve } from "node:path";
 import { findProgram, isProgram } from "../cluster/index.js";
 
 export type Command = readonly [file: string, ...words: string[]];
@@ -35,6 +35,9 @@ const wordsOf = (text: string): readonly string[] =>
 export const commandText = (words: readonly string[]): string =>
   words.map((word) => (/^[^\s"']+$/.test(word) ? word : `"${word.replaceAll('"', `"'"'"`)}"`)).join(" ");
 
+const isBatchFile = (path: string): boolean => /\.(?:cmd|bat)$/i.test(path);
+const windowsEndings = [".com", ".exe", ".bat", ".cmd"];
+
 /**
  * The command for a file's path, or for words such as `python3 node.py`. Each node runs in a folder
  * of its own, so words that name files become absolute. Throws an Error that says what is wrong.
@@ -42,16 +45,42 @@ export const commandText = (words: readonly string[]): string =>
 export function commandOf(text: string): Command {
   const [first = "", ...rest] = isFile(text) ? [text] : wordsOf(text);
   const words = rest.map((word) => (isFile(word) ? resolve(word) : word));
-  const path = [first, ...(isWindows ? [`${first}.exe`] : [])].find(isFile);
-  if (path === undefined) {
-    // Windows finds a program by its own rules, when it starts.
-    if (/[/\\]/.test(first) || (!isWindows && findProgram(first) === null))
-      throw new Error(`there is no program ${first}`);
+  if (isWindows) return windowsCommandOf(first, words);
+  if (!isFile(first)) {
+    if (/[/\\]/.test(first) || findProgram(first) === null) throw new Error(`there is no program ${first}`);
     return [first, ...words];
   }
-  const interpreter = interpreters[extname(path)];
-  const startsItself = !isWindows && isProgram(path) && (interpreter === undefined || hasShebang(path));
-  if (startsItself || (isWindows && interpreter === undefined)) return [resolve(path), ...words];
-  if (interpreter === undefined) throw new Error(`${path} may not be run; allow it with: chmod +x ${path}`);
-  return [...interpreter, resolve(path), ...words];
+  const interpreter = interpreters[extname(first)];
+  if (isProgram(first) && (interpreter === undefined || hasShebang(first))) return [resolve(first), ...words];
+  if (interpreter === undefined) throw new Error(`${first} may not be run; allow it with: chmod +x ${first}`);
+  return [...interpreter, resolve(first), ...words];
+}
+
+/** On Windows, only the ending of a file says how it starts. A user may leave that ending out. */
+export function windowsCommandOf(first: string, words: readonly string[]): Command {
+  const ending = extname(first).toLowerCase();
+  const interpreter = interpreters[ending];
+  if (interpreter !== undefined && isFile(first)) return [...interpreter, resolve(first), ...words];
+  const names = windowsEndings.includes(ending) ? [first] : windowsEndings.map((one) => first + one);
+  const isPath = /[/\\]/.test(first);
+  const folders = isPath ? [] : (process.env["PATH"] ?? "").split(delimiter).filter(Boolean);
+  const own = names.find(isFile);
+  const found = own ?? folders.flatMap((folder) => names.map((name) => resolve(folder, name))).find(existsSync);
+  if (own === undefined && isFile(first))
+    throw new Error(`Windows cannot start ${first}; name its interpreter first, or give a program the ending .exe`);
+  if (found === undefined && (isPath || interpreter !== undefined)) throw new Error(`there is no program ${first}`);
+  // Windows finds a plain program by its own rules, also an alias of its store.
+  if (found === undefined || (own === undefined && !isBatchFile(found))) return [first, ...words];
+  const command = [resolve(found), ...words] as const;
+  const unsafe = isBatchFile(found) ? command.find((word) => /["%\r\n]/.test(word)) : undefined;
+  if (unsafe !== undefined) throw new Error(`cmd.exe would change ${unsafe}: a batch file can get no " and no %`);
+  return command;
+}
+
+/** What to spawn. Only cmd.exe can run a batch file, and it has its own rules for quotes. */
+export function launchOf(command: Command): { readonly command: Command; readonly isVerbatim: boolean } {
+  if (!isWindows || !isBatchFile(command[0])) return { command, isVerbatim: false };
+  // A script that compares %1 with a word would see needless quotes.
+  const line = command.map((word) => (/^[\w.:\\/-]+$/.test(word) ? word : `"${word.replace(/\\+$/, "$&$&")}"`));
+  return { command: [process.env["ComSpec"] ?? "cmd.exe", "/d", "/s", "/c", `"${line.join(" ")}"`], isVerbatim: true };
 }

@@ -20,7 +20,7 @@ import {
   type ProcessObservation,
 } from "../cluster/index.js";
 import { withDescendants } from "../local/index.js";
-import { isWindows, type Command } from "./command.js";
+import { isWindows, launchOf, type Command } from "./command.js";
 
 export interface NodeProgramOptions {
   readonly node: NodeName;
@@ -87,14 +87,19 @@ export class NodeProgram {
     const { node, command, directory, environment, emit } = this.options;
     if (this.isRunning) throw new ClusterError(`${node} runs already`);
     await this.#life?.ended;
-    const [file, ...words] = command;
+    const launch = launchOf(command);
+    const [file, ...words] = launch.command;
     // In a group of its own, it gets no Ctrl-C, and one signal reaches all its processes.
     const how = { cwd: join(directory, "data"), detached: !isWindows, windowsHide: true };
-    const child = spawn(file, words, { ...how, env: { ...process.env, ...environment } });
+    const child = spawn(file, words, {
+      ...how,
+      windowsVerbatimArguments: launch.isVerbatim,
+      env: { ...process.env, ...environment },
+    });
     await once(child, "spawn").catch((error: unknown) => {
       throw new ClusterError(
         `${file} could not be started: ${messageOf(error)}`,
-        "check the program's first line (#!)",
+        isWindows ? "check that it is installed, and on PATH" : "check the program's first line (#!)",
       );
     });
     // A write to a dead process fails, and its exit is reported anyway.
@@ -216,6 +221,8 @@ function signalAll(child: ChildProcessWithoutNullStreams, signal: NodeJS.Signals
   const { pid } = child;
   if (pid === undefined) return;
   if (!isWindows) return sendSignal({ pid: -pid }, signal);
+  // Windows soon gives the number of an ended process to another one.
+  if (child.exitCode !== null || child.signalCode !== null) return;
   const alone = (): void => void child.kill();
   spawn("taskkill", ["/pid", String(pid), "/t", "/f"], { stdio: "ignore", windowsHide: true })
     .once("error", alone)

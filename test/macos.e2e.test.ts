@@ -43,3 +43,16 @@ test.each([
   expect(err.replaceAll(/\s+/g, " ")).toContain(reason);
   expect(code).toBe(254);
 });
+
+test("a program is paused and killed, and both faults are confirmed without /proc", async () => {
+  const options = likeMacos();
+  const words = "-w echo --node-count 2 --rate 20 --time-limit 5 --nemesis pause,kill --seed 1 --json".split(" ");
+  const ended = await minos(["maelstrom", "--program", resolve("examples/maelstrom/node.js"), ...words], options);
+  const document = documentOf(ended);
+  expect(document, ended.err).toMatchObject({ valid: true });
+  const history = readFileSync(document["history"] as string, "utf8").split("\n");
+  const confirmed = history.filter((line) => line.includes('"confirmed-off"')).join();
+  for (const kind of ["pause", "kill"]) expect(confirmed).toContain(`"${kind}"`);
+  const calls = readFileSync(options.environment.LIKE_MACOS_LOG, "utf8").trimEnd().split("\n");
+  expect(calls.filter((call) => !/^(?:starts|blocks on) (?:node|ps|sysctl)$/.test(call))).toEqual([]);
+});

@@ -1,5 +1,5 @@
 // What the text for each engine is made of.
-import { quoted } from "../command-line.js";
+import { quotedForPosix } from "../command-line.js";
 
 export interface Job {
   readonly kind: "campaign" | "hunt";
@@ -37,7 +37,7 @@ export const mounted = { folder: "/campaign", name: "campaign.yaml" } as const;
  * Quotes a word for sh. A quote follows each `$`, because Kubernetes would expand `$(NAME)` and
  * `$$`, and GitHub `${{ }}`, before the shell sees them.
  */
-export const shellWord = (word: string): string => quoted(word).replaceAll("$", () => "$''");
+export const shellWord = (word: string): string => quotedForPosix(word).replaceAll("$", () => "$''");
 
 /** A duration in its largest whole unit, as options take it. */
 export function durationWord(milliseconds: number): string {

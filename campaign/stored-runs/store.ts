@@ -1,5 +1,15 @@
 // Each run has a directory `store/<name>/<UTC timestamp>`. `store/latest` links to the newest.
-import { accessSync, constants, existsSync, mkdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
+import {
+  accessSync,
+  constants,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  unlinkSync,
+} from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import * as v from "valibot";
 import { maxBytesOf, messageOf, readBounded, writeWhole } from "../../history/index.js";
@@ -83,12 +93,18 @@ export function createRunDirectory(storeRoot: string, name: string, startedAt: D
   throw new Error(`no free run directory under ${parent}`);
 }
 
-/** Replaces the link atomically, for concurrent campaigns. Does nothing without symlinks. */
+/** Replaces the link, atomically where possible, for concurrent campaigns. Does nothing without links. */
 function pointLatestAt(storeRoot: string, path: string): void {
   const temporary = join(storeRoot, `.latest-${process.pid}-${Math.random().toString(36).slice(2)}`);
+  const link = join(storeRoot, "latest");
   try {
+    if (process.platform === "win32") {
+      // There a symlink needs a privilege, and no rename replaces a link to a folder.
+      if (lstatSync(link, { throwIfNoEntry: false })?.isSymbolicLink() === true) unlinkSync(link);
+      return symlinkSync(path, link, "junction");
+    }
     symlinkSync(relative(storeRoot, path), temporary);
-    renameSync(temporary, join(storeRoot, "latest"));
+    renameSync(temporary, link);
   } catch {
     if (existsSync(temporary)) rmSync(temporary, { force: true });
   }

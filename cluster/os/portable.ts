@@ -12,6 +12,7 @@ const runOptions = { encoding: "utf8", env, timeout: 30_000, maxBuffer: 64 << 20
 const mostTries = 3;
 
 function pathOf(name: string): string {
+  if (process.platform === "win32") throw new ClusterError("this needs Linux or macOS", "on Windows, use WSL");
   const path = findProgram(name);
   if (path === null)
     throw new ClusterError(`there is no ${name} on this machine`, "install it, or use --on simulation");
