@@ -34,7 +34,8 @@ export function minosCommand({ directory, environment }: Surroundings = here()):
     .find((path) => existsSync(path));
   if (onPath !== undefined && isSame(onPath, program)) return "minos";
   const short = relative(directory, program);
-  return `node ${quoted(short.startsWith("..") ? program : short)}`;
+  // For `node`, cmd.exe would open a file node.js in the directory.
+  return `${process.platform === "win32" ? "node.exe" : "node"} ${quoted(short.startsWith("..") ? program : short)}`;
 }
 
 const commands =

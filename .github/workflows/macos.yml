@@ -18,3 +18,4 @@ jobs:
       - run: npx vitest run --project local cluster/os local/cluster.local.test.ts
       - run: npx vitest run --project local system/store/runtime/store.local.test.ts -t "a data directory"
       - run: npm run campaign
+      - run: npx minos maelstrom -w echo --program examples/maelstrom/node.js --nemesis pause,kill

@@ -1,0 +1,28 @@
+# This workflow has not run yet. docs/maelstrom.md says what has run under Wine.
+name: windows
+on:
+  push:
+    branches: [main]
+  pull_request:
+permissions:
+  contents: read
+jobs:
+  programs:
+    runs-on: windows-latest
+    timeout-minutes: 15
+    defaults:
+      run:
+        shell: cmd
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+      - run: npm ci
+      - run: npx minos maelstrom -w echo --program examples\maelstrom\node.js
+      - run: echo @node "%%~dp0examples\maelstrom\node.js"> "my node.cmd"
+      - run: npx minos maelstrom -w echo --program "my node.cmd" --nemesis kill,partition
+      # These need store\latest to lead to the second run.
+      - run: npx minos logs | findstr /c:"kill"
+      - run: npx minos trace --node n0 --to 1s
+      - run: npx minos report
