@@ -49,6 +49,13 @@ export function parseMessage(line: string): Message | "not-json" | "not-a-messag
   return isMessage ? (value as Message) : "not-a-message";
 }
 
+/** The services and the checkers walk a value by recursion, which must not exhaust the stack. */
+export const levelsAtMost = 1_000;
+export const isDeeperThan = (levels: number, value: unknown): boolean =>
+  typeof value === "object" &&
+  value !== null &&
+  (levels === 0 || Object.values(value).some((inner) => isDeeperThan(levels - 1, inner)));
+
 /** A double would round a 64-bit id, and would turn 1.0 into 1. */
 const mayLoseDigits = /\d{16}|\d[.eE]/;
 const exactNumber = (text: string): unknown =>

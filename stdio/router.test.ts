@@ -161,3 +161,9 @@ test("a reply with the addresses of its request is named at once, but a request 
   write("n0", '{"type":"add_ok","in_reply_to":1}', caller.name);
   expect(mistakes).toMatchObject([{ sentence: expect.stringContaining('swaps the "src"') }]);
 });
+
+test("a value that would exhaust the stack is a mistake, and only nodes may get it", () => {
+  const { write, lines, mistakes } = routerWith();
+  for (const dest of ["n1", "lin-kv"]) write(dest, `{"type":"write","value":${"[".repeat(9e3)}${"]".repeat(9e3)}}`);
+  expect([lines.length, mistakes]).toMatchObject([1, [{ sentence: expect.stringContaining("levels deep") }]]);
+});

@@ -4,7 +4,7 @@ import type { Random } from "../history/index.js";
 import { Caller } from "./callers.js";
 import { Journal } from "./journal.js";
 import { Network } from "./network.js";
-import { exactBody, exactText, parseMessage, shortened, type Message } from "./protocol.js";
+import { exactBody, exactText, isDeeperThan, levelsAtMost, parseMessage, shortened, type Message } from "./protocol.js";
 import { createServices, type Service } from "./services.js";
 import type { ProgramSettings } from "./settings.js";
 
@@ -111,6 +111,12 @@ export class Router {
         `wrote ${shortened(line)}, whose "${stranger}" does not exist. Expected: ${expected}.`,
       );
     }
+    const isForNode = this.options.inboxes.has(message.dest as NodeName);
+    if (!isForNode && line.length > levelsAtMost && isDeeperThan(levelsAtMost, message))
+      return complain(
+        "not-a-message",
+        `wrote ${shortened(line)}, which is nested more than ${levelsAtMost} levels deep. Does it wrap its state in itself again and again?`,
+      );
     this.#show("log-net-send", "send", line);
     if (message.dest === from) this.#callers.get(message.src)?.overhear(from, line, message);
     const caller = this.#callers.get(message.dest);
