@@ -91,7 +91,7 @@ export function judge(given: JudgeInput): Verdict {
       ? (checkWhole?.ofFinalReads ?? []).map(({ checker, check }) => runChecker(checker, () => check(run)))
       : []),
     runChecker("crash", () => checkCrashes(input.events)),
-    ...(input.mode === "run" ? runCheckers(run, logs) : []),
+    ...(input.mode === "run" ? runCheckers(run, logs) : recordedMistakes(run)),
     runChecker("stats", () => checkStats(operations, input.events)),
     runChecker("strength", () => {
       strength = [...measureStrength(run), ...corruptionsOf(run, linearizability)];
@@ -198,6 +198,11 @@ function withoutRepeats(violations: readonly Violation[]): readonly Violation[] 
   return violations.filter(
     ({ checker, class: name, key }) => checker !== "failed-but-seen" || !said.has(`${name} ${canonical(key)}`),
   );
+}
+
+/** A program's mistake ended its run, so the operations before it must not pass as valid. */
+function recordedMistakes(run: JudgedRun): readonly CheckerResult[] {
+  return [runChecker("protocol", () => checkProtocol(run))].filter(({ valid }) => valid !== true);
 }
 
 function runCheckers(run: JudgedRun, logs: DecidedLogs | null): readonly CheckerResult[] {

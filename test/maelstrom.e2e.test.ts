@@ -68,6 +68,7 @@ test.each([
   const { code, summary, directory } = await maelstrom("./node.js", "-w echo --node-count 1", cwd);
   expect([code, summary]).toEqual([1, expect.stringContaining(words)]);
   expect(readFileSync(join(directory, "report.html"), "utf8")).toContain("</html>");
+  expect((await minos(["check", directory], { cwd })).code).toBe(1);
 });
 
 test("each fault is confirmed although the nodes never talk, and a kill makes them repeat ids", async () => {

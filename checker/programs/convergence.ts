@@ -135,6 +135,8 @@ function whyLost(
       : "A merge must add to a node's state, and never replace it.";
     return ["forgotten", `${node} had shown it at ${endOf(before)}, and has forgotten it. ${why}`];
   }
+  if (first.add.node === read.node && first.add.outcome === "ok")
+    return ["not kept", `A node must keep each ${noun} that it acknowledges.`];
   const lacks = new Set(missing);
   const foreign = owed.filter(({ add }) => add.node !== read.node);
   if (foreign.length > 0 && foreign.every((element) => lacks.has(element)))
