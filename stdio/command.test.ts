@@ -50,3 +50,13 @@ test("Windows refuses a file that it cannot start, and a word that cmd.exe would
   expect(() => windowsCommandOf("missing.js", [])).toThrow("there is no program missing.js");
   expect(() => windowsCommandOf(file("g.cmd", "", 0o644), ["%PATH%"])).toThrow("cmd.exe would change %PATH%");
 });
+
+test("a script whose first line names no program is refused before the run", () => {
+  expect(() => commandOf(file("e.sh", "#!/bin/sh\r\n", 0o755))).toThrow("line ends of Windows");
+  expect(() => commandOf(file("f.py", "#! /no/python -u\n", 0o755))).toThrow("names /no/python");
+});
+
+test("a folder becomes absolute only if it is written as a path, and a long word stays", () => {
+  const long = "a".repeat(300);
+  expect(commandOf(`sh . stdio ${long}`)).toEqual(["sh", process.cwd(), "stdio", long]);
+});

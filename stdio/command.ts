@@ -15,17 +15,21 @@ const interpreters: Readonly<Record<string, Command>> = {
   ".jar": ["java", "-jar"],
 };
 
-const isFile = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isFile() === true;
+/** Any word may be asked about, and `statSync` throws for one that is too long for a name. */
+const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile();
 
-function hasShebang(path: string): boolean {
-  const [file, head] = [openSync(path, "r"), Buffer.alloc(2)];
+/** The program that a script's first line (#!) names. */
+function shebangOf(path: string): string | undefined {
+  const [file, head] = [openSync(path, "r"), Buffer.alloc(256)];
   try {
-    readSync(file, head);
+    return /^#![ \t]*([^ \t\n]*)/.exec(head.toString("utf8", 0, readSync(file, head)))?.[1];
   } finally {
     closeSync(file);
   }
-  return head.toString() === "#!";
 }
+
+/** A bare word such as `run` may be a subcommand, so only a path counts as a folder. */
+const namesPath = (word: string): boolean => isFile(word) || (/^\.\.?$|\//.test(word) && existsSync(word));
 
 /** Splits at spaces outside of quotes. A backslash has no meaning, because Windows has it in paths. */
 const wordsOf = (text: string): readonly string[] =>
@@ -44,14 +48,19 @@ const windowsEndings = [".com", ".exe", ".bat", ".cmd"];
  */
 export function commandOf(text: string): Command {
   const [first = "", ...rest] = isFile(text) ? [text] : wordsOf(text);
-  const words = rest.map((word) => (isFile(word) ? resolve(word) : word));
+  const words = rest.map((word) => (namesPath(word) ? resolve(word) : word));
   if (isWindows) return windowsCommandOf(first, words);
   if (!isFile(first)) {
     if (/[/\\]/.test(first) || findProgram(first) === null) throw new Error(`there is no program ${first}`);
     return [first, ...words];
   }
   const interpreter = interpreters[extname(first)];
-  if (isProgram(first) && (interpreter === undefined || hasShebang(first))) return [resolve(first), ...words];
+  const named = isProgram(first) ? shebangOf(first) : undefined;
+  if (named?.endsWith("\r") === true)
+    throw new Error(`${first} has the line ends of Windows; save it with those of Unix`);
+  if (named !== undefined && !isFile(named))
+    throw new Error(`the first line of ${first} names ${named}, which does not exist`);
+  if (isProgram(first) && (interpreter === undefined || named !== undefined)) return [resolve(first), ...words];
   if (interpreter === undefined) throw new Error(`${first} may not be run; allow it with: chmod +x ${first}`);
   return [...interpreter, resolve(first), ...words];
 }
