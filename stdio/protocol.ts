@@ -49,8 +49,8 @@ export function parseMessage(line: string): Message | "not-json" | "not-a-messag
   return isMessage ? (value as Message) : "not-a-message";
 }
 
-/** The services and the checkers walk a value by recursion, which must not exhaust the stack. */
-export const levelsAtMost = 1_000;
+/** The services walk a value by recursion, and the reader of histories has a limit of 200. */
+export const levelsAtMost = { service: 1_000, client: 100 };
 export const isDeeperThan = (levels: number, value: unknown): boolean =>
   typeof value === "object" &&
   value !== null &&

@@ -112,10 +112,11 @@ export class Router {
       );
     }
     const isForNode = this.options.inboxes.has(message.dest as NodeName);
-    if (!isForNode && line.length > levelsAtMost && isDeeperThan(levelsAtMost, message))
+    const levels = levelsAtMost[this.#services.has(message.dest) ? "service" : "client"];
+    if (!isForNode && line.length > 2 * levels && isDeeperThan(levels, message))
       return complain(
         "not-a-message",
-        `wrote ${shortened(line)}, which is nested more than ${levelsAtMost} levels deep. Does it wrap its state in itself again and again?`,
+        `wrote ${shortened(line)}, which is nested more than ${levels} levels deep. Does it wrap its state in itself again and again?`,
       );
     this.#show("log-net-send", "send", line);
     if (message.dest === from) this.#callers.get(message.src)?.overhear(from, line, message);
