@@ -104,7 +104,10 @@ export function judge(given: JudgeInput): Verdict {
     .map((checker) => byClock(checker, operations, input.clock));
   const valid = composeValidity(checkers.map((checker) => checker.valid));
   const violations = worstFirst(withoutRepeats(checkers.flatMap((checker) => checker.violations)));
-  const unknown = checkers.flatMap((checker) => checker.unknown);
+  const doubts = checkers.flatMap((checker) => checker.unknown);
+  // What a program's run did not see is only a consequence of its early end.
+  const isCause = ({ code }: UnknownReason): boolean => input.answeredShare !== undefined && code === "interrupted";
+  const unknown = [...doubts.filter(isCause), ...doubts.filter((doubt) => !isCause(doubt))];
   return {
     version: verdictVersion,
     valid,

@@ -63,8 +63,8 @@ export interface ProcessObservation {
   readonly cpuTimeMs: number | null;
   /** Memory in use, if it is cheap to read. */
   readonly residentBytes?: number | null;
-  /** What the node has written to the cluster so far, where the cluster reads its output. */
-  readonly outputBytes?: number;
+  /** The node is not asked for its status, so it may use no CPU time while it runs. */
+  readonly mayIdle?: boolean;
   readonly exitCode: number | null;
   readonly exitSignal: string | null;
   /** Whether the kernel killed the process for lack of memory. Absent if unknown. */

@@ -58,7 +58,6 @@ export class NodeProgram {
   #starts = 0;
   #unsent = "";
   #rest = "";
-  #outputBytes = 0;
   /** The processes that the last pause stopped. Only they are worth asking the system about. */
   #paused: readonly number[] = [];
 
@@ -154,7 +153,7 @@ export class NodeProgram {
       pid: child?.pid ?? null,
       incarnation,
       cpuTimeMs: living.length === 0 ? null : living.reduce((sum, { cpuTimeMs }) => sum + cpuTimeMs, 0),
-      outputBytes: this.#outputBytes,
+      mayIdle: true,
       exitCode: child?.exitCode ?? null,
       exitSignal: child?.signalCode ?? null,
     };
@@ -190,7 +189,6 @@ export class NodeProgram {
   }
 
   #read(text: string): void {
-    this.#outputBytes += text.length;
     const lines = text.split("\n");
     lines[0] = this.#rest + (lines[0] ?? "");
     this.#rest = lines.pop() ?? "";

@@ -80,6 +80,19 @@ test("each fault is confirmed although the nodes never talk, and a kill makes th
   expect(killed.summary).toContain("A node must never repeat an id");
 });
 
+test("the end of a pause is confirmed although the node has nothing to do", async () => {
+  const { directory } = await maelstrom(mistaken("echo"), "-w echo --node-count 1 --rate 0 --nemesis pause fixed");
+  expect(readFileSync(join(directory, "history.jsonl"), "utf8")).toContain('"stage":"confirmed-off"');
+});
+
+test("an interrupted run says so first", async () => {
+  const words = ["broadcast", "--program", mistaken("broadcast"), "--node-count", "1", "--time-limit", "60"];
+  const started = startMinos(["maelstrom", ...words], { cwd: temporaryFolder() });
+  await started.errMatches(/of 60 s/);
+  started.child.kill("SIGINT");
+  expect(await started.ended).toMatchObject({ code: 2, out: expect.stringMatching(/why +the run was cut short/) });
+});
+
 test("the logs of all nodes come on one clock", async () => {
   const cwd = temporaryFolder();
   const logging = readFileSync("examples/maelstrom/node.js", "utf8").replace(

@@ -45,12 +45,14 @@ export function checkProtocol(run: ProgramRun): CheckerResult {
 /** The nodes of these models must agree before they answer, which may rightly take long. */
 const needAgreement: readonly unknown[] = ["cas-register", "list-append", "rw-register", "offset-log"];
 
+const notAsked: readonly unknown[] = ["the node is down", "the client was closed"];
+
 /** No program can answer while its process is killed or stopped. */
 function metStoppedNode({ events, faults }: ProgramRun, { node, error, callNs, returnEvent }: Operation): boolean {
   const end = events[returnEvent ?? -1];
   const stops = faults.filter(({ kind, targets }) => ["kill", "pause"].includes(kind) && targets.includes(node ?? ""));
   const endNs = end === undefined || end.type === "header" ? Infinity : end.time;
-  return error === "the node is down" || faultBetween(stops, callNs, endNs) !== undefined;
+  return notAsked.includes(error) || faultBetween(stops, callNs, endNs) !== undefined;
 }
 
 /** Whether a transaction read a value before it wrote that key itself. */

@@ -217,15 +217,14 @@ function watchPaused(nodes: readonly NodeName[], observationMs: number): Watcher
   });
 }
 
-/** The same process runs, has used CPU time or written output since, and reports that it is ready. */
+/** The same process runs, has used CPU time since unless it may be idle, and reports that it is ready. */
 const watchResumed = (nodes: readonly NodeName[], beforeHeal: Sample): Watcher =>
   watchNodes(nodes, { processes: nodes, ready: nodes }, (node, sample) => {
     const was = beforeHeal.processes.get(node)?.cpuTimeMs ?? null;
     const { state = "unseen", cpuTimeMs = null } = sample.processes.get(node) ?? {};
     const ready = sample.ready.get(node) ?? false;
-    // An idle program can answer many requests within one tick of the CPU time.
-    const wrote = (sample.processes.get(node)?.outputBytes ?? 0) > (beforeHeal.processes.get(node)?.outputBytes ?? 0);
-    const moved = wrote || (was !== null && cpuTimeMs !== null && cpuTimeMs > was);
+    const mayIdle = sample.processes.get(node)?.mayIdle === true;
+    const moved = mayIdle || (was !== null && cpuTimeMs !== null && cpuTimeMs > was);
     return {
       confirmed: state === "running" && moved && ready,
       evidence: { state, cpu_time_ms: [was, cpuTimeMs], ready },
