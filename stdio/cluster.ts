@@ -96,7 +96,7 @@ class StdioCluster implements Cluster {
       if (!isWindows) this.#registration = new RunRegistration(runId, resolve(directory));
       for (const [at, node] of this.nodes.entries()) this.#programs.set(node, this.#createProgram(node, at + 1));
       for (const program of this.#programs.values()) await program.start();
-      if (!signal.aborted) await Promise.all(this.nodes.map((node) => this.#introduce(node)));
+      if (!signal.aborted) await this.#introduce(this.nodes);
       if (signal.aborted) throw new BootInterrupted();
     } catch (error) {
       await this.teardown();
@@ -142,7 +142,8 @@ class StdioCluster implements Cluster {
 
   async start(node: NodeName): Promise<void> {
     await this.#programOf(node).start();
-    void this.#introduce(node);
+    this.#router.restarting.add(node);
+    void this.#introduce([node]);
   }
 
   kill: Cluster["kill"] = async (node) => this.#stop(node, "SIGKILL");
@@ -197,24 +198,32 @@ class StdioCluster implements Cluster {
     return { teardownMs: performance.now() - beganMs, leftBehind };
   }
 
-  /** Sends `init`, and to a node of a broadcast its neighbours. */
-  async #introduce(node: NodeName): Promise<void> {
+  /** Sends `init`, and to a node of a broadcast its neighbours. As in Maelstrom, no node gets ahead. */
+  async #introduce(nodes: readonly NodeName[]): Promise<void> {
     const { workload, settings } = this.program;
-    const topology = { type: "topology", topology: neighboursIn(settings.topology, this.nodes) };
-    const thread = this.nodes.indexOf(node);
-    const caller = this.#router.newCaller(thread);
-    if (this.#held !== null) this.#introducers.set(thread, caller);
+    const init = (node: NodeName) => ({ type: "init", node_id: node, node_ids: this.nodes });
+    const topology = () => ({ type: "topology", topology: neighboursIn(settings.topology, this.nodes) });
+    const callers = nodes.map((node) => {
+      const thread = this.nodes.indexOf(node);
+      const caller = this.#router.newCaller(thread);
+      if (this.#held !== null) this.#introducers.set(thread, caller);
+      return { node, caller };
+    });
     // Many nodes share few processors while they start.
     const timeoutMs = this.options.system.timing.bootTimeoutMs + 1_000 * Math.max(0, this.nodes.length - 5);
-    for (const request of [
-      { type: "init", node_id: node, node_ids: this.nodes },
-      ...(workload === "broadcast" ? [topology] : []),
-    ]) {
+    for (const requestFor of [init, ...(workload === "broadcast" ? [topology] : [])]) {
       if (this.#isOver) return;
-      const { outcome } = await caller.ask({ node, call: acknowledged(request), timeoutMs, operation: null });
-      if (outcome !== "ok") return;
+      const answers = await Promise.all(
+        callers.map(({ node, caller }) =>
+          caller.ask({ node, call: acknowledged(requestFor(node)), timeoutMs, operation: null }),
+        ),
+      );
+      if (answers.some(({ outcome }) => outcome !== "ok")) return;
     }
-    this.#ready.add(node);
+    for (const node of nodes) {
+      this.#ready.add(node);
+      this.#router.restarting.delete(node);
+    }
   }
 
   #stop(node: NodeName, signal: NodeJS.Signals): void {

@@ -167,3 +167,12 @@ test("a value that would exhaust the stack is a mistake, and only nodes may get 
   for (const dest of ["n1", "lin-kv"]) write(dest, `{"type":"write","value":${"[".repeat(9e3)}${"]".repeat(9e3)}}`);
   expect([lines.length, mistakes]).toMatchObject([1, [{ sentence: expect.stringContaining("levels deep") }]]);
 });
+
+test("a node that starts again hears no other node before its setup, unless it speaks first", () => {
+  const { router, write, lines } = routerWith();
+  router.restarting.add(n1);
+  write("n1", '{"type":"early"}');
+  router.route(n1, '{"src":"n1","dest":"n0","body":{"type":"recover"}}');
+  write("n1", '{"type":"state"}');
+  expect(lines).toEqual([expect.stringContaining("recover"), expect.stringContaining("state")]);
+});

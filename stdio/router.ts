@@ -46,6 +46,11 @@ export class Router {
   readonly journal = new Journal();
   /** Messages that nodes and services sent each other, and how many of them did not arrive. */
   readonly counts = { sent: 0, dropped: 0 };
+  /**
+   * Nodes that were started again and are not yet set up. Programs count on getting `init` and
+   * `topology` first, so other nodes do not reach them, unless they speak first.
+   */
+  readonly restarting = new Set<string>();
   readonly #services: ReadonlyMap<string, Service>;
   readonly #callers = new Map<string, Caller>();
   readonly #lastLineMs = new Map<NodeName, number>();
@@ -120,6 +125,7 @@ export class Router {
       );
     this.#show("log-net-send", "send", line);
     if (message.dest === from) this.#callers.get(message.src)?.overhear(from, line, message);
+    if (isForNode) this.restarting.delete(from);
     const caller = this.#callers.get(message.dest);
     if (caller === undefined) return this.#carry(from, line, message);
     this.#show("log-net-recv", "recv", line);
@@ -143,6 +149,7 @@ export class Router {
       const service = this.#services.get(dest);
       if (service === undefined && this.options.inboxes.get(dest as NodeName)?.isRunning !== true)
         return drop("no connection");
+      if (this.restarting.has(dest) && !this.#services.has(from)) return drop("no connection");
       sent.arrived();
       // The line goes on as it is, so that no number loses a digit. Maelstrom adds an id, too.
       if (service === undefined) this.#write(dest, "id" in message ? line : `{"id":${id},${line.slice(1)}`);

@@ -85,6 +85,18 @@ test("the end of a pause is confirmed although the node has nothing to do", asyn
   expect(readFileSync(join(directory, "history.jsonl"), "utf8")).toContain('"stage":"confirmed-off"');
 });
 
+test("no node gets its neighbours while another one still starts", async () => {
+  const cwd = temporaryFolder();
+  const eager = readFileSync("examples/maelstrom/node.js", "utf8")
+    .replace("let neighbours = [];", "let neighbours;")
+    .replace("body.topology[self];", '$& send(neighbours[0], { type: "gossip", messages: [] });')
+    .replace("body.messages.forEach(learn)", "neighbours.length && $&");
+  const late = "if (/n1.data$/.test(process.cwd())) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500);";
+  writeFileSync(join(cwd, "node.js"), `${late}\n${eager}`);
+  const { summary } = await maelstrom("./node.js", "-w broadcast --node-count 2 --recovery-time 1", cwd);
+  expect(summary).not.toContain("exited");
+});
+
 test("an interrupted run says so first", async () => {
   const words = ["broadcast", "--program", mistaken("broadcast"), "--node-count", "1", "--time-limit", "60"];
   const started = startMinos(["maelstrom", ...words], { cwd: temporaryFolder() });
