@@ -96,6 +96,7 @@ class StdioCluster implements Cluster {
       if (!isWindows) this.#registration = new RunRegistration(runId, resolve(directory));
       for (const [at, node] of this.nodes.entries()) this.#programs.set(node, this.#createProgram(node, at + 1));
       for (const program of this.#programs.values()) await program.start();
+      for (const node of this.nodes) this.#router.awaitFirstLine(node);
       if (!signal.aborted) await this.#introduce(this.nodes);
       if (signal.aborted) throw new BootInterrupted();
     } catch (error) {

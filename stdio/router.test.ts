@@ -176,3 +176,15 @@ test("a node that starts again hears no other node before its setup, unless it s
   write("n1", '{"type":"state"}');
   expect(lines).toEqual([expect.stringContaining("recover"), expect.stringContaining("state")]);
 });
+
+test.each([
+  ["it has written a line", (router: Router) => router.route(n1, '{"src":"n1","dest":"n0","body":{}}')],
+  ["it has been silent for long", () => vi.runAllTimers()],
+])("a node that starts late gets the others' messages, in order, when %s", (_, release) => {
+  const { router, write, lines } = routerWith();
+  router.awaitFirstLine(n1);
+  for (const type of ["first", "second"]) write("n1", `{"type":"${type}"}`);
+  expect(lines).toEqual([]);
+  release(router);
+  expect(lines.slice(0, 2)).toEqual([expect.stringContaining("first"), expect.stringContaining("second")]);
+});

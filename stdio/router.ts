@@ -31,6 +31,7 @@ export interface RouterOptions {
 
 const threadsAtMost = 1_000;
 const waitingBytesAtMost = 64 * 2 ** 20;
+const firstLineMs = 5_000;
 const example = (node: string): string => `{"src":"${node}","dest":"c1","body":{"type":"…"}}`;
 
 function adviceFor(line: string): string {
@@ -51,6 +52,8 @@ export class Router {
    * `topology` first, so other nodes do not reach them, unless they speak first.
    */
   readonly restarting = new Set<string>();
+  /** For each node that has written nothing yet: the arrivals that wait for it. */
+  readonly #early = new Map<string, (() => void)[]>();
   readonly #services: ReadonlyMap<string, Service>;
   readonly #callers = new Map<string, Caller>();
   readonly #lastLineMs = new Map<NodeName, number>();
@@ -82,6 +85,22 @@ export class Router {
     return caller;
   }
 
+  /**
+   * Messages of faster nodes wait until `node` has written a line. A program with a thread for each
+   * message, such as Maelstrom's own in Ruby, would else handle them before its `init`.
+   */
+  awaitFirstLine(node: NodeName): void {
+    this.#early.set(node, []);
+    // A program may wait for another node before it answers `init`.
+    setTimeout(() => this.#release(node), firstLineMs).unref();
+  }
+
+  #release(node: NodeName): void {
+    const early = this.#early.get(node) ?? [];
+    this.#early.delete(node);
+    for (const arrive of early) arrive();
+  }
+
   /** Ends the open requests of all clients. */
   hangUp(): void {
     for (const caller of this.#callers.values()) caller.hangUp();
@@ -91,6 +110,7 @@ export class Router {
   route(from: NodeName, text: string): void {
     const line = text.trim();
     if (line === "") return;
+    if (this.#early.size > 0) this.#release(from);
     this.#lastLineMs.set(from, performance.now());
     const message = parseMessage(line);
     const complain = (mistake: ProtocolMistake["mistake"], what: string): void =>
@@ -146,6 +166,8 @@ export class Router {
       sent.dropped(fate);
     };
     const arrive = (): void => {
+      const early = this.#early.get(dest);
+      if (early !== undefined) return void early.push(arrive);
       const service = this.#services.get(dest);
       if (service === undefined && this.options.inboxes.get(dest as NodeName)?.isRunning !== true)
         return drop("no connection");
