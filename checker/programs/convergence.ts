@@ -58,7 +58,10 @@ export function checkEventualSet(run: ProgramRun): CheckerResult {
   }
   const owed = [...elements.values()].filter(({ add, known }) => known !== null && add.outcome !== "fail");
   const { reads, doubts } = finalReadsOf(run);
-  const lost = reads.flatMap((read) => lossIn(read, owed, run) ?? []).slice(0, shownAtMost);
+  const losses = reads.flatMap((read) => lossIn(read, owed, run) ?? []);
+  // If a node drops what it had, the losses of the others only follow from that.
+  const causes = losses.filter(({ fingerprint }) => /\/(?:forgotten|not kept)$/.test(fingerprint));
+  const lost = (causes.length > 0 ? causes : losses).slice(0, shownAtMost);
   const gainer = lost.some(({ fingerprint }) => fingerprint.endsWith("/forgotten")) ? undefined : lateGainerOf(run);
   if (lost.length > 0 && gainer !== undefined) {
     const sentence = `the values were still spreading: ${nodeOf(gainer)} got some in the second half of the wait, and not all nodes had all at ${endOf(gainer)}`;
@@ -98,7 +101,8 @@ function lossIn(read: Operation, owed: readonly Element[], run: ProgramRun): Vio
   const lackedIn = ({ output }: Operation) => listOf(output).find((value) => lacked.has(nameOf(value)));
   const before = missing.length === 0 ? undefined : own.find((one) => lackedIn(one) !== undefined);
   // An element that the node has forgotten says most about the mistake.
-  const first = before === undefined ? missing[0] : lacked.get(nameOf(lackedIn(before) ?? null));
+  const acknowledged = missing.find(({ add }) => add.node === read.node && add.outcome === "ok");
+  const first = before === undefined ? (acknowledged ?? missing[0]) : lacked.get(nameOf(lackedIn(before) ?? null));
   if (first?.known == null) return null;
   const { add, known } = first;
   const noun = add.function === "broadcast" ? "message" : "element";
@@ -135,8 +139,9 @@ function whyLost(
       : "A merge must add to a node's state, and never replace it.";
     return ["forgotten", `${node} had shown it at ${endOf(before)}, and has forgotten it. ${why}`];
   }
-  if (first.add.node === read.node && first.add.outcome === "ok")
-    return ["not kept", `A node must keep each ${noun} that it acknowledges.`];
+  // With faults, a node that hands its writes to a leader can lack its own, too.
+  if (first.add.node === read.node && first.add.outcome === "ok" && faults.length === 0)
+    return ["not kept", `A node must keep what it acknowledges: a merge must add to its state, and never replace it.`];
   const lacks = new Set(missing);
   const foreign = owed.filter(({ add }) => add.node !== read.node);
   if (foreign.length > 0 && foreign.every((element) => lacks.has(element)))

@@ -59,6 +59,7 @@ describe("an eventual set", () => {
     ["is unknown while it still spreads", [add, addToo, [1, "halfway", null, []], ...last([1, 2], [2])], "unknown"],
     ["but not if it has stopped", [add, addToo, [1, "halfway", null, [2]], ...last([1, 2], [2])], "not passed on"],
     ["must keep what it acknowledged", [add, ...last([], [])], "not kept"],
+    ["and that explains the other losses", [add, [1, "add", 2], ...last([1], [1])], "not kept"],
     ["must not forget", [add, addToo, [1, "get", null, [2]], ...last([1, 2], [])], "forgotten"],
     ["must not turn numbers into text", [add, ...last(["1"], ["1"])], "stranger"],
     ["must not show what it refused", [[0, "add", 1, null, "fail"], ...last([1], [1])], "refused"],
