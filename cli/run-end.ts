@@ -63,7 +63,9 @@ function brokenLines({ verdict, faults, directory, isSimulated }: EndOfRun, word
   const proof = first?.counterexample === undefined ? [] : counterexampleLines(first.counterexample);
   const more = others.length === 0 ? "" : ` And ${others.length} more.`;
   const folder = quoted(directory);
-  const look = isSimulated ? `minos trace ${folder}` : `minos logs ${folder} --around violation`;
+  // The messages of a program explain its mistakes, and its log explains a crash.
+  const isTraced = isSimulated || (costOf(verdict) !== null && first?.class !== "crash");
+  const look = isTraced ? `minos trace ${folder}` : `minos logs ${folder} --around violation`;
   return [
     ...folded(word, first === undefined ? verdict.summary : `${violationTitle(first)}: ${first.sentence}${more}`),
     ...proof.map((line) => labelled("", line)),

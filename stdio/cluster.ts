@@ -41,6 +41,7 @@ const capabilities = Object.fromEntries(
 ) as Capabilities;
 
 const killMs = 5_000;
+const unansweredEveryMs = 1_000;
 
 export function createStdioCluster(options: ClusterOptions): Cluster {
   if (!isProgramSystem(options.system)) throw new ClusterError("the cluster stdio runs only programs", "use --program");
@@ -57,8 +58,8 @@ class StdioCluster implements Cluster {
   readonly #router: Router;
   /** By thread: the client that sent a node its first `init`, until that thread takes it over. */
   readonly #introducers = new Map<number, Caller>();
-  /** The requests that have gone unanswered. One example of each type is enough. */
-  readonly #unanswered = new Set<string | null>();
+  /** By type of request: when a missing reply was last reported. A fault may excuse the first ones. */
+  readonly #unansweredMs = new Map<string | null, number>();
   /** Events that end the run. They wait until the load begins, because only then is there a history. */
   #held: ClusterEvent[] | null = [];
   #registration: RunRegistration | null = null;
@@ -278,8 +279,8 @@ class StdioCluster implements Cluster {
         });
       return this.#end({ ...event, endsRun: true });
     }
-    if (this.#unanswered.has(mistake.request)) return;
-    this.#unanswered.add(mistake.request);
+    if (performance.now() - (this.#unansweredMs.get(mistake.request) ?? -Infinity) < unansweredEveryMs) return;
+    this.#unansweredMs.set(mistake.request, performance.now());
     this.#emit(event);
   }
 

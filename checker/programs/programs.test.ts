@@ -150,6 +150,16 @@ describe("replies", () => {
     expect(shapeOf(checkReplies({ ...run, events: [...run.events, complaint], model }, share))).toBe(expected);
   });
 
+  test("a fault that excuses the first missing echo does not excuse a later one", () => {
+    const faults = [{ kind: "partition", targets: [], requested: 0, confirmedOff: 6e9 } as unknown as FaultSpan];
+    const run = runOf([silent, fine]);
+    const operations = run.operations.map((one) => (one.outcome === "ok" ? { ...one, callNs: 7e9 } : one));
+    const later = { ...complaint, time: 12e9, detail: { ...detail, thread: 1 } };
+    const shapeAfter = (...events: readonly ProgramRun["events"][number][]) =>
+      shapeOf(checkReplies({ ...run, operations, faults, events: [...run.events, ...events], model: "echo" }, 0));
+    expect([shapeAfter(complaint), shapeAfter(complaint, later)]).toEqual([true, "no-reply"]);
+  });
+
   test.each([
     ["kill", "n0", true],
     ["pause", "n0", true],

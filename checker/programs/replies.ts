@@ -80,11 +80,17 @@ export function checkReplies(
   const warnings: string[] = [];
   const byFunction = grouped(operations, ({ function: name }) => name);
   const isSilent = ({ error }: Operation): boolean => error === "no reply";
-  for (const { shape, operation, violation } of mistakesOf(run)) {
-    if (shape === "no-setup") violations.push(violation);
-    if (shape !== "no-reply" || operation === undefined) continue;
-    const same = byFunction.get(operation.function) ?? [];
-    const isCalm = faultBetween(faults, operation.callNs, violation.timeNs) === undefined;
+  const mistakes = mistakesOf(run);
+  violations.push(...mistakes.flatMap(({ shape, violation }) => (shape === "no-setup" ? [violation] : [])));
+  for (const [name, same] of byFunction) {
+    const missing = mistakes.flatMap(({ shape, operation, violation }) =>
+      shape === "no-reply" && operation?.function === name
+        ? [{ violation, isCalm: faultBetween(faults, operation.callNs, violation.timeNs) === undefined }]
+        : [],
+    );
+    const example = missing.find(({ isCalm }) => isCalm) ?? missing[0];
+    if (example === undefined) continue;
+    const { violation, isCalm } = example;
     const isOwed = model === "echo" || (same.every(isSilent) && !needAgreement.includes(model));
     if (isCalm && isOwed) violations.push(violation);
     else if (same.every(isSilent)) doubts.push({ code: "nothing-to-judge", sentence: violation.sentence });
