@@ -13,8 +13,8 @@ const textOf = (line: string, body: Body): string =>
   shortened(line.length < 1_000 ? JSON.stringify(body) : line.slice(line.indexOf('"body"') + '"body":'.length));
 
 /** `read_ok {"value":3}`. The arrows of a diagram say who answers what, so the ids are left out. */
-export function briefOf({ type, msg_id: _, in_reply_to: __, ...fields }: Body): string {
-  const rest = JSON.stringify(fields);
+export function briefOf({ type, ...fields }: Body): string {
+  const rest = JSON.stringify({ ...fields, msg_id: undefined, in_reply_to: undefined });
   return shortened(`${typeof type === "string" ? type : "?"}${rest === "{}" ? "" : ` ${rest}`}`);
 }
 

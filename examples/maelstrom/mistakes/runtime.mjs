@@ -28,8 +28,7 @@ export function serve(handlers) {
   const init = ({ node_id: name, node_ids: all }) => {
     Object.assign(self, { name, others: all.filter((node) => node !== name) });
   };
-  createInterface({ input: process.stdin }).on("line", async (line) => {
-    const { src, body } = JSON.parse(line);
+  const handle = async ({ src, body }) => {
     if ("in_reply_to" in body) {
       waiting.get(body.in_reply_to)?.(body);
       waiting.delete(body.in_reply_to);
@@ -37,7 +36,8 @@ export function serve(handlers) {
     }
     const fields = await { init, ...handlers }[body.type](body);
     if ("msg_id" in body) send(src, { type: `${body.type}_ok`, ...fields, in_reply_to: body.msg_id });
-  });
+  };
+  createInterface({ input: process.stdin }).on("line", (line) => void handle(JSON.parse(line)));
 }
 
 /** Changes a key of the service lin-kv atomically. `change` returns the next value and a result. */
