@@ -28,7 +28,7 @@ describe.each([
   ["txn-rw-register", " --latency 5", "Violation"],
 ])("%s", (workload, options, words) => {
   test("the verdict names the node's mistake", async () => {
-    const { code, summary } = await maelstrom(mistaken(workload), `-w ${workload} --recovery-time 1${options}`);
+    const { code, summary } = await maelstrom(mistaken(workload), `-w ${workload} --recovery-time 3${options}`);
     expect([code, summary]).toEqual([1, expect.stringContaining(words)]);
   });
 

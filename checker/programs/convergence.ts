@@ -172,6 +172,11 @@ export function checkEventualCounter(run: ProgramRun): CheckerResult {
   const wrong = checkCounter([...adds, ...reads], 0).violations.flatMap(
     ({ operations: [at = -1] }) => operations[at] ?? [],
   );
+  const gainer = wrong.length === 0 ? undefined : lateCounterOf(run, adds);
+  if (gainer !== undefined) {
+    const sentence = `the additions were still spreading: the total of ${nodeOf(gainer)} changed in the second half of the wait, and not all nodes had the right one at ${endOf(gainer)}`;
+    return resultOf(checker, [], {}, [{ code: "not-settled", sentence }, ...doubts]);
+  }
   const violations = wrong.map((read) => {
     const value = Number(read.output);
     const [shape, why] = whyMiscounted(read, reads, acknowledged);
@@ -187,6 +192,21 @@ export function checkEventualCounter(run: ProgramRun): CheckerResult {
   });
   const sentence = `In the end, the nodes read ${[...new Set(reads.map(({ output }) => show(output)))].join(" or ")}.`;
   return resultOf(checker, violations, violations.length + doubts.length === 0 ? { sentence } : {}, doubts);
+}
+
+/** A final read that differs from its node's read halfway through the wait, if slow gossip explains all. */
+function lateCounterOf(run: ProgramRun, adds: readonly Operation[]): Operation | undefined {
+  const possible = adds.filter(({ outcome }) => outcome !== "fail");
+  const least = sumOf(possible.filter(({ input }) => Number(input) < 0));
+  const most = sumOf(possible) - least;
+  const halfway = new Map(readsIn(run, "quiet").map(({ node, output }) => [node, Number(output)]));
+  const reads = readsIn(run, "final-read");
+  // No part of the additions gives such a total, and without subtractions none shrinks.
+  const isImpossible = ({ node, output }: Operation): boolean =>
+    Number(output) > most || Number(output) < (least === 0 ? (halfway.get(node) ?? 0) : least);
+  return reads.some(isImpossible)
+    ? undefined
+    : reads.find(({ node, output }) => output !== (halfway.get(node) ?? output));
 }
 
 function whyMiscounted(

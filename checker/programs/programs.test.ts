@@ -84,6 +84,11 @@ describe("an eventual counter", () => {
     ["must merge", [...adds, ...last(3, 4)], "not merged"],
     ["must be right at each node", [...adds, ...last(7, 4)], "behind"],
     ["must count nothing twice", [...adds, ...last(11, 11)], "twice"],
+    ["is unknown while it still grows", [...adds, [1, "halfway", null, 0], ...last(7, 4)], "unknown"],
+    ["but not if it has stopped", [...adds, [1, "halfway", null, 4], ...last(7, 4)], "behind"],
+    ["nor if it shrinks", [...adds, [1, "halfway", null, 7], ...last(7, 4)], "behind"],
+    ["nor if it outgrows all additions", [...adds, [1, "halfway", null, 7], ...last(11, 11)], "twice"],
+    ["may shrink by a late subtraction", [...adds, [0, "add", -2], [1, "halfway", null, 4], ...last(5, 2)], "unknown"],
     ["is unknown without final reads", adds, "unknown"],
   ])("%s", (_, rows, expected) => expect(shapeOf(checkEventualCounter(runOf(rows)))).toBe(expected));
 });

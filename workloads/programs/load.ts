@@ -52,14 +52,14 @@ export const once = (name: string, input: JsonValue = null, key: JsonValue = nul
 });
 
 /**
- * Gives the nodes `pauseMs` to converge, as Maelstrom does, and then reads through each. With
- * `looksHalfway`, one more read through each shows whether values were still spreading.
+ * Gives the nodes `pauseMs` to converge, as Maelstrom does, and then reads through each.
+ * One more read through each, halfway, shows whether values were still spreading.
  */
 export const readsAfterPause =
-  ({ nodes, operationTimeoutMs }: WorkloadOptions, looksHalfway = false): WorkloadRun["finalReads"] =>
+  ({ nodes, operationTimeoutMs }: WorkloadOptions): WorkloadRun["finalReads"] =>
   (pauseMs) => {
     const reads = finalReads([getOf(null)], nodes, pauseMs + operationTimeoutMs);
-    const unread = new Set(looksHalfway ? nodes.keys() : []);
+    const unread = new Set(nodes.keys());
     return {
       ...reads,
       next(context) {

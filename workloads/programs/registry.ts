@@ -47,7 +47,7 @@ const setOf = (name: string, add: string, description: string): Workload =>
       write,
       read: () => (random.unit() < (fullyReadElements / elements) ** 2 ? once("get") : write()),
     });
-    return { source, readShare: 0.5, finalReads: readsAfterPause(options, true) };
+    return { source, readShare: 0.5, finalReads: readsAfterPause(options) };
   });
 
 const counterFrom = (least: number, name: string, description: string): Workload =>
