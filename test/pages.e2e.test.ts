@@ -24,7 +24,7 @@ const slow = / (run(?! --help)|campaign(?!.*--dry-run)|hunt|replay|trace|check-s
  * These use a planted bug, a lie, a faulty example, or the run with a violation from the template.
  */
 const mayViolate =
-  /--mutant|--set |--system-version|--canary \w|shelf\.js|primary-backup|store\/latest| (check|replay|report|triage)( |$)/;
+  /--mutant|--set |--system-version|--canary \w|shelf\.js|node\.js --nemesis|primary-backup|store\/latest| (check|replay|report|triage)( |$)/;
 
 /**
  * A shrunk schedule is too short to be valid on a real cluster, so it is unknown or a violation.
