@@ -12,20 +12,19 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { currentOwner, formatOwner, privateFolder } from "../cluster/index.js";
 import { cleanLocal } from "./clean.js";
 import { claimPortBlock, releasePortBlock, RunRegistration, storedRuns } from "./registry.js";
 
-const before = process.env["TMPDIR"];
 let directory = "";
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), "minos-registry-"));
-  process.env["TMPDIR"] = directory;
+  // Cleaning also looks into the cache, where other tests leave folders.
+  vi.stubEnv("TMPDIR", directory).stubEnv("XDG_CACHE_HOME", join(directory, "cache"));
 });
 afterEach(() => {
-  if (before === undefined) delete process.env["TMPDIR"];
-  else process.env["TMPDIR"] = before;
+  vi.unstubAllEnvs();
   rmSync(directory, { recursive: true });
 });
 
