@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { systemNamed } from "../campaign/index.js";
 import {
+  ClusterError,
   invokeClient,
   nodeName,
   transactionFunction,
@@ -68,7 +69,11 @@ function describeCluster(system: SystemUnderTest): void {
   let bench: BenchCluster;
   beforeAll(async () => {
     bench = await BenchCluster.create(createLocalCluster, asRegisters(system), { nodes, replication: nodes });
-    await bench.cluster.boot(new AbortController().signal);
+    await bench.cluster.boot(new AbortController().signal).catch((error: unknown) => {
+      // The log is removed with the folder, and only it says why a boot failed.
+      if (error instanceof ClusterError) error.message = [error.message, ...error.logTail].join("\n");
+      throw error;
+    });
   });
   afterAll(async () => {
     await bench.cluster.teardown();
