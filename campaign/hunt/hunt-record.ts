@@ -121,7 +121,7 @@ export class HuntRecord {
     const { seed, valid, operations, completed, faults, skippedFaults, simulatedMs } = result;
     const figures = { operations, completed, faults, skippedFaults, simulatedMs };
     this.#unwritten.push(valid === true ? { seed, valid, states, ...figures } : { ...result, states });
-    if (valid === false || this.tally.progress().elapsedMs - this.#written.elapsedMs >= writeEveryMs) this.#write();
+    if (valid === false || this.tally.elapsedMs - this.#written.elapsedMs >= writeEveryMs) this.#write();
   }
 
   close(): void {

@@ -3,7 +3,7 @@ import { huntPage } from "../../reports/index.js";
 import { quoted } from "../command-line.js";
 import { exitCodes, type ExitCode } from "../exit-code.js";
 import { violationBound } from "../run/coverage.js";
-import { allShards, missingShardsSentence, shardAt } from "../shards/shards.js";
+import { allShards, missingShardsSentence, shardAt, shardSize } from "../shards/shards.js";
 import { usualLoad } from "./hunt-plan.js";
 import type { HuntHeader } from "./hunt-record.js";
 import type { HuntReport, HuntTally } from "./tally.js";
@@ -15,7 +15,7 @@ export function summariseHunt(header: HuntHeader, tally: HuntTally, shards: numb
   const report = tally.report();
   const { firstSeed, seeds, shard } = header;
   const gaps = (shard === null ? allShards(shards) : [shard.index]).map((index) => {
-    const asked = seeds === null ? 0 : Math.floor((seeds - index) / shards) + 1;
+    const asked = seeds === null ? 0 : shardSize(seeds, { index, of: shards });
     return { index, asked, first: firstSeed + index - 1 };
   });
   const lacks = ({ asked, first }: (typeof gaps)[number]): boolean => {

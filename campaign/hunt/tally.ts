@@ -96,6 +96,10 @@ export class HuntTally {
     if (this.#kept[outcome].push(result) > 2 * keptMax) this.#kept[outcome] = lowest(this.#kept[outcome]);
   }
 
+  get elapsedMs(): number {
+    return this.#sums.elapsedMs;
+  }
+
   spend(elapsedMs: number, processorMs: number): void {
     this.#sums.elapsedMs += elapsedMs;
     this.#sums.processorMs += processorMs;

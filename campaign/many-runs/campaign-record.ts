@@ -13,7 +13,7 @@ import { recordFile, recordsOf, RunStates, type CellState, type Ended, type Reco
 import { placesOf } from "./slow-first.js";
 import { createRunDirectory, writeJson } from "../stored-runs/store.js";
 import { DamagedFile } from "../stored-runs/damage.js";
-import { readHeader } from "./stored-campaign.js";
+import { readHeader, sessionBegins } from "./stored-campaign.js";
 
 /** `campaign.json`. */
 export interface CampaignHeader extends Pick<Campaign, "name" | "plans" | "cells" | "canary"> {
@@ -90,7 +90,7 @@ export class CampaignRecord {
 
   /** Records that the campaign starts or resumes. */
   beginSession(now: Date): void {
-    this.#append({ type: "sitting", at: now.toISOString() });
+    this.#append({ type: sessionBegins, at: now.toISOString() });
   }
 
   /** The working time of all sessions. For a job it is the time since its first worker began. */

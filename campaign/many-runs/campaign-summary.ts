@@ -1,6 +1,6 @@
 // The summary of a campaign, from its record or from the summaries of its shards.
 import type { CampaignHeader } from "./campaign-record.js";
-import { allShards, type Shard } from "../shards/shards.js";
+import { allShards, shardSize, type Shard } from "../shards/shards.js";
 import type { CellState } from "./run-states.js";
 import { canaryExitCode, type CanarySummary } from "./canary-summary.js";
 import { violationBound } from "../run/coverage.js";
@@ -132,7 +132,7 @@ export function mergeSummaries(
   const all = first[1].campaign.runs;
   for (const [file, { shard, results }] of shards) {
     // A lost row might be the violation.
-    const expected = Math.floor((all - (shard?.index ?? 0)) / of) + 1;
+    const expected = shardSize(all, { index: shard?.index ?? 0, of });
     const before = listed.size;
     for (const { run } of results) if (run >= 1 && run <= all) listed.add(run);
     if (results.length !== expected || listed.size !== before + expected)

@@ -5,7 +5,7 @@ import { readRecord, type JobFolder } from "../shards/job-folder.js";
 import type { Shard } from "../shards/shards.js";
 import { isStarved } from "./parallel.js";
 import type { CellResult, RunDocument } from "./runs.js";
-import { recordLineSchema } from "./stored-campaign.js";
+import { recordLineSchema, sessionBegins } from "./stored-campaign.js";
 
 export type Ended = Omit<CellResult, "cell">;
 
@@ -22,8 +22,7 @@ export interface CellState {
 }
 
 export type RecordLine =
-  /** A session begins. Stored records fix the name of this type. */
-  | { readonly type: "sitting"; readonly at: string }
+  | { readonly type: typeof sessionBegins; readonly at: string }
   | { readonly type: "started"; readonly cell: number; readonly pid: number; readonly at: string }
   | ({ readonly type: "ended"; readonly cell: number; readonly final: boolean; readonly at: string } & Ended);
 
@@ -67,10 +66,10 @@ export class RunStates {
 
   take(line: RecordLine): void {
     const atMs = Date.parse(line.at);
-    if (line.type === "sitting") this.#sessions += 1;
+    if (line.type === sessionBegins) this.#sessions += 1;
     else this.#spentMs = this.spentMs(new Date(atMs));
     this.#lastLineMs = atMs;
-    if (line.type === "sitting") return;
+    if (line.type === sessionBegins) return;
     const before = this.state(line.cell);
     if (line.type === "started") {
       this.#states.set(line.cell, { ...before, attempts: before.attempts + 1, openPid: line.pid });

@@ -97,8 +97,10 @@ const summarySchema = v.object({
 });
 
 const at = v.pipe(text, v.isoTimestamp());
+/** The type of the line that begins a session. Stored records fix its spelling. */
+export const sessionBegins = "sitting";
 export const recordLineSchema = v.variant("type", [
-  v.object({ type: v.literal("sitting"), at }),
+  v.object({ type: v.literal(sessionBegins), at }),
   v.object({ type: v.literal("started"), at, cell: count, pid: v.pipe(number, v.integer(), v.minValue(1)) }),
   v.object({
     type: v.literal("ended"),

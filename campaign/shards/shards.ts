@@ -17,6 +17,9 @@ export const shardAt = (turn: number, of: number): number => (turn % of) + 1;
 export const isInShard = (turn: number, shard: Shard | null): boolean =>
   shard === null || shardAt(turn, shard.of) === shard.index;
 
+/** How many of `runs` the shard gets. */
+export const shardSize = (runs: number, { index, of }: Shard): number => Math.floor((runs - index) / of) + 1;
+
 /** The numbers of all shards. */
 export const allShards = (of: number): readonly number[] => Array.from({ length: of }, (_, at) => at + 1);
 
