@@ -32,3 +32,13 @@ test.each([
 ])("flags cannot express %s, so the command names the stored plan", async (_, file) => {
   expect(await lineFor({}, file)).toBe(`minos run --plan ${join("store", "x", "plan.json")}`);
 });
+
+test.each([
+  [1_000, 1_000],
+  [3_000, 1_500],
+  [60_000, 2_000],
+])("a program's run of %i ms is starved if the runner stands still for over %i ms", async (timeMs, lagMs) => {
+  const flags = { program: "examples/maelstrom/node.js", workload: "echo", time_limit_ms: timeMs };
+  const { plan } = await prepareRun({ flags, file: null }, settings);
+  expect(plan.floors.max_runner_lag_ms).toBe(lagMs);
+});

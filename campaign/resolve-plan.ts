@@ -268,10 +268,17 @@ export function isolationOf({ name, model }: Workload, level: KnobValue, isAsked
   return { isolation };
 }
 
+const maxRunnerLagMs = 2000;
+
 /** Transactions that never meet need no isolation. One in 200 must, and at least five. */
 function floorsOfWorkload({ model }: Workload, load: Sized): Partial<Floors> {
   // A program promises no answers, unless its settings say so, and tutorials ask for few operations.
-  if (load.on === "stdio") return { max_info_share: noFloors.max_info_share };
+  // So only the runner's lag tells a slow program from a run that stood still for most of its load.
+  if (load.on === "stdio")
+    return {
+      max_info_share: noFloors.max_info_share,
+      max_runner_lag_ms: Math.min(maxRunnerLagMs, Math.max(maxRunnerLagMs, load.time_limit_ms) / 2),
+    };
   const arrivals = (load.time_limit_ms / 1000) * load.rate_per_s;
   return isTransactionModel(model) ? { contended_transactions: Math.max(5, Math.floor(arrivals / 200)) } : {};
 }
@@ -376,6 +383,6 @@ function defaultFloors(timeLimitMs: number, ratePerS: number, faults: number, no
     confirmed_faults: faults,
     operations_per_node: Math.max(1, Math.floor(arrivals / nodes / 20)),
     max_info_share: 0.1,
-    max_runner_lag_ms: 2000,
+    max_runner_lag_ms: maxRunnerLagMs,
   };
 }

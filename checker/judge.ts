@@ -24,6 +24,7 @@ import { countErrors } from "./common/errors.js";
 import { checkLinearizability, type LinearizabilityResult } from "./linearizability/linearizability.js";
 import { resolveModel } from "./models/index.js";
 import { notSettled, withoutLosses } from "./checkers/not-settled.js";
+import { withTypicalCauses } from "./programs/advice.js";
 import { checkProtocol, checkReplies, measureMessages } from "./programs/replies.js";
 import { isStarved } from "./strength/runner-lag.js";
 import { measureStrength, weaknesses } from "./strength/test-strength.js";
@@ -84,6 +85,7 @@ export function judge(given: JudgeInput): Verdict {
               watch: input.watch,
             })),
         );
+  const isProgram = input.answeredShare !== undefined;
   const checkers = [
     ofModel,
     ...checkersOfModel(run, linearizability),
@@ -101,12 +103,13 @@ export function judge(given: JudgeInput): Verdict {
   ]
     .map((checker) => (isStarved(strength) ? excuseDelays(checker) : checker))
     .map((checker) => (unsettled === null ? checker : withoutLosses(checker)))
-    .map((checker) => byClock(checker, operations, input.clock));
+    .map((checker) => byClock(checker, operations, input.clock))
+    .map((checker) => (isProgram ? withTypicalCauses(checker) : checker));
   const valid = composeValidity(checkers.map((checker) => checker.valid));
   const violations = worstFirst(withoutRepeats(checkers.flatMap((checker) => checker.violations)));
   const doubts = checkers.flatMap((checker) => checker.unknown);
   // What a program's run did not see is only a consequence of its early end.
-  const isCause = ({ code }: UnknownReason): boolean => input.answeredShare !== undefined && code === "interrupted";
+  const isCause = ({ code }: UnknownReason): boolean => isProgram && code === "interrupted";
   const unknown = [...doubts.filter(isCause), ...doubts.filter((doubt) => !isCause(doubt))];
   return {
     version: verdictVersion,

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
-import { documentOf, isolateCleaning, minos, patientFloors, temporaryFolder } from "./testing/minos.js";
+import { documentOf, isolateCleaning, minos, patientFloors, temporaryFolder, unstarvedRun } from "./testing/minos.js";
 
 function likeMacos() {
   // Its start times have another unit, so the runs of other tests would look dead.
@@ -47,7 +47,10 @@ test.each([
 test("a program is paused and killed, and both faults are confirmed without /proc", async () => {
   const options = likeMacos();
   const words = "-w echo --node-count 2 --rate 20 --time-limit 5 --nemesis pause,kill --seed 1 --json".split(" ");
-  const ended = await minos(["maelstrom", "--program", resolve("examples/maelstrom/node.js"), ...words], options);
+  const ended = await unstarvedRun(
+    ["maelstrom", "--program", resolve("examples/maelstrom/node.js"), ...words],
+    options,
+  );
   const document = documentOf(ended);
   expect(document, ended.err).toMatchObject({ valid: true });
   const history = readFileSync(document["history"] as string, "utf8").split("\n");

@@ -3,13 +3,15 @@ import { resolve } from "node:path";
 import { expect, test } from "vitest";
 import { rebuildReport, runDirectoryAt } from "../campaign/index.js";
 import { describeInBrowser } from "../reports/testing/browser-suite.js";
-import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
+import { documentOf, temporaryFolder, unstarvedRun } from "./testing/minos.js";
 
 describeInBrowser("the report of a program", (suite) => {
   test("draws a lost broadcast from its request, over the dropped message, to the read that lacks it", async () => {
     const words = "--node-count 2 --time-limit 2 --recovery-time 1 --nemesis partition --seed 1 --json".split(" ");
     const program = resolve("examples/maelstrom/node.js");
-    const ended = await minos(["maelstrom", "broadcast", "--program", program, ...words], { cwd: temporaryFolder() });
+    const ended = await unstarvedRun(["maelstrom", "broadcast", "--program", program, ...words], {
+      cwd: temporaryFolder(),
+    });
     const page = await suite.open(rebuildReport(runDirectoryAt(String(documentOf(ended)["directory"]))));
     const story = (await page.locator("#messages .story li").allInnerTexts()).join("\n");
     expect(story).toMatch(/asks n\d: “broadcast [^]*does not arrive \(discarded by a cut\)[^]*read_ok/);

@@ -3,17 +3,27 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { build } from "esbuild";
 import { describe, expect, test } from "vitest";
-import { documentOf, isolateCleaning, minos, processesWith, startMinos, temporaryFolder } from "./testing/minos.js";
+import {
+  documentOf,
+  isolateCleaning,
+  minos,
+  processesWith,
+  startMinos,
+  temporaryFolder,
+  unstarvedRun,
+} from "./testing/minos.js";
 
 const mistaken = (workload: string): string => resolve(`examples/maelstrom/mistakes/${workload}.mjs`);
 const short = "--node-count 3 --time-limit 2 --seed 1 --json";
 
 async function maelstrom(program: string, words: string, cwd = temporaryFolder()) {
-  const ended = await minos(["maelstrom", "--program", program, ...`${short} ${words}`.split(" ")], { cwd });
+  const ended = await unstarvedRun(["maelstrom", "--program", program, ...`${short} ${words}`.split(" ")], { cwd });
   return { ...ended, ...(documentOf(ended) as { summary: string; directory: string; cost: object }) };
 }
 
-/** The latency of the services makes transactions overlap on any machine. */
+/** These mistakes need requests that meet. The services' latency makes them overlap, and the rate makes them many. */
+const contended = " --latency 5 --rate 200";
+
 describe.each([
   ["echo", "", "the text of an earlier request"],
   ["unique-ids", "", "Ids must differ between nodes"],
@@ -22,10 +32,11 @@ describe.each([
   ["g-set", "", "never replace it"],
   ["g-counter", "", "the counts are not merged"],
   ["pn-counter", "", "forgets subtractions"],
-  ["kafka", " --latency 5", "Two messages have one offset"],
-  ["lin-kv", "", "stale read"],
-  ["txn-list-append", " --latency 5", "a list only grows at its end"],
-  ["txn-rw-register", " --latency 5", "Violation"],
+  ["kafka", contended, "Two messages have one offset"],
+  ["lin-kv", " --rate 200", "a node answers from its own copy"],
+  // Timing decides which anomaly comes first, but all have one cause.
+  ["txn-list-append", contended, "does not exclude the others between its read and its write"],
+  ["txn-rw-register", contended, "does not exclude the others between its"],
 ])("%s", (workload, options, words) => {
   test("the verdict names the node's mistake", async () => {
     const { code, summary } = await maelstrom(mistaken(workload), `-w ${workload} --recovery-time 3${options}`);

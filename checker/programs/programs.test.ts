@@ -193,3 +193,12 @@ test.each([
   const events = [{ type: "runner", detail: { messages: { sent } } }] as unknown as HistoryEvent[];
   expect(measureMessages({ ...runOf([]), events, model }).details).toHaveProperty("warnings.length", count);
 });
+
+test.each([
+  [1, 0],
+  [2, 1],
+])("a run that sent one request and dropped %i gets %i warnings", (count, warnings) => {
+  const events = [{ type: "runner", what: "dropped-arrivals", detail: { count } }] as unknown as HistoryEvent[];
+  const { details } = measureMessages({ ...runOf([[0, "echo", 1, 1]]), events, model: "echo" });
+  expect(details).toHaveProperty("warnings.length", warnings);
+});

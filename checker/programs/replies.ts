@@ -121,6 +121,15 @@ export function checkReplies(
   return resultOf("replies", violations, { warnings }, doubts);
 }
 
+/** A slow program may stay below `--rate`, but its verdict must not seem to cover that rate. */
+function unsentWarnings(events: ProgramRun["events"], sent: number): readonly string[] {
+  const dropped = events.find((event) => event.type === "runner" && event.what === "dropped-arrivals");
+  const unsent = dropped?.type === "runner" ? (numberIn(dropped.detail, "count") ?? 0) : 0;
+  return unsent > sent
+    ? [`The run stayed far below its --rate: ${unsent} requests were not sent, because all clients waited for answers.`]
+    : [];
+}
+
 /** The figures that learners compare. Messages to and from services count, as in Maelstrom. */
 export function measureMessages({
   events,
@@ -138,8 +147,11 @@ export function measureMessages({
   const each = sent === null || operations.length === 0 ? null : Math.round((100 * sent) / operations.length) / 100;
   // Other workloads have a check that such nodes fail.
   const isAlone = sent === 0 && nodes.length > 1 && transactionModels.some((one) => one === model);
-  const warnings = isAlone
-    ? ["The nodes sent no message, so none knows the writes of another. A weak isolation level allows that."]
-    : [];
+  const warnings = [
+    ...(isAlone
+      ? ["The nodes sent no message, so none knows the writes of another. A weak isolation level allows that."]
+      : []),
+    ...unsentWarnings(events, operations.length),
+  ];
   return resultOf("messages", [], { sent, dropped, per_operation: each, latency_ms: spreadOf(waits), warnings });
 }
