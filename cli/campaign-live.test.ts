@@ -92,7 +92,7 @@ test("a terminal's line is redrawn each second; a log gets a line after each sil
 test("events are appended to a file, an object a line", () => {
   const folder = mkdtempSync(join(tmpdir(), "minos-events-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const file = join(folder, "events.ndjson");
+  const file = join(folder, "new", "events.ndjson");
   openEvents(file)({ type: "one" });
   openEvents(file)({ type: "two", text: "a\nb" });
   const lines = readFileSync(file, "utf8").trimEnd().split("\n");

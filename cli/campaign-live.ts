@@ -1,7 +1,8 @@
 // The progress of a campaign. A terminal gets one redrawn line. A log gets a line for each run, and
 // at least one a minute. Programs get a JSON object for each event.
 import { appendFileSync, writeSync } from "node:fs";
-import { formatDuration, UsageError } from "../campaign/index.js";
+import { dirname } from "node:path";
+import { formatDuration, makeFolder, UsageError } from "../campaign/index.js";
 import type { Terminal } from "./terminal.js";
 import { visible } from "./visible.js";
 
@@ -122,6 +123,7 @@ export type Events = (event: Readonly<Record<string, unknown>>) => void;
 /** Writes one JSON object per line. The path `-` means standard output. */
 export function openEvents(path: string | undefined): Events {
   if (path === undefined) return () => undefined;
+  if (path !== "-") makeFolder(dirname(path));
   const write = (text: string): void => (path === "-" ? writeOut(visible(text)) : appendFileSync(path, text));
   return (event) => write(`${JSON.stringify({ at: new Date().toISOString(), ...event })}\n`);
 }

@@ -37,3 +37,8 @@ test("a device is no module, because it may never end", async () => {
   const ended = await folderWith({}).minos("run", "--system", "/dev/null");
   expect(ended).toMatchObject({ code: 254, err: expect.stringContaining("is not a regular file") });
 });
+
+test("minos init refuses a file as its folder", async () => {
+  const ended = await folderWith({ file: "" }).minos("init", "file");
+  expect(ended).toMatchObject({ code: 254, err: expect.stringContaining("file is not a folder") });
+});

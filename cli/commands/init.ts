@@ -1,5 +1,5 @@
 // minos init: writes a working description, client and plan, and a toy server for users to replace.
-import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import type { Command } from "commander";
 import { isInstalledFor, makeFolder, packageInfo, quoted, UsageError } from "../../campaign/index.js";
@@ -13,6 +13,8 @@ export function registerInit(program: Command, session: Session): void {
     .action((path: string) => {
       const { terminal } = session;
       const directory = resolve(path);
+      if (existsSync(directory) && !statSync(directory).isDirectory())
+        throw new UsageError(`${path} is not a folder`, "name a folder; it need not exist");
       const scaffold = scaffoldFiles();
       const existing = [...scaffold.keys()].filter((file) => existsSync(join(directory, file)));
       if (existing.length > 0)
