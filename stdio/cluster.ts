@@ -63,7 +63,6 @@ class StdioCluster implements Cluster {
   /** Events that end the run. They wait until the load begins, because only then is there a history. */
   #held: ClusterEvent[] | null = [];
   #registration: RunRegistration | null = null;
-  #zeroMs = performance.now();
   #isOver = false;
 
   constructor(
@@ -110,7 +109,7 @@ class StdioCluster implements Cluster {
   }
 
   loadBegins(nowNs: () => number): void {
-    this.#zeroMs = performance.now() - nowNs() / 1e6;
+    this.#router.journal.useClock(nowNs);
     const held = this.#held ?? [];
     this.#held = null;
     for (const event of held) this.#emit(event);
@@ -196,7 +195,7 @@ class StdioCluster implements Cluster {
     this.#router.network.stop();
     const leftBehind = programs.flatMap(([node], at) => (ended[at] === true ? [] : [`the process of ${node}`]));
     if (leftBehind.length === 0) this.#registration?.close();
-    if (programs.length > 0) this.#router.journal.write(join(this.options.directory, "trace.jsonl"), this.#zeroMs);
+    if (programs.length > 0) this.#router.journal.write(join(this.options.directory, "trace.jsonl"));
     return { teardownMs: performance.now() - beganMs, leftBehind };
   }
 

@@ -1,6 +1,6 @@
 // Keeps the messages of a run, and writes them as its trace. The report draws them.
 import type { SendFate, TracedCommand, TraceEvent, TraceHeader } from "../cluster/index.js";
-import { writeWhole } from "../history/index.js";
+import { systemClock, writeWhole } from "../history/index.js";
 import { shortened, type Body } from "./protocol.js";
 
 /** For messages between nodes, and again for those of clients. Later ones are only counted. */
@@ -24,14 +24,30 @@ export interface Sent {
   dropped(fate: SendFate): void;
 }
 
+interface Entry {
+  atNs: number;
+  event: Untimed<TraceEvent>;
+}
+
 export class Journal {
-  readonly #events: { readonly atMs: number; event: Untimed<TraceEvent> }[] = [];
+  readonly #events: Entry[] = [];
   readonly #room = { nodes: eventsAtMost, clients: eventsAtMost };
   readonly #unnoted: Sent = { arrived: () => void (this.#leftOut += 1), dropped: () => undefined };
   #leftOut = 0;
+  #nowNs = systemClock();
+
+  /**
+   * Switches to the clock of the history, and moves the earlier events to it. The report finds an
+   * operation's messages by their times, and an offset between two clocks is only approximate.
+   */
+  useClock(nowNs: () => number): void {
+    const offsetNs = nowNs() - this.#nowNs();
+    for (const entry of this.#events) entry.atNs += offsetNs;
+    this.#nowNs = nowNs;
+  }
 
   note(event: Untimed<TraceEvent>): void {
-    this.#events.push({ atMs: performance.now(), event });
+    this.#events.push({ atNs: this.#nowNs(), event });
   }
 
   /** Notes a message between nodes, or between a node and a service. */
@@ -44,7 +60,7 @@ export class Journal {
       text: textOf(line, body),
     };
     const send = { what: "send", node: from, id, to, fate: "sent", message } as const;
-    const entry: { readonly atMs: number; event: Untimed<TraceEvent> } = { atMs: performance.now(), event: send };
+    const entry: Entry = { atNs: this.#nowNs(), event: send };
     this.#events.push(entry);
     return {
       arrived: () => this.note({ what: "receive", node: to, id, from, message }),
@@ -59,10 +75,9 @@ export class Journal {
     for (const what of [way, `${way}ed`] as const) this.note({ what, node, thread, command });
   }
 
-  /** `zeroMs` is the start of the load, by `performance.now`. */
-  write(path: string, zeroMs: number): void {
+  write(path: string): void {
     const header: TraceHeader = { format: "minos-trace", version: 1, dropped: this.#leftOut, opaque: true };
-    const events = this.#events.map(({ atMs, event }) => ({ time_ns: Math.round((atMs - zeroMs) * 1e6), ...event }));
+    const events = this.#events.map(({ atNs, event }) => ({ time_ns: atNs, ...event }));
     writeWhole(path, [header, ...events].map((line) => `${JSON.stringify(line)}\n`).join(""), { durable: false });
   }
 

@@ -2,13 +2,13 @@
 // reports a planted bug with the right class. campaign.nightly.test.ts covers the other bugs and
 // scenarios.
 import { test } from "vitest";
-import { minos, temporaryFolder } from "./testing/minos.js";
+import { minos, temporaryFolder, unstarvedRun } from "./testing/minos.js";
 import { defaultCampaign, expectConvicted, expectScenario, expectValid } from "./testing/verdicts.js";
 import { isNightly } from "./testing/cases.js";
 
 test("local: the default plan finds the store valid, with every fault confirmed", async () => {
   const words = [...defaultCampaign, "--seed", "20"];
-  expectValid(await minos(words, { cwd: temporaryFolder() }), 4);
+  expectValid(await unstarvedRun(words, { cwd: temporaryFolder() }), 4);
 });
 
 if (isNightly)
