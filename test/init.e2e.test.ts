@@ -1,11 +1,11 @@
 // Tests that the `minos init` scaffold runs with the printed command, type-checks, and overwrites
 // nothing.
 import { execFileSync } from "node:child_process";
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { describeAtNight } from "../docker/testing/require-docker.js";
-import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
+import { documentOf, minos, patientFloors, temporaryFolder } from "./testing/minos.js";
 import { isNightly } from "./testing/cases.js";
 import { npmEnvironment } from "./testing/environment.js";
 
@@ -20,6 +20,7 @@ test("the scaffold in an empty folder is valid when run by the printed steps, an
   const folder = join(cwd, "my system");
   const names = ["client.mts", "package.json", "plan.yaml", "server", "system.mts", "tsconfig.json", "workload.mts"];
   expect(new Set(readdirSync(folder))).toEqual(new Set(names));
+  appendFileSync(join(folder, "plan.yaml"), `floors: ${JSON.stringify(patientFloors)}\n`);
   // Word for word, with options that make the run short.
   const line = `${(written["next"] as readonly string[]).join(" && ")} ${run.replace("run --plan plan.yaml ", "")}`;
   const printed = execFileSync("sh", ["-c", line], {

@@ -53,6 +53,13 @@ function shell(command: string, cwd: string): Promise<{ readonly code: unknown; 
   });
 }
 
+/** A starved run tells the reader to run it again, and so does this. */
+async function unstarved(command: string, cwd: string, tries = 5): ReturnType<typeof shell> {
+  const ended = await shell(command, cwd);
+  const isStarved = ended.code === 2 && /^next +run it again while nothing else/m.test(ended.text);
+  return isStarved && tries > 1 ? unstarved(command, cwd, tries - 1) : ended;
+}
+
 const template = mkdtempSync(join(tmpdir(), "minos-pages-"));
 afterAll(() => rmSync(template, { recursive: true }));
 
@@ -80,7 +87,7 @@ test.each(pages.filter((page) => commandsOf(page).some(runsNow)))(
     cpSync(template, cwd, { recursive: true, verbatimSymlinks: true });
     if (!isNightly) isolateCleaning();
     for (const command of commandsOf(page).filter(runsNow)) {
-      const { code, text } = await shell(command, cwd);
+      const { code, text } = await unstarved(command, cwd);
       const allowed = [0, ...(mayViolate.test(command) ? [1] : []), ...(mayBeUnknown.test(command) ? [2] : [])];
       expect.soft(allowed, text).toContain(code);
     }
