@@ -135,7 +135,9 @@ class Pool {
   #receive(thread: Thread, message: FromJudgeWorker): void {
     const { part } = thread;
     if (this.#isOver || part === null) return;
-    if (message.kind === "visited") this.#options.onVisited(message.configurations);
+    // A slow start is not the fault of the model.
+    if (message.kind === "started") thread.guard?.refresh();
+    else if (message.kind === "visited") this.#options.onVisited(message.configurations);
     else if (message.kind === "threw") this.fail(errorFrom(message));
     else {
       this.#judged(thread, part, message.result);

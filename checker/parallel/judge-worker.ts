@@ -36,6 +36,7 @@ function judge(found: AnyModel, { operations, budget, explainKeys }: ToJudgeWork
   return { kind: "judged", result };
 }
 
+send({ kind: "started" });
 const finding = find(model);
 port.on("message", (task: ToJudgeWorker) => {
   finding

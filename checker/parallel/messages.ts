@@ -23,6 +23,8 @@ export interface ToJudgeWorker {
 }
 
 export type FromJudgeWorker =
+  /** It has loaded its code. Only now does the budget of its first task begin. */
+  | { readonly kind: "started" }
   | { readonly kind: "visited"; readonly configurations: number }
   | { readonly kind: "judged"; readonly result: LinearizabilityResult }
   /** It threw: the checker is broken, or the user's model is. */
