@@ -20,6 +20,7 @@ import { askOnce } from "../../../../cluster/testing/ask-once.js";
 import { createRandom, type JsonValue } from "../../../../history/index.js";
 import {
   createNemesis,
+  limitsOf,
   type Fault,
   type FaultRecord,
   type HealReport,
@@ -138,7 +139,7 @@ function over(
           records.push(event);
           if (event.stage === "confirmed-on") during.push(whileOn(event.fault));
         },
-        limits,
+        limits: { ...limitsOf(system.timing), ...limits },
       });
       await nemesis.run(AbortSignal.timeout(60_000));
       await Promise.all(during);
@@ -176,7 +177,7 @@ export async function showDiskDamage(
       problems: [],
       linksHealed: true,
       refused: [
-        { node: n4, reason: "after wipe-disk of its disk it runs and was not ready for 5000 ms" },
+        { node: n4, reason: "after wipe-disk of its disk it runs and was not ready for 15000 ms" },
         { node: n5, reason: "it refused to start after bit-flip of its disk, with exit code 1" },
       ],
     });
