@@ -21,8 +21,10 @@ async function maelstrom(program: string, words: string, cwd = temporaryFolder()
   return { ...ended, ...(documentOf(ended) as { summary: string; directory: string; cost: object }) };
 }
 
-/** These mistakes need requests that meet. The services' latency makes them overlap, and the rate makes them many. */
-const contended = " --latency 5 --rate 200";
+/** Some mistakes show only in one of many requests, and a busy machine needs time to make those. */
+const many = " --rate 100 --time-limit 5";
+/** The latency of the services makes transactions overlap on any machine. */
+const contended = `${many} --latency 5`;
 
 describe.each([
   ["echo", "", "the text of an earlier request"],
@@ -33,7 +35,7 @@ describe.each([
   ["g-counter", "", "the counts are not merged"],
   ["pn-counter", "", "forgets subtractions"],
   ["kafka", contended, "Two messages have one offset"],
-  ["lin-kv", " --rate 200", "a node answers from its own copy"],
+  ["lin-kv", many, "a node answers from its own copy"],
   // Timing decides which anomaly comes first, but all have one cause.
   ["txn-list-append", contended, "does not exclude the others between its read and its write"],
   ["txn-rw-register", contended, "does not exclude the others between its"],
