@@ -35,14 +35,14 @@ describe.each([
   ["g-counter", "", "the counts are not merged"],
   ["pn-counter", "", "forgets subtractions"],
   ["kafka", contended, "Two messages have one offset"],
-  ["lin-kv", many, "a node answers from its own copy"],
+  ["lin-kv", many, /stale read.*a node answers from its own copy/],
   // Timing decides which anomaly comes first, but all have one cause.
   ["txn-list-append", contended, "does not exclude the others between its read and its write"],
   ["txn-rw-register", contended, "does not exclude the others between its"],
 ])("%s", (workload, options, words) => {
   test("the verdict names the node's mistake", async () => {
     const { code, summary } = await maelstrom(mistaken(workload), `-w ${workload} --recovery-time 3${options}`);
-    expect([code, summary]).toEqual([1, expect.stringContaining(words)]);
+    expect([code, summary]).toEqual([1, expect.stringMatching(words)]);
   });
 
   test("the node without it is valid", async () => {

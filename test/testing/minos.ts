@@ -105,12 +105,13 @@ export function documentOf(ended: Pick<Ended, "out" | "err">): Record<string, un
 
 /**
  * Makes a run with `--json`, and again while it says that it was starved, as its advice demands.
- * Any other result is final. For commands that take no `patientFloors`.
+ * Any other result is final, and so is a violation on a starved machine. For commands that take no `patientFloors`.
  */
 export async function unstarvedRun(words: readonly string[], options: StartOptions, tries = 5): Promise<Ended> {
   const ended = await minos(words, options);
   const { unknown = [] } = documentOf(ended) as { readonly unknown?: readonly { readonly code: string }[] };
-  return tries > 1 && unknown.some(({ code }) => code === "starved") ? unstarvedRun(words, options, tries - 1) : ended;
+  const isStarved = ended.code === 2 && unknown.some(({ code }) => code === "starved");
+  return isStarved && tries > 1 ? unstarvedRun(words, options, tries - 1) : ended;
 }
 
 /** The directory that a run names in its first lines. */
