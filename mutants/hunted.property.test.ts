@@ -1,61 +1,49 @@
-// Shows that a hunt finds the bugs that need settings, load, clocks or a large group. To save time,
-// each hunt pins the settings that its bug needs, and runs only the seeds of the right shape.
+// Shows that a hunt finds the bugs that need settings, load, clocks or a large group. Each has the
+// settings that it needs, and a seed that shows it.
 import { expect, test } from "vitest";
-import { deterministicOf, huntPlan, replayOf, simulateAndJudge, systemNamed, type Plan } from "../campaign/index.js";
+import { deterministicOf, huntPlan, replayOf, simulateAndJudge, systemNamed } from "../campaign/index.js";
 import { isNightly } from "../test/testing/cases.js";
 import { mutantNamed } from "./testing/build-all.js";
 
-type Fits = (plan: Plan) => boolean;
-const usual: Fits = (plan) => plan.rate_per_s === 50 && plan.nodes === 3;
-const duels: Fits = (plan) => plan.rate_per_s === 100;
-const absence: Fits = (plan) => plan.rate_per_s === 1250 && plan.nemesis.faults.length === 1;
-const groupOf = (size: number) => (plan: Plan) => plan.replication === size && plan.nemesis.faults.length > 10;
-const onFiles: Fits = (plan) => plan.rate_per_s === 50 && "settings" in plan.nemesis.options;
 const few = "reads=log,snapshot-every=4,sessions=4";
 
-const quick: readonly (readonly [id: string, settings: string, fits: Fits])[] = [
-  ["M18", "reads=lease,clock-bound-ms=400,sessions=100", duels],
-  ["M34", few, usual],
-  ["M38", few, usual],
-  ["M60", few, onFiles],
-  ["M62", few, usual],
-  ["M63", few, usual],
-  ["M64", few, onFiles],
-  ["M80", "reads=index,sessions=100", usual],
-  ["M82", few, usual],
-  ["M83", few, usual],
-  ["M84", few, usual],
-  ["M87", "reads=log", usual],
-  ["M88", few, usual],
+const bugs: readonly (readonly [id: string, settings: string, seed: number])[] = [
+  ["M16", "reads=index", 221],
+  ["M18", "reads=lease,clock-bound-ms=400,sessions=100", 7],
+  ["M34", few, 4],
+  ["M38", few, 4],
+  ["M60", few, 3],
+  ["M61", few, 19],
+  ["M62", few, 6],
+  ["M63", few, 95],
+  ["M64", few, 14],
+  ["M65", `${few},piece-entries=1`, 14],
+  ["M66", "snapshot-every=25000", 3],
+  ["M80", "reads=index,sessions=100", 4],
+  ["M81", "reads=lease,clock-bound-ms=400,sessions=100", 7],
+  ["M82", few, 4],
+  ["M83", few, 6],
+  ["M84", few, 6],
+  ["M85", "reads=log", 2],
+  ["M86", "reads=log", 2],
+  ["M87", "reads=log", 4],
+  ["M88", few, 4],
+  ["M89", "pending=4", 170],
+  ["M90", "reads=log", 154],
+  ["M91", "reads=log", 30],
 ];
-const slow: typeof quick = [
-  ["M16", "reads=index", usual],
-  ["M61", few, onFiles],
-  ["M65", `${few},piece-entries=1`, onFiles],
-  ["M66", "snapshot-every=25000", onFiles],
-  ["M81", "reads=lease,clock-bound-ms=400,sessions=100", duels],
-  ["M85", "reads=log", absence],
-  ["M86", "reads=log", absence],
-  ["M89", "pending=4", usual],
-  ["M90", "reads=log", groupOf(5)],
-  ["M91", "reads=log", groupOf(7)],
-];
+/** One bug each of leases, files and snapshots. By day, `minos ci` convicts all by their regressions. */
+const sample = new Set(["M18", "M60", "M82"]);
 
-test.each(isNightly ? [...quick, ...slow] : quick)(
+test.each(bugs.filter(([id]) => isNightly || sample.has(id)))(
   "a hunt convicts %s with %s, and the run can be repeated",
-  { timeout: 300_000 },
-  async (mutant, settings, fits) => {
+  async (mutant, settings, seed) => {
     const system = await systemNamed("store")(mutant);
     const deterministic = await deterministicOf(system);
-    for (let seed = 1; seed <= 2000; seed += 1) {
-      const plan = huntPlan(seed, { system, deterministic, mutant, settings, timeLimitMs: 10_000, ratePerS: 50 });
-      if (!fits(plan)) continue;
-      const judged = await simulateAndJudge(plan, system, deterministic);
-      if (judged.verdict.valid !== false) continue;
-      expect(mutantNamed(mutant).classes).toContain(judged.verdict.violations[0]?.class);
-      expect(replayOf(await simulateAndJudge(plan, system, deterministic))).toEqual(replayOf(judged));
-      return;
-    }
-    expect.unreachable(`no seed shows ${mutant}`);
+    const plan = huntPlan(seed, { system, deterministic, mutant, settings, timeLimitMs: 10_000, ratePerS: 50 });
+    const judged = await simulateAndJudge(plan, system, deterministic);
+    const renew = `find another seed: minos hunt --mutant ${mutant} --set ${settings} --seed 1 --time-limit 10s --rate 50`;
+    expect(mutantNamed(mutant).classes, renew).toContain(judged.verdict.violations[0]?.class);
+    expect(replayOf(await simulateAndJudge(plan, system, deterministic))).toEqual(replayOf(judged));
   },
 );

@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { createCore } from "../system/store/core/index.js";
 import { hashSources, type SystemBuild } from "../system/index.js";
 import type { MakeCore } from "../system/store/testing/stage.js";
+import { isNightly } from "../test/testing/cases.js";
 import { mutants, type Mutant } from "./index.js";
 import { buildOf, coreOf, mutantNamed } from "./testing/build-all.js";
 import { Play, type Judgement } from "./testing/play.js";
@@ -82,7 +83,8 @@ test.each(names)("the shipped store comes through: %s", (name) => {
   expectClean(Play.perform(scenes[name], 3, createCore));
 });
 
-describe.each(shown)("%s", (id, name) => {
+// Each build costs more than its scene. By day, `minos ci` convicts each bug by its regression.
+describe.each(isNightly ? shown : shown.filter(([id]) => id === "M19" || id === "M41"))("%s", (id, name) => {
   test(`is convicted by ${name}`, async () => {
     const mutant = mutantNamed(id);
     const { violations, completed } = Play.perform(scenes[name], 3, await patched(mutant));
@@ -108,7 +110,7 @@ test("M19 breaks a promise across a restart, M41 leads one ballot twice", async 
   expect(resumed.broken).toContain("ballot 2.0.1 of group 0 was led by n1 in its start 1 and by n1 in its start 2");
 });
 
-describe.each(["C1", "C2"])("control %s", (id) => {
+describe.each(isNightly ? ["C1", "C2"] : ["C1"])("control %s", (id) => {
   test("comes through every scene", async () => {
     const makeCore = await patched(mutantNamed(id));
     for (const name of names) expectClean(Play.perform(scenes[name], 3, makeCore));

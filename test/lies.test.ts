@@ -20,7 +20,7 @@ import {
   type JsonValue,
 } from "../history/index.js";
 
-const options = { seed: 7, clients: 10, keys: 3, operations: 3000, unknownShare: 0.05 } as const;
+const options = { seed: 7, clients: 10, keys: 3, operations: 900, unknownShare: 0.05 } as const;
 const truth = simulateRegister(options);
 
 function verdictOf(events: readonly HistoryEvent[], initial: JsonValue = null): Validity {

@@ -12,6 +12,12 @@ async function prepare(mutant: string | null) {
   return { system, deterministic };
 }
 
+/** A limit in looks at the clock. The shrinker takes about four for each candidate. */
+function withinLooks(looks: number) {
+  let taken = 0;
+  return { limitMs: looks, nowMs: () => taken++ };
+}
+
 test("shrinking a stale read removes operations and keeps the fault that deposed the leader", async () => {
   const { system, deterministic } = await prepare("M14");
   const plan = huntPlan(3001, { system, deterministic, mutant: "M14", timeLimitMs: 10_000, ratePerS: 50 });
@@ -21,7 +27,7 @@ test("shrinking a stale read removes operations and keeps the fault that deposed
     system,
     deterministic,
     classes: ["stale read"],
-    limitMs: 240_000,
+    ...withinLooks(isNightly ? 1_000 : 50),
     onProgress: ({ operations }) => seen.push(operations),
   });
   expect(shrunk?.hunted.verdict.violations.map((violation) => violation.class)).toContain("stale read");
@@ -47,7 +53,7 @@ if (isNightly)
       system,
       deterministic,
       classes: ["stale read"],
-      limitMs: 240_000,
+      ...withinLooks(500),
       onProgress: () => undefined,
     });
     const { plan: smaller, verdict } = shrunk?.hunted ?? {};

@@ -4,6 +4,7 @@ import { mkdtempSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { isNightly } from "../../test/testing/cases.js";
 import { addRegression, type AddInput } from "./add-regression.js";
 import { changeOf, performPerformance } from "./performance-regression.js";
 import { performRegression } from "./regression-run.js";
@@ -165,15 +166,16 @@ test.each([
   expect(changeOf(figure, 10, 0.05)).toBe(change);
 });
 
-test("the baseline decides whether a cost holds, is slower, or is undecided", async () => {
-  const found = readRegressions("regressions").find(({ name }) => name === "accept-after-own-fsync");
-  if (found?.kind !== "performance") throw new Error("the regression is gone");
-  const regression = { ...found, seeds: found.seeds.slice(-1) };
-  const kindAt = async (baseline: number) => performPerformance({ ...regression, baseline }, surroundings);
-  const slower = await kindAt(0.1);
-  expect(slower).toMatchObject({ kind: "violated", violation: { class: "slower" } });
-  const [, now = ""] = /is ([\d.]+) ms/.exec(slower.kind === "violated" ? slower.violation.sentence : "") ?? [];
-  expect(await kindAt(Number(now))).toMatchObject({ kind: "held" });
-  expect(await kindAt(Number(now) / 1.07)).toMatchObject({ kind: "undecided" });
-  expect(await kindAt(Number(now) * 3)).toMatchObject({ kind: "ineffective" });
-});
+if (isNightly)
+  test("the baseline decides whether a cost holds, is slower, or is undecided", async () => {
+    const found = readRegressions("regressions").find(({ name }) => name === "accept-after-own-fsync");
+    if (found?.kind !== "performance") throw new Error("the regression is gone");
+    const regression = { ...found, seeds: found.seeds.slice(-1) };
+    const kindAt = async (baseline: number) => performPerformance({ ...regression, baseline }, surroundings);
+    const slower = await kindAt(0.1);
+    expect(slower).toMatchObject({ kind: "violated", violation: { class: "slower" } });
+    const [, now = ""] = /is ([\d.]+) ms/.exec(slower.kind === "violated" ? slower.violation.sentence : "") ?? [];
+    expect(await kindAt(Number(now))).toMatchObject({ kind: "held" });
+    expect(await kindAt(Number(now) / 1.07)).toMatchObject({ kind: "undecided" });
+    expect(await kindAt(Number(now) * 3)).toMatchObject({ kind: "ineffective" });
+  });

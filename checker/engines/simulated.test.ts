@@ -71,18 +71,21 @@ describe("a planted bug", () => {
     ["lost-writes", "lost write"],
     ["applied-twice", "resurrected write"],
   ];
-  test.each(planted)("%s are found in every seed, most of them as: %s", (bug, expected) => {
-    const classes = new Map<ViolationClass, number>();
-    for (let seed = 1; seed <= (isNightly ? 40 : 1); seed++) {
-      const result = judge({ seed, clients: 12, keys: 8, operations: 4_000, unknownShare: 0.02, bug });
-      expect(result.valid).toBe(false);
-      expect(result.violations.map((violation) => violation.class)).toContain(expected);
-      for (const violation of result.violations) {
-        classes.set(violation.class, (classes.get(violation.class) ?? 0) + 1);
-        expect(violation.certificate).toMatchObject({ minimal: true, verified: true });
+  test.each(isNightly ? planted : planted.slice(0, 1))(
+    "%s are found in every seed, most of them as: %s",
+    (bug, expected) => {
+      const classes = new Map<ViolationClass, number>();
+      for (let seed = 1; seed <= (isNightly ? 40 : 1); seed++) {
+        const result = judge({ seed, clients: 12, keys: 8, operations: 4_000, unknownShare: 0.02, bug });
+        expect(result.valid).toBe(false);
+        expect(result.violations.map((violation) => violation.class)).toContain(expected);
+        for (const violation of result.violations) {
+          classes.set(violation.class, (classes.get(violation.class) ?? 0) + 1);
+          expect(violation.certificate).toMatchObject({ minimal: true, verified: true });
+        }
       }
-    }
-    const total = [...classes.values()].reduce((sum, count) => sum + count, 0);
-    expect(classes.get(expected) ?? 0).toBeGreaterThan(total / 2);
-  });
+      const total = [...classes.values()].reduce((sum, count) => sum + count, 0);
+      expect(classes.get(expected) ?? 0).toBeGreaterThan(total / 2);
+    },
+  );
 });

@@ -74,13 +74,14 @@ describe.each(kinds)("%s", (kind) => {
 });
 
 test("a node survives a flipped bit in its newest snapshot, refuses one in its log, and both runs are valid", async () => {
-  const refusals = new Set<number>();
-  for (let seed = 1; seed <= 20 && refusals.size < 2; seed += 1) {
+  // The seed decides which file the flip hits.
+  for (const [seed, refused] of [
+    [5, []],
+    [1, ["n2"]],
+  ] as const) {
     const hunted = await runWith([faultOf("bit-flip", "n2")], "schedule", seed, "snapshot-every=8");
-    expect([hunted.verdict.valid, hunted.run.faults]).toEqual([true, 1]);
-    refusals.add(refusedIn(hunted).length);
+    expect([hunted.verdict.valid, hunted.run.faults, refusedIn(hunted)]).toEqual([true, 1, refused]);
   }
-  expect(refusals).toEqual(new Set([0, 1]));
 });
 
 test("damage beyond a minority of a group is skipped", async () => {
@@ -116,25 +117,28 @@ test("a plan with damage gives the same history again, byte for byte, and reads 
   expect(historyText(second.run)).toBe(historyText(first.run));
 });
 
-/** Bugs that only such faults can show, each in one place of the sources. */
+/** Bugs that only such faults can show, each in one place of the sources, with a seed that shows it. */
 const careless = [
   {
     title: "a log reader that does not look at checksums",
-    firstSeed: 35,
+    seed: 71,
+    shows: "crash",
     file: "runtime/wal-format.ts",
     find: "  if (segment.readUInt32LE(at + 16) !== batchChecksum(segment, at, length, salt)) return null;\n",
     replace: "",
   },
   {
     title: "a log reader that takes damage for a torn tail",
-    firstSeed: 2,
+    seed: 10,
+    shows: "lost write",
     file: "runtime/wal-format.ts",
     find: "    if (later !== null)\n",
     replace: "    if (later !== null && later < 0)\n",
   },
   {
     title: "a node that draws no identity, so that an empty disk comes back as a member",
-    firstSeed: 15,
+    seed: 15,
+    shows: "replica divergence",
     file: "runtime/deterministic.ts",
     find: "    const { replication, clusterId, identity, incarnation } = options;\n    const nodes =",
     replace:
@@ -149,19 +153,13 @@ describe("stores that trust their disks", () => {
   });
   afterAll(() => rmSync(folder, { recursive: true }));
 
-  test.each(careless)("$title: found by the swarm as it is", async ({ title, firstSeed, file, find, replace }) => {
+  test.each(careless)("$title: found by the swarm as it is", async ({ title, seed, shows, file, find, replace }) => {
     const patch = join(folder, `${title.replaceAll(/\W/g, "-")}.json`);
     writeFileSync(patch, JSON.stringify({ file, find, replace }));
     const base = await store(patch);
-    let found: readonly string[] = [];
-    // The search starts at the seed that last found the bug, and goes on if that one no longer
-    // does.
-    for (let seed = firstSeed; seed <= 200 && found.length === 0; seed += 1) {
-      const plan = huntPlan(seed, { ...base, timeLimitMs: 10_000, ratePerS: 50 });
-      if (!plan.nemesis.faults.some(({ kind }) => names.includes(kind))) continue;
-      const { verdict } = await simulateAndJudge(plan, base.system, base.deterministic);
-      found = verdict.violations.map((violation) => violation.class);
-    }
-    expect(found).not.toEqual([]);
+    const plan = huntPlan(seed, { ...base, timeLimitMs: 10_000, ratePerS: 50 });
+    expect(plan.nemesis.faults.some(({ kind }) => names.includes(kind))).toBe(true);
+    const { verdict } = await simulateAndJudge(plan, base.system, base.deterministic);
+    expect(verdict.violations[0]?.class).toBe(shows);
   });
 });

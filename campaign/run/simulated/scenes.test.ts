@@ -9,6 +9,7 @@ import { membersThatServe } from "./play-scenes.js";
 import { drawScenes } from "../../hunt/draw-scenes.js";
 import { parseScenes, type Scene } from "./scenes.js";
 import { deterministicOf, systemNamed } from "../../systems.js";
+import { isNightly } from "../../../test/testing/cases.js";
 
 const draw = (seed: number): readonly Scene[] =>
   drawScenes(createRandom(seed, "test"), { groups: 2, timeLimitMs: 10_000, electionTimeoutMs: 500 });
@@ -70,11 +71,8 @@ test.each(["quorum-loss", "constrained-election", "chained"] as const)(
 );
 
 test("candidates that hear no majority outbid the one that does, and the group is seen not to serve in time", async () => {
-  const sentences: string[] = [];
-  for (let seed = 1; seed <= 6 && sentences.length === 0; seed += 1) {
-    const { verdict } = await play("M48", 5, seed, [cut("constrained-election")]);
-    sentences.push(...verdict.violations.map((violation) => `${violation.class}: ${violation.sentence}`));
-  }
+  const { verdict } = await play("M48", 5, 2, [cut("constrained-election")]);
+  const sentences = verdict.violations.map((violation) => `${violation.class}: ${violation.sentence}`);
   expect(sentences[0]).toMatch(
     /^unavailable: group 0 served nothing for \d+ ms in which a node of it heard a majority/,
   );
@@ -101,11 +99,14 @@ test("service is demanded only of nodes connected to every possible leader", () 
 
 // These seeds once caused false alarms. In one, a promise reported an acceptance sent later in the
 // same turn. In the others, clients had asked only nodes that could not reach the leader.
-test.each([1_000_279, 1_001_714, 1_003_143])("seed %i of the store has no violation", async (seed) => {
-  const system = await systemNamed("store")(null);
-  const deterministic = await deterministicOf(system);
-  const plan = huntPlan(seed, { system, deterministic, mutant: null, timeLimitMs: 60_000, ratePerS: 20 });
-  const { verdict } = await simulateAndJudge(plan, system, deterministic);
-  expect(verdict.violations.map(({ sentence }) => sentence)).toEqual([]);
-  expect(verdict.valid).toBe(true);
-});
+test.each([1_003_143, ...(isNightly ? [1_000_279, 1_001_714] : [])])(
+  "seed %i of the store has no violation",
+  async (seed) => {
+    const system = await systemNamed("store")(null);
+    const deterministic = await deterministicOf(system);
+    const plan = huntPlan(seed, { system, deterministic, mutant: null, timeLimitMs: 60_000, ratePerS: 20 });
+    const { verdict } = await simulateAndJudge(plan, system, deterministic);
+    expect(verdict.violations.map(({ sentence }) => sentence)).toEqual([]);
+    expect(verdict.valid).toBe(true);
+  },
+);

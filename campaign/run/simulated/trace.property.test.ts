@@ -9,7 +9,7 @@ import { Trace } from "../../../simulation/index.js";
 import { huntPlan } from "../../hunt/hunt-plan.js";
 import { simulateAndJudge, type JudgedSimulation } from "./simulate-and-judge.js";
 import { deterministicOf, systemNamed } from "../../systems.js";
-import { cases } from "../../../test/testing/cases.js";
+import { cases, isNightly } from "../../../test/testing/cases.js";
 
 interface Traced extends JudgedSimulation {
   readonly trace: Trace;
@@ -41,11 +41,7 @@ test("every line is one that docs/schemas/trace.schema.json allows, and all kind
     JSON.parse(readFileSync(file, "utf8")) as object,
   );
   const kinds = new Set<string>();
-  for (const [mutant, seed] of [
-    [null, 1],
-    [null, 2],
-    ["M19", 1],
-  ] as const) {
+  for (const [mutant, seed] of [[null, 1], ...(isNightly ? [[null, 2] as const] : []), ["M19", 1]] as const) {
     const { trace } = await traced(mutant, seed);
     for (const line of trace.text().trimEnd().split("\n")) {
       const value = JSON.parse(line) as { readonly what?: string };
@@ -75,7 +71,7 @@ const groupsOf = ({ run }: JudgedSimulation): ReadonlyMap<string, readonly strin
 
 test("no rule convicts the store as shipped under the swarm", async () => {
   let decisions = 0;
-  for (let seed = 1; seed <= cases(40); seed += 1) {
+  for (let seed = 1; seed <= (isNightly ? 40 : 2); seed += 1) {
     const hunted = await traced(null, seed);
     const events = hunted.trace.events();
     const found = findBreaches(events, groupsOf(hunted)).map(({ rule, steps }) => `${rule}: ${steps.at(-1)?.text}`);
