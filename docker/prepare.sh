@@ -2,10 +2,11 @@
 # Prepares a Debian machine for Minos: Docker, Toxiproxy, ss (for byte counters) and libfaketime. It
 # is safe to run again. It installs only what is missing, and prints what it did.
 #
-#   bash docker/prepare.sh [--browser] [--systems] [--kubernetes] [--bin-dir DIRECTORY]
+#   bash docker/prepare.sh [--browser] [--systems | --system NAME] [--kubernetes] [--bin-dir DIRECTORY]
 #
 #   --browser     also Chromium, for the tests of the report
 #   --systems     also the real systems that `minos systems` lists, without starting their services
+#   --system      also this one of them, such as etcd; it may be repeated
 #   --kubernetes  also kubernetes-validate, for the tests of `minos jobs kubernetes`
 #   --bin-dir     where toxiproxy-server and kubernetes-validate go (default: ~/.local/bin)
 set -euo pipefail
@@ -18,12 +19,18 @@ kubernetes_validate_version=1.37.0
 go_wanted=1.23
 bin_dir=$HOME/.local/bin
 browser=no
-systems=no
+systems=()
 kubernetes=no
 while [ $# -gt 0 ]; do
   case $1 in
     --browser) browser=yes ;;
-    --systems) systems=yes ;;
+    --systems) systems+=("$here"/../system/*/index.ts) ;;
+    --system)
+      grep -qs debianPackages "$here/../system/${2:-}/index.ts" ||
+        { echo "prepare: --system needs a name that \`minos systems\` lists, such as etcd" >&2; exit 254; }
+      systems+=("$here/../system/$2/index.ts")
+      shift
+      ;;
     --kubernetes) kubernetes=yes ;;
     --bin-dir)
       [ $# -ge 2 ] || { echo "prepare: --bin-dir needs a directory" >&2; exit 254; }
@@ -181,10 +188,10 @@ fi
 if [ "$browser" = yes ] && ! have chromium-headless-shell && apt-cache show chromium-headless-shell >/dev/null 2>&1; then
   install_packages chromium-headless-shell
 fi
-if [ "$systems" = yes ]; then
+if [ ${#systems[@]} != 0 ]; then
   # Each system names its packages. This script runs before `npm ci`, so it reads them as text.
   missing=()
-  for package in $(sed -n 's/^ *debianPackages: \[\(.*\)\],$/\1/p' "$here"/../system/*/index.ts | tr -d '",' | xargs -n 1 | sort -u); do
+  for package in $(sed -n 's/^ *debianPackages: \[\(.*\)\],$/\1/p' "${systems[@]}" | tr -d '",' | xargs -n 1 | sort -u); do
     [ "$(dpkg-query -Wf '${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || missing+=("$package")
   done
   [ ${#missing[@]} = 0 ] || install_without_starting "${missing[@]}"
