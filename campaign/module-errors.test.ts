@@ -26,6 +26,8 @@ test.each<readonly [string, (act: () => void) => void]>([
   ["in a timer", (act) => void setTimeout(act, 1)],
   ["in an event's handler", (act) => void setImmediate(() => new EventEmitter().on("x", act).emit("x"))],
 ])("what a module does %s is its own; what Minos does there is not", async (_, later) => {
+  // Only Node's own timers carry the context of their caller.
+  vi.useRealTimers();
   const report = (): Promise<string | null> =>
     new Promise((resolve) => later(() => resolve(moduleErrorOf(new Error("boom"))?.module ?? null)));
   expect(await Promise.all([actAs(module, report), report()])).toEqual([module, null]);

@@ -68,8 +68,6 @@ function spied(live: boolean): { terminal: Terminal; lines: string[] } {
 }
 
 test("a terminal's line is redrawn each second; a log gets a line after each silent minute", () => {
-  vi.useFakeTimers();
-  onTestFinished(() => void vi.useRealTimers());
   const { live } = campaignOf(3);
   const [seen, plain] = [spied(true), spied(false)];
   const drawings = [draw(live, seen.terminal), draw(live, plain.terminal)];

@@ -3,6 +3,7 @@ import { readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { documentOf } from "../test/testing/minos.js";
+import { tickAtEachLook } from "../test/testing/clock.js";
 import { folderWith } from "./testing/perform.js";
 
 const header =
@@ -234,6 +235,7 @@ test("a budget that runs out is unknown and says which", async () => {
   const { minos } = folderWith({ "hard.txt": [...calls, ...returns, read].join("") });
   const counted = await minos("check", "hard.txt", "--configurations", "5000");
   expect([counted.code, counted.out]).toEqual([2, expect.stringMatching(/the configurations budget ran out/)]);
+  tickAtEachLook(100);
   const timed = await minos("check", "hard.txt", "--time-budget", "3s");
   expect([timed.code, timed.out]).toEqual([2, expect.stringMatching(/the time budget ran out/)]);
   expect(timed.err).toMatch(/^judging hard\.txt: 31 operations, \d+ configurations visited$/m);

@@ -1,5 +1,5 @@
-// What `minos jobs` prints and refuses. The scripts run here against stubs; test/jobs.docker.test.ts
-// runs them in containers.
+// What `minos jobs` prints and refuses. The scripts run here against stubs;
+// test/jobs.docker.nightly.test.ts runs them in containers.
 import { spawnSync } from "node:child_process";
 import { chmodSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";

@@ -1,5 +1,6 @@
 // Shows that errors and invalid answers of `status()` are reported, and that it cannot hang.
 import { describe, expect, test } from "vitest";
+import { inVirtualTime } from "../test/testing/clock.js";
 import { askStatus, errorText, Readiness } from "./ask-status.js";
 import { DescriptionError } from "./cluster.js";
 import { withLimit } from "./limit.js";
@@ -59,7 +60,7 @@ describe("askStatus", () => {
 
   test("a description that ignores its signal does not block the caller", async () => {
     const never = () => new Promise<never>(() => undefined);
-    expect(await withLimit(new AbortController().signal, 5, (signal) => asked(never, signal))).toBe(
+    expect(await inVirtualTime(withLimit(new AbortController().signal, 5, (signal) => asked(never, signal)))).toBe(
       "status() gave no answer: not within 5 ms",
     );
   });

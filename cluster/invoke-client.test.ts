@@ -1,9 +1,7 @@
 // Shows that the outcome is honest if a client throws, hangs or gives an invalid answer.
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import type { Client, ClientHooks, ClientReply } from "./client.js";
 import { invokeClient } from "./invoke-client.js";
-
-afterEach(() => vi.useRealTimers());
 
 const asked = { function: "put", key: "x", input: 1, timeoutMs: 500 };
 
@@ -53,7 +51,6 @@ test("an invalid outcome becomes info", async () => {
 });
 
 test("a client that never answers is given up a second after its time-out, and can send nothing more", async () => {
-  vi.useFakeTimers();
   const kept: ClientHooks[] = [];
   const pending = outcomeOf((hooks) => {
     kept.push(hooks);
@@ -71,7 +68,6 @@ test("a client that never answers is given up a second after its time-out, and c
 });
 
 test("a client that is closed and says nothing is given up a second later, however long its time-out", async () => {
-  vi.useFakeTimers();
   const closing = new AbortController();
   const client: Client = { invoke: () => new Promise(() => undefined), close: () => undefined };
   const stamps = { called: () => undefined, returned: () => undefined };

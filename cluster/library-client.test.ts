@@ -1,4 +1,5 @@
 import { expect, test, vi } from "vitest";
+import { eventually, inVirtualTime } from "../test/testing/clock.js";
 import { libraryClient, NotSent, type Connection, type KnownError } from "./library-client.js";
 
 const errors: KnownError[] = [
@@ -45,7 +46,7 @@ test.each([
 
 test("a write without an answer is unknown, and its connection is closed", async () => {
   const { invoke, connection, hooks } = clientThat(never);
-  expect(await invoke("put", 1)).toEqual({ outcome: "info", error: "timeout" });
+  expect(await inVirtualTime(invoke("put", 1))).toEqual({ outcome: "info", error: "timeout" });
   expect(connection.close).toHaveBeenCalledOnce();
   expect(hooks.returned).not.toHaveBeenCalled();
 });
@@ -53,9 +54,9 @@ test("a write without an answer is unknown, and its connection is closed", async
 test("a connection that opens too late sends nothing for the failed write, but serves the next", async () => {
   let connect = (): void => undefined;
   const { invoke, connection, open } = clientThat(async () => null, new Promise((resolve) => (connect = resolve)));
-  expect(await invoke("put", 1)).toMatchObject({ outcome: "fail" });
+  expect(await inVirtualTime(invoke("put", 1))).toMatchObject({ outcome: "fail" });
   connect();
-  await vi.waitFor(() => expect(open).toHaveResolved());
+  await eventually(() => open.mock.settledResults[0]?.type === "fulfilled");
   expect(connection.perform).not.toHaveBeenCalled();
   expect(await invoke()).toMatchObject({ outcome: "ok" });
   expect(open).toHaveBeenCalledOnce();
@@ -64,7 +65,7 @@ test("a connection that opens too late sends nothing for the failed write, but s
 test("closing the client ends a pending write as unknown", async () => {
   const { client, invoke, connection } = clientThat(never);
   const pending = invoke();
-  await vi.waitFor(() => expect(connection.perform).toHaveBeenCalled());
+  await eventually(() => connection.perform.mock.calls.length > 0);
   client.close();
   expect(await pending).toMatchObject({ outcome: "info" });
 });

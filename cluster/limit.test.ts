@@ -2,6 +2,7 @@
 // afterwards, however many tasks share a signal.
 import { getEventListeners } from "node:events";
 import { expect, test } from "vitest";
+import { inVirtualTime } from "../test/testing/clock.js";
 import { withLimit } from "./limit.js";
 
 const untilAborted = (signal: AbortSignal) =>
@@ -12,7 +13,9 @@ const untilAborted = (signal: AbortSignal) =>
   });
 
 test("the limit aborts a task that does not end", async () => {
-  await expect(withLimit(new AbortController().signal, 20, untilAborted)).rejects.toThrow("not within 20 ms");
+  await expect(inVirtualTime(withLimit(new AbortController().signal, 20, untilAborted))).rejects.toThrow(
+    "not within 20 ms",
+  );
 });
 
 test("the caller's signal aborts it with the caller's reason, before or during the task", async () => {

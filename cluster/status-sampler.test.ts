@@ -4,11 +4,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync, mkdirSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { eventually, inVirtualTime } from "../test/testing/clock.js";
 import type { Cluster } from "./cluster.js";
 import { nodeNames, type NodeName } from "./names.js";
 import { LeaderWatch, sampleStatus, type LeaderChange, type StatusSample } from "./status-sampler.js";
 import type { NodeStatus } from "./system.js";
-import { until } from "./testing/until.js";
 
 const [n1, n2, n3] = nodeNames(3) as [NodeName, NodeName, NodeName];
 const members = [n1, n2, n3];
@@ -59,7 +59,7 @@ test("every answer and every silence is a line with the run's time, CPU time and
     nowNs: () => ++now,
     onSample: ({ node }) => counts.set(node, (counts.get(node) ?? 0) + 1),
   });
-  await until("five samples of each", () => members.every((node) => (counts.get(node) ?? 0) >= 5));
+  await inVirtualTime(eventually(() => members.every((node) => (counts.get(node) ?? 0) >= 5)));
   stop.abort();
   await sampler.done;
   for (const node of members) expect(linesOf(node)).toHaveLength(counts.get(node) ?? -1);
@@ -110,7 +110,7 @@ test("a sample names the process that answered only where it ran before and afte
     nowNs: () => 0,
     onSample: (sample) => samples.push(sample),
   });
-  await until("six samples", () => samples.length >= 6);
+  await inVirtualTime(eventually(() => samples.length >= 6));
   stop.abort();
   await sampler.done;
   expect(samples.slice(0, 6).map(({ process }) => process)).toEqual([null, "1", "1", null, "2", "2"]);
@@ -129,9 +129,9 @@ test("a node that never answers delays no other, is recorded as silent, and does
     nowNs: () => 0,
     onSample: ({ node }) => counts.set(node, (counts.get(node) ?? 0) + 1),
   });
-  await until("the silence is recorded", () => (counts.get(n2) ?? 0) >= 1);
+  await inVirtualTime(eventually(() => (counts.get(n2) ?? 0) >= 1));
   // A sampler that waited for n2 would never get this far ahead.
-  await until("n1 is far ahead", () => (counts.get(n1) ?? 0) > (counts.get(n2) ?? 0) + 20);
+  await inVirtualTime(eventually(() => (counts.get(n1) ?? 0) > (counts.get(n2) ?? 0) + 20));
   stop.abort();
   await sampler.done;
   expect(linesOf(n2)[0]).toMatchObject({ status: null, error: expect.stringContaining("1000 ms") as unknown });
@@ -153,7 +153,7 @@ test("a file that cannot be written is reported once and stops nothing", async (
     onSample: ({ node }) => (samples += node === n1 ? 1 : 0),
     onTrouble: (detail) => troubles.push(detail),
   });
-  await until("samples go on", () => samples > 20);
+  await inVirtualTime(eventually(() => samples > 20));
   stop.abort();
   await sampler.done;
   expect(troubles).toEqual([expect.stringMatching(/^status of n1: EISDIR/)]);

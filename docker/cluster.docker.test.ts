@@ -10,7 +10,7 @@ import { tinySystem } from "../test/tiny-system/description.js";
 import { connectEngine } from "./engine.js";
 import { bootTiny, containerOf, containersOf, prepareTiny, type Booted } from "./testing/boot.js";
 import { leftoversOf } from "./testing/leftovers.js";
-import { describeWithDocker } from "./testing/require-docker.js";
+import { describeAtNight, describeWithDocker } from "./testing/require-docker.js";
 import { evaluate, dial } from "./testing/evaluate.js";
 import { isNightly } from "../test/testing/cases.js";
 
@@ -119,7 +119,7 @@ await describeWithDocker("a Docker cluster at rest", () => {
     });
 });
 
-await describeWithDocker("the Docker cluster", () => {
+await describeAtNight("the Docker cluster", () => {
   test("Toxiproxy killed in mid-run is reported", async () => {
     const { runId, events, cluster } = await bootTiny();
     const { container } = await containerOf(runId, "toxiproxy");
@@ -129,20 +129,19 @@ await describeWithDocker("the Docker cluster", () => {
     await expect(cluster.cut([{ from: n1, to: n2 }], "drop")).rejects.toThrow();
   });
 
-  if (isNightly)
-    test("the files that a system wants kept are in the run's directory after teardown", async () => {
-      const { cluster, directory } = await bootTiny();
-      const client = await tinySystem().connect(cluster.clientAddress(n1), AbortSignal.timeout(5_000));
-      const hooks = { called: () => undefined, returned: () => undefined };
-      const put = { function: "put", key: "k", input: "kept", timeoutMs: 2_000 };
-      expect(await client.invoke(put, hooks)).toMatchObject({ outcome: "ok" });
-      client.close();
-      await cluster.kill(n1);
-      expect((await cluster.teardown()).leftBehind).toEqual([]);
-      const kept = join(directory, "nodes", "n1", "data", "registers.json");
-      expect(JSON.parse(readFileSync(kept, "utf8"))).toEqual({ '"k"': "kept" });
-      expect(existsSync(join(directory, "nodes", "n2", "log.txt"))).toBe(true);
-    });
+  test("the files that a system wants kept are in the run's directory after teardown", async () => {
+    const { cluster, directory } = await bootTiny();
+    const client = await tinySystem().connect(cluster.clientAddress(n1), AbortSignal.timeout(5_000));
+    const hooks = { called: () => undefined, returned: () => undefined };
+    const put = { function: "put", key: "k", input: "kept", timeoutMs: 30_000 };
+    expect(await client.invoke(put, hooks)).toMatchObject({ outcome: "ok" });
+    client.close();
+    await cluster.kill(n1);
+    expect((await cluster.teardown()).leftBehind).toEqual([]);
+    const kept = join(directory, "nodes", "n1", "data", "registers.json");
+    expect(JSON.parse(readFileSync(kept, "utf8"))).toEqual({ '"k"': "kept" });
+    expect(existsSync(join(directory, "nodes", "n2", "log.txt"))).toBe(true);
+  });
 
   test("a boot that is interrupted leaves nothing", async () => {
     const { cluster, runId } = prepareTiny();

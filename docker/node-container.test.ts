@@ -4,8 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import type Docker from "dockerode";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { LogFollower, nodeName, type ClusterEvent } from "../cluster/index.js";
+import { inVirtualTime } from "../test/testing/clock.js";
 import { NodeContainer } from "./node-container.js";
 
 let directory = "";
@@ -38,7 +39,7 @@ class Engine {
     putArchive: () => Promise.resolve(),
     attach: () => {
       const output = new PassThrough();
-      setTimeout(() => output.destroy(), 5);
+      setImmediate(() => output.destroy());
       return Promise.resolve(output);
     },
     start: () => {
@@ -107,7 +108,7 @@ test("a start waits for the previous exit event, so that it is not mistaken for 
   const { node, events } = await makeNode(engine);
   await node.end("SIGKILL");
   const starting = node.start();
-  await new Promise((resolve) => setTimeout(resolve, 50));
+  await vi.advanceTimersByTimeAsync(50);
   expect(engine.calls).toEqual(["start", "SIGKILL"]);
   await node.take(died(137));
   await starting;
@@ -120,8 +121,8 @@ test("a lost event holds a start up for two seconds, not for ever", async () => 
   const { node } = await makeNode(engine);
   await node.end("SIGKILL");
   const began = performance.now();
-  await node.start();
-  expect(performance.now() - began).toBeGreaterThan(1_900);
+  await inVirtualTime(node.start());
+  expect(performance.now() - began).toBe(2_000);
   expect(engine.calls).toEqual(["start", "SIGKILL", "start"]);
 });
 
@@ -198,11 +199,11 @@ test("a failed freeze is retried, and other errors of a pause are reported", asy
   const engine = new Engine();
   const { node } = await makeNode(engine);
   engine.pauseRefusals.push(...Array(3).fill("OCI runtime pause failed: unable to freeze: unknown"));
-  await node.pause();
+  await inVirtualTime(node.pause());
   expect(engine.calls).toEqual(["start", "pause", "pause", "pause", "pause"]);
   engine.pauseRefusals.push("is not running");
   await expect(node.pause()).rejects.toThrow("Docker could not pause n1: is not running");
   engine.pauseRefusals.push(...Array(9).fill("unable to freeze"));
-  await expect(node.pause()).rejects.toThrow("unable to freeze");
+  await expect(inVirtualTime(node.pause())).rejects.toThrow("unable to freeze");
   expect(engine.pauseRefusals).toHaveLength(4);
 });

@@ -1,6 +1,6 @@
 // The recorder's order and clock rules: a fake clock that is coarse, stands still, or goes back; a
 // sink that keeps the text; and the lies that a run loop could tell it.
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { parseJsonLines } from "./jsonl.js";
 import { operationsOf } from "./operations.js";
 import { Recorder, RecorderMisuse, systemClock, type HeaderRecord } from "./recorder.js";
@@ -174,15 +174,15 @@ describe("the recorder", () => {
       recorder.call({ process, thread: process, node: null, function: "get", key: "k", input: null });
     call(0);
     call(1);
+    vi.advanceTimersByTime(1);
     const repliedNs = recorder.ticket().timeNs;
-    const until = performance.now() + 200;
-    while (performance.now() < until);
+    vi.advanceTimersByTime(200);
     const ticket = recorder.ticket();
     recorder.complete({ process: 1, type: "ok", function: "get", key: "k", output: null }, ticket);
     recorder.complete({ process: 0, type: "ok", function: "get", key: "k", output: null }, ticket);
     for (const operation of operationsOf(recorder.events)) {
       expect(operation.callNs).toBeLessThanOrEqual(repliedNs);
-      expect(operation.returnNs).toBeGreaterThanOrEqual(repliedNs + 190_000_000);
+      expect(operation.returnNs).toBeGreaterThanOrEqual(repliedNs + 200_000_000);
     }
   });
 });

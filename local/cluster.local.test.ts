@@ -1,5 +1,5 @@
 // Runs the cluster conformance suite on local processes behind the built-in proxy. The nightly run
-// also uses a real Toxiproxy.
+// adds the other way to watch processes, shared addresses and a real Toxiproxy.
 import { describe, test } from "vitest";
 import { portableSystem, procSystem } from "../cluster/index.js";
 import { clusterConformance, sharingConformance } from "../cluster/testing/cluster-conformance.js";
@@ -13,10 +13,10 @@ const leftovers = (runId: string) => Promise.resolve(leftoversOf(runId));
 
 const systems = { ...(process.platform === "linux" && { "/proc": procSystem }), "ps and lsof": portableSystem };
 
-describe.each(Object.entries(systems))("with %s", (_, os) => {
+describe.each(Object.entries(systems).slice(0, isNightly ? undefined : 1))("with %s", (_, os) => {
   const create: typeof createLocalCluster = (options) => createLocalCluster({ ...options, os });
   clusterConformance("local behind the built-in proxy", create, { leftovers });
-  clusterConformance("local with shared addresses", create, { leftovers, of: sharingConformance });
+  if (isNightly) clusterConformance("local with shared addresses", create, { leftovers, of: sharingConformance });
   companionConformance(create);
 });
 

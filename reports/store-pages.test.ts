@@ -1,5 +1,5 @@
-// Tests the filters, content and escaping of a store's pages. test/serve.nightly.test.ts opens them
-// in a browser.
+// Tests the filters, content and escaping of a store's pages. test/serve.browser.nightly.test.ts
+// opens them in a browser.
 import { expect, test } from "vitest";
 import { boundOf, measurePart, measureRun } from "../checker/index.js";
 import {

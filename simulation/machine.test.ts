@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { createRandom } from "../history/index.js";
 import { Machine } from "./machine.js";
 
@@ -12,12 +12,13 @@ test("simulated code gets virtual time and the seed's random numbers", () => {
   expect(answers(1)).not.toEqual(answers(2));
 });
 
-test("other code gets the real ones, also after an error", () => {
+test("other code gets its own clocks, also after an error", () => {
   const [date, random] = [Date, Math.random];
   const machine = new Machine({ nowNs: 0 }, createRandom(1, "machine"));
   expect(() => machine.run(() => JSON.parse("{"))).toThrow(SyntaxError);
   expect([Date, Math.random]).toEqual([date, random]);
-  expect(performance.now()).toBeGreaterThan(0);
+  vi.advanceTimersByTime(7);
+  expect(performance.now()).toBe(7);
 });
 
 test.each([

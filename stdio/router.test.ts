@@ -1,13 +1,10 @@
 // The router carries lines unchanged, faults strike them, and each mistake gets its sentence.
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { nodeName, type ProtocolMistake } from "../cluster/index.js";
 import { createRandom } from "../history/index.js";
 import { acknowledged, callsOf } from "./calls.js";
 import { Router } from "./router.js";
 import { parseProgramSettings } from "./settings.js";
-
-beforeEach(() => void vi.useFakeTimers());
-afterEach(() => void vi.useRealTimers());
 
 const [n0, n1] = [nodeName("n0"), nodeName("n1")];
 const link = { from: n0, to: n1 };

@@ -8,7 +8,7 @@ const manifest = JSON.parse(readFileSync("package.json", "utf8")) as Record<stri
 
 test("each folder with a table of errors is in the catalogue", () => {
   const files = readdirSync("system", { recursive: true, encoding: "utf8" });
-  const folders = files.flatMap((file) => /^([^/]+)\/errors\.nightly\.test\.ts$/.exec(file)?.[1] ?? []);
+  const folders = files.flatMap((file) => /^([^/]+)\/errors\.systems\.nightly\.test\.ts$/.exec(file)?.[1] ?? []);
   expect(entries.map(({ name }) => name).toSorted()).toEqual(folders.toSorted());
 });
 

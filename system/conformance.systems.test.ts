@@ -21,11 +21,11 @@ import { describeAtNight } from "../docker/testing/require-docker.js";
 import { createLocalCluster } from "../local/index.js";
 import { agreedLeader } from "../nemesis/index.js";
 import { isNightly } from "../test/testing/cases.js";
-import { documentOf, minos, patientFloors, temporaryFolder } from "../test/testing/minos.js";
+import { minos, patientFloors, temporaryFolder } from "../test/testing/minos.js";
 import { expectValid } from "../test/testing/verdicts.js";
 import { catalogue } from "./catalogue.js";
 import { asRegisters } from "./common/as-registers.js";
-import { entry as galera } from "./galera/index.js";
+import { entry as etcd } from "./etcd/index.js";
 import { describeInstalled } from "./testing/installed.js";
 
 const patiently = { withinMs: 120_000, everyMs: 200 };
@@ -138,7 +138,7 @@ const ownFields: Readonly<Record<string, object>> = {
 };
 
 /** Kills a node, if possible a follower, and brings it back. No system may go wrong by that. */
-async function runsValid(name: string, on: string, fields: object = {}): Promise<void> {
+async function runsValid(name: string, on: string): Promise<void> {
   const cwd = temporaryFolder();
   const plan = {
     time_limit_ms: "8s",
@@ -150,7 +150,6 @@ async function runsValid(name: string, on: string, fields: object = {}): Promise
     // Some followers serve no client.
     floors: { ...patientFloors, operations_per_node: 0 },
     ...ownFields[name],
-    ...fields,
   };
   writeFileSync(join(cwd, "plan.json"), JSON.stringify(plan));
   expectValid(
@@ -159,27 +158,15 @@ async function runsValid(name: string, on: string, fields: object = {}): Promise
   );
 }
 
-/** These take long to boot and to recover. Only the nightly tests inject faults into them. */
-const slowSystems = new Set(["galera", "patroni"]);
-
-for (const entry of await catalogue()) {
+// By day only etcd is installed, and it runs once.
+for (const entry of isNightly ? await catalogue() : [etcd]) {
   const { name } = entry;
-  if (slowSystems.has(name) && !isNightly) continue;
   await describeInstalled(entry, name, () => {
-    describe("on a cluster", async () => describeCluster(await systemNamed(name)(null)));
     test("`minos run` is valid when a node dies and returns", () => runsValid(name, "local"));
-    if (isNightly)
-      test("`minos check-system` finds nothing wrong", { timeout: 600_000 }, async () => {
-        const { findings } = documentOf(await minos(["check-system", name, "--json"], { cwd: temporaryFolder() }));
-        expect(findings).not.toContainEqual(expect.objectContaining({ kind: "wrong" }));
-      });
+    if (isNightly) describe("on a cluster", async () => describeCluster(await systemNamed(name)(null)));
   });
   if (entry.server.whyOnlyLocal !== undefined) continue;
   await describeAtNight(`${name} in containers`, () => {
     test("`minos run` is valid when a node dies and returns", () => runsValid(name, "docker"));
   });
 }
-
-await describeInstalled(galera, "galera without faults", () => {
-  test("`minos run` is valid", () => runsValid(galera.name, "local", { faults: [] }));
-});

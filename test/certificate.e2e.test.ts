@@ -25,11 +25,11 @@ function withBrokenVerifier(): { readonly cwd: string; readonly environment: Rea
 
 const small = ["--nodes", "3", "--keys", "4", "--time-limit", "2s", "--seed", "1"];
 
-test.each(isNightly ? ["run", "campaign"] : ["run"])(
+test.each(isNightly ? ["run --on local", "campaign --on local"] : ["run --on simulation"])(
   "minos %s ends as a crash, without a verdict, and names the history that it keeps",
   async (command) => {
     const options = withBrokenVerifier();
-    const ended = await minos([command, ...small, "--json"], options);
+    const ended = await minos([...command.split(" "), ...small, "--json"], options);
     expect(ended.code).toBe(255);
     const { error } = documentOf(ended) as { readonly error: { readonly code: string; readonly message: string } };
     expect(error.code).toBe("crash");
@@ -37,7 +37,7 @@ test.each(isNightly ? ["run", "campaign"] : ["run"])(
       error.message,
     )?.[1];
     expect(kept).toBeDefined();
-    expect(readFileSync(kept ?? "", "utf8").split("\n").length).toBeGreaterThan(50);
+    expect(readFileSync(kept ?? "", "utf8")).toContain('"type":"ok"');
     expect(existsSync(join(kept ?? "", "..", "verdict.json"))).toBe(false);
     expect(ended.err).toContain(kept);
   },

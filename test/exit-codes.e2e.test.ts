@@ -6,6 +6,7 @@ import { closeSync, constants, openSync, readFileSync, writeFileSync, writeSync 
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import { join, resolve } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { isNightly } from "./testing/cases.js";
 import { documentOf, minos, patientFloors, startMinos, temporaryFolder } from "./testing/minos.js";
 
 const program = `${process.execPath} ${resolve("dist/cli/main.js")}`;
@@ -113,35 +114,36 @@ export default { ...good, connect: async (...given) => {
   return file;
 }
 
-test("a module that throws in or outside a call, or exits, is named and makes the run unknown; the campaign continues", async () => {
-  const cwd = temporaryFolder();
-  const failing = oddSystem(cwd, "failing.mjs", 'setTimeout(() => { throw new Error("boom"); }, 1);');
-  const leaving = oddSystem(cwd, "leaving.mjs", "process.exit(0);");
-  const chatty = oddSystem(cwd, "chatty.mjs", 'console.log("connected");');
-  const broken = join(cwd, "broken.mjs");
-  writeFileSync(broken, 'throw new Error("boom at once");');
-  const plan = {
-    nodes: 3,
-    replication: 3,
-    time_limit_ms: "2s",
-    rate_per_s: 50,
-    keys: 1,
-    operation_timeout_ms: "5s",
-    nemesis: "none",
-    concurrency: 9,
-    floors: patientFloors,
-  };
-  const matrix = [broken, failing, leaving, chatty].map((system) => ({ plan: { ...plan, system }, seeds: 1 }));
-  writeFileSync(join(cwd, "four.json"), JSON.stringify({ matrix }));
-  const ended = await minos(["campaign", "four.json", "--parallel", "1", "--json"], { cwd });
-  expect(documentOf(ended), ended.err).toMatchObject({
-    counts: { unknown: 3, valid: 1 },
-    results: [
-      { error: { message: "broken.mjs failed: boom at once (broken.mjs:1)" } },
-      { summary: expect.stringContaining("failing.mjs failed: boom (failing.mjs:8)") },
-      { summary: expect.stringContaining("leaving.mjs failed: process.exit(0) was called") },
-      { valid: true },
-    ],
+if (isNightly)
+  test("a module that throws in or outside a call, or exits, is named and makes the run unknown; the campaign continues", async () => {
+    const cwd = temporaryFolder();
+    const failing = oddSystem(cwd, "failing.mjs", 'setTimeout(() => { throw new Error("boom"); }, 1);');
+    const leaving = oddSystem(cwd, "leaving.mjs", "process.exit(0);");
+    const chatty = oddSystem(cwd, "chatty.mjs", 'console.log("connected");');
+    const broken = join(cwd, "broken.mjs");
+    writeFileSync(broken, 'throw new Error("boom at once");');
+    const plan = {
+      nodes: 3,
+      replication: 3,
+      time_limit_ms: "2s",
+      rate_per_s: 50,
+      keys: 1,
+      operation_timeout_ms: "5s",
+      nemesis: "none",
+      concurrency: 9,
+      floors: patientFloors,
+    };
+    const matrix = [broken, failing, leaving, chatty].map((system) => ({ plan: { ...plan, system }, seeds: 1 }));
+    writeFileSync(join(cwd, "four.json"), JSON.stringify({ matrix }));
+    const ended = await minos(["campaign", "four.json", "--parallel", "1", "--json"], { cwd });
+    expect(documentOf(ended), ended.err).toMatchObject({
+      counts: { unknown: 3, valid: 1 },
+      results: [
+        { error: { message: "broken.mjs failed: boom at once (broken.mjs:1)" } },
+        { summary: expect.stringContaining("failing.mjs failed: boom (failing.mjs:8)") },
+        { summary: expect.stringContaining("leaving.mjs failed: process.exit(0) was called") },
+        { valid: true },
+      ],
+    });
+    expect(ended.code).toBe(2);
   });
-  expect(ended.code).toBe(2);
-});

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { readReplayFile, writeJson } from "../campaign/index.js";
 import { mutants } from "../mutants/index.js";
+import { isNightly } from "./testing/cases.js";
 import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
 
 const replay = readReplayFile("regressions/m14/replay.json");
@@ -36,23 +37,27 @@ test("minos bisect refuses the file's module", async () => {
   expect(await minos(["bisect", "replay.json", "--good", "HEAD"], { cwd: foreignRun() })).toMatchObject(refused);
 });
 
-test("a replay file carries the user's patch to a replay and into a regression", async () => {
-  const cwd = temporaryFolder();
-  const run = (line: string) => minos(line.split(" "), { cwd });
-  const patch = mutants.get("M14")?.patch;
-  writeJson(join(cwd, "mine.json"), patch);
-  const hunted = await run(
-    "hunt --mutant ./mine.json --seed 1 --threads 1 --time-limit 3s --search-time 2m --shrink-time 0s",
-  );
-  const file = /minos replay (\S+)/.exec(hunted.out)?.[1] ?? "";
-  rmSync(join(cwd, "mine.json"));
-  expect(JSON.parse(readFileSync(file, "utf8"))).toMatchObject({ patch, plan: { mutant: "mine.json" } });
-  expect(hunted.out).toContain(`${file} --allow-code`);
+if (isNightly)
+  test("a replay file carries the user's patch to a replay and into a regression", async () => {
+    const cwd = temporaryFolder();
+    const run = (line: string) => minos(line.split(" "), { cwd });
+    const patch = mutants.get("M14")?.patch;
+    writeJson(join(cwd, "mine.json"), patch);
+    const hunted = await run(
+      "hunt --mutant ./mine.json --seed 9 --threads 1 --time-limit 3s --search-time 2m --shrink-time 0s",
+    );
+    const file = /minos replay (\S+)/.exec(hunted.out)?.[1] ?? "";
+    rmSync(join(cwd, "mine.json"));
+    expect(JSON.parse(readFileSync(file, "utf8"))).toMatchObject({ patch, plan: { mutant: "mine.json" } });
+    expect(hunted.out).toContain(`${file} --allow-code`);
 
-  expect(await run(`replay ${file}`)).toMatchObject(refused);
-  expect(documentOf(await run(`replay ${file} --allow-code --json`))).toMatchObject({ valid: false, identical: true });
-  expect(await run("ci add store/latest")).toMatchObject(refused);
-  expect(await run(`ci add ${file} --name mine --allow-code`)).toMatchObject({ code: 0 });
-  expect(existsSync(join(cwd, "regressions/mine/mine.json"))).toBe(true);
-  expect(await run("ci --only mine --budget 5m")).toMatchObject({ code: 0 });
-}, 300_000);
+    expect(await run(`replay ${file}`)).toMatchObject(refused);
+    expect(documentOf(await run(`replay ${file} --allow-code --json`))).toMatchObject({
+      valid: false,
+      identical: true,
+    });
+    expect(await run("ci add store/latest")).toMatchObject(refused);
+    expect(await run(`ci add ${file} --name mine --allow-code`)).toMatchObject({ code: 0 });
+    expect(existsSync(join(cwd, "regressions/mine/mine.json"))).toBe(true);
+    expect(await run("ci --only mine --budget 5m")).toMatchObject({ code: 0 });
+  }, 300_000);

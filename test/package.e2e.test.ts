@@ -61,7 +61,7 @@ beforeAll(() => {
   const tarball = readdirSync(folder).find((name) => name.endsWith(".tgz"));
   if (tarball === undefined) throw new Error("npm pack made no tarball");
   writeFileSync(join(project, "package.json"), '{ "name": "empty", "private": true, "type": "module" }\n');
-  const load = { keys: 1, rate_per_s: 40, time_limit_ms: "4s", operation_timeout_ms: "10s" };
+  const load = { keys: 1, rate_per_s: 40, time_limit_ms: "1s", operation_timeout_ms: "10s" };
   writeFileSync(
     join(project, "small.json"),
     JSON.stringify({ nodes: 3, nemesis: "none", seed: 1, ...load, floors: patientFloors }),
@@ -142,19 +142,20 @@ function breakShelf(): void {
   writeFileSync(path, broken);
 }
 
-test("the example type-checks, and a misplaced model is a type error", () => {
-  const words = ["--noEmit", "--strict", "--module", "nodenext", "--target", "es2023", "--types", "node"];
-  const wrong = [
-    'import { expect } from "vitest";',
-    'import "minos-suite/vitest";',
-    "expect([]).toBeLinearizable(7);",
-    'expect([]).toSatisfy({ name: "no check" });',
-    "expect(1).toSatisfy((value) => value > 0);",
-  ];
-  writeFileSync(join(project, "vitest", "wrong.ts"), wrong.join("\n"));
-  const refused = inExample("tsc", [...words, "--checkers", "1", "history.spec.ts", "shelf.spec.ts", "wrong.ts"]);
-  expect(refused.text.match(/^\S[^,\n]*/gm), refused.text).toEqual(["wrong.ts(3", "wrong.ts(4"]);
-});
+if (isNightly)
+  test("the example type-checks, and a misplaced model is a type error", () => {
+    const words = ["--noEmit", "--strict", "--module", "nodenext", "--target", "es2023", "--types", "node"];
+    const wrong = [
+      'import { expect } from "vitest";',
+      'import "minos-suite/vitest";',
+      "expect([]).toBeLinearizable(7);",
+      'expect([]).toSatisfy({ name: "no check" });',
+      "expect(1).toSatisfy((value) => value > 0);",
+    ];
+    writeFileSync(join(project, "vitest", "wrong.ts"), wrong.join("\n"));
+    const refused = inExample("tsc", [...words, "--checkers", "1", "history.spec.ts", "shelf.spec.ts", "wrong.ts"]);
+    expect(refused.text.match(/^\S[^,\n]*/gm), refused.text).toEqual(["wrong.ts(3", "wrong.ts(4"]);
+  });
 
 if (isNightly)
   test("the example passes, and nothing of its clusters is kept but the campaign's runs", () => {

@@ -1,5 +1,6 @@
 // Runs the `minos` commands of README and docs/ in a shell, as they are written and in their order.
 // Each page gets a project with the files that the pages assume. Slow commands run at night.
+// A command must end with exit code 0, unless its comment names another: `# exit code 1: a stale read`.
 import { execFile } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -14,33 +15,55 @@ const notRun: readonly (readonly [command: RegExp, why: string])[] = [
   [/ merge /, "needs the shards of a campaign: shards and campaign-resume tests"],
   [/ serve\b/, "runs until Ctrl-C: serve test"],
   [/ ci add store\/latest/, "needs a run of the reader's own bug: tests of regressions"],
+  [/ ci --regressions regressions$/, "is a step of .ci/run"],
+  [/ replay .* --on local/, "has no certain result, as its page says: simulation test"],
   [/--search-time 60m|--freeze-for 30m/, "takes up to an hour"],
 ];
 
 /** These start clusters, search, or need the result of such a command. */
-const slow = / (run(?! --help)|campaign(?!.*--dry-run)|hunt|replay|trace|check-system|ci(?! --only))\b|--png/;
-
-/**
- * These use a planted bug, a lie, a faulty example, or the run with a violation from the template.
- */
-const mayViolate =
-  /--mutant|--set |--system-version|--canary \w|shelf\.js|node\.js --nemesis|primary-backup|store\/latest| (check|replay|report|triage)( |$)/;
-
-/**
- * A shrunk schedule is too short to be valid on a real cluster, so it is unknown or a violation.
- */
-const mayBeUnknown = / replay .* --on local/;
+const slow = / (run(?! --help)|maelstrom|campaign(?!.*--dry-run)|hunt|replay|trace|check-system|ci(?! --only))\b|--png/;
 
 const pages = ["README.md", ...readdirSync("docs").flatMap((name) => (name.endsWith(".md") ? [`docs/${name}`] : []))];
 
-function commandsOf(page: string): readonly string[] {
-  return [...readFileSync(page, "utf8").matchAll(/^```sh\n([^]*?)^```$/gm)]
-    .flatMap(([, block = ""]) => block.split("\n").map((line) => line.replace(/ +#.*/, "")))
-    .filter((line) => /^(cd \S+ && )?npx minos /.test(line));
+interface Promised {
+  readonly page: string;
+  readonly command: string;
+  readonly code: number;
 }
 
-const runsNow = (command: string): boolean =>
-  !notRun.some(([pattern]) => pattern.test(command)) && (isNightly || !slow.test(command));
+function promisesOf(page: string): readonly Promised[] {
+  return [...readFileSync(page, "utf8").matchAll(/^```sh\n([^]*?)^```$/gm)]
+    .flatMap(([, block = ""]) => block.split("\n"))
+    .filter((line) => /^(cd \S+ && )?npx minos /.test(line))
+    .map((line) => ({
+      page,
+      command: line.replace(/ +#.*/, ""),
+      code: Number(/ #.*exit code (\d+)/.exec(line)?.[1] ?? 0),
+    }));
+}
+
+const promises = pages.flatMap(promisesOf);
+
+/** What several pages promise runs once. Only `init` writes files that later commands need. */
+const isRepeat = (one: Promised): boolean =>
+  !one.command.includes(" init ") &&
+  promises.find(({ command, code }) => command === one.command && code === one.code) !== one;
+
+const due = promises.filter(
+  (one) =>
+    !isRepeat(one) && !notRun.some(([pattern]) => pattern.test(one.command)) && (isNightly || !slow.test(one.command)),
+);
+
+/**
+ * A valid run of the store lasts until its time limit, so it gets 10 s in place of 30.
+ * The first run that a reader makes keeps its length.
+ */
+function shortened({ page, command, code }: Promised): string {
+  const isPlain = /^npx minos (run|campaign)(?!.* --(help|resume|dry-run|job|time-limit|system|program|plan))/.test(
+    command,
+  );
+  return code === 0 && isPlain && page !== "docs/start.md" ? `${command} --time-limit 10s` : command;
+}
 
 /** Only the lookup by npx is left out; package.e2e.test.ts covers it. */
 function shell(command: string, cwd: string): Promise<{ readonly code: unknown; readonly text: string }> {
@@ -53,13 +76,6 @@ function shell(command: string, cwd: string): Promise<{ readonly code: unknown; 
   });
 }
 
-/** A starved run tells the reader to run it again, and so does this. */
-async function unstarved(command: string, cwd: string, tries = 5): ReturnType<typeof shell> {
-  const ended = await shell(command, cwd);
-  const isStarved = ended.code === 2 && /^next +run it again while nothing else/m.test(ended.text);
-  return isStarved && tries > 1 ? unstarved(command, cwd, tries - 1) : ended;
-}
-
 const template = mkdtempSync(join(tmpdir(), "minos-pages-"));
 afterAll(() => rmSync(template, { recursive: true }));
 
@@ -68,7 +84,11 @@ beforeAll(async () => {
   symlinkSync(resolve("."), join(template, "node_modules/minos-suite"));
   for (const folder of ["examples", "regressions"]) cpSync(folder, join(template, folder), { recursive: true });
   cpSync("docs/examples", template, { recursive: true });
-  const run = await shell("npx minos run --mutant M15 --nodes 3 --keys 2 --seed 1", template);
+  // `minos logs` needs real nodes. This bug needs no fault, and its first violation ends the run.
+  const run = await shell(
+    "npx minos run --mutant M15 --nodes 3 --keys 1 --nemesis none --time-limit 3m --seed 1",
+    template,
+  );
   expect(run.code, run.text).toBe(1);
   const copies = {
     "history.edn": "test/histories/public-reports/04-keyed-one-timeout.edn",
@@ -79,21 +99,20 @@ beforeAll(async () => {
   for (const [name, from] of Object.entries(copies)) cpSync(from, join(template, name));
 });
 
-test.each(pages.filter((page) => commandsOf(page).some(runsNow)))(
-  "the commands of %s work",
-  { timeout: 1_800_000 },
+test.each([...new Set(due.map(({ page }) => page))])(
+  "the commands of %s end with the exit codes that it promises",
+  { timeout: 900_000 },
   async (page) => {
     const cwd = temporaryFolder();
     cpSync(template, cwd, { recursive: true, verbatimSymlinks: true });
     if (!isNightly) isolateCleaning();
-    for (const command of commandsOf(page).filter(runsNow)) {
-      const { code, text } = await unstarved(command, cwd);
-      const allowed = [0, ...(mayViolate.test(command) ? [1] : []), ...(mayBeUnknown.test(command) ? [2] : [])];
-      expect.soft(allowed, text).toContain(code);
+    for (const promised of due.filter((one) => one.page === page)) {
+      const { code, text } = await shell(shortened(promised), cwd);
+      expect.soft(code, text).toBe(promised.code);
     }
   },
 );
 
 test.each(notRun)("a page still has the command %s, which %s", (pattern) => {
-  expect(pages.flatMap(commandsOf).some((command) => pattern.test(command))).toBe(true);
+  expect(promises.some(({ command }) => pattern.test(command))).toBe(true);
 });

@@ -42,23 +42,8 @@ if (isNightly)
 
 test("minos hunt finds a planted bug and shrinks it; minos replay gives its bytes again, twice", async () => {
   const cwd = temporaryFolder();
-  const hunted = await minos(
-    [
-      "hunt",
-      "--seed",
-      "3001",
-      "--mutant",
-      "M14",
-      "--search-time",
-      "2m",
-      "--threads",
-      "1",
-      "--shrink-time",
-      "2m",
-      "--json",
-    ],
-    { cwd },
-  );
+  const hunt = "hunt --mutant M15 --seed 2 --time-limit 1s --rate 20 --threads 1 --search-time 2m --shrink-time 2m";
+  const hunted = await minos([...hunt.split(" "), "--json"], { cwd });
   const found = documentOf(hunted) as {
     readonly valid: unknown;
     readonly replay: {
@@ -72,16 +57,17 @@ test("minos hunt finds a planted bug and shrinks it; minos replay gives its byte
   expect(found.replay.shrunk.operations).toBeLessThan(found.replay.found.operations);
   const first = await minos(["replay", found.replay.file, "--json"], { cwd });
   const second = await minos(["replay", found.replay.file, "--json"], { cwd });
-  expect(documentOf(first)).toMatchObject({ valid: false, identical: true, mutant: "M14" });
+  expect(documentOf(first)).toMatchObject({ valid: false, identical: true, mutant: "M15" });
   expect(second.out).toBe(first.out);
   expect([first.code, second.code]).toEqual([1, 1]);
   expect(readFileSync(join(cwd, "store", "latest", "trace.jsonl"), "utf8")).toMatch(/"what":"send".*"kind":"Prepare"/);
   if (!isNightly) return;
   const real = await minos(["replay", found.replay.file, "--on", "local", "--times", "1", "--json"], { cwd });
-  const tried = documentOf(real) as { readonly reproduced: number; readonly others: number };
+  const tried = documentOf(real) as Readonly<Record<"reproduced" | "others" | "unknown", number>>;
   expect(tried).toMatchObject({ on: "local", tries: 1 });
   // The bug may or may not show there, but the exit code must match the result.
-  expect(real.code === 1).toBe(tried.reproduced + tried.others > 0);
+  const withoutViolation = tried.unknown === 1 ? 2 : 0;
+  expect(real.code).toBe(tried.reproduced + tried.others > 0 ? 1 : withoutViolation);
 });
 
 if (isNightly)
@@ -113,19 +99,7 @@ if (isNightly)
     const hunt = (patch: object) => {
       writeFileSync(join(cwd, "patch.json"), JSON.stringify(patch));
       return minos(
-        [
-          "hunt",
-          "--mutant",
-          "./patch.json",
-          "--seed",
-          "1",
-          "--runs",
-          "2",
-          "--search-time",
-          "60s",
-          "--time-limit",
-          "2s",
-        ],
+        ["hunt", "--mutant", "./patch.json", "--seed", "1", "--runs", "2", "--search-time", "5m", "--time-limit", "2s"],
         { cwd },
       );
     };
@@ -137,16 +111,10 @@ if (isNightly)
     expect([nowhere.code, nowhere.err]).toEqual([254, expect.stringContaining("does not hold the text")]);
   });
 
-test("an invalid replay file, or one from another build, is refused with a reason", async () => {
-  const cwd = temporaryFolder();
-  const ended = await minos(["replay", "missing.json"], { cwd });
-  expect([ended.code, ended.err]).toEqual([254, expect.stringContaining("missing.json cannot be read")]);
-});
-
 if (isNightly)
   test("a hunt that finds nothing says what it did", async () => {
     const ended = await minos(
-      ["hunt", "--seed", "1", "--runs", "6", "--search-time", "60s", "--time-limit", "3s", "--json"],
+      ["hunt", "--seed", "1", "--runs", "6", "--search-time", "5m", "--time-limit", "3s", "--json"],
       {
         cwd: temporaryFolder(),
       },

@@ -10,7 +10,7 @@ const filesIn = (folder: string): readonly string[] =>
 
 test("a hunt and its threads leave no file", async () => {
   const [cwd, TMPDIR] = [temporaryFolder(), temporaryFolder()];
-  expect((await minos([...hunt, "--runs", "1"], { cwd, environment: { TMPDIR } })).code).toBeOneOf([0, 2]);
+  expect((await minos([...hunt, "--runs", "1"], { cwd, environment: { TMPDIR } })).code).toBe(0);
   expect(filesIn(TMPDIR)).toEqual([]);
 });
 

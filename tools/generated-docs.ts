@@ -41,7 +41,7 @@ function plansDocument(): string {
 On this page you look up the fields of a plan. A plan decides everything about a run.
 
 \`\`\`sh
-npx minos run --plan store/latest/plan.json
+npx minos run --plan store/latest/plan.json    # exit code 1 if it finds a violation again
 \`\`\`
 
 This repeats the latest run with the same faults. You can also write a plan yourself, in YAML or JSON:
@@ -134,7 +134,7 @@ function mutantsDocument(): string {
 On this page you choose a bug to plant in the store, and see how reliably Minos finds it.
 
 \`\`\`sh
-npx minos run --mutant M14
+npx minos run --mutant M14 --seed 1    # exit code 1: a stale read
 \`\`\`
 
 Each bug changes one place in the store's source. Minos applies it to a copy; the store itself stays

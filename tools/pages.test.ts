@@ -128,7 +128,7 @@ test.each(allPages)("%s: every link leads to a file and a heading", (page) => {
 });
 
 test.each(allPages)("%s: every file and folder of the source that it names exists", (page) => {
-  const made = ["node_modules", "dist", "store", "coverage"];
+  const made = ["node_modules", "dist", "store", "coverage", ".cache"];
   const source = readdirSync(".").filter((name) => !made.includes(name));
   const named = [...proseOf(page).matchAll(/`([\w.-]+\/[\w./-]*)`/g)].map(([, path = ""]) => path);
   expect(named.filter((path) => source.includes(path.split("/")[0] ?? "") && !existsSync(path))).toEqual([]);

@@ -1,7 +1,9 @@
-// Runs every conformance case against the built-in proxy server in its own process.
+// Runs every conformance case against the built-in proxy server. server.local.test.ts tests it as a
+// process.
 import { describe } from "vitest";
 import { builtinCounters } from "./counters-builtin.js";
-import { startProxyServer } from "./start.js";
+import { ProxyServer } from "./server/api.js";
+import { startProxyServer, type RunningProxyServer } from "./start.js";
 import { apiCases } from "./testing/api.case.js";
 import { busyMeshCases } from "./testing/busy-mesh.case.js";
 import { clientCases } from "./testing/client.case.js";
@@ -9,12 +11,22 @@ import { meshCases } from "./testing/mesh.case.js";
 import { toxicCases } from "./testing/toxics.case.js";
 import { isNightly } from "../test/testing/cases.js";
 
-const start = () => startProxyServer({ kind: "builtin" });
+/** In this process, because starting another one takes longer than most cases. */
+async function start(): Promise<RunningProxyServer> {
+  const server = new ProxyServer({ counters: true });
+  const { host, port } = await server.listen();
+  const api = `http://${host}:${port}`;
+  return { kind: "builtin", description: "built-in", api, pid: process.pid, stop: () => server.close() };
+}
 
 describe("built-in proxy server", () => {
   apiCases(start);
   clientCases(start);
   toxicCases(start);
   meshCases(start, (server) => builtinCounters(server.api));
-  if (isNightly) busyMeshCases(start, (server) => builtinCounters(server.api));
+  if (isNightly)
+    busyMeshCases(
+      () => startProxyServer({ kind: "builtin" }),
+      (server) => builtinCounters(server.api),
+    );
 });

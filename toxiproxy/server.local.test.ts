@@ -75,22 +75,19 @@ describe("the built-in server", () => {
     const wires = [];
     for (let count = 0; count < 40; count++) wires.push(await peer.wire(via));
     for (const { near } of wires) near.send("1");
-    await pause(100);
-    const passing = wires.map(({ far }) => far.text === "1");
-    expect(passing).toContain(true);
-    expect(passing).toContain(false);
+    await until("all are read", async () => (await counters()).upstream.offeredBytes === wires.length);
     for (const stream of ["upstream", "downstream"]) {
       await send("POST", "/proxies/p/toxics", { name: `other-${stream}`, type: "latency", stream });
       await send("PATCH", `/proxies/p/toxics/other-${stream}`, { attributes: { latency: 1 } });
       await send("DELETE", `/proxies/p/toxics/other-${stream}`);
     }
     await send("PATCH", "/proxies/p/toxics/half", { attributes: { timeout: 0 } });
-    for (const { near } of wires) near.send("2");
-    await pause(200);
-    expect(wires.map(({ far }) => far.text === "12")).toEqual(passing);
+    for (const { near } of wires) near.socket.end("2");
+    await Promise.all(wires.map(({ far }) => far.closes()));
+    expect(new Set(wires.map(({ far }) => far.text))).toEqual(new Set(["", "12"]));
   });
 
-  test("answers at once when a toxic is removed under a receiver that does not read, and loses nothing", async () => {
+  test("answers the removal of a toxic while a receiver does not read, and loses nothing", async () => {
     await startServer();
     const { near, far } = await peer.wire(await makeProxy());
     far.socket.pause();
@@ -98,12 +95,11 @@ describe("the built-in server", () => {
     const bytes = 20 << 20;
     near.send(Buffer.alloc(bytes, "x"));
     await pause(300);
-    const started = performance.now();
     expect((await send("DELETE", "/proxies/p/toxics/t")).status).toBe(204);
     expect((await send("GET", "/proxies")).status).toBe(200);
-    expect(performance.now() - started).toBeLessThan(1000);
+    expect(far.receivedBytes).toBe(0);
     far.socket.resume();
-    await until("all arrives", () => far.receivedBytes === bytes, 20_000);
+    await until("all arrives", () => far.receivedBytes === bytes);
   });
 
   test("a stall stops reading at its limit, keeps what it read and delivers all of it", async () => {
@@ -122,7 +118,7 @@ describe("the built-in server", () => {
     expect(upstream.offeredBytes).toBeLessThan(100_000 + 65_537);
     expect(upstream.deliveredBytes).toBe(0);
     await send("DELETE", "/proxies/p/toxics/t");
-    await until("all arrives", () => far.receivedBytes === bytes, 20_000);
+    await until("all arrives", () => far.receivedBytes === bytes);
     expect((await counters()).upstream).toEqual({ offeredBytes: bytes, deliveredBytes: bytes, lostBytes: 0 });
   });
 

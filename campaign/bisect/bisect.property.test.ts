@@ -2,6 +2,7 @@
 // confidence, despite rare failures, untestable commits and other bugs.
 import { expect, test } from "vitest";
 import { createRandom, type Random } from "../../history/index.js";
+import { tickAtEachLook } from "../../test/testing/clock.js";
 import { bisect, type BisectReport, type LookAtCommit } from "./bisect.js";
 import type { Failure } from "./failure.js";
 import type { Commit } from "./repository.js";
@@ -107,6 +108,7 @@ test("reports a good commit that fails, and a bad commit that does not", async (
   const rateAt = (): number => 0.5;
   const good = await search(random, { commits: 9, culprit: 0, rateAt });
   expect(good.outcome).toMatchObject({ kind: "not as said", why: expect.stringMatching(/is not good/) as unknown });
+  tickAtEachLook(0.1);
   const bad = await search(random, { commits: 9, culprit: 99, rateAt }, 500);
   expect(bad.outcome).toMatchObject({ kind: "not as said", why: expect.stringMatching(/is not bad/) as unknown });
   const unfit = await search(random, { commits: 9, culprit: 4, rateAt, broken: new Set([8]) });

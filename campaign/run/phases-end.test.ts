@@ -1,5 +1,6 @@
 // A violation ends the load, also if the faults are over and the system has settled before it.
 import { expect, test } from "vitest";
+import { eventually } from "../../test/testing/clock.js";
 import { performPhases, type PhasesOptions } from "./phases.js";
 
 /** Starts the phases of a run without faults. Its load ends only when it is told to. */
@@ -40,7 +41,7 @@ test.each(["before", "after"])("a violation %s the system has settled ends the l
   const violation = new AbortController();
   if (when === "before") violation.abort();
   const { load, done } = start(violation.signal);
-  await expect.poll(() => load.keepGoing?.()).toBe(false);
+  await eventually(() => load.keepGoing?.() === false);
   expect(load.signal?.aborted).toBe(when === "before");
   violation.abort();
   expect(load.signal?.aborted).toBe(true);

@@ -2,7 +2,8 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { inVirtualTime } from "../../test/testing/clock.js";
 import { JobFolder } from "./job-folder.js";
 import { waitForJob, type Waiting } from "./wait-for-job.js";
 
@@ -24,15 +25,16 @@ test("it can begin before the first worker, and ends with the last shard", async
   const waiting = wait({ onProgress: (closed) => void seen.push(closed) });
   const folder = begin();
   folder.close({ index: 2, of: 2 });
-  await expect.poll(() => seen).toEqual([1]);
+  await vi.advanceTimersByTimeAsync(10);
+  expect(seen).toEqual([1]);
   folder.close({ index: 1, of: 2 });
-  expect([await waiting, seen]).toEqual([null, [1, 2]]);
+  expect([await inVirtualTime(waiting), seen]).toEqual([null, [1, 2]]);
 });
 
 test("it gives up at its limit, at a signal, and when the workers are silent", async () => {
   const { begin, wait } = job();
   begin().close({ index: 1, of: 2 });
-  expect(await wait({ limitMs: 5 })).toContain("did not end");
+  expect(await inVirtualTime(wait({ limitMs: 5 }))).toContain("did not end");
   expect(await wait({ signal: AbortSignal.abort() })).toBe("interrupted");
-  expect(await wait({ patienceMs: () => 5 })).toContain("no worker has recorded anything");
+  expect(await inVirtualTime(wait({ patienceMs: () => 5 }))).toContain("no worker has recorded anything");
 });

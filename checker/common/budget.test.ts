@@ -2,6 +2,7 @@
 import { getHeapStatistics } from "node:v8";
 import { describe, expect, test } from "vitest";
 import { createRandom, type Operation } from "../../history/index.js";
+import { tickAtEachLook } from "../../test/testing/clock.js";
 import { Budget, BudgetExhausted, heapInUse, heapLimitFor } from "./budget.js";
 import { checkLinearizability } from "../linearizability/linearizability.js";
 import { get, operations, put } from "../testing/builders.js";
@@ -91,18 +92,14 @@ describe("an exhausted budget", () => {
   });
 
   test.each(["configuration-sets", "wing-gong"] as const)("%s stops soon after its time", (engine) => {
-    // Use processor time, because the machine may be busy.
-    const before = process.cpuUsage();
+    tickAtEachLook(1);
     const result = checkLinearizability(hard(40), "cas-register", {
       initial: null,
       engine,
-      budget: { timeMs: 200, configurations: 1e9 },
-      explainMs: 200,
+      budget: { timeMs: 6, configurations: 1e9 },
     });
-    const { user, system } = process.cpuUsage(before);
-    expect((user + system) / 1000).toBeLessThan(10_000);
-    if (result.valid === "unknown") expect(result.unknown[0]?.sentence).toMatch(/the time budget ran out/);
-    else expect(result.valid).toBe(false);
+    expect(result.unknown[0]?.sentence).toMatch(/the time budget ran out/);
+    expect(result.keys[0]?.durationMs).toBeLessThan(15);
   });
 
   test("one hard key does not take the others' verdict away", () => {

@@ -1,6 +1,6 @@
 // On small random histories, cores agree with the verifier and are minimal, and the first
 // contradiction agrees with brute force. A failure prints its seed.
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { createRandom, type JsonValue, type Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
 import { normaliseRegister, type NormalisedRegister } from "../engines/register/normalise.js";
@@ -11,6 +11,7 @@ import { knownAt } from "../testing/known-at.js";
 import { tinyHistory } from "../testing/tiny-history.js";
 import { verifyCore } from "../verifier/verifier-core.js";
 import { registerSpecification } from "../verifier/verifier.js";
+import { tickAtEachLook } from "../../test/testing/clock.js";
 import { isInconsistentCore, Surroundings } from "./core-search.js";
 import { coreOfRegister, minimise } from "./minimise.js";
 import { coreOfModel } from "./model-core.js";
@@ -191,11 +192,7 @@ test("a machine that stalls between two looks at the clock finds the same core",
     });
   const calm = cores();
   expect(calm.some((core) => core !== null)).toBe(true);
-  let nowMs = 0;
-  // Not a spy: vitest restores spies again after the file, which would bring back its test clock.
-  const { now } = performance;
-  performance.now = () => (nowMs += 300);
-  onTestFinished(() => void (performance.now = now));
+  tickAtEachLook(300);
   expect(cores()).toEqual(calm);
 });
 

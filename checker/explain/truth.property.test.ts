@@ -1,6 +1,6 @@
 // Every sentence is true. `checker/testing/true-claims.ts` checks each claim independently, on
 // histories of faulty systems with many unknown operations. A failure prints its seed.
-//   MINOS_HISTORIES=10000 npx vitest run --project property checker/explain/truth    more of them
+//   MINOS_HISTORIES=10000 npx vitest run checker/explain/truth    more of them
 import { expect, test } from "vitest";
 import { createRandom, operationsOf } from "../../history/index.js";
 import { judge } from "../judge.js";

@@ -1,5 +1,5 @@
 // The stages of a check: its result, the order of keys, the engine named, and rejected answers.
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import type { JsonValue, Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
@@ -21,7 +21,7 @@ const twice = [put(1, 0, 1), put(2, 2, 3), put(1, 4, 5), get(1, 6, 7)];
 describe("a result", () => {
   test("of a valid key is its linearization, by index, and nothing else", () => {
     const history = operations(put(1, 0, 1), get(1, 2, 3)).map((one) => ({ ...one, index: 10 * one.index + 5 }));
-    const began = performance.now();
+    vi.advanceTimersByTime(1_000);
     const result = checkLinearizability(history, "cas-register", register);
     const key = { key: "k", valid: true, operations: 2, engine: "no-search", linearization: [5, 15], reason: null };
     expect(result).toEqual({
@@ -29,10 +29,8 @@ describe("a result", () => {
       valid: true,
       violations: [],
       unknown: [],
-      keys: [{ ...key, durationMs: expect.any(Number) as number }],
+      keys: [{ ...key, durationMs: 0 }],
     });
-    expect(result.keys[0]?.durationMs).toBeLessThanOrEqual(performance.now() - began);
-    expect(result.keys[0]?.durationMs).toBeGreaterThanOrEqual(0);
   });
 
   test("is valid for an empty history, and unknown for a malformed one", () => {

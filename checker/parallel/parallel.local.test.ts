@@ -27,6 +27,7 @@ const hard = exponentialHistory(12);
 
 function judge(parts: readonly (readonly Operation[])[], options: Partial<ThreadsOptions> = {}) {
   const results = new Map<number, unknown>();
+  const reasons: string[] = [];
   const histories = parts.map((part, key) => ({ key, operations: part.map((given) => ({ ...given, key })) }));
   const done = judgeOnThreads(histories, {
     model: { kind: "built-in", name: "cas-register" },
@@ -36,10 +37,13 @@ function judge(parts: readonly (readonly Operation[])[], options: Partial<Thread
     budget: { timeMs: 60_000, memoryMb: 512 },
     startedMs: performance.now(),
     onVisited: () => {},
-    onJudged: (part, result) => results.set(Number(part.key), result.valid),
+    onJudged: (part, result) => {
+      results.set(Number(part.key), result.valid);
+      reasons.push(...result.unknown.map(({ code }) => code));
+    },
     ...options,
   });
-  return { done, results };
+  return { done, results, reasons };
 }
 
 function byKey(results: ReadonlyMap<number, unknown>): readonly (readonly [number, unknown])[] {
@@ -63,15 +67,14 @@ describe("keys on threads", () => {
   });
 
   test("a violation in one stops the others", async () => {
-    const startedMs = performance.now();
-    const { done, results } = judge([hard, wrong, easy]);
+    const { done, results, reasons } = judge([hard, wrong, easy]);
     await done;
     expect(byKey(results)).toEqual([
       [0, "unknown"],
       [1, false],
       [2, "unknown"],
     ]);
-    expect(performance.now() - startedMs).toBeLessThan(30_000);
+    expect(reasons).toEqual(["interrupted", "interrupted"]);
   });
 
   test("unless asked not to", async () => {
@@ -93,66 +96,62 @@ describe("keys on threads", () => {
     await expect(done).rejects.toThrow("enough");
   });
 
-  test("a thread whose heap is full leaves its key unknown, and the next key is judged by another", async () => {
-    const { done, results } = judge([exponentialHistory(14), easy], {
-      engine: "wing-gong",
-      threads: 1,
-      budget: { timeMs: 60_000, memoryMb: 16 },
+  if (isNightly)
+    test("a thread whose heap is full leaves its key unknown, and the next key is judged by another", async () => {
+      const { done, results } = judge([exponentialHistory(14), easy], {
+        engine: "wing-gong",
+        threads: 1,
+        budget: { timeMs: 60_000, memoryMb: 16 },
+      });
+      await done;
+      expect(byKey(results)).toEqual([
+        [0, "unknown"],
+        [1, true],
+      ]);
     });
-    await done;
-    expect(byKey(results)).toEqual([
-      [0, "unknown"],
-      [1, true],
-    ]);
-  });
 });
 
-describe("check", () => {
-  test("searches hard keys on threads, within its time, while the event loop goes on", async () => {
-    let turns = 0;
-    const timer = setInterval(() => {
-      turns += 1;
-    }, 50);
-    const heard: CheckProgress[] = [];
-    const within = (timeMs: number) => {
-      heard.length = 0;
-      return check(together([easy, hard, hard, easy]), "cas-register", {
+if (isNightly)
+  describe("check", () => {
+    test("searches hard keys on threads until its time is up, while the event loop goes on", async () => {
+      let turns = 0;
+      const timer = setInterval(() => {
+        turns += 1;
+      }, 50);
+      const heard: CheckProgress[] = [];
+      const result = await check(together([easy, hard, hard, easy]), "cas-register", {
         initial: 0,
-        budget: { timeMs, configurations: 1e12 },
+        // Threads compile their sources first, which must leave them time to search.
+        budget: { timeMs: 15_000, configurations: 1e12 },
         onProgress: (progress) => heard.push(progress),
       });
-    };
-    let result = await within(4_000);
-    // Threads compile their sources first. On a busy machine that can use up the whole budget.
-    if (result.unknown.some(({ sentence }) => !sentence.includes("swept"))) result = await within(20_000);
-    clearInterval(timer);
-    expect(result.keys.map(({ valid }) => valid)).toEqual([true, "unknown", "unknown", true]);
-    for (const { sentence } of result.unknown)
-      expect(sentence).toMatch(
-        /^key [12]: the time budget ran out .* after \d+ configurations of \d+ operations, \d+ % of its events swept$/,
-      );
-    expect(turns).toBeGreaterThan(10);
-    expect(heard.map(({ keysJudged }) => keysJudged)).toEqual([1, 2, 3, 4]);
-    expect(heard.at(-1)?.configurations).toBeGreaterThan(1_000);
-  });
-
-  test("stops searching when an easy key has a violation, unless asked to continue", async () => {
-    const history = together([hard, wrong]);
-    const stopped = await check(history, "cas-register", { initial: 0 });
-    expect(stopped.valid).toBe(false);
-    expect(stopped.unknown).toEqual([
-      { code: "interrupted", sentence: "key 0: it was not judged to the end, since key 1 has a violation" },
-    ]);
-    const whole = await check(history, "cas-register", {
-      initial: 0,
-      everyKey: true,
-      budget: { timeMs: 3_000, configurations: 1e12 },
+      clearInterval(timer);
+      expect(result.keys.map(({ valid }) => valid)).toEqual([true, "unknown", "unknown", true]);
+      for (const { sentence } of result.unknown)
+        expect(sentence).toMatch(
+          /^key [12]: the time budget ran out .* after \d+ configurations of \d+ operations, \d+ % of its events swept$/,
+        );
+      expect(turns).toBeGreaterThan(10);
+      expect(heard.map(({ keysJudged }) => keysJudged)).toEqual([1, 2, 3, 4]);
+      expect(heard.at(-1)?.configurations).toBeGreaterThan(1_000);
     });
-    expect(whole.valid).toBe(false);
-    expect(whole.unknown[0]?.sentence).toMatch(/time budget ran out/);
-  });
 
-  if (isNightly)
+    test("stops searching when an easy key has a violation, unless asked to continue", async () => {
+      const history = together([hard, wrong]);
+      const stopped = await check(history, "cas-register", { initial: 0 });
+      expect(stopped.valid).toBe(false);
+      expect(stopped.unknown).toEqual([
+        { code: "interrupted", sentence: "key 0: it was not judged to the end, since key 1 has a violation" },
+      ]);
+      const whole = await check(history, "cas-register", {
+        initial: 0,
+        everyKey: true,
+        budget: { timeMs: 3_000, configurations: 1e12 },
+      });
+      expect(whole.valid).toBe(false);
+      expect(whole.unknown[0]?.sentence).toMatch(/time budget ran out/);
+    });
+
     test("judges a user's model here, or on threads if given its module", async () => {
       const history = together([operations(put(1, 0, 1), get(1, 2, 3), get(1, 2, 3))]);
       const here = await check(history, slowRegister, { initial: 0 });
@@ -170,4 +169,4 @@ describe("check", () => {
         /exports no model called missing/,
       );
     });
-});
+  });

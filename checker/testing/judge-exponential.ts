@@ -1,5 +1,5 @@
 // Judges a history that no search can judge, in a process of its own whose heap is small. For
-// budget.nightly.test.ts.
+// budget.local.nightly.test.ts.
 //   judge-exponential.ts <size> <configuration-sets | wing-gong | live> <time in ms>
 import { createRandom } from "../../history/index.js";
 import { decide } from "../decide.js";

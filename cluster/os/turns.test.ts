@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { inVirtualTime } from "../../test/testing/clock.js";
 import { batched } from "./turns.js";
 
 test("questions that come during a lookup share the next one, even if the first fails", async () => {
@@ -8,6 +9,6 @@ test("questions that come during a lookup share the next one, even if the first 
     late.push(ask("b"), ask("c"));
     throw new Error("no answer");
   });
-  await expect(ask("a")).rejects.toThrow("no answer");
-  expect(await Promise.all(late)).toEqual(["b,c", "b,c"]);
+  await expect(inVirtualTime(ask("a"))).rejects.toThrow("no answer");
+  expect(await inVirtualTime(Promise.all(late))).toEqual(["b,c", "b,c"]);
 });

@@ -1,10 +1,11 @@
 // What every `Client` must do against a server that misbehaves: each attempt reaches the server
 // exactly once, nothing is stamped as returned that was not answered, and the outcome is honest
 // over all attempts. A system brings its client and a scripted server that speaks its protocol; the
-// claims are the same for all.
+// claims are the same for all. The server runs in the test's process, and no time is real.
 import { afterEach, describe, expect, it } from "vitest";
 
 import type { Address, Client, ClientReply, ClientRequest, JsonValue } from "../index.js";
+import { useTurnClock } from "./turn-clock.js";
 
 /** What the scripted server does with one operation request. */
 export type ServerAction =
@@ -53,19 +54,19 @@ export interface ClientUnderTest {
 }
 
 const timeoutMs = 1_200;
-/** How much later than its timeout an invocation may end on a busy machine. */
-const slackMs = 1_500;
 
 interface Invoked {
   readonly reply: ClientReply;
   readonly called: number;
   readonly returnedAtMs: readonly number[];
+  /** By the clock of turns. */
   readonly tookMs: number;
 }
 
 /** Registers the suite's tests. */
 export function describeClientConformance(subject: ClientUnderTest): void {
   describe(`${subject.name} conforms as a client: it`, () => {
+    useTurnClock();
     const cleanUps: (() => Promise<void> | void)[] = [];
     afterEach(async () => {
       for (const cleanUp of cleanUps.splice(0).reverse()) await cleanUp();
@@ -136,8 +137,7 @@ export function describeClientConformance(subject: ClientUnderTest): void {
       const { server, client } = await start({ actions: [{ do: "no-reply" }] });
       const invoked = await invoke(client);
       expectInfo(invoked);
-      expect(invoked.tookMs).toBeGreaterThanOrEqual(timeoutMs - 5);
-      expect(invoked.tookMs).toBeLessThan(timeoutMs + slackMs);
+      expect(invoked.tookMs).toBe(timeoutMs);
       expectEachAttemptOnce(server, invoked.reply.attempts);
     });
 

@@ -93,7 +93,7 @@ export function clusterConformance(name: string, create: CreateCluster, settings
       return found;
     };
     const link = (from: number, to: number): DirectedLink => ({ from: node(from), to: node(to) });
-    const status = (index: number) => cluster.status(node(index), AbortSignal.timeout(5_000));
+    const status = (index: number) => cluster.status(node(index), AbortSignal.timeout(30_000));
     const heard = async (at: number, from: number) => of.heard?.(await status(at), node(from)) ?? null;
 
     beforeAll(async () => {
@@ -116,7 +116,7 @@ export function clusterConformance(name: string, create: CreateCluster, settings
 
     test("after boot every node is ready, runs, and every link carries bytes", async () => {
       for (const name of cluster.nodes) {
-        expect((await cluster.status(name, AbortSignal.timeout(5_000))).ready).toBe(true);
+        expect((await cluster.status(name, AbortSignal.timeout(30_000))).ready).toBe(true);
         const observation = await cluster.observeProcess(name);
         expect(observation).toMatchObject({ node: name, state: "running", exitCode: null, exitSignal: null });
         expect(observation.incarnation).not.toBeNull();
@@ -301,7 +301,7 @@ export function clusterConformance(name: string, create: CreateCluster, settings
       expect(expected).toBeGreaterThan(0);
       await cluster.shape([there], { latencyMs, jitterMs: 0 });
       await until("bytes are under way", async () => (await least(there)) - quiet.there >= expected / 2);
-      expect((await least(back)) - quiet.back).toBeLessThan(expected / 4);
+      await until("none are under way back", async () => (await least(back)) - quiet.back < expected / 4);
       if (of.forwarding !== null) {
         const began = performance.now();
         await bench.operateUntilOk(node(of.forwarding.via), "get", "conformance", null);

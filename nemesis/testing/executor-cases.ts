@@ -22,15 +22,8 @@ const groups = [{ group: 0, members: nodes }];
 const allStages = ["requested", "confirmed-on", "heal-requested", "confirmed-off"];
 const nothing = (): Promise<void> => Promise.resolve();
 
-/**
- * Registers the tests. The nightly run tries all faults. Other runs try one per action, and those
- * that some clusters refuse. `isSample` keeps only tests that depend on the kind of cluster.
- */
-export function executorCases(
-  name: string,
-  create: (options: ClusterOptions) => Cluster | Promise<Cluster>,
-  isSample = false,
-): void {
+/** Registers the tests. By day they try one fault per action, at night all faults and all lies. */
+export function executorCases(name: string, create: (options: ClusterOptions) => Cluster | Promise<Cluster>): void {
   describe(`the nemesis on ${name}`, () => {
     let cluster: Cluster;
     let directory: string;
@@ -57,7 +50,8 @@ export function executorCases(
 
     const carryOut = (fault: Fault, on: Cluster = cluster) => carryOutAll([fault], on);
 
-    async function carryOutAll(faults: readonly Fault[], on: Cluster = cluster) {
+    /** On a lying cluster the wait for a confirmation is short, because it must be in vain. */
+    async function carryOutAll(faults: readonly Fault[], on = cluster, confirmMs = on === cluster ? 30_000 : 1_500) {
       const records: FaultRecord[] = [];
       const nemesis = createNemesis({
         cluster: on,
@@ -66,7 +60,7 @@ export function executorCases(
         groups: () => groups,
         leaderOf: () => nodes[0] ?? null,
         record: (event) => void records.push(event),
-        limits: { confirmMs: on === cluster ? 10_000 : 1_500 },
+        limits: { confirmMs, bootMs: 10_000 },
       });
       const signal = AbortSignal.timeout(60_000);
       await nemesis.run(signal);
@@ -82,6 +76,8 @@ export function executorCases(
         expect(await heal()).toEqual(healed);
       },
     );
+
+    if (!isNightly) return;
 
     const stagesOf = (records: readonly FaultRecord[], wanted: string) =>
       records.filter(({ stage }) => stage === wanted);
@@ -164,9 +160,6 @@ export function executorCases(
         expect(await heal()).toEqual(healed);
       }
     });
-
-    // The remaining tests do not depend on the kind of cluster.
-    if (isSample) return;
 
     test("a restart names the old and the new process", async () => {
       const [before] = await incarnationsOf();
@@ -307,7 +300,8 @@ export function executorCases(
     });
 
     test("a heal that was skipped is not confirmed, and the final heal fixes it", async () => {
-      const { stages, heal } = await carryOut(faultOf("isolate-leader by drop"), lying(cluster, { heal: nothing }));
+      const liar = lying(cluster, { heal: nothing });
+      const { stages, heal } = await carryOutAll([faultOf("isolate-leader by drop")], liar, 10_000);
       expect(stages).toEqual(["requested", "confirmed-on", "heal-requested", "unconfirmed"]);
       expect(await heal()).toEqual(healed);
     });

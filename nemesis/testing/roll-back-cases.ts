@@ -59,7 +59,6 @@ async function rollBack(cluster: Cluster, target: NodeName, load: boolean) {
     at_ms: 0,
     for_ms: 300,
   };
-  const written: Promise<unknown>[] = [];
   const nemesis = createNemesis({
     cluster,
     faults: [fault],
@@ -67,16 +66,18 @@ async function rollBack(cluster: Cluster, target: NodeName, load: boolean) {
     groups: () => [{ group: 0, members: nodes }],
     leaderOf: () => n1,
     record: (event) => void records.push(event),
-    limits: { confirmMs: 5_000 },
+    limits: { confirmMs: 5_000, bootMs: 30_000 },
   });
   await ask(cluster, "put", "k", "before");
-  const running = nemesis.run(AbortSignal.timeout(60_000));
-  // The copy is taken at once, so writes spread over a second also land after it.
-  for (let number = 0; number < (load ? 8 : 0); number += 1) {
+  const signal = AbortSignal.timeout(60_000);
+  const running = nemesis.run(signal);
+  // Writes go on until the fault is judged, so some land after the copy, however long that takes.
+  const isUnjudged = (): boolean => load && records.length < 2 && !signal.aborted;
+  for (let number = 0; isUnjudged(); number += 1) {
     await new Promise((resolve) => setTimeout(resolve, 100));
-    written.push(ask(cluster, "put", "k", `after ${number}`).catch(() => null));
+    await ask(cluster, "put", "k", `after ${number}`).catch(() => null);
   }
-  await Promise.all([running, ...written]);
+  await running;
   return {
     records,
     stages: records.map(({ stage }) => stage),
@@ -97,7 +98,7 @@ export async function showRollBack(create: (options: ClusterOptions) => Cluster)
       expect(disk?.["is"]).toEqual(disk?.["kept"]);
       expect(disk?.["is"]).not.toEqual(disk?.["forgotten"]);
       expect(await heal()).toEqual(healed);
-      expect(await ask(cluster, "get", "k", null)).toMatch(/^after \d$/);
+      expect(await ask(cluster, "get", "k", null)).toMatch(/^after \d+$/);
     }
   });
 }

@@ -1,9 +1,10 @@
 import { expect, test, vi } from "vitest";
+import { inVirtualTime } from "../../test/testing/clock.js";
 import { retry } from "./retry.js";
 
 test("a refused step is repeated until it succeeds", async () => {
   const step = vi.fn<() => Promise<number>>().mockRejectedValueOnce(new Error("no leader")).mockResolvedValue(7);
-  expect(await retry("no table", new AbortController().signal, step)).toBe(7);
+  expect(await inVirtualTime(retry("no table", new AbortController().signal, step))).toBe(7);
 });
 
 test("after the signal, the error says what failed and why", async () => {

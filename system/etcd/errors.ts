@@ -1,4 +1,4 @@
-// The errors that writes to etcd got. errors.nightly.test.ts provokes each of them.
+// The errors that writes to etcd got. errors.systems.nightly.test.ts provokes each of them.
 import { timedOut, type KnownError } from "../../cluster/index.js";
 
 export const errors: readonly KnownError[] = [

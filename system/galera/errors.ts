@@ -1,4 +1,4 @@
-// The errors of transactions in Galera. errors.nightly.test.ts provokes each of them.
+// The errors of transactions in Galera. errors.systems.nightly.test.ts provokes each of them.
 import { timedOut, type KnownError } from "../../cluster/index.js";
 
 export const deadlock = /\bno: 1213,/;

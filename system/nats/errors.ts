@@ -1,4 +1,4 @@
-// The errors that writes to NATS got. errors.nightly.test.ts provokes each one.
+// The errors that writes to NATS got. errors.systems.nightly.test.ts provokes each one.
 import { timedOut, type KnownError } from "../../cluster/index.js";
 
 export const wrongRevision = "wrong last sequence";

@@ -1,4 +1,4 @@
-// The errors of transactions in PostgreSQL. errors.nightly.test.ts provokes each of them.
+// The errors of transactions in PostgreSQL. errors.systems.nightly.test.ts provokes each of them.
 import { timedOut, type KnownError } from "../../cluster/index.js";
 
 export const errors: readonly KnownError[] = [

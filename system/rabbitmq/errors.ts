@@ -1,4 +1,4 @@
-// The errors of an enqueue. `errors.nightly.test.ts` provokes each one.
+// The errors of an enqueue. `errors.systems.nightly.test.ts` provokes each one.
 import { timedOut, type KnownError } from "../../cluster/index.js";
 
 export const errors: readonly KnownError[] = [

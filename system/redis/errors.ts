@@ -1,4 +1,4 @@
-// The errors of writes to Redis. errors.nightly.test.ts provokes each of them.
+// The errors of writes to Redis. errors.systems.nightly.test.ts provokes each of them.
 import { timedOut, type KnownError } from "../../cluster/index.js";
 
 export const errors: readonly KnownError[] = [

@@ -1,4 +1,4 @@
-// The errors that a write to ZooKeeper can get. errors.nightly.test.ts provokes each.
+// The errors that a write to ZooKeeper can get. errors.systems.nightly.test.ts provokes each.
 import { timedOut, type KnownError } from "../../cluster/index.js";
 
 export const errors: readonly KnownError[] = [

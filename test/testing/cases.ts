@@ -1,4 +1,4 @@
-// How much a test tries. `npm test` takes a sample, `npm run nightly` takes everything.
+// How much a test tries: a sample by day, and everything in `npm run nightly`.
 
 /** Whether this is `npm run nightly`. */
 export const isNightly = process.env["MINOS_NIGHTLY"] === "1";

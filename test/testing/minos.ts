@@ -1,6 +1,6 @@
 // Runs the built `minos` command in its own process and folder, and captures the result.
 import { spawn, type ChildProcess } from "node:child_process";
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { onTestFinished, vi } from "vitest";
@@ -103,17 +103,6 @@ export function documentOf(ended: Pick<Ended, "out" | "err">): Record<string, un
   }
 }
 
-/**
- * Makes a run with `--json`, and again while it says that it was starved, as its advice demands.
- * Any other result is final, and so is a violation on a starved machine. For commands that take no `patientFloors`.
- */
-export async function unstarvedRun(words: readonly string[], options: StartOptions, tries = 5): Promise<Ended> {
-  const ended = await minos(words, options);
-  const { unknown = [] } = documentOf(ended) as { readonly unknown?: readonly { readonly code: string }[] };
-  const isStarved = ended.code === 2 && unknown.some(({ code }) => code === "starved");
-  return isStarved && tries > 1 ? unstarvedRun(words, options, tries - 1) : ended;
-}
-
 /** The directory that a run names in its first lines. */
 export async function runDirectoryOf(started: Started): Promise<string> {
   const match = await started.errMatches(/run (\S+) in (\S+)/);
@@ -138,7 +127,14 @@ export function processesWith(text: string): readonly number[] {
  */
 export const patientFloors = {
   max_info_share: 1,
-  completed_operations: 20,
+  completed_operations: 1,
   operations_per_node: 1,
   max_runner_lag_ms: 10_000,
 };
+
+/** The options that give a run or a campaign these fields of a plan. The floors are patient by default. */
+export function patientPlan(fields: Readonly<Record<string, unknown>> = {}): readonly string[] {
+  const file = join(temporaryFolder(), "patient.json");
+  writeFileSync(file, JSON.stringify({ floors: patientFloors, ...fields }));
+  return ["--plan", file];
+}

@@ -1,5 +1,5 @@
-// Tests that `minos ci` fails when a change reintroduces a planted bug. `npm test` tries one bug,
-// and the nightly run tries others.
+// Tests that `minos ci` fails when a change reintroduces a planted bug. One bug is tried by day, and
+// others at night.
 import { cpSync, existsSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
@@ -52,6 +52,5 @@ export function turnsRed(bugs: readonly (readonly [id: string, violationClass: s
       const again = await minos(["replay", `store/ci/${name}.replay.json`], { cwd, program });
       expect([again.code, again.out]).toEqual([1, expect.stringContaining("identical, byte for byte")]);
     },
-    120_000,
   );
 }

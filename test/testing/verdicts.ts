@@ -4,17 +4,31 @@ import { join } from "node:path";
 import { expect } from "vitest";
 import { strengthOf } from "../../checker/index.js";
 import { mutants } from "../../mutants/index.js";
-import { documentOf, type Ended } from "./minos.js";
+import { documentOf, patientPlan, type Ended } from "./minos.js";
 import { isNightly } from "./cases.js";
 
-/**
- * The default plan. By day it has one group and a light load, because other tests run beside it.
- */
-export const defaultCampaign: readonly string[] = [
-  "campaign",
-  "--json",
-  ...(isNightly ? [] : ["--nodes", "3", "--time-limit", "15s", "--rate", "80"]),
-];
+/** At night the default plan, with its floors except for lag. By day a short one, with one group and a light load. */
+export function defaultCampaign(): readonly string[] {
+  const faults = [
+    {
+      kind: "partition",
+      shape: "isolate-one",
+      mode: "drop",
+      group: 0,
+      scope: "group",
+      at_ms: 200,
+      for_ms: 600,
+      glitch: true,
+    },
+    { kind: "kill", target: { by: "name", nodes: ["n2"] }, at_ms: 2_800, for_ms: 500, glitch: true },
+  ];
+  const short = { nodes: 3, keys: 1, rate_per_s: 40, time_limit_ms: "6s", operation_timeout_ms: "2s", faults };
+  const anyLag = { max_runner_lag_ms: 10_000, max_runner_lag_p99_ms: 10_000 };
+  return ["campaign", "--json", ...patientPlan(isNightly ? { floors: anyLag } : short)];
+}
+
+/** The least number of faults that `defaultCampaign` confirms. */
+export const defaultFaults = isNightly ? 4 : 2;
 
 export function expectValid(ended: Ended, atLeastFaults: number): void {
   const document = documentOf(ended);

@@ -1,7 +1,7 @@
 // Tests the count of lost writes against systems in memory.
 import { expect, test } from "vitest";
 import { nodeNames, type ClientAnswer, type ClientRequest, type JsonValue } from "../../cluster/index.js";
-import { until } from "../../cluster/testing/until.js";
+import { eventually, inVirtualTime } from "../../test/testing/clock.js";
 import { Ledger } from "./ledger.js";
 
 const nodes = nodeNames(2);
@@ -26,14 +26,14 @@ async function written(write: string, patienceMs = 60_000) {
     cluster: { nodes, clientAddress: () => ({ host: "127.0.0.1", port: 1 }) },
     patienceMs,
   });
-  await ledger.whileWriting(() => until("four writes", () => ledger.acknowledged >= 4));
+  await inVirtualTime(ledger.whileWriting(() => eventually(() => ledger.acknowledged >= 4)));
   return { ledger, state };
 }
 
 test.each(["put", "enqueue"])("%s: only an acknowledged write that is missing counts as lost", async (write) => {
   const { ledger, state } = await written(write);
   state.values.delete(3);
-  await ledger.check(n1);
+  await inVirtualTime(ledger.check(n1));
   expect(ledger.idsOf("lost")).toEqual([3]);
   expect(ledger.idsOf("found")).toHaveLength(ledger.acknowledged - 1);
 });
@@ -41,15 +41,15 @@ test.each(["put", "enqueue"])("%s: only an acknowledged write that is missing co
 test.each(["put", "enqueue"])("%s: without answers, no write is found or lost", async (write) => {
   const { ledger, state } = await written(write, 100);
   state.answers = false;
-  await ledger.check(n1);
+  await inVirtualTime(ledger.check(n1));
   expect(ledger.idsOf("unread")).toHaveLength(ledger.acknowledged);
 });
 
 test("the last check finds the loss of a write that an earlier one saw", async () => {
   const { ledger, state } = await written("put");
-  await ledger.check(n1);
+  await inVirtualTime(ledger.check(n1));
   state.values.delete(2);
   ledger.doubt();
-  await ledger.check(n1);
+  await inVirtualTime(ledger.check(n1));
   expect(ledger.idsOf("lost")).toEqual([2]);
 });

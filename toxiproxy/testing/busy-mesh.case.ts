@@ -95,31 +95,37 @@ export function busyMeshCases(
       await server.stop();
     });
 
+    /** What each link is offered and delivers from now until all of them have been busy. */
+    const traffic = async (cut: readonly string[]) => {
+      const before = await observe();
+      const since = (after: typeof before) =>
+        everyLink.map(textOf).map((link) => ({
+          link,
+          offered: of(after, link).offeredBytes - of(before, link).offeredBytes,
+          delivered: of(after, link).deliveredBytes - of(before, link).deliveredBytes,
+        }));
+      let seen = since(before);
+      await until("every link is offered bytes, and those that are not cut deliver some", async () => {
+        await pause(50);
+        seen = since(await observe());
+        return seen.every(({ link, offered, delivered }) => offered > 20 && (cut.includes(link) || delivered > 1_500));
+      });
+      return seen;
+    };
+
     /**
-     * Over windows of 400 ms: a cut link delivers nothing in any of them, every other link delivers
-     * in each, and in one of them as much as it is offered, give or take what is on its way (a busy
-     * machine may read the two ends of a link some time apart).
+     * A cut link never delivers. Every other link comes to deliver as much as it is offered, give or
+     * take what is on its way: the two ends of a link are read some time apart.
      */
-    const expectOnlyTheseCut = async (cut: readonly string[], silent: readonly string[] = []): Promise<void> => {
-      const onItsWay = new Map<string, number>();
-      for (let window = 0; window < 5; window++) {
-        const before = await observe();
-        await pause(400);
-        const after = await observe();
-        for (const link of everyLink.map(textOf)) {
-          const offered = of(after, link).offeredBytes - of(before, link).offeredBytes;
-          const delivered = of(after, link).deliveredBytes - of(before, link).deliveredBytes;
-          if (silent.includes(link)) continue;
-          expect(offered, `${link} offered`).toBeGreaterThan(20);
+    const expectOnlyTheseCut = async (cut: readonly string[]): Promise<void> => {
+      const behind = new Set(everyLink.map(textOf).filter((link) => !cut.includes(link)));
+      await until("every other link delivers what it is offered", async () => {
+        for (const { link, offered, delivered } of await traffic(cut)) {
           if (cut.includes(link)) expect(delivered, `${link} delivered`).toBe(0);
-          else {
-            expect(delivered, `${link} delivered`).toBeGreaterThan(20);
-            onItsWay.set(link, Math.min(onItsWay.get(link) ?? Infinity, Math.abs(offered - delivered)));
-          }
+          else if (Math.abs(offered - delivered) < 200) behind.delete(link);
         }
-        if ([...onItsWay.values()].every((bytes) => bytes < 200)) return;
-      }
-      for (const [link, bytes] of onItsWay) expect(bytes, `${link} on its way`).toBeLessThan(200);
+        return behind.size === 0;
+      });
     };
 
     test("every link is exact soon, and none looks cut", async () => {

@@ -6,7 +6,7 @@ import { LinkMesh } from "../mesh.js";
 import type { CounterSource } from "../counter-source.js";
 import type { RunningProxyServer } from "../start.js";
 import type { CutMode, Link, LinkCounters } from "../types.js";
-import { Peer, dial, pause, until } from "./wires.js";
+import { Peer, dial, hourMs, pause, until } from "./wires.js";
 import type { Wire } from "./wires.js";
 
 type Name = "n1" | "n2" | "n3";
@@ -252,26 +252,30 @@ export function meshCases(
       await mesh.cut([link("n1>n2")], "reset");
       await mesh.cut([link("n2>n3")], "drop");
       await mesh.cut([link("n3>n1"), link("n1>n3")], "stall");
-      await mesh.shape([link("n3>n2")], { latencyMs: 500 });
+      await mesh.shape([link("n3>n2")], { latencyMs: hourMs });
       await mesh.healEverything();
       for (const text of everyLink) await expectFlows(text);
     });
 
-    test("a shape delays one direction only, and heal takes it away", async () => {
-      await mesh.shape([link("n1>n2")], { latencyMs: 600 });
+    test("a shape delays bytes by its latency", async () => {
+      await mesh.shape([link("n1>n2")], { latencyMs: 200 });
       const started = performance.now();
       wire("n1>n2").near.send("slow");
       await wire("n1>n2").far.receives("slow");
-      expect(performance.now() - started).toBeGreaterThanOrEqual(595);
-      const answered = performance.now();
-      wire("n1>n2").far.send("quick");
-      await wire("n1>n2").near.receives("quick");
-      expect(performance.now() - answered).toBeLessThan(550);
+      expect(performance.now() - started).toBeGreaterThanOrEqual(195);
+    });
+
+    test("a shape delays one direction only, and heal takes it away", async () => {
+      const { near, far } = wire("n1>n2");
+      await mesh.shape([link("n1>n2")], { latencyMs: hourMs });
+      near.send("slow");
+      far.send("quick");
+      await near.receives("quick");
+      expect(far.text).toBe("");
       await mesh.heal([link("n1>n2")]);
-      const again = performance.now();
-      wire("n1>n2").near.send("!");
-      await wire("n1>n2").far.receives("slow!");
-      expect(performance.now() - again).toBeLessThan(550);
+      await far.receives("slow");
+      near.send("!");
+      await far.receives("slow!");
     });
 
     test("remove leaves no proxy behind", async () => {

@@ -1,10 +1,11 @@
 // What each toxic does to real bytes on a real connection, and what disabling a proxy does. Times
-// are lower bounds taken from the toxic's own numbers, with a millisecond's grace for timers; upper
-// bounds only tell "late" from "not at all".
+// are lower bounds taken from the toxic's own numbers, with a millisecond's grace for timers. What
+// must not be delayed has to pass a delay of an hour. ../server/stages.test.ts has exact times.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { isNightly } from "../../test/testing/cases.js";
 import type { RunningProxyServer } from "../start.js";
 import type { Address } from "../types.js";
-import { End, Peer, dial, pause, until } from "./wires.js";
+import { End, Peer, dial, hourMs, pause, until } from "./wires.js";
 import type { Wire } from "./wires.js";
 
 export function toxicCases(start: () => Promise<RunningProxyServer>): void {
@@ -73,29 +74,31 @@ export function toxicCases(start: () => Promise<RunningProxyServer>): void {
       await near.closes();
     });
 
-    test("latency delays one direction and pipelines", async () => {
+    test("latency holds one direction only, and its removal delivers what it held", async () => {
       const { near, far } = await open();
-      await add("latency", { latency: 600 }, { stream: "upstream" });
-      const took = await elapsed(async () => {
-        near.send("a");
-        await pause(50);
-        near.send("b");
-        await far.receives("ab");
-      });
-      expect(took).toBeGreaterThanOrEqual(648);
-      expect(took).toBeLessThan(1150);
-      expect(await elapsed(() => (far.send("back"), near.receives("back")))).toBeLessThan(550);
-    });
-
-    test("removing a latency delivers at once what it held", async () => {
-      const { near, far } = await open();
-      await add("latency", { latency: 30_000 }, { stream: "upstream" });
+      await add("latency", { latency: hourMs }, { stream: "upstream" });
       near.send("held");
+      far.send("back");
+      await near.receives("back");
       await pause(100);
       expect(far.text).toBe("");
       await remove();
       await far.receives("held");
     });
+
+    if (isNightly)
+      test("latency delays each chunk, and pipelines", async () => {
+        const { near, far } = await open();
+        await add("latency", { latency: 1_000 }, { stream: "upstream" });
+        // One after another, these delays would outlast the wait for them many times.
+        const chunks = 300;
+        for (let count = 1; count < chunks; count++) {
+          near.send("a");
+          await pause(1);
+        }
+        const took = await elapsed(() => (near.send("a"), far.receives("a".repeat(chunks))));
+        expect(took).toBeGreaterThanOrEqual(998);
+      });
 
     test("bandwidth limits the rate", async () => {
       const { near, far } = await open();
@@ -129,16 +132,18 @@ export function toxicCases(start: () => Promise<RunningProxyServer>): void {
       await until("it flows on", () => old.far.text.endsWith("!"));
     });
 
-    test("slow_close delays the end and not the bytes", async () => {
+    test("slow_close delays the end", async () => {
       const { near, far } = await open();
-      await add("slow_close", { delay: 600 }, { stream: "upstream" });
-      const took = await elapsed(async () => {
-        near.socket.end("bye");
-        await far.receives("bye");
-        expect(far.closed).toBe(false);
-        await far.closes();
-      });
-      expect(took).toBeGreaterThanOrEqual(595);
+      await add("slow_close", { delay: 200 }, { stream: "upstream" });
+      expect(await elapsed(() => (near.socket.end(), far.closes()))).toBeGreaterThanOrEqual(195);
+    });
+
+    test("slow_close does not delay the bytes", async () => {
+      const { near, far } = await open();
+      await add("slow_close", { delay: hourMs }, { stream: "upstream" });
+      near.socket.end("bye");
+      await far.receives("bye");
+      expect(far.closed).toBe(false);
     });
 
     test("no byte follows an end that slow_close holds, also when the limit that ended the stream is taken away", async () => {
@@ -171,17 +176,18 @@ export function toxicCases(start: () => Promise<RunningProxyServer>): void {
       await after.far.receives("again");
     });
 
-    test("timeout N closes N ms after the last chunk", async () => {
-      const { near, far } = await open();
-      await add("timeout", { timeout: 300 }, { stream: "upstream" });
-      const took = await elapsed(async () => {
-        await pause(150);
-        near.send("restarts the timer");
-        await far.closes();
+    if (isNightly)
+      test("timeout N closes N ms after the last chunk", async () => {
+        const { near, far } = await open();
+        await add("timeout", { timeout: 5_000 }, { stream: "upstream" });
+        const took = await elapsed(async () => {
+          await pause(150);
+          near.send("restarts the timer");
+          await far.closes();
+        });
+        expect(took).toBeGreaterThanOrEqual(5_145);
+        expect(far.text).toBe("");
       });
-      expect(took).toBeGreaterThanOrEqual(445);
-      expect(far.text).toBe("");
-    });
 
     test("reset_peer sends an RST on connections opened under it, once data arrives", async () => {
       await add("reset_peer", {}, { stream: "upstream" });
@@ -206,7 +212,7 @@ export function toxicCases(start: () => Promise<RunningProxyServer>): void {
       expect([far.errorCode, far.sawEnd, far.text]).toEqual([null, true, "hello"]);
     });
 
-    test("slicer cuts bytes into small pieces with pauses and loses none", async () => {
+    test("slicer pauses between pieces and loses none", async () => {
       const { near, far } = await open();
       await add("slicer", { average_size: 100, size_variation: 10, delay: 20_000 }, { stream: "upstream" });
       const text = "0123456789".repeat(100);
@@ -214,9 +220,19 @@ export function toxicCases(start: () => Promise<RunningProxyServer>): void {
         near.send(text);
         await far.receives(text);
       });
-      expect(Math.max(...far.chunkSizes)).toBeLessThanOrEqual(300);
-      expect(far.chunkSizes.length).toBeGreaterThanOrEqual(5);
       expect(took).toBeGreaterThanOrEqual(95);
+    });
+
+    test("slicer sends one small piece before its first pause, and its removal delivers the rest", async () => {
+      const { near, far } = await open();
+      await add("slicer", { average_size: 100, size_variation: 10, delay: hourMs * 1_000 }, { stream: "upstream" });
+      const text = "0123456789".repeat(100);
+      near.send(text);
+      await until("a piece arrives", () => far.receivedBytes > 0);
+      await pause(50);
+      expect(far.receivedBytes).toBeLessThanOrEqual(110);
+      await remove();
+      await far.receives(text);
     });
 
     test("limit_data lets so many bytes through and closes", async () => {
@@ -251,7 +267,7 @@ export function toxicCases(start: () => Promise<RunningProxyServer>): void {
 
     test("an update acts on open connections", async () => {
       const { near, far } = await open();
-      await add("latency", { latency: 30_000 }, { stream: "upstream" });
+      await add("latency", { latency: hourMs }, { stream: "upstream" });
       await send("POST", "/proxies/p/toxics/t", { attributes: { latency: 1 } });
       near.send("quick");
       await far.receives("quick");

@@ -7,6 +7,9 @@ import type { Address } from "../types.js";
 /** A generous time-out, so that a busy machine does not fail a test. */
 const waitMs = 60_000;
 
+/** A delay that outlasts every test: what arrives under it was not delayed. */
+export const hourMs = 3_600_000;
+
 /** Waits until the condition holds; fails with the sentence when it does not. */
 export async function until(claim: string, condition: () => boolean | Promise<boolean>, ms = waitMs): Promise<void> {
   const end = Date.now() + ms;
@@ -22,7 +25,6 @@ export const pause = (ms: number): Promise<void> => new Promise((resolve) => set
 export class End {
   private readonly chunks: Buffer[] = [];
   receivedBytes = 0;
-  readonly chunkTimes: number[] = [];
   sawEnd = false;
   closed = false;
   errorCode: string | null = null;
@@ -32,7 +34,6 @@ export class End {
     socket.on("data", (bytes: Buffer) => {
       this.chunks.push(bytes);
       this.receivedBytes += bytes.length;
-      this.chunkTimes.push(performance.now());
     });
     socket.on("end", () => {
       this.sawEnd = true;
@@ -47,10 +48,6 @@ export class End {
 
   get text(): string {
     return Buffer.concat(this.chunks).toString("latin1");
-  }
-
-  get chunkSizes(): readonly number[] {
-    return this.chunks.map((chunk) => chunk.length);
   }
 
   send(text: string | Buffer): void {

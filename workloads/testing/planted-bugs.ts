@@ -1,5 +1,5 @@
 // Realistic bugs that each suit one workload, as patches for `--mutant FILE`. docs/workloads.md has
-// the measurements, and `campaign/workload-bugs.test.ts` tests them.
+// the measurements, and `campaign/workload-bugs.nightly.test.ts` tests them.
 
 export interface PlantedBug {
   /** The workload that finds it. */

@@ -27,8 +27,9 @@ await describeWithDocker("full disks in containers", () => {
       await systemNamed("store")(null),
       async (store) => {
         const { records, healed } = await store.damage(
-          [{ kind: "disk-full", target: { by: "name", nodes: [n3] }, at_ms: 0, for_ms: 8_000 }],
-          { whileOn: () => whileFull(store) },
+          [{ kind: "disk-full", target: { by: "name", nodes: [n3] }, at_ms: 0, for_ms: 300 }],
+          // The heal waits for `whileOn`, and `stopMs` gives its call the time for that.
+          { whileOn: () => whileFull(store), limits: { stopMs: 50_000 } },
         );
         expect(
           records.map(({ stage }) => stage),

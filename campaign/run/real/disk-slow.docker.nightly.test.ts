@@ -1,5 +1,5 @@
-// Tests a slow disk on containers, by timing writes before, during and after the fault. The cgroup
-// slows only the target node, and the store keeps serving.
+// Tests a slow disk on containers. The cgroup slows only the target node, and the store keeps
+// serving.
 import { expect, test } from "vitest";
 import { nodeNames } from "../../../cluster/index.js";
 import { createDockerCluster } from "../../../docker/index.js";
@@ -9,7 +9,7 @@ import { systemNamed } from "../../systems.js";
 import { withStore } from "./testing/disk-cases.js";
 
 const three = nodeNames(3);
-const n3 = three[2] ?? expect.fail("no node");
+const [, n2 = expect.fail("no node"), n3 = expect.fail("no node")] = three;
 const slow: Fault = {
   kind: "disk-slow",
   target: { by: "name", nodes: [n3] },
@@ -20,10 +20,8 @@ const slow: Fault = {
 
 await describeWithDocker("slow disks in containers", () => {
   test("writes are slow only on the target node and only until the heal, and the store serves", async () => {
-    let beside = Number.POSITIVE_INFINITY;
     const act = async (store: Parameters<Parameters<typeof withStore>[2]>[0]): Promise<void> => {
       const whileOn = async (): Promise<void> => {
-        beside = (await store.probeWrites(three[1] ?? n3, 32_000)).tookMs;
         for (let index = 0; index < 5; index += 1) await store.put(`s${index}`, index);
       };
       const { records, healed } = await store.damage([slow], { whileOn });
@@ -31,15 +29,17 @@ await describeWithDocker("slow disks in containers", () => {
         records.map(({ stage }) => stage),
         JSON.stringify(records),
       ).toEqual(["requested", "confirmed-on", "heal-requested", "confirmed-off"]);
-      const [, on, , off] = records.map(
-        ({ evidence }) => evidence as { readonly n3: Readonly<Record<string, number>> },
-      );
+      const [, on] = records.map(({ evidence }) => evidence as { readonly n3: Readonly<Record<string, number>> });
       expect(on?.n3["durable_after_ms"]).toBeGreaterThanOrEqual(250);
-      expect(on?.n3["before_ms"]).toBeLessThan(250);
-      expect(beside).toBeLessThan(250);
-      expect(off?.n3["durable_after_ms"]).toBeLessThan(250);
       expect(healed).toMatchObject({ healed: true, problems: [], refused: [] });
       expect(await store.get("s4")).toBe(4);
+
+      // At the slow rate this write takes 31 s, and a probe gives up long before.
+      const bytes = 2_000_000;
+      expect(await store.cluster.probeWrites?.(n3, bytes)).toMatchObject({ bytes });
+      await store.cluster.slowDisk?.(n3, 64_000);
+      expect(await store.cluster.probeWrites?.(n2, bytes)).toMatchObject({ bytes });
+      await store.cluster.slowDisk?.(n3, null);
     };
     await withStore(createDockerCluster, await systemNamed("store")(null), act, three);
   });

@@ -3,9 +3,10 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { Cluster, NodeName, ProcessObservation } from "../../../cluster/index.js";
 import { nodeNames } from "../../../cluster/index.js";
+import { eventually, inVirtualTime } from "../../../test/testing/clock.js";
 import { Freeze, type FrozenReport } from "./freeze.js";
 
 const [n1, n2, n3] = nodeNames(3) as [NodeName, NodeName, NodeName];
@@ -100,12 +101,12 @@ test("if pausing is slow, all nodes are halted first, and that time is reported"
       await made.cluster.pause(node);
     },
   };
-  const { nodes } = await freezeOf({ ...made, cluster }, 0).begin();
+  const { nodes } = await inVirtualTime(freezeOf({ ...made, cluster }, 0).begin());
   expect(made.calls.slice(0, 6)).toEqual(["hold n1", "hold n2", "hold n3", "pause n1", "pause n2", "pause n3"]);
   expect(nodes.map(({ state }) => state)).toEqual(["paused", "paused", "paused"]);
   const [first = pauseMs, , last = 0] = nodes.map(({ confirmed_after_ms: ms }) => ms ?? undefined);
   expect(first).toBeLessThan(last);
-  expect(last).toBeGreaterThanOrEqual(pauseMs - 1);
+  expect(last).toBeGreaterThanOrEqual(pauseMs);
 });
 
 test("a node that was down stays down; one that a fault had paused counts as paused", async () => {
@@ -125,7 +126,7 @@ test("a node that was down stays down; one that a fault had paused counts as pau
 test("a node that cannot be paused is named, even if it was halted, and there is no total time", async () => {
   const made = madeUp(running(), n2);
   const cluster: Cluster = { ...made.cluster, suspendNow: async () => true };
-  const { nodes, all_paused_after_ms: ms } = await freezeOf({ ...made, cluster }, 0).begin();
+  const { nodes, all_paused_after_ms: ms } = await inVirtualTime(freezeOf({ ...made, cluster }, 0).begin());
   expect(nodes.map(({ state, problem }) => [state, problem])).toEqual([
     ["paused", null],
     ["not paused", "unable to freeze"],
@@ -146,21 +147,22 @@ test("a freeze blocks changes and stops timers and the clock; Ctrl-C ends it", a
   let over = false;
   const timer = freeze.delay(1, new AbortController().signal).then(() => (over = true));
   const before = freeze.nowMs();
-  while (!existsSync(join(directory, "frozen", "frozen.json"))) await new Promise((resolve) => setTimeout(resolve, 5));
+  await eventually(() => existsSync(join(directory, "frozen", "frozen.json")));
+  await vi.advanceTimersByTimeAsync(60_000);
   expect(stored().released).toBeNull();
   expect(over).toBe(false);
   expect(freeze.nowMs()).toBe(before);
   asked.abort();
   await guarded.kill(n2);
   expect(await done).toMatchObject({ released: "asked to" });
-  await timer;
+  await inVirtualTime(timer);
   expect(made.calls.filter((call) => call.startsWith("kill"))).toEqual(["kill n1", "kill n2"]);
 });
 
 test("it ends by itself after its time, and happens once", async () => {
   const made = madeUp(running());
   const freeze = freezeOf(made, 20);
-  const [first, second] = await Promise.all([freeze.begin(), freeze.begin()]);
+  const [first, second] = await inVirtualTime(Promise.all([freeze.begin(), freeze.begin()]));
   expect(first).toBe(second);
   expect(first).toMatchObject({ released: "the time was over" });
   expect(made.calls.filter((call) => call === "pause n1")).toHaveLength(1);

@@ -1,6 +1,7 @@
 // The wait for leaders is a part of the boot.
 import { expect, test } from "vitest";
 import { BootInterrupted } from "../../../cluster/index.js";
+import { inVirtualTime } from "../../../test/testing/clock.js";
 import { StatusWatch, type StatusWatchOptions } from "./status-watch.js";
 
 test("a signal during the wait for leaders is an interruption, and no crash", async () => {
@@ -15,6 +16,6 @@ test("a signal during the wait for leaders is an interruption, and no crash", as
   } as unknown as StatusWatchOptions);
   const started = watch.start();
   interrupt.abort();
-  await expect(started).rejects.toThrow(BootInterrupted);
-  await watch.end();
+  await expect(inVirtualTime(started)).rejects.toThrow(BootInterrupted);
+  await inVirtualTime(watch.end());
 });

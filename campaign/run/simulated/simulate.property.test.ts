@@ -1,34 +1,10 @@
-// Shows that a seed decides everything of a simulated run: each seed is run here and once more in a
-// thread of its own, and history, trace, decided logs and statuses are equal byte for byte. A
-// failure names the seed; `minos replay` is not needed to repeat it.
+// The store and its controls pass simulated runs, and planted bugs do not. A failure names its seed.
 import { expect, test } from "vitest";
 import { judge } from "../../../checker/index.js";
-import { startWorker } from "../../../history/index.js";
 import { huntPlan } from "../../hunt/hunt-plan.js";
 import { simulateAndJudge } from "./simulate-and-judge.js";
-import { bytesOfSeeds, type SeedBytes } from "./testing/simulated-bytes.js";
 import { deterministicOf, systemNamed } from "../../systems.js";
-import { cases, isNightly } from "../../../test/testing/cases.js";
-
-const seeds = Array.from({ length: isNightly ? 200 : 5 }, (_, at) => 501 + at);
-const timeLimitMs = 2_000;
-
-function inThread(): Promise<readonly SeedBytes[]> {
-  return new Promise((resolve, reject) => {
-    const worker = startWorker("testing/simulated-bytes-worker", import.meta.url, {
-      workerData: { seeds, timeLimitMs },
-    });
-    worker.once("message", resolve);
-    worker.once("error", reject);
-  });
-}
-
-test("the same seed gives the same history and trace, byte for byte, here and in a thread of its own", async () => {
-  const [there, here] = await Promise.all([inThread(), bytesOfSeeds(seeds, timeLimitMs)]);
-  expect(there).toEqual(here);
-  expect(new Set(here.map(({ history }) => history)).size).toBe(seeds.length);
-  expect(here.every(({ bytes }) => bytes > 10_000)).toBe(true);
-});
+import { cases } from "../../../test/testing/cases.js";
 
 // The controls look like planted bugs but are harmless.
 test.each([

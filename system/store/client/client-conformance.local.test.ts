@@ -3,13 +3,13 @@ import { afterEach, describe, expect, it } from "vitest";
 
 import type { ClientReply, ClientRequest } from "../../../cluster/index.js";
 import { describeClientConformance } from "../../../cluster/testing/client-conformance.js";
+import { useTurnClock } from "../../../cluster/testing/turn-clock.js";
+import { until } from "../../../cluster/testing/until.js";
 import { connect, defaultClientTiming } from "./index.js";
 import { startScriptedServer } from "./testing/scripted-server.js";
 import type { StoreScript, StoreServer } from "./testing/scripted-server.js";
 
-/**
- * These tests count attempts. The timeout is long, so that a busy machine does not cause a retry.
- */
+/** These tests count attempts. The timeout is long, so that only silence causes a retry. */
 const patient = { ...defaultClientTiming, attemptTimeoutMs: 500 };
 
 describeClientConformance({
@@ -22,6 +22,7 @@ describeClientConformance({
 });
 
 describe("the store's client", () => {
+  useTurnClock();
   const cleanUps: (() => Promise<void> | void)[] = [];
   afterEach(async () => {
     for (const cleanUp of cleanUps.splice(0).reverse()) await cleanUp();
@@ -59,7 +60,8 @@ describe("the store's client", () => {
     const repeat = { copies: 3, everyMs: 5, untilAnswered: false };
     const reply = await client.invoke({ ...put("k", "v"), timeoutMs: 2_000, repeat }, hooks);
     expect(reply.outcome).toBe("ok");
-    await expect.poll(() => seen).toEqual({ sent: 3, answered: 3 });
+    await until("the copies are answered", () => seen.answered >= 3);
+    expect(seen).toEqual({ sent: 3, answered: 3 });
     expect(server.requests).toHaveLength(4);
     expect(new Set(server.requests.map((request) => JSON.stringify(request))).size).toBe(1);
     const endless = { copies: 1_000, everyMs: 1, untilAnswered: false };

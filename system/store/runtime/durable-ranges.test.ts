@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { DiskFile } from "../../../cluster/index.js";
+import { eventually } from "../../../test/testing/clock.js";
 import { durableRanges } from "./durable-ranges.js";
 import { openDataDirectory } from "./data-directory.js";
 import { emptyLog } from "./replay.js";
@@ -34,7 +35,7 @@ async function writeLog(batches: number, checkpointAt = 0): Promise<void> {
       ]);
     });
   }
-  await expect.poll(() => storage.snapshotFiles).toBe(checkpointAt === 0 ? 0 : 1);
+  await eventually(() => storage.snapshotFiles === (checkpointAt === 0 ? 0 : 1));
   storage.close();
 }
 

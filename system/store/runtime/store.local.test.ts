@@ -45,7 +45,7 @@ const cas = (key: number, expected: string | number, replacement: string | numbe
 
 async function invoke(client: Client, request: ClientRequest): Promise<ClientReply> {
   const stamps = { called: () => undefined, returned: () => undefined };
-  return invokeClient(async () => client, { ...request, timeoutMs: 5_000 }, stamps);
+  return invokeClient(async () => client, { ...request, timeoutMs: 30_000 }, stamps);
 }
 
 async function output(client: Client, request: ClientRequest): Promise<unknown> {
@@ -166,7 +166,7 @@ if (isNightly)
       expect(metrics.get("minos_store_is_leader")).toBe(1);
       expect(metrics.get("minos_store_log_fdatasyncs_total")).toBeGreaterThan(0);
       expect(metrics.get("minos_store_decided_index")).toBeGreaterThanOrEqual(6);
-      const decisions = await cluster.system.decisions?.(cluster.admin(leader), 0, 0, AbortSignal.timeout(2_000));
+      const decisions = await cluster.system.decisions?.(cluster.admin(leader), 0, 0, AbortSignal.timeout(30_000));
       expect(decisions?.length).toBeGreaterThanOrEqual(6);
       expect(decisions?.[0]).toEqual({
         group: 0,
@@ -185,7 +185,7 @@ if (isNightly)
       const build = await shippedBuild();
       const address = cluster.address(first(cluster));
       const say = async (command: Parameters<typeof runKv>[2]): Promise<string> =>
-        describeKvReply(command, await runKv(build, address, command, 3_000));
+        describeKvReply(command, await runKv(build, address, command, 30_000));
       expect(await say({ function: "get", key: "k" })).toBe("not found");
       expect(await say({ function: "put", key: "k", value: "v" })).toBe("ok, previously null");
       expect(await say({ function: "get", key: "k" })).toBe('"v"');
@@ -195,20 +195,21 @@ if (isNightly)
     });
   });
 
-it("lists, removes and adds members for the command line, and a client with an old table goes on", async () => {
-  const cluster = await boot(3);
-  const build = await shippedBuild();
-  const client = await clientOf(cluster, first(cluster));
-  await output(client, put(1, "v"));
-  const say = async (command: Parameters<typeof runKv>[2]): Promise<string> =>
-    describeKvReply(command, await runKv(build, cluster.address(first(cluster)), command, 20_000));
-  expect(await say({ function: "members", group: 0 })).toBe("epoch 0: n1, n2, n3");
-  expect(await say({ function: "member-remove", node: 1 })).toBe("epoch 1: n2, n3");
-  expect(await output(client, get(1))).toBe("v");
-  expect(await say({ function: "member-add", node: 1 })).toBe("epoch 2: n1, n2, n3");
-  expect(await say({ function: "member-add", node: 9 })).toBe("failed: refused: wrong-group");
-  client.close();
-});
+if (isNightly)
+  it("lists, removes and adds members for the command line, and a client with an old table goes on", async () => {
+    const cluster = await boot(3);
+    const build = await shippedBuild();
+    const client = await clientOf(cluster, first(cluster));
+    await output(client, put(1, "v"));
+    const say = async (command: Parameters<typeof runKv>[2]): Promise<string> =>
+      describeKvReply(command, await runKv(build, cluster.address(first(cluster)), command, 20_000));
+    expect(await say({ function: "members", group: 0 })).toBe("epoch 0: n1, n2, n3");
+    expect(await say({ function: "member-remove", node: 1 })).toBe("epoch 1: n2, n3");
+    expect(await output(client, get(1))).toBe("v");
+    expect(await say({ function: "member-add", node: 1 })).toBe("epoch 2: n1, n2, n3");
+    expect(await say({ function: "member-add", node: 9 })).toBe("failed: refused: wrong-group");
+    client.close();
+  });
 
 describe("a node", () => {
   it("whose disk was wiped takes no part until it is added as a new member", async () => {
@@ -306,22 +307,23 @@ describe("a data directory", () => {
   });
 });
 
-describe("six nodes", () => {
-  it("serve two groups through any node", async () => {
-    const cluster = await create(6);
-    await cluster.boot();
-    const clients = await Promise.all(cluster.nodes.map((node) => clientOf(cluster, node)));
-    for (let key = 0; key < 24; key++) {
-      const writer = clients[key % 6];
-      const reader = clients[(key + 3) % 6];
-      if (writer === undefined || reader === undefined) throw new Error("there are six clients");
-      await output(writer, put(key, key + 10));
-      expect(await output(reader, get(key))).toBe(key + 10);
-    }
-    for (const client of clients) client.close();
-    await expectAgreement(cluster);
+if (isNightly)
+  describe("six nodes", () => {
+    it("serve two groups through any node", async () => {
+      const cluster = await create(6);
+      await cluster.boot();
+      const clients = await Promise.all(cluster.nodes.map((node) => clientOf(cluster, node)));
+      for (let key = 0; key < 24; key++) {
+        const writer = clients[key % 6];
+        const reader = clients[(key + 3) % 6];
+        if (writer === undefined || reader === undefined) throw new Error("there are six clients");
+        await output(writer, put(key, key + 10));
+        expect(await output(reader, get(key))).toBe(key + 10);
+      }
+      for (const client of clients) client.close();
+      await expectAgreement(cluster);
+    });
   });
-});
 
 /** Replicas with the same decided index have equal logs. */
 async function expectAgreement(cluster: DirectCluster): Promise<void> {

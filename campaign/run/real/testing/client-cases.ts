@@ -96,7 +96,7 @@ async function carryOut(
   const recorder = new Recorder({ clock, sink: new MemorySink(), header: { ...header, concurrency: 6 } });
   const real = createRealDriver({ system, clientAddress: (node) => cluster.clientAddress(node), now: clock, signal });
   const driver = change(real);
-  const loop = new RunLoop({ driver, recorder, nodes, concurrency: 6, operationTimeoutMs: 5_000 });
+  const loop = new RunLoop({ driver, recorder, nodes, concurrency: 6, operationTimeoutMs: 30_000 });
   const records: FaultRecord[] = [];
   const nemesis = createNemesis({
     cluster,
@@ -106,7 +106,7 @@ async function carryOut(
     groups: () => [{ group: 0, members: nodes }],
     leaderOf: () => null,
     record: (event) => void records.push(event),
-    limits: { confirmMs: driver === real ? 10_000 : 1_500 },
+    limits: { confirmMs: driver === real ? 30_000 : 1_500, bootMs: 30_000 },
   });
   const load = puttingAndGetting();
   const loading = loop.drive(load, signal);

@@ -14,7 +14,6 @@ import {
   type NodeName,
   type NodeStatus,
   type SystemUnderTest,
-  type WriteProbe,
 } from "../../../../cluster/index.js";
 import { askOnce } from "../../../../cluster/testing/ask-once.js";
 import { createRandom, type JsonValue } from "../../../../history/index.js";
@@ -26,6 +25,7 @@ import {
   type HealReport,
   type NemesisLimits,
 } from "../../../../nemesis/index.js";
+import { lying } from "../../../../nemesis/testing/lying-cluster.js";
 import { expectedGroups } from "../../../resolve-plan.js";
 
 const nodes = nodeNames(5);
@@ -33,6 +33,7 @@ const nodes = nodeNames(5);
 const three = nodeNames(3);
 
 export interface DamagedCluster {
+  readonly cluster: Cluster;
   readonly events: readonly ClusterEvent[];
   /** Carries faults out and heals; `whileOn` runs when each is confirmed. */
   damage(
@@ -48,8 +49,6 @@ export interface DamagedCluster {
   isReady(node: NodeName): Promise<boolean>;
   status(node: NodeName): Promise<NodeStatus>;
   log(node: NodeName): Promise<string>;
-  /** Tries a disk, where the cluster can. */
-  probeWrites(node: NodeName, bytes: number): Promise<WriteProbe>;
 }
 
 /** A cluster of one group, whose logs hold some batches. */
@@ -115,6 +114,7 @@ function over(
     return output;
   };
   return {
+    cluster,
     events,
     put: async (key, value) => void (await ask("put", key, value)),
     get: (key) => ask("get", key, null),
@@ -124,13 +124,17 @@ function over(
         () => false,
       ),
     status: (node) => cluster.status(node, AbortSignal.timeout(5_000)),
-    probeWrites: (node, bytes) => cluster.probeWrites?.(node, bytes) ?? expect.fail("this cluster tries no disks"),
     log: (node) => readFile(join(directory, "nodes", node, "log.txt"), "utf8"),
     async damage(faults, { limits = {}, whileOn = () => Promise.resolve() } = {}) {
       const records: FaultRecord[] = [];
       const during: Promise<void>[] = [];
+      // A disk stays full until `whileOn` has ended, however long that takes.
+      const fillDisk = async (node: NodeName, full: boolean): Promise<void> => {
+        if (!full) await Promise.allSettled(during);
+        await cluster.fillDisk?.(node, full);
+      };
       const nemesis = createNemesis({
-        cluster,
+        cluster: lying(cluster, { fillDisk }),
         faults,
         random: createRandom(1, "nemesis"),
         groups: () => expectedGroups(nodes.length, nodes.length - sparesOf(system), sparesOf(system)),

@@ -1,4 +1,4 @@
-// A thread of its own for `simulate.property.test.ts`.
+// A thread of its own for `simulate.local.nightly.test.ts`.
 import { parentPort, workerData } from "node:worker_threads";
 import { bytesOfSeeds } from "./simulated-bytes.js";
 

@@ -47,7 +47,8 @@ class Scripted implements StoreServer {
   constructor(script: StoreScript) {
     this.#script = script;
     this.#silentOpenings = script.silentOpenings ?? 0;
-    this.#server = net.createServer((socket) => this.#accept(socket));
+    // Otherwise the kernel holds a second answer back for 40 real ms, which a test's clock outruns.
+    this.#server = net.createServer({ noDelay: true }, (socket) => this.#accept(socket));
   }
 
   get address(): { host: string; port: number } {

@@ -1,0 +1,29 @@
+// A command that cannot do what it is asked says why, with exit code 254, before it starts anything.
+import { expect, test } from "vitest";
+import { folderWith } from "./testing/perform.js";
+
+test.each([
+  ["run --on simulation --on-violation freeze", "minos replay"],
+  ["run --on-violation melt", '"melt"; use end, continue, or freeze'],
+  ["run --freeze-for 5m", "goes with --on-violation freeze"],
+  ["run --on simulation --nemesis power-cut", "already loses what was not synced"],
+  ["run --on simulation --nemesis all", "already loses what was not synced"],
+  ["serve", "there is no store store"],
+  ["serve --port http", "from 0 to 65535"],
+  ["replay missing.json", "missing.json cannot be read"],
+])("minos %s is refused with the words %j", async (line, reason) => {
+  const { code, err } = await folderWith({}).minos(...line.split(" "));
+  expect([code, err]).toEqual([254, expect.stringContaining(reason)]);
+});
+
+test.each(["local", "simulation"])("%s: a roll-back of our store is refused, with the reason", async (on) => {
+  const target = { by: "name", nodes: ["n1"] };
+  const faults = [{ kind: "roll-back", target, forgets_ms: 1_000, at_ms: 2_000, for_ms: 1_500 }];
+  const { minos } = folderWith({ "plan.yaml": JSON.stringify({ nodes: 3, nemesis: { faults } }) });
+  const { code, err } = await minos("run", "--plan", "plan.yaml", "--on", on);
+  expect(code).toBe(254);
+  expect(err).toContain(
+    'faults[0] (roll-back): the cluster cannot do "roll-back": store does not say that it survives a disk that forgets what was durable: ' +
+      "a node that forgets what it promised or accepted may lie, and cannot notice",
+  );
+});

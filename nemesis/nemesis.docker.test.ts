@@ -1,9 +1,0 @@
-// Runs the executor's cases on containers behind the real Toxiproxy.
-import { createDockerCluster } from "../docker/index.js";
-import { describeWithDocker } from "../docker/testing/require-docker.js";
-import { isNightly } from "../test/testing/cases.js";
-import { executorCases } from "./testing/executor-cases.js";
-
-await describeWithDocker("the nemesis in containers", () =>
-  executorCases("a Docker cluster", createDockerCluster, !isNightly),
-);

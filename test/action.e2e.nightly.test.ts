@@ -1,0 +1,23 @@
+// Shows that the GitHub Action's step does its work with the built command: regressions, a hunt and
+// a real run.
+import { cpSync, existsSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { expect, test } from "vitest";
+import { patientPlan, temporaryFolder } from "./testing/minos.js";
+import { runAction } from "./testing/run-action.js";
+
+test("its step runs regressions, a hunt and a real run, and says that all hold", () => {
+  const cwd = temporaryFolder();
+  cpSync("regressions/m13", join(cwd, "regressions", "m13"), { recursive: true });
+  const inputs = {
+    budget: "5m",
+    hunt: "--runs 4 --seed 1 --time-limit 3s --search-time 5m",
+    run: `--on local --time-limit 5s --seed 1 --nodes 3 --rate 40 ${patientPlan().join(" ")}`,
+    minos: `${process.execPath} ${resolve("dist/cli/main.js")}`,
+  };
+  const { code, out, err, output, summary } = runAction(inputs, cwd);
+  expect(code, `${out}\n${err}`).toBe(0);
+  expect(output).toContain("exit-code=0\n");
+  expect(summary).toMatch(/HELD[^]*minos hunt: exit code 0[^]*minos run: exit code 0[^]*report/);
+  for (const file of ["minos.junit.xml", "minos.sarif"]) expect(existsSync(join(cwd, "store", file))).toBe(true);
+});

@@ -1,0 +1,94 @@
+// Tests `minos ci` on copies of this repository's regressions. It passes on the store, and fails on
+// a weakened regression or a planted bug. A run on real processes can be a regression too.
+import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { expect, test } from "vitest";
+import { documentOf, minos, patientFloors, startMinos, temporaryFolder } from "./testing/minos.js";
+import { turnsRed } from "./testing/turns-red.js";
+
+const own = resolve("regressions");
+
+test("regressions that hold, lies that are found and seeds without a violation are green in every form of output", async () => {
+  const cwd = temporaryFolder();
+  for (const name of ["m13", "m47"]) cpSync(join(own, name), join(cwd, "regressions", name), { recursive: true });
+  const words = ["ci", "--junit", "j.xml", "--sarif", "s.json", "--json"];
+  const environment = { GITHUB_ACTIONS: "true", GITHUB_STEP_SUMMARY: join(cwd, "summary.md") };
+  const ended = await minos(words, { cwd, environment });
+  const document = documentOf(ended) as {
+    readonly held: unknown;
+    readonly trials: readonly { readonly part: string }[];
+  };
+  expect([ended.code, document.held], ended.err).toEqual([0, true]);
+  const count = (part: string): number => document.trials.filter((one) => one.part === part).length;
+  expect([count("regressions"), count("canary"), count("fixed seeds")]).toEqual([2, 7, 1]);
+  expect(readFileSync(join(cwd, "j.xml"), "utf8")).toMatch(/failures="0" errors="0" skipped="0"/);
+  expect(existsSync(join(cwd, "s.json"))).toBe(true);
+  expect(readFileSync(join(cwd, "summary.md"), "utf8")).toMatch(/HELD/);
+  expect(ended.err).not.toMatch(/^::/m);
+}, 600_000);
+
+test("an interrupted run is unknown, however many unknown results are allowed", async () => {
+  const cwd = temporaryFolder();
+  cpSync(join(own, "m13"), join(cwd, "regressions", "m13"), { recursive: true });
+  const running = startMinos(["ci", "--budget", "5m", "--allow-unknown", "50"], { cwd });
+  await running.errMatches(/m13: held/);
+  running.child.kill("SIGINT");
+  const ended = await running.ended;
+  expect([ended.code, ended.out], ended.err).toEqual([2, expect.stringMatching(/^UNKNOWN .*\n.*interrupted/)]);
+});
+
+test("a regression whose schedule no longer reaches its events is ineffective, with a warning at its file", async () => {
+  const cwd = temporaryFolder();
+  cpSync(join(own, "m03"), join(cwd, "regressions", "m03"), { recursive: true });
+  const path = join(cwd, "regressions", "m03", "replay.json");
+  const replay = JSON.parse(readFileSync(path, "utf8")) as {
+    readonly plan: { readonly nemesis: object };
+  };
+  const nemesis = { ...replay.plan.nemesis, faults: [], options: {} };
+  writeFileSync(path, JSON.stringify({ ...replay, plan: { ...replay.plan, nemesis } }));
+  const ended = await minos(["ci", "--only", "m03"], { cwd, environment: { GITHUB_ACTIONS: "true" } });
+  expect(ended.out).toMatch(/^UNKNOWN {2}m03: .*\nunknown: ineffective: .*does not reach the required events/);
+  expect(ended.err).toMatch(/^::warning file=regressions\/m03\/regression.json,title=m03%3A ineffective::/m);
+  expect(ended.code).toBe(2);
+});
+
+test("a known-bad patch that breaks nothing is reported and fails, even if unknown results are allowed", async () => {
+  const cwd = temporaryFolder();
+  const name = "status-before-durable";
+  cpSync(join(own, name), join(cwd, "regressions", name), { recursive: true });
+  const path = join(cwd, "regressions", name, `${name}.json`);
+  const patch = JSON.parse(readFileSync(path, "utf8")) as { readonly find: string };
+  writeFileSync(path, JSON.stringify({ ...patch, replace: `${patch.find} // as it was` }));
+  const ended = await minos(["ci", "--only", name, "--allow-unknown", "100"], { cwd });
+  expect(ended.out).toMatch(/^UNKNOWN {2}.*\nunknown: ineffective: its known-bad build .* is not convicted any more/);
+  expect(ended.code).toBe(2);
+});
+
+turnsRed([
+  ["M11", "replica divergence"],
+  ["M22", "crash"],
+  ["M30", "unavailable"],
+  ["M33", "resurrected write"],
+]);
+
+test("a regression can run on real processes: the store passes, and fails with the bug", async () => {
+  const cwd = temporaryFolder();
+  const folder = join(cwd, "regressions", "follower-reads");
+  mkdirSync(folder, { recursive: true });
+  const plan = { nodes: 3, time_limit_ms: 5_000, nemesis: "none", floors: patientFloors };
+  writeFileSync(join(folder, "plan.json"), JSON.stringify(plan));
+  const regression = {
+    format: "minos-regression",
+    version: 1,
+    kind: "campaign",
+    title: "Followers answered reads from their own copy.",
+    took_ms: 20_000,
+    on: "local",
+    known_bad: "M15",
+    classes: ["stale read"],
+    seeds: [1],
+  };
+  writeFileSync(join(folder, "regression.json"), JSON.stringify(regression));
+  const ended = await minos(["ci", "--only", "follower-reads", "--json"], { cwd });
+  expect(documentOf(ended), ended.err).toMatchObject({ held: true, trials: [{ outcome: "held" }] });
+});

@@ -1,0 +1,48 @@
+// Tests that power cuts catch a missing fsync on real processes, and do not accuse the store.
+import { appendFileSync, copyFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { loopFiles } from "../cluster/testing/power-cut-cases.js";
+import { until } from "../cluster/testing/until.js";
+import { describeWithDocker } from "../docker/testing/require-docker.js";
+import { describeWithPowerCuts } from "../local/testing/require-power-cuts.js";
+import { documentOf, isolateCleaning, minos, patientFloors, startMinos, temporaryFolder } from "./testing/minos.js";
+
+const run = ["run", "--plan", "plan.yaml", "--seed", "1"];
+
+function folderWithPlan(): { readonly cwd: string } {
+  const cwd = temporaryFolder();
+  copyFileSync("examples/power-cut.yaml", join(cwd, "plan.yaml"));
+  appendFileSync(join(cwd, "plan.yaml"), `floors: ${JSON.stringify(patientFloors)}\n`);
+  return { cwd };
+}
+
+function shows(on: string): void {
+  test("the example catches M21, which answers before its fsync", async () => {
+    const ended = await minos([...run, "--on", on, "--mutant", "M21"], folderWithPlan());
+    expect(ended.code, ended.out + ended.err).toBe(1);
+    expect(ended.out).toMatch(/lost write|stale read|replica divergence/);
+  });
+
+  test("the store is valid under the same plan", async () => {
+    const ended = await minos([...run, "--on", on, "--json"], folderWithPlan());
+    expect(documentOf(ended), ended.err).toMatchObject({ valid: true, violations: [], unknown: [] });
+  });
+}
+
+describeWithPowerCuts("power cuts on local", () => {
+  shows("local");
+
+  test("after SIGKILL of Minos, `minos clean` leaves no disk", async () => {
+    isolateCleaning();
+    const { cwd } = folderWithPlan();
+    const started = startMinos(run, { cwd });
+    await started.errMatches(/nodes up/);
+    expect(loopFiles(cwd)).toHaveLength(3);
+    started.child.kill("SIGKILL");
+    await started.ended;
+    await minos(["clean"], { cwd });
+    await until("the loop devices are free", () => loopFiles(cwd).length === 0);
+  });
+});
+await describeWithDocker("power cuts on docker", () => shows("docker"));

@@ -1,0 +1,58 @@
+// The three test commands. Each goes on after a failure, so that one run shows everything.
+import { existsSync } from "node:fs";
+import { Command } from "commander";
+import { kinds, realKinds, type Kind } from "./kinds.js";
+import { build, checkSources, testKind, testReleases } from "./parts.js";
+import { isGreen, summaryOf, sumOf, type PartResult, type Tally } from "./tally.js";
+
+type Part = Kind | "checks" | "releases";
+
+const suites = {
+  test: { called: "npm test", does: "Checks and tests without a real clock.", parts: ["checks", "unit"] },
+  real: { called: "npm run test:real", does: "Tests on real clusters. Run them on a calm machine.", parts: realKinds },
+  nightly: {
+    called: "npm run nightly",
+    does: "All tests, with ten times the generated cases. Run them on a calm machine.",
+    parts: [...kinds, "releases"],
+  },
+} as const satisfies Record<string, { called: string; does: string; parts: readonly Part[] }>;
+
+const [name = "", ...words] = process.argv.slice(2);
+if (!Object.hasOwn(suites, name)) throw new Error(`the first argument is one of ${Object.keys(suites).join(", ")}`);
+const suite = suites[name as keyof typeof suites];
+const known: readonly Part[] = suite.parts;
+
+const command = new Command(`${suite.called} --`)
+  .description(suite.does)
+  .argument("[part...|path...]", `only these parts (${known.join(", ")}), or the tests in these files and folders`)
+  .parse(words, { from: "user" });
+const named = known.filter((part) => command.args.includes(part));
+// `local` and `docker` are parts; `local/` and `docker/` are folders.
+const paths = command.args.filter((word) => !known.some((part) => part === word));
+for (const path of paths)
+  if (!existsSync(path))
+    command.error(`"${path}" is neither a part (${known.join(", ")}) nor a file or folder`, { exitCode: 254 });
+const isKind = (part: Part): part is Kind => kinds.some((kind) => kind === part);
+const wanted = named.length > 0 ? named : known.filter((part) => paths.length === 0 || isKind(part));
+
+async function timed(part: string, perform: () => Promise<Tally>): Promise<PartResult> {
+  console.log(`${part} ...`);
+  const beganMs = performance.now();
+  return { ...(await perform()), part, tookMs: performance.now() - beganMs };
+}
+
+process.env["MINOS_NIGHTLY"] = name === "nightly" ? "1" : "0";
+const beganMs = performance.now();
+// The checks only compute, and so do the unit tests, so they share the machine.
+const checked = wanted.includes("checks") ? [timed("checks", checkSources)] : [];
+const built = process.env["MINOS_BUILT"] === "1" ? [] : [await timed("build", () => build(name !== "test"))];
+const results: PartResult[] = [];
+for (const part of built.every(isGreen) ? wanted : []) {
+  if (isKind(part)) results.push(await timed(part, () => testKind(part, { paths })));
+  else if (part === "releases") results.push(await timed(part, testReleases));
+}
+// A good build is not counted, so that a filter which selects no test cannot pass.
+const builds = built.map((result) => ({ ...result, passed: 0 }));
+const all = [...builds, ...(await Promise.all(checked)), ...results];
+console.log(summaryOf(all, performance.now() - beganMs));
+process.exitCode = isGreen(sumOf(all)) ? 0 : 1;

@@ -1,0 +1,87 @@
+// The parts that the test commands consist of. A part prints its failures and returns its tally.
+import { spawn } from "node:child_process";
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { delimiter, resolve } from "node:path";
+import type { Kind } from "./kinds.js";
+import { sumOf, tallyOfCheck, type Tally } from "./tally.js";
+
+type Environment = Readonly<Record<string, string>>;
+
+/** Runs a shell command as one test. Its output is shown only if it fails. */
+async function check(name: string, command: string, environment: Environment = {}): Promise<Tally> {
+  const child = spawn(command, {
+    shell: true,
+    stdio: ["ignore", "pipe", "pipe"],
+    env: { ...process.env, ...environment },
+  });
+  const output: Buffer[] = [];
+  for (const stream of [child.stdout, child.stderr]) stream.on("data", (bytes: Buffer) => output.push(bytes));
+  const isGood = (await new Promise((done) => child.once("close", done))) === 0;
+  if (!isGood) console.log(`${name} FAILED: ${command}\n${Buffer.concat(output).toString()}`);
+  return tallyOfCheck(name, isGood);
+}
+
+/** Unit tests read only the viewer and the store from dist/. All other tests also run the command. */
+export const build = (isWhole: boolean): Promise<Tally> =>
+  check("build", isWhole ? "npm run --silent build" : "npm run --silent build:viewer && npm run --silent build:system");
+
+/** Checks the sources. They go on after a failure, so that one run shows everything. */
+export async function checkSources(): Promise<Tally> {
+  return sumOf([
+    await check("format", "oxfmt --check"),
+    // Several checkers repeat much of each other's work.
+    await check("types", "tsc --checkers 1 && tsc --checkers 1 -p reports/viewer"),
+    await check("lint", "oxlint --type-aware"),
+    await check("import rules", "tsx tools/check-imports.ts"),
+  ]);
+}
+
+export interface TestOptions {
+  /** Only files whose path holds one of these texts. Default: all files of the kind. */
+  readonly paths?: readonly string[];
+  readonly environment?: Environment;
+  /** Where the tally and the time of each file go. */
+  readonly folder?: string;
+}
+
+/** Runs the tests of one kind. A crash of vitest is a failure, never silence. */
+export async function testKind(kind: Kind, options: TestOptions = {}): Promise<Tally> {
+  const { paths = [], environment, folder = ".cache/tests" } = options;
+  const file = resolve(folder, `${kind}.json`);
+  mkdirSync(folder, { recursive: true });
+  rmSync(file, { force: true });
+  const filter = paths.length > 0 ? ["--passWithNoTests", ...paths] : [];
+  const child = spawn("vitest", ["run", "--project", kind, "--reporter", "./tools/tests/reporter.ts", ...filter], {
+    stdio: ["ignore", "inherit", "inherit"],
+    env: { ...process.env, ...environment, MINOS_BUILT: "1", MINOS_TALLY: file },
+  });
+  const code = await new Promise((done) => child.once("close", done));
+  if (!existsSync(file)) return tallyOfCheck(`${kind}: vitest ended without a result; see above`, false);
+  const tally = JSON.parse(readFileSync(file, "utf8")) as Tally;
+  if (code === 0 || tally.failed.length > 0) return tally;
+  return sumOf([tally, tallyOfCheck(`${kind}: vitest failed outside of its tests; see above`, false)]);
+}
+
+/** Runs one local cluster and the day's unit tests with this release of npm's package `node`. */
+async function testRelease(release: string): Promise<Tally> {
+  const folder = `.cache/node-${release}`;
+  rmSync(folder, { recursive: true, force: true });
+  mkdirSync(folder, { recursive: true });
+  // The package's install script fetches the program for this platform.
+  writeFileSync(`${folder}/package.json`, JSON.stringify({ allowScripts: { node: true } }));
+  const bin = `${folder}/node_modules/.bin`;
+  const install = `npm install --prefix ${folder} --no-audit --no-fund node@${release} && ${bin}/node --version`;
+  const environment = { PATH: `${resolve(bin)}${delimiter}${process.env["PATH"]}`, MINOS_NIGHTLY: "0" };
+  const run = `node dist/cli/main.js run --plan tools/tests/release-run.yaml --store ${folder}/store`;
+  const tallies = [await check("install", install)];
+  if (tallies[0]?.passed === 1)
+    tallies.push(await check("a local run", run, environment), await testKind("unit", { environment, folder }));
+  const { passed, failed, skipped } = sumOf(tallies);
+  const named = (name: string): string => `Node.js ${release}: ${name}`;
+  return { passed, failed: failed.map(named), skipped: skipped.map(named) };
+}
+
+/** Tries the oldest release of Node.js that package.json allows, and the newest. */
+export async function testReleases(): Promise<Tally> {
+  return sumOf([await testRelease("20.19"), await testRelease("latest")]);
+}

@@ -1,0 +1,32 @@
+import { expect, test } from "vitest";
+import { isGreen, summaryOf, sumOf, tallyOfCheck } from "./tally.js";
+
+test("the summary names each skip and failure, gives each part's time, and ends with the counts", () => {
+  const results = [
+    { part: "checks", tookMs: 31_200, ...sumOf([tallyOfCheck("types", true), tallyOfCheck("lint", false)]) },
+    { part: "unit", tookMs: 99_900, passed: 7, failed: [], skipped: ["a.test.ts: needs etcd"] },
+  ];
+  expect(summaryOf(results, 101_000)).toBe(`
+Skipped:
+  a.test.ts: needs etcd
+
+Failed:
+  lint
+
+checks          31 s   1 passed, 1 failed, 0 skipped
+unit           100 s   7 passed, 0 failed, 1 skipped
+in all         101 s
+8 passed, 1 failed, 1 skipped`);
+});
+
+test("a run is green only if a test passed and none failed", () => {
+  const [good, bad] = [tallyOfCheck("a", true), tallyOfCheck("b", false)];
+  const onlySkips = { passed: 0, failed: [], skipped: ["c"] };
+  expect([[good], [good, onlySkips], [good, bad], [onlySkips], []].map((some) => isGreen(sumOf(some)))).toEqual([
+    true,
+    true,
+    false,
+    false,
+    false,
+  ]);
+});
