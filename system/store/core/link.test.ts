@@ -51,7 +51,15 @@ describe("a Hello", () => {
 
   it("of a wiped disk is accepted, though it counts its starts from 1 again", () => {
     const wiped = { ...hello, identity: "of a wiped disk", incarnation: 1, connection: 1 };
-    expect(isNewer(wiped, hello)).toBe(true);
+    const gate = new ConnectionGate<string>();
+    expect([gate.admit("old disk", hello), gate.admit("wiped", wiped)]).toEqual([true, true]);
+  });
+
+  it("is refused after a newer one of its disk, even if one of another disk came in between", () => {
+    const gate = new ConnectionGate<string>();
+    gate.admit("newer", { ...hello, connection: hello.connection + 1 });
+    gate.admit("other disk", { ...hello, identity: "of a wiped disk" });
+    expect(gate.admit("older", hello)).toBe(false);
   });
 });
 

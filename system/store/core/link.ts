@@ -39,9 +39,8 @@ export interface HelloExpectation {
   readonly nodes: readonly NodeId[];
 }
 
+/** Compares two connections of one disk. Nothing tells the order of two disks. */
 export function isNewer(rank: ConnectionRank, than: ConnectionRank): boolean {
-  // A wiped disk counts its starts from 1 again. It may connect, but only a member's disk votes.
-  if (rank.identity !== than.identity) return true;
   if (rank.incarnation !== than.incarnation) return rank.incarnation > than.incarnation;
   return rank.connection > than.connection;
 }
@@ -52,16 +51,25 @@ export function connectionNumbers(): () => number {
   return () => ++last;
 }
 
+/** A gate forgets a disk after so many others of the same peer. */
+const disksAtMost = 64;
+
 /** Knows which of one peer's connections counts. Sockets and simulations share it. */
 export class ConnectionGate<Connection> {
   current: Connection | null = null;
-  /** The greatest rank that it has admitted, even if that connection has ended. */
-  #greatest: ConnectionRank | null = null;
+  /**
+   * By disk: the greatest rank that it has admitted, even if that connection has ended. A wiped disk
+   * counts its starts from 1 again, and late Hellos of the old disk can come between its own.
+   */
+  readonly #greatest = new Map<string, ConnectionRank>();
 
   /** Whether this connection counts from now on, instead of the current one. */
   admit(connection: Connection, rank: ConnectionRank): boolean {
-    if (this.#greatest !== null && !isNewer(rank, this.#greatest)) return false;
-    this.#greatest = rank;
+    const greatest = this.#greatest.get(rank.identity);
+    if (greatest !== undefined && !isNewer(rank, greatest)) return false;
+    this.#greatest.set(rank.identity, rank);
+    const [first] = this.#greatest.keys();
+    if (first !== undefined && this.#greatest.size > disksAtMost) this.#greatest.delete(first);
     this.current = connection;
     return true;
   }
