@@ -39,8 +39,8 @@ const options: WorkloadOptions = {
 };
 
 /** Drives it by hand: everything is answered at once. */
-function driven(workload = defineWorkload(definition), seed = 3): readonly PlannedOperation[] {
-  const { load } = workload.create(options, seed);
+function driven(workload = defineWorkload(definition), seed = 3, own = {}): readonly PlannedOperation[] {
+  const { load } = workload.create({ ...options, own }, seed);
   const all: PlannedOperation[] = [];
   for (let nowMs = 0; nowMs <= options.timeLimitMs; nowMs += 5) {
     for (let turn = 0; turn < 100; turn += 1) {
@@ -62,6 +62,14 @@ test("each key is asked once before any is asked twice, at about the plan's rate
   expect(all.length).toBeLessThan(260);
   expect(driven()).toEqual(all);
   expect(driven(undefined, 4)).not.toEqual(all);
+});
+
+test("the operations of a burst start together on one key, so they overlap on a system of any speed", () => {
+  const all = driven(undefined, 3, { burst: 2 }).slice(options.keys);
+  const halves = [0, 1].map((half) => all.filter((_, at) => at % 2 === half));
+  const [firsts = [], seconds] = halves.map((half) => half.map(({ intendedMs, key }) => ({ intendedMs, key })));
+  expect(seconds).toEqual(firsts);
+  expect(new Set(firsts.map(({ key }) => key)).size).toBe(options.keys);
 });
 
 test("a choice must use one of its functions and one of the run's keys", () => {

@@ -3,16 +3,16 @@
 import { createRandom, type JsonValue, type Random } from "../history/index.js";
 import type { CheckerResult } from "../checker/index.js";
 import type { NodeName } from "../cluster/index.js";
-import { generatedWorkload, nextStep } from "./generated-workload.js";
+import { generatedWorkload, nextStep, type Beginning } from "./generated-workload.js";
 import type { Generator, GeneratorUpdate } from "./generator.js";
-import { arrivalsOf, pickerOf, shapeOptions } from "./load-shape.js";
-import type { Workload, WorkloadHistory, WorkloadOptions } from "./workload.js";
+import { arrivalsOf, burstOption, pickerOf, shapeOptions } from "./load-shape.js";
+import type { Workload, WorkloadHistory } from "./workload.js";
 
 /** What a client may look at when it chooses its next operation. */
 export interface Choice {
   /** Seeded. A workload must not use any other source of randomness. */
   readonly random: Random;
-  /** The suggested key: first each key once, then by the plan's key distribution. */
+  /** The suggested key: first each key once, then by the plan's key distribution. A burst shares one. */
   readonly key: string;
   /** Earlier operations on `key`. Write when it is 0: an unwritten key shows nothing. */
   readonly asked: number;
@@ -50,8 +50,9 @@ export interface WorkloadDefinition {
 export function defineWorkload(definition: WorkloadDefinition): Workload {
   const { name, description, model = "cas-register", functions, judge } = definition;
   refuse(definition);
-  return generatedWorkload({ name, description, model, functions }, shapeOptions, ({ keys, options, seed }) => ({
-    load: loadOf(definition, keys, options, seed),
+  const table = [...shapeOptions, burstOption];
+  return generatedWorkload({ name, description, model, functions }, table, (beginning) => ({
+    load: loadOf(definition, beginning),
     ...(judge === undefined ? {} : { judge }),
   }));
 }
@@ -67,23 +68,24 @@ function refuse({ name, description, functions, begin }: WorkloadDefinition): vo
     );
 }
 
-function loadOf(
-  definition: WorkloadDefinition,
-  keys: readonly string[],
-  given: WorkloadOptions,
-  seed: number,
-): Generator {
+function loadOf(definition: WorkloadDefinition, { keys, options: given, seed, own }: Beginning): Generator {
   const load = definition.begin();
   const random = createRandom(seed, definition.name);
   const choices = random.fork("choices");
-  const arrivals = arrivalsOf(random.fork("arrivals"), given);
+  const arrivals = arrivalsOf(random.fork("arrivals"), given, own("burst"));
   const pick = pickerOf(given);
   const asked = new Map(keys.map((key) => [key, 0]));
   let count = 0;
-  const choose = (thread: number) => {
+  /** The operations of a burst get one key. Otherwise they would hardly overlap on a fast system. */
+  let burst: { readonly intendedMs: number; readonly key: string } | null = null;
+  const keyAt = (intendedMs: number): string => {
+    if (burst?.intendedMs !== intendedMs || own("burst") === 1) burst = { intendedMs, key: pick(choices, keys) };
+    return burst.key;
+  };
+  const choose = (thread: number, intendedMs: number) => {
     const node = given.nodes[thread % given.nodes.length];
     if (node === undefined) throw new Error("a run has nodes");
-    const key = keys.find((one) => asked.get(one) === 0) ?? pick(choices, keys);
+    const key = keys.find((one) => asked.get(one) === 0) ?? keyAt(intendedMs);
     const chosen = load.next({ random: choices, key, asked: asked.get(key) ?? 0, keys, thread, node, count });
     count += 1;
     asked.set(chosen.key ?? key, (asked.get(chosen.key ?? key) ?? 0) + 1);
@@ -99,7 +101,7 @@ function loadOf(
     next: (context) =>
       nextStep(arrivals, given.timeLimitMs, context, ({ threads, intendedMs }) => {
         const thread = choices.pick(threads);
-        return { thread, ...choose(thread), intendedMs, phase: "load" };
+        return { thread, ...choose(thread, intendedMs), intendedMs, phase: "load" };
       }),
     update(update) {
       arrivals.completed(update.operation.thread, update.nowMs);

@@ -104,8 +104,8 @@ If none fits your system, [write your own](own-workload.md). In a plan file you 
 workload: { name: set, options: { read_share: 0.6 } }
 \`\`\`
 
-All workloads but the scenarios have these options. \`burst\` is only for workloads of registers, and
-for transactions, where its default is 2 and each transaction draws its own keys:
+All workloads but the scenarios have these options. \`burst\` is only for workloads of registers, for
+your own, and for transactions, where its default is 2 and each transaction draws its own keys:
 
 ${optionTable(shared)}
 
