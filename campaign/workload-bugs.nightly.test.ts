@@ -23,6 +23,8 @@ async function operationsToFind(workload: string, { workload: name, file, find, 
       time_limit_ms: name === "register" ? 20_000 : 8_000,
       mutant: patch,
     });
+    // A patch that no longer fits the sources crashes every node, under any workload.
+    expect(verdict.violations.filter((violation) => violation.class === "crash")).toEqual([]);
     counts.push(verdict.valid === false ? verdict.counts.operations : Infinity);
   }
   return counts;

@@ -10,7 +10,7 @@ test("its step runs regressions, a hunt and a real run, and says that all hold",
   const cwd = temporaryFolder();
   cpSync("regressions/m13", join(cwd, "regressions", "m13"), { recursive: true });
   const inputs = {
-    budget: "5m",
+    budget: "1m",
     hunt: "--runs 4 --seed 1 --time-limit 3s --search-time 5m",
     run: `--on local --time-limit 5s --seed 1 --nodes 3 --rate 40 ${patientPlan().join(" ")}`,
     minos: `${process.execPath} ${resolve("dist/cli/main.js")}`,

@@ -58,7 +58,8 @@ test("a known-bad patch that breaks nothing is reported and fails, even if unkno
   cpSync(join(own, name), join(cwd, "regressions", name), { recursive: true });
   const path = join(cwd, "regressions", name, `${name}.json`);
   const patch = JSON.parse(readFileSync(path, "utf8")) as { readonly find: string };
-  writeFileSync(path, JSON.stringify({ ...patch, replace: `${patch.find} // as it was` }));
+  // A patch that only adds a comment is refused, so this one says the same in other words.
+  writeFileSync(path, JSON.stringify({ ...patch, replace: patch.find.replace("> 0;", ">= 1;") }));
   const ended = await minos(["ci", "--only", name, "--allow-unknown", "100"], { cwd });
   expect(ended.out).toMatch(/^UNKNOWN {2}.*\nunknown: ineffective: its known-bad build .* is not convicted any more/);
   expect(ended.code).toBe(2);

@@ -191,6 +191,6 @@ if (isNightly)
     expect(text).toMatch(
       /again {4}MINOS_SEED=7 npx vitest run shelf\.spec\.ts -t 'a write is seen through every node'/,
     );
-    const again = /again {4}npx minos (run --plan \S+)/.exec(text)?.[1] ?? "";
+    const again = /again {4}npx minos (run --plan \S+ --allow-code)$/m.exec(text)?.[1] ?? "";
     expect(inExample("minos", again.split(" ")).code).toBe(1);
   });

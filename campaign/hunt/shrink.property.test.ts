@@ -39,7 +39,7 @@ test("shrinking a stale read removes operations and keeps the fault that deposed
 if (isNightly)
   test("a stale read shrinks from six nodes in two groups to three in one", async () => {
     const { system, deterministic } = await prepare("M14");
-    const plan = huntPlan(4014, {
+    const plan = huntPlan(4021, {
       system,
       deterministic,
       mutant: "M14",

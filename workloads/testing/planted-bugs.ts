@@ -153,7 +153,9 @@ export const plantedBugs: readonly PlantedBug[] = [
     title: "a key that parses as zero counts as missing, so writes to it are lost",
     file: stateMachine,
     find: '#set(cell: Cell | undefined, key: string, value: Value, list: Cell["list"] = null): void {\n',
-    replace: "#set(cell: Cell | undefined, key: string, value: Value): void {\n    if (Number(key) === 0) return;\n",
+    replace:
+      '#set(cell: Cell | undefined, key: string, value: Value, list: Cell["list"] = null): void {\n' +
+      "    if (Number(key) === 0) return;\n",
   },
   {
     workload: "scenario-2",
