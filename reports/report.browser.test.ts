@@ -54,6 +54,14 @@ describeInBrowser("the report in a browser", ({ open, openText, text, viewer, cl
       expect(items[0]).toMatch(/^(get|put|cas)/);
     });
 
+  test("a click on a key shows only its operations in the timeline", async () => {
+    const page = await open({ outcome: "valid", loadSeconds: 12 });
+    await page.locator("#keys table").getByRole("button", { name: '"k3"' }).click();
+    await page.getByText("The operations in view as a table").click();
+    const keys = page.locator(".alternative table tbody td:nth-child(4)");
+    await expect.poll(async () => [...new Set(await keys.allInnerTexts())]).toEqual(['"k3"']);
+  });
+
   test("each fault shows its four times and opens its evidence", async () => {
     const page = await open({ outcome: "valid", loadSeconds: 12 });
     const row = page.locator("#faults tbody tr").first();

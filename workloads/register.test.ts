@@ -185,26 +185,29 @@ test("the load continues past its time limit only while keepGoing is set", () =>
   expect(load.next({ nowMs: 3_000, freeThreads: [8], keepGoing: false })).toEqual({ type: "done" });
 });
 
-test("final reads are tried again until they are answered, or the bound has passed", () => {
-  const run = register.create(options, 1);
-  const reads = run.finalReads(1_000);
-  const step = reads.next({ nowMs: 0, freeThreads: [3] });
-  if (step.type !== "operation") throw new Error("expected a read");
-  const reply = { output: null, error: "refused", attempts: 0, systemIndex: null };
-  reads.update({ nowMs: 10, operation: step.operation, reply: { ...reply, outcome: "fail" } });
-  const again: JsonValue[] = [];
-  for (;;) {
-    const next = reads.next({ nowMs: 120, freeThreads: [3] });
-    if (next.type !== "operation") break;
-    again.push(next.operation.key);
-    reads.update({ nowMs: 121, operation: next.operation, reply: { ...reply, outcome: "ok" } });
-  }
-  expect(again).toHaveLength(12);
-  expect(again).toContain(step.operation.key);
-  // The other nodes' reads are still owed, but their time is up.
-  expect(reads.next({ nowMs: 999, freeThreads: [] })).toEqual({ type: "wait", untilMs: 1_000 });
-  expect(reads.next({ nowMs: 1_000, freeThreads: [0] })).toEqual({ type: "done" });
-});
+test.each(["fail", "info"] as const)(
+  "a final read that ends as %s is tried again, until the bound has passed",
+  (outcome) => {
+    const run = register.create(options, 1);
+    const reads = run.finalReads(1_000);
+    const step = reads.next({ nowMs: 0, freeThreads: [3] });
+    if (step.type !== "operation") throw new Error("expected a read");
+    const reply = { output: null, error: "refused", attempts: 0, systemIndex: null };
+    reads.update({ nowMs: 10, operation: step.operation, reply: { ...reply, outcome } });
+    const again: JsonValue[] = [];
+    for (;;) {
+      const next = reads.next({ nowMs: 120, freeThreads: [3] });
+      if (next.type !== "operation") break;
+      again.push(next.operation.key);
+      reads.update({ nowMs: 121, operation: next.operation, reply: { ...reply, outcome: "ok" } });
+    }
+    expect(again).toHaveLength(12);
+    expect(again).toContain(step.operation.key);
+    // The other nodes' reads are still owed, but their time is up.
+    expect(reads.next({ nowMs: 999, freeThreads: [] })).toEqual({ type: "wait", untilMs: 1_000 });
+    expect(reads.next({ nowMs: 1_000, freeThreads: [0] })).toEqual({ type: "done" });
+  },
+);
 
 test("options that make no sense are refused by name", () => {
   const problems = (more: Partial<WorkloadOptions>) => register.problems({ ...options, ...more });
