@@ -8,27 +8,23 @@ const docs = join(import.meta.dirname, "../docs");
 const example = join(docs, "examples/write-skew.edn");
 const answers = ["true", "false", "unknown"];
 
-test.skipIf(!existsSync(shared))(
-  "the shared histories get their known class, levels and exit codes",
-  { timeout: 300_000 },
-  async () => {
-    const [head = [], ...rows] = readFileSync(join(shared, "expected.tsv"), "utf8")
-      .trim()
-      .split("\n")
-      .map((row) => row.split("\t"));
-    const levels = head.slice(1, -1);
-    expect(rows).not.toEqual([]);
-    for (const [name = "", ...expected] of rows) {
-      const check = (...words: readonly string[]) => perform(["check", join(shared, name), ...words]);
-      const { out, code } = await check("--json");
-      const found = JSON.parse(out) as { readonly levels?: Record<string, boolean | string>; readonly class: string };
-      expect.soft([...levels.map((level) => String(found.levels?.[level])), found.class], name).toEqual(expected);
-      expect.soft(answers[code], name).toBe(expected[levels.indexOf("strict-serializable")]);
-      for (const [at, level] of levels.entries())
-        expect.soft(answers[(await check("--isolation", level)).code], `${name} ${level}`).toBe(expected[at]);
-    }
-  },
-);
+test.skipIf(!existsSync(shared))("the shared histories get their known class, levels and exit codes", async () => {
+  const [head = [], ...rows] = readFileSync(join(shared, "expected.tsv"), "utf8")
+    .trim()
+    .split("\n")
+    .map((row) => row.split("\t"));
+  const levels = head.slice(1, -1);
+  expect(rows).not.toEqual([]);
+  for (const [name = "", ...expected] of rows) {
+    const check = (...words: readonly string[]) => perform(["check", join(shared, name), ...words]);
+    const { out, code } = await check("--json");
+    const found = JSON.parse(out) as { readonly levels?: Record<string, boolean | string>; readonly class: string };
+    expect.soft([...levels.map((level) => String(found.levels?.[level])), found.class], name).toEqual(expected);
+    expect.soft(answers[code], name).toBe(expected[levels.indexOf("strict-serializable")]);
+    for (const [at, level] of levels.entries())
+      expect.soft(answers[(await check("--isolation", level)).code], `${name} ${level}`).toBe(expected[at]);
+  }
+});
 
 test("the page on transactions shows the real answer", async () => {
   const { code, out } = await perform(["check", example]);

@@ -19,8 +19,9 @@ import {
   type HistoryEvent,
   type JsonValue,
 } from "../history/index.js";
+import { isNightly } from "./testing/cases.js";
 
-const options = { seed: 7, clients: 10, keys: 3, operations: 900, unknownShare: 0.05 } as const;
+const options = { seed: 7, clients: 10, keys: 3, operations: isNightly ? 3000 : 900, unknownShare: 0.05 } as const;
 const truth = simulateRegister(options);
 
 function verdictOf(events: readonly HistoryEvent[], initial: JsonValue = null): Validity {

@@ -44,9 +44,9 @@ function promisesOf(page: string): readonly Promised[] {
 
 const promises = pages.flatMap(promisesOf);
 
-/** What several pages promise runs once. Only `init` writes files that later commands need. */
+/** What several pages promise runs once. Later commands need the files of `init`, and each page replays its own file. */
 const isRepeat = (one: Promised): boolean =>
-  !one.command.includes(" init ") &&
+  !/ (init|replay) /.test(one.command) &&
   promises.find(({ command, code }) => command === one.command && code === one.code) !== one;
 
 const due = promises.filter(

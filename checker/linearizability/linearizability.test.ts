@@ -4,6 +4,7 @@ import type { JsonValue, Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
 import { EngineDoesNotApply, judgeOperations } from "../engines/engine.js";
+import { tickAtEachLook } from "../../test/testing/clock.js";
 import { checkLinearizability, linearizationCheck } from "./linearizability.js";
 import { resolveModel } from "../models/index.js";
 import { anyModel } from "../common/model.js";
@@ -22,6 +23,8 @@ describe("a result", () => {
   test("of a valid key is its linearization, by index, and nothing else", () => {
     const history = operations(put(1, 0, 1), get(1, 2, 3)).map((one) => ({ ...one, index: 10 * one.index + 5 }));
     vi.advanceTimersByTime(1_000);
+    tickAtEachLook(1);
+    const beganMs = performance.now();
     const result = checkLinearizability(history, "cas-register", register);
     const key = { key: "k", valid: true, operations: 2, engine: "no-search", linearization: [5, 15], reason: null };
     expect(result).toEqual({
@@ -29,8 +32,10 @@ describe("a result", () => {
       valid: true,
       violations: [],
       unknown: [],
-      keys: [{ ...key, durationMs: 0 }],
+      keys: [{ ...key, durationMs: expect.any(Number) as number }],
     });
+    expect(result.keys[0]?.durationMs).toBeGreaterThan(0);
+    expect(result.keys[0]?.durationMs).toBeLessThan(performance.now() - beganMs);
   });
 
   test("is valid for an empty history, and unknown for a malformed one", () => {

@@ -42,17 +42,13 @@ describe("the guide to the checker", () => {
     expect(guide.match(/minos-suite\/\w+/g)?.every((name) => /\/(checker|history)$/.test(name))).toBe(true);
   });
 
-  test("all of it compiles", { timeout: 120_000 }, () => {
+  test("all of it compiles", () => {
     const compiler = join(root, "node_modules/typescript/bin/tsc");
     const compile = (): string => execFileSync(process.execPath, [compiler, "-p", folder], { encoding: "utf8" });
     expect(compile).not.toThrow();
   });
 
-  test.each(named.map(({ name }, place) => [name, place] as const))(
-    "piece %s runs",
-    { timeout: 60_000 },
-    async (_, place) => {
-      await import(fileOf(place));
-    },
-  );
+  test.each(named.map(({ name }, place) => [name, place] as const))("piece %s runs", async (_, place) => {
+    await import(fileOf(place));
+  });
 });

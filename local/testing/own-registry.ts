@@ -1,5 +1,5 @@
 // `minos clean` removes every dead run of this user. A test that cleans, or that leaves a dead run
-// on purpose, needs its own registry, because other tests run beside it.
+// on purpose, needs its own registry, so that it sees and removes no runs but its own.
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

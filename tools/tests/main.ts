@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { Command } from "commander";
 import { kinds, realKinds, type Kind } from "./kinds.js";
 import { build, checkSources, testKind, testReleases } from "./parts.js";
-import { isGreen, summaryOf, sumOf, type PartResult, type Tally } from "./tally.js";
+import { isGreen, summaryOf, sumOf, tallyOfPaths, type PartResult, type Tally } from "./tally.js";
 
 type Part = Kind | "checks" | "releases";
 
@@ -53,6 +53,7 @@ for (const part of built.every(isGreen) ? wanted : []) {
 }
 // A good build is not counted, so that a filter which selects no test cannot pass.
 const builds = built.map((result) => ({ ...result, passed: 0 }));
-const all = [...builds, ...(await Promise.all(checked)), ...results];
+const idle = { ...tallyOfPaths(paths, results), part: "paths", tookMs: 0 };
+const all = [...builds, ...(await Promise.all(checked)), ...results, ...(idle.failed.length > 0 ? [idle] : [])];
 console.log(summaryOf(all, performance.now() - beganMs));
 process.exitCode = isGreen(sumOf(all)) ? 0 : 1;

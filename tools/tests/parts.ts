@@ -59,7 +59,7 @@ export async function testKind(kind: Kind, options: TestOptions = {}): Promise<T
   if (!existsSync(file)) return tallyOfCheck(`${kind}: vitest ended without a result; see above`, false);
   const tally = JSON.parse(readFileSync(file, "utf8")) as Tally;
   if (code === 0 || tally.failed.length > 0) return tally;
-  return sumOf([tally, tallyOfCheck(`${kind}: vitest failed outside of its tests; see above`, false)]);
+  return { ...tally, failed: [`${kind}: vitest failed outside of its tests; see above`] };
 }
 
 /** Runs one local cluster and the day's unit tests with this release of npm's package `node`. */

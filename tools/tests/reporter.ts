@@ -1,14 +1,8 @@
-// Prints progress and failures, and writes the rest into the file that MINOS_TALLY names.
+// Prints progress and failures, and writes the tally into the file that MINOS_TALLY names.
 import { writeFileSync } from "node:fs";
 import { MinimalReporter, type TestModule, type TestSpecification, type Vitest } from "vitest/node";
 import { isNightly } from "../../test/testing/cases.js";
 import type { Tally } from "./tally.js";
-
-/** The content of that file. */
-export interface Report extends Tally {
-  /** The milliseconds that each file's tests took, the slowest first. */
-  readonly tookMsByFile: Readonly<Record<string, number>>;
-}
 
 type RunEnd = Parameters<MinimalReporter["onTestRunEnd"]>;
 
@@ -17,7 +11,7 @@ const progressEveryMs = isNightly ? 120_000 : 20_000;
 const firstLine = (errors: readonly { readonly message: string }[] = []): string =>
   errors[0]?.message.split("\n")[0] ?? "";
 
-function reportOf([modules, unhandled]: RunEnd): Report {
+function tallyOf([modules, unhandled]: RunEnd): Tally {
   const [failed, skipped]: [string[], string[]] = [unhandled.map((error) => `unhandled: ${firstLine([error])}`), []];
   let passed = 0;
   for (const module of modules) {
@@ -70,7 +64,7 @@ export default class ShortReporter extends MinimalReporter {
     // A filter may leave one kind without files. The summary says so if no kind had any.
     if (this.#files > 0) super.onTestRunEnd(...end);
     const file = process.env["MINOS_TALLY"];
-    if (file !== undefined) writeFileSync(file, JSON.stringify(reportOf(end), null, 2));
+    if (file !== undefined) writeFileSync(file, JSON.stringify(tallyOf(end), null, 2));
   }
 
   /** The command prints one summary for all its parts. */

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isGreen, summaryOf, sumOf, tallyOfCheck } from "./tally.js";
+import { isGreen, summaryOf, sumOf, tallyOfCheck, tallyOfPaths } from "./tally.js";
 
 test("the summary names each skip and failure, gives each part's time, and ends with the counts", () => {
   const results = [
@@ -29,4 +29,10 @@ test("a run is green only if a test passed and none failed", () => {
     false,
     false,
   ]);
+});
+
+test("a path that was asked for fails if none of its files ran", () => {
+  const ran = { passed: 1, failed: [], skipped: [], tookMsByFile: { "cli/check.test.ts": 7 } };
+  const { failed } = tallyOfPaths(["cli/", "./cli/check.test.ts", "cl", "cli/a.local.test.ts"], [ran]);
+  expect(failed.map((line) => line.split(" ")[0])).toEqual(["cl", "cli/a.local.test.ts"]);
 });

@@ -1,4 +1,5 @@
 // What a part of the tests gave, and the summary of all parts.
+import { relative } from "node:path";
 
 export interface Tally {
   readonly passed: number;
@@ -6,6 +7,8 @@ export interface Tally {
   readonly failed: readonly string[];
   /** One entry for each skipped test. */
   readonly skipped: readonly string[];
+  /** The milliseconds that the tests of each file took, the slowest first. */
+  readonly tookMsByFile?: Readonly<Record<string, number>>;
 }
 
 export interface PartResult extends Tally {
@@ -25,6 +28,14 @@ export const sumOf = (tallies: readonly Tally[]): Tally => ({
   failed: tallies.flatMap(({ failed }) => failed),
   skipped: tallies.flatMap(({ skipped }) => skipped),
 });
+
+/** A file or folder that was asked for and had no test to run is a failure. */
+export function tallyOfPaths(paths: readonly string[], tallies: readonly Tally[]): Tally {
+  const files = tallies.flatMap(({ tookMsByFile = {} }) => Object.keys(tookMsByFile));
+  const idle = paths.filter((path) => !files.some((file) => `${file}/`.startsWith(`${relative(".", path)}/`)));
+  const failed = idle.map((path) => `${path} has no test for this command; CONTRIBUTING.md says which runs which kind`);
+  return { passed: 0, failed, skipped: [] };
+}
 
 /** A run in which no test passed has shown nothing. */
 export const isGreen = ({ passed, failed }: Tally): boolean => passed > 0 && failed.length === 0;

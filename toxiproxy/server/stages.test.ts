@@ -1,11 +1,9 @@
 // When the toxics let bytes go. Tests on real sockets can only show that nothing comes early.
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { toxicTypes } from "./stages.js";
 
 /** Feeds each text at its time. Returns what came out, and when. */
 function through(type: string, attributes: Record<string, number>, sent: Record<number, string>): readonly string[] {
-  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
-  onTestFinished(() => void vi.useRealTimers());
   const { stage: Toxic } = toxicTypes.get(type) ?? expect.fail(`no toxic ${type}`);
   const stage = new Toxic({ held: () => undefined }, attributes);
   const startMs = performance.now();
