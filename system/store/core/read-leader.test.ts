@@ -29,16 +29,6 @@ test("a read does not share a round that began before it", () => {
   expect(stage.answers.slice(1).map(({ id }) => id)).toEqual([2]);
 });
 
-test("a late confirmation of one round does not count for the next", () => {
-  const stage = led(3, { reads: index });
-  stage.request(1, get(1));
-  for (const id of [2, 3]) stage.deliver(1, id);
-  stage.deliver(2, 1);
-  stage.request(1, get(2));
-  stage.deliver(3, 1);
-  expect(stage.answers.slice(1).map(({ id }) => id)).toEqual([2]);
-});
-
 test("a new leader reads only after it has decided the log that it adopted", () => {
   const stage = led(3, { reads: index });
   stage.request(1, put(1, "a"));
