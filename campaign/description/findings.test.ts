@@ -159,6 +159,10 @@ test("a client that goes to another node, that calls a timed-out write failed, o
   ]);
 });
 
+test.each(["dequeue", "is-empty"])("a %s that times out may be `fail`, because it has taken no message", (name) => {
+  expect(tried({}, [{ atS: 3, node: n2, name, outcome: "fail", error: "timeout", tookS: 0.5 }])).toEqual([]);
+});
+
 test("finds a `fail` that took effect, and names its error", () => {
   const failed: Asked = { atS: 3, node: n2, name: "put", outcome: "fail", error: "answered 503" };
   const index = 4;

@@ -202,10 +202,11 @@ function* ofOutcomes(
       `answer \`info\` for ${failed?.error == null ? "it" : `\`${failed.error}\``}, unless the system has a bug: \`fail\` says that it certainly did not happen`,
     );
   }
-  const writes = operations.filter(({ function: name }) => name !== "get");
+  const writes = operations.filter(({ function: name }) => name !== "get" && name !== "is-empty");
   // A transaction that ends before its commit is sent has failed for certain, whatever the error.
+  // So has a dequeue that ends before its acknowledgement.
   const doubtful = writes
-    .filter((one) => !isTransaction(one))
+    .filter((one) => !isTransaction(one) && one.function !== "dequeue")
     .filter(
       ({ outcome, error, callNs, returnNs }) =>
         outcome === "fail" && aboutTime.test(error ?? "") && (returnNs ?? callNs) - callNs > (timeoutMs * 1e6) / 10,

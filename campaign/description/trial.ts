@@ -1,6 +1,6 @@
 // The trial run of a description: a few calm seconds, then one fault of each relevant kind.
 import { isTransactionModel } from "../../checker/index.js";
-import type { SystemUnderTest } from "../../cluster/index.js";
+import { nodeNames, type SystemUnderTest } from "../../cluster/index.js";
 import { workloads } from "../../workloads/index.js";
 import { UsageError } from "../exit-code.js";
 import type { KnobValues } from "../run-flags.js";
@@ -17,11 +17,14 @@ export function trialOf(name: string, system: SystemUnderTest, flags: KnobValues
   const gapMs = 4 * electionTimeoutMs;
   const leader = system.electsLeaders === true ? { by: "leader", group: 0 } : { by: "name", nodes: ["n1"] };
   const nodes = system.refuses(3, 3) === null ? 3 : (system.defaults?.nodes ?? 3);
+  // Two followers may never talk to each other, but n1 talks to someone in its group.
+  const others = nodeNames(Number(flags.replication ?? flags.nodes ?? nodes)).slice(1);
+  const links = others.flatMap((other) => [`n1>${other}`, `${other}>n1`]);
   const faults = [
     { kind: "kill", target: leader },
     { kind: "terminate", target: { by: "name", nodes: [nodes === 1 ? "n1" : "n2"] } },
     { kind: "pause", target: { by: "name", nodes: ["n1"] } },
-    ...(nodes === 1 ? [] : [{ kind: "partition", shape: "custom", mode: "drop", links: ["n1>n2", "n2>n1"] }]),
+    ...(links.length === 0 ? [] : [{ kind: "partition", shape: "custom", mode: "drop", links }]),
   ].map((fault, index) => ({ ...fault, at_ms: calmMs + index * (for_ms + gapMs), for_ms }));
   const workload = system.defaults?.workload ?? workloadFor(system);
   const hasTransactions = isTransactionModel(String(flags.workload ?? workload));
@@ -35,6 +38,8 @@ export function trialOf(name: string, system: SystemUnderTest, flags: KnobValues
         rate_per_s: 50,
         keys: system.defaults?.keys ?? 4,
         workload,
+        // A bug of the system must not leave faults untried, which would count against its description.
+        on_violation: "continue",
         time_limit_ms: calmMs + faults.length * (for_ms + gapMs),
       },
       faults,
