@@ -71,9 +71,9 @@ const provocations: Readonly<Record<string, Provocation>> = {
   "connection closed": {
     takesEffect: true,
     async provoke({ cluster, leader, followers: [follower], write }) {
-      await cluster.pause(leader);
+      // The leader runs on, because a paused one may see the connection end before it reads the write.
+      await cluster.cut([{ from: leader, to: follower }], "stall");
       await Promise.all([write(follower), elapse(underWayMs).then(() => cluster.kill(follower))]);
-      await cluster.resume(leader);
     },
   },
   timeout: {

@@ -22,7 +22,7 @@ export const errors: readonly KnownError[] = [
     name: "connection closed",
     pattern: /^connection closed/,
     outcome: "info",
-    evidence: "A follower passed a write on to its paused leader and was killed. The write took effect.",
+    evidence: "A follower passed a write on, heard no answer, and was killed. The write took effect.",
   },
   {
     name: timedOut,
