@@ -1,5 +1,5 @@
 // Each of the three budgets stops the engines' loops, and gives unknown with its name.
-import { getHeapStatistics } from "node:v8";
+import { getHeapStatistics, type HeapInfo } from "node:v8";
 import { describe, expect, test } from "vitest";
 import { createRandom, type Operation } from "../../history/index.js";
 import { tickAtEachLook } from "../../test/testing/clock.js";
@@ -279,16 +279,21 @@ describe("the heap", () => {
   const outside = new Uint8Array(64 * 1024 * 1024);
   const nearly = 4 * 1024 * 1024;
 
+  /** A collection of garbage may come just before the answer or just after it, so both sides are read. */
+  function missOf(answer: () => number, expected: (heap: HeapInfo) => number): number {
+    const [before, given, after] = [getHeapStatistics(), answer(), getHeapStatistics()];
+    return Math.min(Math.abs(given - expected(before)), Math.abs(given - expected(after)));
+  }
+
   test("in use holds objects as well as what lies outside, such as typed arrays", () => {
-    const { used_heap_size, external_memory } = getHeapStatistics();
-    expect(external_memory).toBeGreaterThanOrEqual(outside.length);
-    expect(Math.abs(heapInUse() - (used_heap_size + external_memory))).toBeLessThan(nearly);
+    expect(getHeapStatistics().external_memory).toBeGreaterThanOrEqual(outside.length);
+    expect(missOf(heapInUse, (heap) => heap.used_heap_size + heap.external_memory)).toBeLessThan(nearly);
   });
 
   test("may grow by what is allowed, and never so far that the process would die of it", () => {
     expect(heapLimitFor(3, 1000)).toBe(1000 + 3 * 1024 * 1024);
-    const { heap_size_limit, external_memory } = getHeapStatistics();
-    expect(Math.abs(heapLimitFor(1e9, 0) - (0.8 * heap_size_limit + external_memory))).toBeLessThan(nearly);
+    const greatest = (): number => heapLimitFor(1e9, 0);
+    expect(missOf(greatest, (heap) => 0.8 * heap.heap_size_limit + heap.external_memory)).toBeLessThan(nearly);
     expect(outside.length).toBeGreaterThan(0);
   });
 });
