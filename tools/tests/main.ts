@@ -45,7 +45,8 @@ process.env["MINOS_NIGHTLY"] = name === "nightly" ? "1" : "0";
 const beganMs = performance.now();
 // The checks only compute, and so do the unit tests, so they share the machine.
 const checked = wanted.includes("checks") ? [timed("checks", checkSources)] : [];
-const built = process.env["MINOS_BUILT"] === "1" ? [] : [await timed("build", () => build(name !== "test"))];
+const needsWhole = name !== "test" || !existsSync("dist/cli/main.js");
+const built = process.env["MINOS_BUILT"] === "1" ? [] : [await timed("build", () => build(needsWhole))];
 const results: PartResult[] = [];
 for (const part of built.every(isGreen) ? wanted : []) {
   if (isKind(part)) results.push(await timed(part, () => testKind(part, { paths })));

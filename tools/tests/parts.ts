@@ -21,7 +21,7 @@ async function check(name: string, command: string, environment: Environment = {
   return tallyOfCheck(name, isGood);
 }
 
-/** Unit tests read only the viewer and the store from dist/. All other tests also run the command. */
+/** Unit tests run only the viewer and the store from dist/. All other tests also run the command. */
 export const build = (isWhole: boolean): Promise<Tally> =>
   check("build", isWhole ? "npm run --silent build" : "npm run --silent build:viewer && npm run --silent build:system");
 
