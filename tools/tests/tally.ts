@@ -43,14 +43,23 @@ export const isGreen = ({ passed, failed }: Tally): boolean => passed > 0 && fai
 const countsOf = ({ passed, failed, skipped }: Tally): string =>
   `${passed} passed, ${failed.length} failed, ${skipped.length} skipped`;
 
-/** Names each skip and failure, then each part with its time. `.ci/run` reads the last line. */
+/** A file with several skips gets one line. Each skip is "FILE: TEST". */
+function shortened(skipped: readonly string[]): readonly string[] {
+  const fileOf = (skip: string): string => skip.split(".test.ts: ")[0] ?? skip;
+  return [...new Set(skipped.map(fileOf))].map((file) => {
+    const [first = "", ...others] = skipped.filter((skip) => fileOf(skip) === file);
+    return others.length === 0 ? first : `${first} (and ${others.length} more)`;
+  });
+}
+
+/** Names the skips and each failure, then each part with its time. `.ci/run` reads the last line. */
 export function summaryOf(results: readonly PartResult[], tookMs: number): string {
   const total = sumOf(results);
   const list = (title: string, names: readonly string[]): readonly string[] =>
     names.length === 0 ? [] : ["", `${title}:`, ...names.map((name) => `  ${name}`)];
   const row = (title: string, ms: number): string => `${title.padEnd(13)}${(ms / 1_000).toFixed(0).padStart(5)} s`;
   return [
-    ...list("Skipped", total.skipped),
+    ...list("Skipped", shortened(total.skipped)),
     ...list("Failed", total.failed),
     ...(total.passed + total.failed.length === 0 ? ["", "No test ran."] : []),
     "",
