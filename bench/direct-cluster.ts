@@ -8,7 +8,7 @@ import { join } from "node:path";
 
 import { nodeContext, nodeNames } from "../cluster/index.js";
 import { eventually } from "./eventually.js";
-import type { Address, Addresses, NodeName, NodeStatus, SystemUnderTest } from "../cluster/index.js";
+import type { Address, Addresses, NodeName, NodeStatus, System } from "../cluster/index.js";
 
 interface Ports {
   readonly client: Address;
@@ -21,14 +21,14 @@ export class DirectCluster {
   readonly #output = new Map<NodeName, string>();
 
   private constructor(
-    readonly system: SystemUnderTest,
+    readonly system: System,
     readonly nodes: readonly NodeName[],
     private readonly replication: number,
     readonly directory: string,
     private readonly ports: ReadonlyMap<NodeName, Ports>,
   ) {}
 
-  static async create(system: SystemUnderTest, count: number, replication: number): Promise<DirectCluster> {
+  static async create(system: System, count: number, replication: number): Promise<DirectCluster> {
     const nodes = nodeNames(count);
     const free = await freePorts(count * 3);
     const address = (index: number): Address => ({ host: "127.0.0.1", port: free[index] ?? 0 });

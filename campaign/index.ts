@@ -34,36 +34,36 @@ export { junitOf, sarifOf } from "./regressions/ci-files.js";
 export { annotationsOf, jobSummaryOf } from "./regressions/ci-github.js";
 export { againOf, ciLines, doubtOfCi, exitCodeOfCi, whyOf, type CiResult } from "./regressions/ci-report.js";
 export { allowedUnknown, commitHere } from "./regressions/continuous-integration.js";
-export { clusterFactory, leftoverNotes, type ClusterSettings } from "./clusters.js";
-export { asTyped, isInstalledFor, minosCommand, quoted } from "./command-line.js";
+export { clusterFactory, leftoverNotes, type ClusterSettings } from "../plan/clusters.js";
+export { asTyped, isInstalledFor, minosCommand, quoted } from "../run/command-line.js";
 export type { Finding } from "./description/findings.js";
 export { trialOf } from "./description/trial.js";
 export { tryDescription } from "./description/try-description.js";
-export { describeEnvironment } from "./run/environment.js";
-export { formatDuration, parseDuration } from "./duration.js";
-export { combineExitCodes, exitCodeOf, exitCodes, UsageError, type ExitCode } from "./exit-code.js";
+export { describeEnvironment } from "../run/environment.js";
+export { formatDuration, parseDuration } from "../run/duration.js";
+export { combineExitCodes, exitCodeOf, exitCodes, UsageError, type ExitCode } from "../run/exit-code.js";
 export {
   historyText,
   judgeSimulated,
   simulateAndJudge,
   type JudgedSimulation,
-} from "./run/simulated/simulate-and-judge.js";
+} from "../run/simulated/simulate-and-judge.js";
 export { huntPlan, type HuntBase } from "./hunt/hunt-plan.js";
 export { hunt } from "./hunt/hunt.js";
 export { HuntRecord, isHuntFolder, readHunts, type HuntHeader } from "./hunt/hunt-record.js";
 export { huntPageOf, summariseHunt, type HuntSummary } from "./hunt/hunt-summary.js";
 export { distributionOf, type HuntProgress, type HuntReport } from "./hunt/tally.js";
-export { judgeDocument, type JudgedDocument } from "./judge-document.js";
-export { judgeTransactionDocument } from "./judge-transaction-document.js";
-export { documentReport } from "./report-document.js";
-export { describeAssumed } from "./recorded/assumed.js";
-export { type Asked, checkCommand } from "./recorded/check-command.js";
-export { readStoredHistory, readTrace } from "./run/judge-run.js";
-export { knobByName, knobs, parseKnob, type Knob, type KnobName, type KnobValues } from "./run-flags.js";
+export { judgeDocument, type JudgedDocument } from "../run/judge-document.js";
+export { judgeTransactionDocument } from "../run/judge-transaction-document.js";
+export { documentReport } from "../run/report-document.js";
+export { describeAssumed } from "../run/recorded/assumed.js";
+export { type Asked, checkCommand } from "../run/recorded/check-command.js";
+export { readStoredHistory, readTrace } from "../run/judge-run.js";
+export { knobByName, knobs, parseKnob, type Knob, type KnobName, type KnobValues } from "../plan/run-flags.js";
 export { cellFlags, cellTitle, matrixOf, parseSeeds, type Cell } from "./many-runs/matrix.js";
-export { mergedLogs, operationTime, type LogEntry, type LogQuery } from "./stored-runs/node-logs.js";
-export { catchAll, ModuleError, moduleErrorOf, onModuleError, reportModuleError } from "./module-errors.js";
-export { packageInfo } from "./package-root.js";
+export { mergedLogs, operationTime, type LogEntry, type LogQuery } from "../run/stored-runs/node-logs.js";
+export { catchAll, ModuleError, moduleErrorOf, onModuleError, reportModuleError } from "../run/module-errors.js";
+export { packageInfo } from "../run/package-root.js";
 export {
   AdaptiveParallel,
   fixedParallel,
@@ -72,12 +72,12 @@ export {
   isStarved,
   type Parallel,
 } from "./many-runs/parallel.js";
-export type { ClusterChoice, Plan } from "./plan.js";
-export { floorNames, parsePlanFile, readPlanFields, readPlanFile } from "./plan-file.js";
-export { prepareRun, systemOfRequest, rerunLine, type PreparedRun } from "./prepare.js";
-export { progressLine, silentObserver, type RunObserver } from "./run/progress.js";
-export { rebuildReport } from "./run/rebuild-report.js";
-export type { PlanRequest } from "./resolve-plan.js";
+export type { ClusterChoice, Plan } from "../run/plan.js";
+export { floorNames, parsePlanFile, readPlanFields, readPlanFile } from "../plan/plan-file.js";
+export { prepareRun, systemOfRequest, rerunLine, type PreparedRun } from "../plan/prepare.js";
+export { progressLine, silentObserver, type RunObserver } from "../run/progress.js";
+export { rebuildReport } from "../run/rebuild-report.js";
+export type { PlanRequest } from "../plan/resolve-plan.js";
 export { faultsCarriedOut, realPlan, reproductionOf } from "./hunt/real-replay.js";
 export { trialsOf } from "./regressions/regression-run.js";
 export { performTrials, type Part, type TrialResult } from "./regressions/trial.js";
@@ -89,11 +89,11 @@ export {
   type ReadingFields,
   type RegressionFile,
 } from "./regressions/regressions.js";
-export { allowingCode, refuseCode } from "./foreign-plan.js";
+export { allowingCode, refuseCode } from "../plan/foreign-plan.js";
 export { readReplayFile, replayOf, rerunOfReplay, unpackPlan, type ReplayFile } from "./hunt/replay-file.js";
-export type { RunAddresses } from "./run/real/real-run.js";
-export { historyHeader } from "./run/cluster-records.js";
-export { run, runIdOf, type RunResult } from "./run/run.js";
+export type { RunAddresses } from "../run/real/real-run.js";
+export { historyHeader } from "../run/cluster-records.js";
+export { run, runIdOf, type RunResult } from "../run/run.js";
 export { parseDocument, runCells, type CellResult, type RunDocument } from "./many-runs/runs.js";
 export { oldRuns, removeDeadLinks, removeRun } from "./browse/old-runs.js";
 export { serveStore } from "./browse/store-server.js";
@@ -105,16 +105,16 @@ export {
   writeJson,
   writeText,
   type RunDirectory,
-} from "./stored-runs/store.js";
+} from "../run/stored-runs/store.js";
 export { shrink } from "./hunt/shrink.js";
-export { simulate } from "./run/simulated/simulate.js";
-export { DamagedFile, orDamage } from "./stored-runs/damage.js";
-export { readStoredPlan, readStoredVerdict, sha256Of, storeVerdict } from "./stored-runs/run-files.js";
+export { simulate } from "../run/simulated/simulate.js";
+export { DamagedFile, orDamage } from "../run/stored-runs/damage.js";
+export { readStoredPlan, readStoredVerdict, sha256Of, storeVerdict } from "../run/stored-runs/run-files.js";
 export { readCanary, readHeader, readSummary } from "./many-runs/stored-campaign.js";
 export { StoreIndex } from "./browse/store-index.js";
 export { triage, type TriageGroup } from "./browse/triage.js";
-export { installClient, installDebian, installVersion } from "./real-systems.js";
-export { deterministicOf, entryNamed, systemNamed } from "./systems.js";
+export { installClient, installDebian, installVersion } from "../plan/real-systems.js";
+export { deterministicOf, entryNamed, systemNamed } from "../plan/systems.js";
 export {
   bisect,
   type BisectOutcome,
@@ -127,4 +127,4 @@ export { wilson, type Interval } from "./bisect/rates.js";
 export { readFailure } from "./bisect/failure.js";
 export { Repository, short, type Commit } from "./bisect/repository.js";
 export { engineNames, jobOf, textFor, type EngineName, type JobRequest } from "./jobs/engines.js";
-export { replicasUnseen } from "./run/verdict.js";
+export { replicasUnseen } from "../run/verdict.js";

@@ -1,11 +1,11 @@
 // Transactions from the plan to the verdict, on the simulated store.
 import { expect, test } from "vitest";
-import { prepareRun } from "./prepare.js";
-import { resolveKnobs } from "./resolve-plan.js";
-import type { KnobValues } from "./run-flags.js";
+import { prepareRun } from "../plan/prepare.js";
+import { resolveKnobs } from "../plan/resolve-plan.js";
+import type { KnobValues } from "../plan/run-flags.js";
 import { readRegressions } from "./regressions/regressions.js";
 import { tryPlan } from "./regressions/schedule-regression.js";
-import { systemNamed } from "./systems.js";
+import { systemNamed } from "../plan/systems.js";
 
 const planOf = async (flags: KnobValues) =>
   (await prepareRun({ flags: { on: "simulation", ...flags }, file: null }, { toxiproxy: null, baseImage: null })).plan;

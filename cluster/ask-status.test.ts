@@ -5,7 +5,7 @@ import { askStatus, errorText, Readiness } from "./ask-status.js";
 import { DescriptionError } from "./cluster.js";
 import { withLimit } from "./limit.js";
 import { nodeNames, type NodeName } from "./names.js";
-import type { NodeStatus, SystemUnderTest } from "./system.js";
+import type { NodeStatus, System } from "./system.js";
 
 const nodes = nodeNames(3);
 const [n1, n2] = nodes as [NodeName, NodeName];
@@ -13,7 +13,7 @@ const admin = { host: "127.0.0.1", port: 1 };
 const good: NodeStatus = { node: n2, ready: true, groups: [{ group: 0, members: nodes, leader: n1 }] };
 
 /** What becomes of an answer of `status()` for n2. */
-const asked = (status: SystemUnderTest["status"], signal = new AbortController().signal) =>
+const asked = (status: System["status"], signal = new AbortController().signal) =>
   askStatus({ system: { status }, node: n2, nodes, admin, signal }).then(
     (answer) => answer,
     (error: Error) => error.message,
@@ -93,7 +93,7 @@ test("an error without a message is described by its cause", () => {
 test("a failed boot blames the description for errors and invalid answers, but not for unreachable nodes", async () => {
   const kindOf = async (status: () => Promise<unknown>): Promise<boolean> => {
     const readiness = new Readiness();
-    const system = { status: status as SystemUnderTest["status"] };
+    const system = { status: status as System["status"] };
     await readiness.isReady(askStatus({ system, node: n2, nodes, admin, signal: new AbortController().signal }));
     return readiness.error(n2, 1, "", []) instanceof DescriptionError;
   };

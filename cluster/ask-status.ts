@@ -4,10 +4,10 @@ import { ReasonTally } from "../history/index.js";
 import { ClusterError, DescriptionError } from "./cluster.js";
 import { unlessAborted } from "./limit.js";
 import type { Address, NodeName } from "./names.js";
-import type { NodeStatus, SystemUnderTest } from "./system.js";
+import type { NodeStatus, System } from "./system.js";
 
 export interface StatusQuestion {
-  readonly system: Pick<SystemUnderTest, "status">;
+  readonly system: Pick<System, "status">;
   /** The node to ask. */
   readonly node: NodeName;
   readonly nodes: readonly NodeName[];

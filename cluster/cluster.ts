@@ -4,7 +4,7 @@ import type { DiskContents } from "./disk-contents.js";
 import type { MemberChange } from "./membership.js";
 import type { Address, DirectedLink, NodeName } from "./names.js";
 import type { ProtocolMistake } from "./protocol-mistake.js";
-import type { NodeStatus, SystemUnderTest } from "./system.js";
+import type { NodeStatus, System } from "./system.js";
 
 export type ClusterKind = "simulation" | "local" | "docker" | "stdio";
 
@@ -345,7 +345,7 @@ export interface Inspection {
 
 /** The options that all clusters take. */
 export interface ClusterOptions {
-  readonly system: SystemUnderTest;
+  readonly system: System;
   readonly nodes: readonly NodeName[];
   readonly replication: number;
   /** Appears in labels, directory names and process titles. Lower-case letters, digits and "-". */

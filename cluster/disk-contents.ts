@@ -1,7 +1,7 @@
 // Summarizes a node's disk, so that two states can be compared without keeping them.
 import { createHash } from "node:crypto";
 import type { Capability } from "./cluster.js";
-import type { DiskFile, SystemUnderTest } from "./system.js";
+import type { DiskFile, System } from "./system.js";
 
 export interface DiskContents {
   readonly files: number;
@@ -26,7 +26,7 @@ export const sameContents = (one: DiskContents, other: DiskContents): boolean =>
  * A node cannot notice a rollback. If a consensus node forgets what it promised or accepted, its
  * group may decide twice without any bug.
  */
-export function rollBackCapability({ name, survivesRollBack }: SystemUnderTest): Capability {
+export function rollBackCapability({ name, survivesRollBack }: System): Capability {
   if (survivesRollBack === true) return { able: true };
   return {
     able: false,

@@ -1,4 +1,4 @@
-// The contracts between Minos and what it tests. `SystemUnderTest` and `Client` describe a system.
+// The contracts between Minos and what it tests. `System` and `Client` describe a system.
 // `Cluster` says where it runs and which faults are possible there.
 //
 // simulation/, local/ and docker/ implement `Cluster` and pass the suites in `cluster/testing`.

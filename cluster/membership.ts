@@ -3,7 +3,7 @@ import type { Client, ClientReply, ClientRequest } from "./client.js";
 import type { Capability, Cluster } from "./cluster.js";
 import { invokeClient } from "./invoke-client.js";
 import type { NodeName } from "./names.js";
-import type { SystemUnderTest } from "./system.js";
+import type { System } from "./system.js";
 
 export interface MemberChange {
   readonly how: "add" | "remove";
@@ -26,14 +26,14 @@ export interface Membership {
   request(change: MemberChange, nodes: readonly NodeName[]): ClientRequest;
 }
 
-export function requestFor(system: SystemUnderTest, change: MemberChange, nodes: readonly NodeName[]): ClientRequest {
+export function requestFor(system: System, change: MemberChange, nodes: readonly NodeName[]): ClientRequest {
   if (system.membership === undefined) throw new Error(`${system.name} cannot change its members`);
   return system.membership.request(change, nodes);
 }
 
 /** `Cluster.changeMember` for a cluster with real clients. */
 export async function askForChange(
-  system: SystemUnderTest,
+  system: System,
   cluster: Pick<Cluster, "nodes" | "clientAddress">,
   change: MemberChange,
   through: NodeName,
@@ -50,7 +50,7 @@ export async function askForChange(
 export function membershipCapabilities({
   name,
   membership,
-}: SystemUnderTest): Readonly<Record<"change-members" | "spare-nodes", Capability>> {
+}: System): Readonly<Record<"change-members" | "spare-nodes", Capability>> {
   const fixed = { able: false, reason: `${name} does not say that it can change its members (membership)` } as const;
   if (membership === undefined) return { "change-members": fixed, "spare-nodes": fixed };
   const reason = `${name} has no spare node: give it one more node, and a setting such as --set spares=1`;
@@ -61,4 +61,4 @@ export function membershipCapabilities({
 }
 
 /** How many nodes begin outside of the groups. */
-export const sparesOf = ({ membership }: Pick<SystemUnderTest, "membership">): number => membership?.spares ?? 0;
+export const sparesOf = ({ membership }: Pick<System, "membership">): number => membership?.spares ?? 0;

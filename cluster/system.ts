@@ -228,7 +228,7 @@ export interface DocumentedWeakness {
   readonly source: string;
 }
 
-export interface SystemUnderTest {
+export interface System {
   readonly name: string;
   readonly version: string;
   /** Content hash of the build, where there is one. */

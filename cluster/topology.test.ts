@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { tinySystem } from "../test/tiny-system/description.js";
 import { nodeName, nodeNames } from "./names.js";
-import type { PeerAddressing, SystemUnderTest } from "./system.js";
+import type { PeerAddressing, System } from "./system.js";
 import { mixesTraffic, nodeContext, peerPortsOf } from "./topology.js";
 
 const node = nodeName("n1");
-const contextOf = (more: Partial<SystemUnderTest>) =>
+const contextOf = (more: Partial<System>) =>
   nodeContext(
     { ...tinySystem(), ...more },
     { listen: (host, port) => ({ host, port }), dial: (from, to, port) => ({ host: `${from}>${to}`, port }) },

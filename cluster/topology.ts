@@ -1,10 +1,10 @@
 // The ports and programs of a node, in the form that all real clusters need.
 import { ClusterError } from "./cluster.js";
 import type { Address, NodeName } from "./names.js";
-import type { NodeContext, Ports, SystemUnderTest } from "./system.js";
+import type { NodeContext, Ports, System } from "./system.js";
 
 /** Older descriptions say "hostname-per-observer" for "shared". */
-export const sharesAddresses = ({ peerAddressing }: SystemUnderTest): boolean => peerAddressing !== "per-observer";
+export const sharesAddresses = ({ peerAddressing }: System): boolean => peerAddressing !== "per-observer";
 
 /** The distinct numbers of the ports that peers dial. `peer` comes first. */
 export function peerPortsOf({ client: _client, admin: _admin, peer, ...more }: Ports): readonly number[] {
@@ -24,7 +24,7 @@ export interface Addresses {
 
 type Settings = Pick<NodeContext, "node" | "nodes" | "dataDirectory" | "replication" | "clusterId">;
 
-export function nodeContext(system: SystemUnderTest, addresses: Addresses, settings: Settings): NodeContext {
+export function nodeContext(system: System, addresses: Addresses, settings: Settings): NodeContext {
   const { node, nodes } = settings;
   const numberOf = (name: string): number => {
     const port = system.ports[name];

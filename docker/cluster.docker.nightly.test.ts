@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type Docker from "dockerode";
 import { expect, onTestFinished, test } from "vitest";
-import { ClusterError, nodeName, type SystemUnderTest } from "../cluster/index.js";
+import { ClusterError, nodeName, type System } from "../cluster/index.js";
 import { until } from "../cluster/testing/until.js";
 import { tinySystem } from "../test/tiny-system/description.js";
 import { connectEngine } from "./engine.js";
@@ -19,7 +19,7 @@ const n1 = nodeName("n1");
 const n2 = nodeName("n2");
 
 /** The tiny system with another file as its program, which may import "./server.js". */
-function tinyWith(name: string, source: string): SystemUnderTest {
+function tinyWith(name: string, source: string): System {
   const directory = mkdtempSync(join(tmpdir(), "minos-program-"));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   for (const file of ["server.js", "parts.js"])
@@ -159,7 +159,7 @@ await describeWithDocker("the Docker cluster", () => {
     const { report } = await bootTiny();
     const reference = report.details["node_image"] ?? "";
     const tiny = tinySystem();
-    const image: SystemUnderTest = {
+    const image: System = {
       ...tiny,
       launch: (context) => ({
         ...tiny.launch(context),

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import Docker from "dockerode";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { ClusterError, nodeNames, type SystemUnderTest } from "../cluster/index.js";
+import { ClusterError, nodeNames, type System } from "../cluster/index.js";
 import { tinySystem } from "../test/tiny-system/description.js";
 import { ask, EngineError, remoteHost } from "./engine.js";
 import { cleanDocker, createDockerCluster, probeDocker } from "./index.js";
@@ -19,12 +19,12 @@ afterEach(() => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-function cluster(engine?: Docker, system: SystemUnderTest = tinySystem()) {
+function cluster(engine?: Docker, system: System = tinySystem()) {
   const options = { system, nodes: nodeNames(3), replication: 3, runId: "no-engine", directory };
   return createDockerCluster(engine === undefined ? options : { ...options, engine });
 }
 
-async function bootError(engine?: Docker, system?: SystemUnderTest): Promise<ClusterError> {
+async function bootError(engine?: Docker, system?: System): Promise<ClusterError> {
   const error: unknown = await cluster(engine, system)
     .boot(AbortSignal.timeout(30_000))
     .catch((reason: unknown) => reason);

@@ -8,7 +8,7 @@ import {
   type Address,
   type Addresses,
   type NodeName,
-  type SystemUnderTest,
+  type System,
 } from "../cluster/index.js";
 import { formatAddress, formatSubnet, subnetOf, subnetsPerBlock, type Subnet } from "./subnets.js";
 
@@ -91,7 +91,7 @@ export function linkListen(layout: ClusterLayout, from: NodeName, to: NodeName, 
  * In a node's container, its own name resolves to itself and not to Toxiproxy. So a node with a
  * shared address listens on the port that its peers dial, and reaches itself there too.
  */
-export function addressesOf(layout: ClusterLayout, system: SystemUnderTest): Addresses {
+export function addressesOf(layout: ClusterLayout, system: System): Addresses {
   const peerPorts = peerPortsOf(system.ports);
   if (peerPorts.length > maxPeerPorts)
     throw new ClusterError(`a node on Docker has at most ${maxPeerPorts} ports for peers, not ${peerPorts.length}`);

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
-import type { Program, SystemUnderTest } from "../cluster/index.js";
+import type { Program, System } from "../cluster/index.js";
 import { tinySystem } from "../test/tiny-system/description.js";
 import { connectEngine } from "./engine.js";
 import { bootTiny, containerOf } from "./testing/boot.js";
@@ -13,7 +13,7 @@ import { describeWithDocker } from "./testing/require-docker.js";
 
 const tinyFolder = fileURLToPath(new URL("../test/tiny-system", import.meta.url));
 
-function tinyAs(program: Program): SystemUnderTest {
+function tinyAs(program: Program): System {
   const tiny = tinySystem();
   return { ...tiny, launch: (context) => ({ ...tiny.launch(context), program }) };
 }

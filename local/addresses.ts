@@ -5,7 +5,7 @@ import {
   type Address,
   type Addresses,
   type NodeName,
-  type SystemUnderTest,
+  type System,
 } from "../cluster/index.js";
 import type { ProxyRole } from "../toxiproxy/index.js";
 import { leasePorts } from "./ports.js";
@@ -19,7 +19,7 @@ export interface PortPlan extends Addresses {
   readonly release: () => void;
 }
 
-export async function planPorts(system: SystemUnderTest, nodes: readonly NodeName[]): Promise<PortPlan> {
+export async function planPorts(system: System, nodes: readonly NodeName[]): Promise<PortPlan> {
   const peerPorts = peerPortsOf(system.ports);
   const targets = nodes.flatMap((node) => peerPorts.map((port) => ({ node, port })));
   const shared = sharesAddresses(system) ? targets : [];

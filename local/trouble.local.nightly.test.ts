@@ -10,7 +10,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import {
   privateFolder,
   ClusterError,
-  type SystemUnderTest,
+  type System,
   allTcpSockets,
   readProcess,
   socketInodes,
@@ -37,7 +37,7 @@ afterEach(async () => {
   for (const bench of benches.splice(0)) await bench.cluster.teardown();
 });
 
-async function makeBench(system: SystemUnderTest = tinySystem()): Promise<BenchCluster> {
+async function makeBench(system: System = tinySystem()): Promise<BenchCluster> {
   const bench = await BenchCluster.create(createLocalCluster, system, three);
   benches.push(bench);
   return bench;
@@ -175,7 +175,7 @@ test("a boot that is interrupted says so and leaves nothing", async () => {
 
 test("a node that never becomes ready fails the boot, with its log's tail", async () => {
   const tiny = tinySystem();
-  const system: SystemUnderTest = {
+  const system: System = {
     ...tiny,
     status: async (...asked) => ({ ...(await tiny.status(...asked)), ready: false }),
   };
@@ -189,7 +189,7 @@ test("a node that never becomes ready fails the boot, with its log's tail", asyn
 
 test("an image is refused, a program that is not there is named, and a run id that could be a path is refused", async () => {
   const tiny = tinySystem();
-  const withProgram = (program: ReturnType<SystemUnderTest["launch"]>["program"]): SystemUnderTest => ({
+  const withProgram = (program: ReturnType<System["launch"]>["program"]): System => ({
     ...tiny,
     launch: (context) => ({ ...tiny.launch(context), program }),
   });
@@ -205,7 +205,7 @@ test("an image is refused, a program that is not there is named, and a run id th
 
 test("a program of the host runs in place of an image", async () => {
   const tiny = tinySystem();
-  const system: SystemUnderTest = {
+  const system: System = {
     ...tiny,
     launch: (context) => {
       const launch = tiny.launch(context);

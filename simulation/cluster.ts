@@ -20,7 +20,7 @@ import {
   type NodeName,
   type NodeStatus,
   type ProcessObservation,
-  type SystemUnderTest,
+  type System,
   type TeardownReport,
 } from "../cluster/index.js";
 import { linkName, capabilityNames, clientCapabilities, neededForShape, rollBackCapability } from "../cluster/index.js";
@@ -41,7 +41,7 @@ const refusals: Partial<Record<CapabilityName, string>> = {
   truncate: "a simulated disk has no files to truncate; it simulates torn tails by itself",
 };
 
-export function simulationCapabilities(system: SystemUnderTest): Capabilities {
+export function simulationCapabilities(system: System): Capabilities {
   const capability = (name: CapabilityName) => {
     const reason = refusals[name] ?? null;
     return reason === null ? able : unable(reason);
@@ -55,7 +55,7 @@ export function simulationCapabilities(system: SystemUnderTest): Capabilities {
 }
 
 export interface SimulatedClusterOptions {
-  readonly system: SystemUnderTest;
+  readonly system: System;
   readonly nodes: readonly NodeName[];
   /** Null if the world is created at boot. */
   readonly world: World | null;
@@ -72,7 +72,7 @@ export class SimulatedCluster implements Cluster {
   readonly nodes: readonly NodeName[];
   readonly capabilities: Capabilities;
   readonly host: string;
-  protected readonly system: SystemUnderTest;
+  protected readonly system: System;
   protected made: World | null;
 
   constructor({ system, nodes, world, host = "simulation" }: SimulatedClusterOptions) {

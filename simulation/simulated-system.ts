@@ -1,5 +1,5 @@
-// Builds a `SystemUnderTest` for a system that exists only in simulation.
-import type { DeterministicSystem, SystemUnderTest } from "../cluster/index.js";
+// Builds a `System` for a system that exists only in simulation.
+import type { DeterministicSystem, System } from "../cluster/index.js";
 import type { JsonValue } from "../history/index.js";
 
 export interface SimulatedSystemDescription {
@@ -15,9 +15,9 @@ export interface SimulatedSystemDescription {
   /** As in `SystemTiming`; by default one election timeout. */
   readonly loadAfterReturnMs?: number;
   /** Why it cannot run in this size, or null; by default any whole number of groups will do. */
-  readonly refuses?: SystemUnderTest["refuses"];
+  readonly refuses?: System["refuses"];
   /** The group that serves a key; by default the first one. */
-  readonly groupOfKey?: SystemUnderTest["groupOfKey"];
+  readonly groupOfKey?: System["groupOfKey"];
 }
 
 function onlySimulated(name: string): never {
@@ -25,7 +25,7 @@ function onlySimulated(name: string): never {
 }
 
 /** The system as `minos hunt --system`, `minos run --on simulation` and `minos replay` take it. */
-export function simulatedSystem(description: SimulatedSystemDescription): SystemUnderTest {
+export function simulatedSystem(description: SimulatedSystemDescription): System {
   const { name, model, initialValue, functions, deterministic, hasLog, refuses, groupOfKey } = description;
   const { electionTimeoutMs } = deterministic;
   const { loadAfterReturnMs = electionTimeoutMs } = description;

@@ -13,7 +13,7 @@ import {
   type Address,
   type ClientReply,
   type NodeName,
-  type SystemUnderTest,
+  type System,
 } from "../cluster/index.js";
 import { BenchCluster } from "../cluster/testing/bench-cluster.js";
 import { elapse, until } from "../cluster/testing/until.js";
@@ -31,7 +31,7 @@ import { describeInstalled } from "./testing/installed.js";
 const patiently = { withinMs: 120_000, everyMs: 200 };
 
 /** A client that has had a write acknowledged, as a function that sends further writes. */
-async function writerAt(system: SystemUnderTest, address: Address) {
+async function writerAt(system: System, address: Address) {
   const client = await system.connect(address, new AbortController().signal);
   onTestFinished(() => client.close());
   const hooks = { called: () => undefined, returned: () => undefined };
@@ -64,7 +64,7 @@ async function answerLosingRelay(target: Address, marker: string, end: string) {
   return { seen, address: { host: "127.0.0.1", port: (server.address() as AddressInfo).port } };
 }
 
-function describeCluster(system: SystemUnderTest): void {
+function describeCluster(system: System): void {
   const { electsLeaders = false, defaults: { nodes = 3 } = {} } = system;
   let bench: BenchCluster;
   beforeAll(async () => {

@@ -5,7 +5,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { parseSync } from "oxc-parser";
-import { isTest, pureFolders, rooms } from "./import-rules.js";
+import { isTest, partsOfCampaign, pureFolders, rooms } from "./import-rules.js";
 
 export interface ImportFound {
   readonly specifier: string;
@@ -44,9 +44,14 @@ function importsOf(path: string, source: string): readonly ImportFound[] {
   return found;
 }
 
+function roomOf(path: string): string {
+  const [folder = ""] = path.split("/");
+  return partsOfCampaign.includes(folder) ? "campaign" : folder;
+}
+
 /** What is wrong with one import of the file at `path` (relative to the root), or null. */
 function problemWith(path: string, found: ImportFound): string | null {
-  const room = path.split("/")[0] ?? "";
+  const room = roomOf(path);
   const rule = rooms[room];
   if (rule === undefined || isTest(path)) return null;
   const pure = pureFolders.find((folder) => path.startsWith(folder));
@@ -56,11 +61,12 @@ function problemWith(path: string, found: ImportFound): string | null {
   const target = join(dirname(path), found.specifier).split(sep).join("/");
   if (pure !== undefined && !target.startsWith(pure))
     return `${pure} is pure and may import nothing outside itself ("${target}")`;
-  const targetRoom = target.split("/")[0] ?? "";
+  const targetRoom = roomOf(target);
   if (targetRoom === room) return null;
   if (rooms[targetRoom] === undefined) return `"${target}" lies in no room`;
   const permission = rule.may[targetRoom];
   if (permission === undefined) return `${room} may not import ${targetRoom}`;
+  if (partsOfCampaign.includes(target.split("/")[0] ?? "")) return null;
   if (permission === "type" && !found.typeOnly) return `${room} may import only types of ${targetRoom}`;
   return target === `${targetRoom}/index.js`
     ? null
@@ -79,7 +85,7 @@ function sourceFiles(root: string, folder: string): string[] {
 /** Checks a whole tree. */
 export function checkTree(root: string): { readonly files: number; readonly problems: readonly string[] } {
   const present = new Set(readdirSync(root));
-  const files = Object.keys(rooms)
+  const files = [...Object.keys(rooms), ...partsOfCampaign]
     .filter((room) => present.has(room))
     .flatMap((room) => sourceFiles(root, room));
   const imports = files.flatMap((path) =>

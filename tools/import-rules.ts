@@ -24,7 +24,6 @@ const allButCliAndBench = [
   "simulation",
   "local",
   "docker",
-  "stdio",
   "mutants",
   "reports",
 ];
@@ -40,14 +39,17 @@ export const rooms: Readonly<Record<string, Room>> = {
   simulation: { may: value("history", "cluster") },
   local: { may: value("cluster", "toxiproxy") },
   docker: { may: value("cluster", "toxiproxy") },
-  stdio: { may: value("history", "cluster", "local") },
   mutants: { may: value("cluster") },
   campaign: { may: value(...allButCliAndBench) },
   reports: { may: { ...value("history", "checker", "nemesis"), ...type("cluster") } },
   cli: { may: value(...allButCliAndBench, "campaign") },
   vitest: { may: value("history", "checker", "cluster", "campaign") },
+  library: { may: value(...allButCliAndBench, "campaign") },
   bench: { may: value(...allButCliAndBench, "campaign", "cli") },
 };
+
+/** Folders that come out of campaign/. They count as that room until each has its own index.ts. */
+export const partsOfCampaign: readonly string[] = ["run", "plan", "maelstrom"];
 
 /** Folders that import nothing from outside, which keeps out I/O, time and randomness. */
 export const pureFolders: readonly string[] = ["system/store/core/"];

@@ -16,7 +16,7 @@ import {
   systemNamed,
   type Plan,
 } from "../campaign/index.js";
-import type { DeterministicSystem, SystemUnderTest } from "../cluster/index.js";
+import type { DeterministicSystem, System } from "../cluster/index.js";
 import { mutants, type Mutant } from "../mutants/index.js";
 import { sizeOf, sizeText, type Size } from "./scoreboard.js";
 
@@ -42,7 +42,7 @@ function isLarge({ operations, faults }: Size): boolean {
 }
 
 /** The size of the run if the violation does not stop it. */
-async function sizeUnstopped(plan: Plan, system: SystemUnderTest, deterministic: DeterministicSystem): Promise<Size> {
+async function sizeUnstopped(plan: Plan, system: System, deterministic: DeterministicSystem): Promise<Size> {
   const run = await simulate({ plan, system, deterministic, sink: null, live: false, invariants: false });
   const operations = run.events.filter((event) => event.type === "invoke").length;
   return { operations, faults: run.faults, nodes: plan.nodes };

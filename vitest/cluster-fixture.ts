@@ -16,14 +16,7 @@ import {
   type RunDirectory,
 } from "../campaign/index.js";
 import { judge } from "../checker/index.js";
-import {
-  nodeNames,
-  Readiness,
-  type Cluster,
-  type ClusterEvent,
-  type NodeName,
-  type SystemUnderTest,
-} from "../cluster/index.js";
+import { nodeNames, Readiness, type Cluster, type ClusterEvent, type NodeName, type System } from "../cluster/index.js";
 import { createRandom, FileSink, Recorder, systemClock, type HistoryEvent, type Random } from "../history/index.js";
 import { TestClient } from "./test-client.js";
 
@@ -109,7 +102,7 @@ function troubleOf(event: ClusterEvent): readonly string[] {
 
 interface BootedInput {
   readonly plan: Plan;
-  readonly system: SystemUnderTest;
+  readonly system: System;
   readonly cluster: Cluster;
   readonly directory: RunDirectory;
   readonly runId: string;

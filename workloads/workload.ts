@@ -8,7 +8,7 @@ import type { Generator } from "./generator.js";
 export interface WorkloadOptions {
   readonly nodes: readonly NodeName[];
   readonly groups: readonly GroupLayout[];
-  /** `SystemUnderTest.groupOfKey` with these groups. */
+  /** `System.groupOfKey` with these groups. */
   readonly groupOfKey: (key: JsonValue) => number;
   readonly initialValue: JsonValue;
   /** Threads; at least the number of nodes, so that the final reads reach every node. */

@@ -1,12 +1,12 @@
 // The failure to look for. A run with another failure is inconclusive: it may have ended too early.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { UsageError } from "../exit-code.js";
-import { checkedPlan } from "../foreign-plan.js";
+import { UsageError } from "../../run/exit-code.js";
+import { checkedPlan } from "../../plan/foreign-plan.js";
 import { readReplayFile } from "../hunt/replay-file.js";
-import type { Plan } from "../plan.js";
-import { readJson, runDirectoryAt } from "../stored-runs/store.js";
-import { readStoredVerdict } from "../stored-runs/run-files.js";
+import type { Plan } from "../../run/plan.js";
+import { readJson, runDirectoryAt } from "../../run/stored-runs/store.js";
+import { readStoredVerdict } from "../../run/stored-runs/run-files.js";
 
 export interface Failure {
   readonly classes: readonly string[];

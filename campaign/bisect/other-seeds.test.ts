@@ -1,12 +1,12 @@
 // Another seed keeps what the user specified, and redraws the rest.
 import { expect, test } from "vitest";
 import { nodeNames } from "../../cluster/index.js";
-import { clusterFactory } from "../clusters.js";
-import type { Plan } from "../plan.js";
-import { prepareRun } from "../prepare.js";
-import { systemNamed } from "../systems.js";
+import { clusterFactory } from "../../plan/clusters.js";
+import type { Plan } from "../../run/plan.js";
+import { prepareRun } from "../../plan/prepare.js";
+import { systemNamed } from "../../plan/systems.js";
 import { readFailure } from "./failure.js";
-import type { PlanSurroundings } from "../resolve-plan.js";
+import type { PlanSurroundings } from "../../plan/resolve-plan.js";
 import { otherSeed, sameSeed } from "./other-seeds.js";
 
 async function around(): Promise<PlanSurroundings> {

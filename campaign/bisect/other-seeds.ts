@@ -2,10 +2,10 @@
 import { isDeepStrictEqual } from "node:util";
 import { drawSchedule } from "../../nemesis/index.js";
 import { huntPlan, loadOf, usualLoad } from "../hunt/hunt-plan.js";
-import { swarmName } from "../run/simulated/swarm.js";
-import { noFloors, type Plan } from "../plan.js";
-import { parseNemesis, scheduleLimits, type PlanSurroundings } from "../resolve-plan.js";
-import { deterministicOf } from "../systems.js";
+import { swarmName } from "../../run/simulated/swarm.js";
+import { noFloors, type Plan } from "../../run/plan.js";
+import { parseNemesis, scheduleLimits, type PlanSurroundings } from "../../plan/resolve-plan.js";
+import { deterministicOf } from "../../plan/systems.js";
 
 /** Runs on busy machines count despite their lag. */
 const floors: Plan["floors"] = { ...noFloors, max_runner_lag_ms: 600_000 };

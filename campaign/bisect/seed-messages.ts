@@ -1,6 +1,6 @@
 // Messages between the search and its threads. A look is one batch of seeds on one system.
 import type { Validity } from "../../checker/index.js";
-import type { Plan } from "../plan.js";
+import type { Plan } from "../../run/plan.js";
 import type { SeenViolation } from "./failure.js";
 import type { SystemReference } from "./system-at-commit.js";
 

@@ -2,8 +2,8 @@
 import type { Worker } from "node:worker_threads";
 import { startWorker } from "../../checker/index.js";
 import { resourceLimits } from "../hunt/hunt.js";
-import type { Plan } from "../plan.js";
-import { isPath } from "../systems.js";
+import type { Plan } from "../../run/plan.js";
+import { isPath } from "../../plan/systems.js";
 import type { LookAtCommit } from "./bisect.js";
 import type { FromSeedThread, SeedResult, SeedThreadData, ToSeedThread } from "./seed-messages.js";
 import { withSystemAt, type SystemAtCommitInput, type SystemReference } from "./system-at-commit.js";

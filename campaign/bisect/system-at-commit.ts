@@ -3,10 +3,10 @@ import { spawn } from "node:child_process";
 import { existsSync, mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { dirname, join, relative, sep } from "node:path";
 import { messageOf } from "../../history/index.js";
-import { projectFolder, scratchFolder, type SystemUnderTest } from "../../cluster/index.js";
-import { UsageError } from "../exit-code.js";
-import type { Plan } from "../plan.js";
-import { buildStoreFrom, isPath, storeBuiltIn, systemNamed } from "../systems.js";
+import { projectFolder, scratchFolder, type System } from "../../cluster/index.js";
+import { UsageError } from "../../run/exit-code.js";
+import type { Plan } from "../../run/plan.js";
+import { buildStoreFrom, isPath, storeBuiltIn, systemNamed } from "../../plan/systems.js";
 import type { Commit, Repository } from "./repository.js";
 
 /** What a thread needs to load a system. */
@@ -35,7 +35,7 @@ const storeSources = "system";
 const prepareTimeoutMs = 15 * 60_000;
 const tailLength = 2_000;
 
-export function loadSystem(reference: SystemReference, { on, settings }: Plan): Promise<SystemUnderTest> {
+export function loadSystem(reference: SystemReference, { on, settings }: Plan): Promise<System> {
   return reference.kind === "build"
     ? storeBuiltIn(reference.directory, settings)
     : systemNamed(reference.name, { on, settings })(null);

@@ -4,7 +4,7 @@ import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
 import type { ListedCampaign } from "../../reports/index.js";
-import { UsageError } from "../exit-code.js";
+import { UsageError } from "../../run/exit-code.js";
 import { isHuntFolder, readHunts } from "../hunt/hunt-record.js";
 import { huntPageOf, sentenceOfHunt, summariseHunt, type HuntSummary } from "../hunt/hunt-summary.js";
 import { headerFile } from "../many-runs/campaign-record.js";
@@ -14,8 +14,8 @@ import { recordsOf } from "../many-runs/run-states.js";
 import { readHeader, readSummary } from "../many-runs/stored-campaign.js";
 import { sentenceOf, summaryPage } from "../many-runs/summary-page.js";
 import { beganMsOf, growthOf, JobFolder } from "../shards/job-folder.js";
-import { DamagedFile, readStored } from "../stored-runs/damage.js";
-import { validitySchema } from "../stored-runs/run-files.js";
+import { DamagedFile, readStored } from "../../run/stored-runs/damage.js";
+import { validitySchema } from "../../run/stored-runs/run-files.js";
 
 interface Progress extends Pick<ListedCampaign, "valid" | "sentence" | "progress" | "damage"> {
   /** Null if the stored page is up to date. */

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { oldRuns, removeRun } from "./old-runs.js";
-import { timeOfStamp, timestampName } from "../stored-runs/store.js";
+import { timeOfStamp, timestampName } from "../../run/stored-runs/store.js";
 
 const store = mkdtempSync(join(tmpdir(), "minos-old-runs-"));
 afterAll(() => rmSync(store, { recursive: true }));

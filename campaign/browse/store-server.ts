@@ -22,7 +22,7 @@ import {
 } from "../../reports/index.js";
 import { latenciesOf, StoreIndex, storedFile, type StoredRunDetails } from "./store-index.js";
 import { triage } from "./triage.js";
-import { DamagedFile } from "../stored-runs/damage.js";
+import { DamagedFile } from "../../run/stored-runs/damage.js";
 
 export interface StoreServerOptions {
   readonly store: string;

@@ -4,8 +4,8 @@
 import { basename, dirname, join } from "node:path";
 import type { Verdict } from "../../checker/index.js";
 import type { Shown } from "../bisect/rates.js";
-import type { Plan } from "../plan.js";
-import { isPath } from "../systems.js";
+import type { Plan } from "../../run/plan.js";
+import { isPath } from "../../plan/systems.js";
 
 export interface TriagedRun {
   readonly path: string;

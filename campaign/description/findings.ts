@@ -1,6 +1,6 @@
 // Finds what is wrong, missing or unused in a system's description, from a trial run. Pure.
 import { faultSpans, isTransaction, keysWritten, type FaultSpan, type Verdict } from "../../checker/index.js";
-import { brokenContractIn, type StatusSample, type SystemUnderTest } from "../../cluster/index.js";
+import { brokenContractIn, type StatusSample, type System } from "../../cluster/index.js";
 import { fieldOf, operationsOf, ReasonTally, type HistoryEvent, type Operation } from "../../history/index.js";
 
 export interface Finding {
@@ -11,7 +11,7 @@ export interface Finding {
 }
 
 export interface TriedDescription {
-  readonly system: Pick<SystemUnderTest, "timing" | "functions" | "electsLeaders" | "onlyLeaderServes">;
+  readonly system: Pick<System, "timing" | "functions" | "electsLeaders" | "onlyLeaderServes">;
   readonly nodes: readonly string[];
   readonly operationTimeoutMs: number;
   readonly bootMs: number;

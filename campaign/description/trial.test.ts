@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { prepareRun } from "../prepare.js";
-import { systemNamed } from "../systems.js";
+import { prepareRun } from "../../plan/prepare.js";
+import { systemNamed } from "../../plan/systems.js";
 import { trialOf } from "./trial.js";
 
 async function planOf(flags: Parameters<typeof trialOf>[2]) {

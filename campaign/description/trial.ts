@@ -1,16 +1,16 @@
 // The trial run of a description: a few calm seconds, then one fault of each relevant kind.
 import { isTransactionModel } from "../../checker/index.js";
-import { nodeNames, type SystemUnderTest } from "../../cluster/index.js";
+import { nodeNames, type System } from "../../cluster/index.js";
 import { workloads } from "../../workloads/index.js";
-import { UsageError } from "../exit-code.js";
-import type { KnobValues } from "../run-flags.js";
-import { noFloors } from "../plan.js";
-import type { PlanRequest } from "../resolve-plan.js";
+import { UsageError } from "../../run/exit-code.js";
+import type { KnobValues } from "../../plan/run-flags.js";
+import { noFloors } from "../../run/plan.js";
+import type { PlanRequest } from "../../plan/resolve-plan.js";
 
 const calmMs = 5_000;
 
 /** Plans the trial. `name` is the user's name for the system, `flags` the other options. */
-export function trialOf(name: string, system: SystemUnderTest, flags: KnobValues): PlanRequest {
+export function trialOf(name: string, system: System, flags: KnobValues): PlanRequest {
   const { electionTimeoutMs } = system.timing;
   // Long enough for the rules of schedules, and for the election of a new leader.
   const for_ms = Math.max(2_000, 2 * electionTimeoutMs, 3 * (system.defaults?.operation_timeout_ms ?? 0));
@@ -50,7 +50,7 @@ export function trialOf(name: string, system: SystemUnderTest, flags: KnobValues
   };
 }
 
-function workloadFor({ functions }: SystemUnderTest): string {
+function workloadFor({ functions }: System): string {
   const fitting = [...workloads.values()].find(
     (workload) => workload.ownFaults === null && workload.functions.every((name) => functions.includes(name)),
   );

@@ -2,7 +2,7 @@
 // random stream keeps the rest of the seed unchanged.
 import { createRandom, type Random } from "../../history/index.js";
 import type { Fault } from "../../nemesis/index.js";
-import { modes, type Trigger } from "../run/simulated/triggers.js";
+import { modes, type Trigger } from "../../run/simulated/triggers.js";
 import type { SwarmInput } from "./draw-swarm.js";
 
 const changeChance = 0.5;

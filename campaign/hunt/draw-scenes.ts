@@ -9,8 +9,8 @@ import {
   type HandOverScene,
   type HandOverStep,
   type Scene,
-} from "../run/simulated/scenes.js";
-import { modes } from "../run/simulated/triggers.js";
+} from "../../run/simulated/scenes.js";
+import { modes } from "../../run/simulated/triggers.js";
 
 export interface SceneInput {
   readonly groups: number;

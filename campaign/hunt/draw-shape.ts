@@ -1,10 +1,10 @@
 // The shape of a seed: the system's settings, the size of the cluster, and how hard clients load it.
-import { sparesOf, type DeterministicSystem, type SystemUnderTest } from "../../cluster/index.js";
+import { sparesOf, type DeterministicSystem, type System } from "../../cluster/index.js";
 import { createRandom, type Random } from "../../history/index.js";
-import type { Plan } from "../plan.js";
+import type { Plan } from "../../run/plan.js";
 
 interface ShapeInput {
-  readonly system: SystemUnderTest;
+  readonly system: System;
   readonly deterministic: DeterministicSystem;
   readonly settings?: string | undefined;
   readonly timeLimitMs: number;

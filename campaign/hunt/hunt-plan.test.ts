@@ -2,9 +2,9 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { processFolder } from "../../cluster/index.js";
-import { UsageError } from "../exit-code.js";
-import type { Plan } from "../plan.js";
-import { deterministicOf, systemNamed } from "../systems.js";
+import { UsageError } from "../../run/exit-code.js";
+import type { Plan } from "../../run/plan.js";
+import { deterministicOf, systemNamed } from "../../plan/systems.js";
 import { huntPlan, usualLoad } from "./hunt-plan.js";
 
 async function plans(count: number, settings?: string): Promise<readonly Plan[]> {

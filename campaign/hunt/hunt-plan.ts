@@ -1,13 +1,13 @@
 // The plan of a seed: size, load, faults. The seed alone decides.
 import { defaultIsolation } from "../../checker/index.js";
-import { sparesOf, type DeterministicSystem, type SystemUnderTest } from "../../cluster/index.js";
+import { sparesOf, type DeterministicSystem, type System } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
 import { parseFaults } from "../../nemesis/index.js";
-import { UsageError } from "../exit-code.js";
-import { noFloors, type Plan } from "../plan.js";
-import { demandFunctions, isolationOf, workloadNamed } from "../resolve-plan.js";
-import { isConnectivity } from "../run/simulated/scenes.js";
-import { swarmName } from "../run/simulated/swarm.js";
+import { UsageError } from "../../run/exit-code.js";
+import { noFloors, type Plan } from "../../run/plan.js";
+import { demandFunctions, isolationOf, workloadNamed } from "../../plan/resolve-plan.js";
+import { isConnectivity } from "../../run/simulated/scenes.js";
+import { swarmName } from "../../run/simulated/swarm.js";
 import { drawRests, putRests, restMs } from "./calm.js";
 import { drawClocks, drawDuels } from "./draw-clocks.js";
 import { drawChanges, drawChangeTriggers, drawSpares } from "./draw-members.js";
@@ -29,7 +29,7 @@ export const loadOf = ({ workload, isolation }: Plan): HuntLoad => ({ workload: 
 
 /** What all plans of a hunt share. */
 export interface HuntBase extends HuntLoad {
-  readonly system: SystemUnderTest;
+  readonly system: System;
   readonly deterministic: DeterministicSystem;
   readonly mutant: string | null;
   /** How long clients load the system, in simulated time. */

@@ -4,11 +4,11 @@ import { createHash } from "node:crypto";
 import { existsSync, realpathSync } from "node:fs";
 import { join, resolve } from "node:path";
 import * as v from "valibot";
-import { UsageError } from "../exit-code.js";
+import { UsageError } from "../../run/exit-code.js";
 import { JobFolder, readRecord, type RecordFile } from "../shards/job-folder.js";
 import type { Shard } from "../shards/shards.js";
-import { readStored } from "../stored-runs/damage.js";
-import { createRunDirectory, writeJson } from "../stored-runs/store.js";
+import { readStored } from "../../run/stored-runs/damage.js";
+import { createRunDirectory, writeJson } from "../../run/stored-runs/store.js";
 import type { HuntResult, HuntThreadData } from "./hunt-messages.js";
 import { HuntTally, type LeastRun, type SeedResult } from "./tally.js";
 

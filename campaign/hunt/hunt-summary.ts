@@ -1,8 +1,8 @@
 // The summary of a hunt, or of all its shards, and its page.
 import { huntPage } from "../../reports/index.js";
-import { quoted } from "../command-line.js";
-import { exitCodes, type ExitCode } from "../exit-code.js";
-import { violationBound } from "../run/coverage.js";
+import { quoted } from "../../run/command-line.js";
+import { exitCodes, type ExitCode } from "../../run/exit-code.js";
+import { violationBound } from "../../run/coverage.js";
 import { allShards, missingShardsSentence, shardAt, shardSize } from "../shards/shards.js";
 import { usualLoad } from "./hunt-plan.js";
 import type { HuntHeader } from "./hunt-record.js";

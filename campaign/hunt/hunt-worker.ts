@@ -1,11 +1,11 @@
 // A thread of a hunt: runs seeds and sends their results.
 import { parentPort, workerData } from "node:worker_threads";
 import { huntPlan } from "./hunt-plan.js";
-import { simulateAndJudge } from "../run/simulated/simulate-and-judge.js";
+import { simulateAndJudge } from "../../run/simulated/simulate-and-judge.js";
 import { statesOf } from "./states.js";
 import type { HuntResult, HuntThreadData } from "./hunt-messages.js";
-import { keepModuleErrors, moduleErrorOf } from "../module-errors.js";
-import { deterministicOf, systemNamed } from "../systems.js";
+import { keepModuleErrors, moduleErrorOf } from "../../run/module-errors.js";
+import { deterministicOf, systemNamed } from "../../plan/systems.js";
 
 const port = parentPort;
 if (port === null) throw new Error("this file runs in a worker thread only");

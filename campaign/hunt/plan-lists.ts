@@ -2,10 +2,10 @@
 import { nodeNames } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { Fault } from "../../nemesis/index.js";
-import type { Plan } from "../plan.js";
-import { listOption, parseOperations, type ListedOperation } from "../run/listed-load.js";
-import { isConnectivity, parseScenes, type HandOverStep, type Scene } from "../run/simulated/scenes.js";
-import { parseTriggers, type Trigger } from "../run/simulated/triggers.js";
+import type { Plan } from "../../run/plan.js";
+import { listOption, parseOperations, type ListedOperation } from "../../run/listed-load.js";
+import { isConnectivity, parseScenes, type HandOverStep, type Scene } from "../../run/simulated/scenes.js";
+import { parseTriggers, type Trigger } from "../../run/simulated/triggers.js";
 
 export interface ListIn<T> {
   of(plan: Plan): readonly T[];

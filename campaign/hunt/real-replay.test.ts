@@ -5,7 +5,7 @@ import type { Verdict } from "../../checker/index.js";
 import type { HistoryEvent } from "../../history/index.js";
 import { huntPlan } from "./hunt-plan.js";
 import { faultsCarriedOut, realPlan, reproductionOf } from "./real-replay.js";
-import { systemNamed } from "../systems.js";
+import { systemNamed } from "../../plan/systems.js";
 
 const spec = { kind: "kill", at_ms: 500, for_ms: 800, glitch: true, target: { by: "leader", group: 0 } };
 const struck = { kind: "pause", at_ms: 900, for_ms: 300, glitch: true, target: { by: "name", nodes: ["n2"] } };

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { buildMutant } from "../../mutants/index.js";
 import { temporaryFolder } from "../../test/testing/minos.js";
-import { UsageError } from "../exit-code.js";
+import { UsageError } from "../../run/exit-code.js";
 import { readReplayFile } from "./replay-file.js";
 
 const good = readReplayFile("regressions/m14/replay.json");

@@ -3,13 +3,13 @@ import { createHash } from "node:crypto";
 import { basename, join } from "node:path";
 import * as v from "valibot";
 import type { Patch } from "../../mutants/index.js";
-import { quoted } from "../command-line.js";
-import { UsageError } from "../exit-code.js";
-import { allowingCode, checkedPlan, parseContent } from "../foreign-plan.js";
-import { historyText, type JudgedSimulation } from "../run/simulated/simulate-and-judge.js";
-import type { Plan } from "../plan.js";
-import { makeFolder, readJson, writeJson } from "../stored-runs/store.js";
-import { isPath, patchSchema, readPatch } from "../systems.js";
+import { quoted } from "../../run/command-line.js";
+import { UsageError } from "../../run/exit-code.js";
+import { allowingCode, checkedPlan, parseContent } from "../../plan/foreign-plan.js";
+import { historyText, type JudgedSimulation } from "../../run/simulated/simulate-and-judge.js";
+import type { Plan } from "../../run/plan.js";
+import { makeFolder, readJson, writeJson } from "../../run/stored-runs/store.js";
+import { isPath, patchSchema, readPatch } from "../../plan/systems.js";
 
 export interface ReplayFile {
   readonly format: "minos-replay";

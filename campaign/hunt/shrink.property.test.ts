@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { huntPlan } from "./hunt-plan.js";
 import { shrink } from "./shrink.js";
-import { deterministicOf, systemNamed } from "../systems.js";
+import { deterministicOf, systemNamed } from "../../plan/systems.js";
 import { isNightly } from "../../test/testing/cases.js";
 
 async function prepare(mutant: string | null) {

@@ -5,12 +5,12 @@
 // operations, finally by delta debugging (ddmin; Zeller and Hildebrandt, 2002). A removal still
 // shifts later random choices, so a candidate that passes is retried with other seeds.
 import { isAsBad, type Verdict } from "../../checker/index.js";
-import type { DeterministicSystem, SystemUnderTest } from "../../cluster/index.js";
-import type { Plan } from "../plan.js";
-import { finalReadsOption, listOperations, type ListedOperation } from "../run/listed-load.js";
-import { isConnectivity } from "../run/simulated/scenes.js";
-import { settingsOption } from "../run/simulated/simulate.js";
-import { simulateAndJudge, type JudgedSimulation } from "../run/simulated/simulate-and-judge.js";
+import type { DeterministicSystem, System } from "../../cluster/index.js";
+import type { Plan } from "../../run/plan.js";
+import { finalReadsOption, listOperations, type ListedOperation } from "../../run/listed-load.js";
+import { isConnectivity } from "../../run/simulated/scenes.js";
+import { settingsOption } from "../../run/simulated/simulate.js";
+import { simulateAndJudge, type JudgedSimulation } from "../../run/simulated/simulate-and-judge.js";
 import {
   faultsIn,
   listedIn,
@@ -26,7 +26,7 @@ import {
 
 export interface ShrinkOptions {
   readonly plan: Plan;
-  readonly system: SystemUnderTest;
+  readonly system: System;
   readonly deterministic: DeterministicSystem;
   /** The failure must have one of these classes, and be as bad as the plan's own. */
   readonly classes: readonly string[];

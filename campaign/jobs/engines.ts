@@ -1,12 +1,12 @@
 // Turns what `minos jobs` was asked into a job, and refuses what could not work on the engine.
 import { mutants } from "../../mutants/index.js";
-import { unknownWord, UsageError } from "../exit-code.js";
+import { unknownWord, UsageError } from "../../run/exit-code.js";
 import type { Campaign } from "../many-runs/campaign-file.js";
-import { parsePlanFile } from "../plan-file.js";
-import { givenKnobs, parseNemesis, workloadNamed } from "../resolve-plan.js";
-import type { KnobValues } from "../run-flags.js";
-import { readText } from "../stored-runs/store.js";
-import { isModule, isPath } from "../systems.js";
+import { parsePlanFile } from "../../plan/plan-file.js";
+import { givenKnobs, parseNemesis, workloadNamed } from "../../plan/resolve-plan.js";
+import type { KnobValues } from "../../plan/run-flags.js";
+import { readText } from "../../run/stored-runs/store.js";
+import { isModule, isPath } from "../../plan/systems.js";
 import { githubLimits, githubWorkflow } from "./github.js";
 import { defaultImage, durationWord, type Job } from "./job.js";
 import { kubernetesManifest } from "./kubernetes.js";

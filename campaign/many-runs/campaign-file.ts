@@ -4,15 +4,15 @@ import { resolve } from "node:path";
 import * as v from "valibot";
 import { LineCounter, parseDocument } from "yaml";
 import { fields } from "../../nemesis/index.js";
-import { parseDuration } from "../duration.js";
-import { UsageError } from "../exit-code.js";
-import { exportsOf } from "../load-module.js";
-import { knobByName, parseKnob, type KnobName } from "../run-flags.js";
+import { parseDuration } from "../../run/duration.js";
+import { UsageError } from "../../run/exit-code.js";
+import { exportsOf } from "../../plan/load-module.js";
+import { knobByName, parseKnob, type KnobName } from "../../plan/run-flags.js";
 import { matrixOf, parseSeeds, type Cell } from "./matrix.js";
-import { parsePlanFile } from "../plan-file.js";
-import { parseNemesis, workloadNamed } from "../resolve-plan.js";
-import { readText } from "../stored-runs/store.js";
-import { isPath } from "../systems.js";
+import { parsePlanFile } from "../../plan/plan-file.js";
+import { parseNemesis, workloadNamed } from "../../plan/resolve-plan.js";
+import { readText } from "../../run/stored-runs/store.js";
+import { isPath } from "../../plan/systems.js";
 
 /** A plan's fields as a plan file has them; see docs/plans.md. */
 export type PlanFields = Readonly<Record<string, unknown>>;

@@ -7,7 +7,7 @@ import { campaignOf } from "./campaign-file.js";
 import { CampaignRecord, headerOf, isFinal } from "./campaign-record.js";
 import type { Ended } from "./run-states.js";
 import type { Shard } from "../shards/shards.js";
-import { exitCodes, type ExitCode } from "../exit-code.js";
+import { exitCodes, type ExitCode } from "../../run/exit-code.js";
 
 const store = mkdtempSync(join(tmpdir(), "minos-campaign-record-"));
 afterAll(() => rmSync(store, { recursive: true }));

@@ -5,14 +5,14 @@ import { existsSync, mkdirSync, realpathSync, truncateSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { maxBytesOf, messageOf, readBounded } from "../../history/index.js";
 import type { Campaign } from "./campaign-file.js";
-import { exitCodes, UsageError } from "../exit-code.js";
+import { exitCodes, UsageError } from "../../run/exit-code.js";
 import { JobFolder, RecordFile } from "../shards/job-folder.js";
 import type { Shard } from "../shards/shards.js";
 import { isStarved } from "./parallel.js";
 import { recordFile, recordsOf, RunStates, type CellState, type Ended, type RecordLine } from "./run-states.js";
 import { placesOf } from "./slow-first.js";
-import { createRunDirectory, writeJson } from "../stored-runs/store.js";
-import { DamagedFile } from "../stored-runs/damage.js";
+import { createRunDirectory, writeJson } from "../../run/stored-runs/store.js";
+import { DamagedFile } from "../../run/stored-runs/damage.js";
 import { readHeader, sessionBegins } from "./stored-campaign.js";
 
 /** `campaign.json`. */

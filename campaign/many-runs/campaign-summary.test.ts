@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { campaignOf } from "./campaign-file.js";
 import { mergeSummaries, rowOf, summarise, type CampaignSummary } from "./campaign-summary.js";
 import type { CellState } from "./run-states.js";
-import { exitCodes, type ExitCode } from "../exit-code.js";
+import { exitCodes, type ExitCode } from "../../run/exit-code.js";
 
 const asked = campaignOf({ matrix: { workloads: ["register"], seeds: "1..4" } });
 const about = { name: asked.name, hash: asked.hash, runs: 4, canary: false };

@@ -1,10 +1,10 @@
 // The canary of a campaign: one run for each lie that applies.
 import { workloads } from "../../workloads/index.js";
-import type { CanaryOutcome } from "../canary/canary.js";
-import { lieNames, whyNotApplicable, type LieName } from "../canary/lies.js";
-import { exitCodes, type ExitCode } from "../exit-code.js";
-import type { PreparedRun } from "../prepare.js";
-import { functionsOf } from "../resolve-plan.js";
+import type { CanaryOutcome } from "../../run/canary/canary.js";
+import { lieNames, whyNotApplicable, type LieName } from "../../run/canary/lies.js";
+import { exitCodes, type ExitCode } from "../../run/exit-code.js";
+import type { PreparedRun } from "../../plan/prepare.js";
+import { functionsOf } from "../../plan/resolve-plan.js";
 import { summariseCanary, type CanaryResult, type CanarySummary, type NotApplicable } from "./canary-summary.js";
 import { runCells, type CellResult, type RunCellsOptions } from "./runs.js";
 

@@ -1,8 +1,8 @@
 // Summarises which lies a campaign caught, missed, or never injected.
 import type { CanaryRow } from "../../reports/index.js";
-import type { CanaryOutcome } from "../canary/canary.js";
-import { lieKinds, type LieName } from "../canary/lies.js";
-import { exitCodes, type ExitCode } from "../exit-code.js";
+import type { CanaryOutcome } from "../../run/canary/canary.js";
+import { lieKinds, type LieName } from "../../run/canary/lies.js";
+import { exitCodes, type ExitCode } from "../../run/exit-code.js";
 
 /** A lie that no workload of the campaign allows. */
 export interface NotApplicable {

@@ -3,7 +3,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import type { CampaignSummary } from "./campaign-summary.js";
 import { beganMsOf } from "../shards/job-folder.js";
-import { DamagedFile, orDamage } from "../stored-runs/damage.js";
+import { DamagedFile, orDamage } from "../../run/stored-runs/damage.js";
 import { readSummary } from "./stored-campaign.js";
 
 /** How many earlier folders are searched for a summary. */

@@ -1,6 +1,6 @@
 // The state of each run of a campaign, from the lines of its records.
 import { join } from "node:path";
-import { exitCodes } from "../exit-code.js";
+import { exitCodes } from "../../run/exit-code.js";
 import { readRecord, type JobFolder } from "../shards/job-folder.js";
 import type { Shard } from "../shards/shards.js";
 import { isStarved } from "./parallel.js";

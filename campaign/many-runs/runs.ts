@@ -1,10 +1,10 @@
 // Starts each run in its own process, so that its GC, crash or checker cannot delay other runs.
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
-import type { Coverage } from "../run/coverage.js";
-import type { MachineLoad } from "../run/machine-load.js";
-import { frozenNote } from "../frozen-note.js";
-import { exitCodeOf, exitCodes, type ExitCode } from "../exit-code.js";
+import type { Coverage } from "../../run/coverage.js";
+import type { MachineLoad } from "../../run/machine-load.js";
+import { frozenNote } from "../../run/frozen-note.js";
+import { exitCodeOf, exitCodes, type ExitCode } from "../../run/exit-code.js";
 import { cellFlags, type Cell } from "./matrix.js";
 import type { Parallel } from "./parallel.js";
 

@@ -1,8 +1,8 @@
 // Deals a campaign's runs to its shards, the slow runs first. So the shards take about equally long,
 // and no slow run starts when all other workers are done. Every worker computes the same deal.
-import { parseDuration } from "../duration.js";
+import { parseDuration } from "../../run/duration.js";
 import { isInShard, type Shard } from "../shards/shards.js";
-import { knobByName } from "../run-flags.js";
+import { knobByName } from "../../plan/run-flags.js";
 import type { Campaign } from "./campaign-file.js";
 import type { Cell } from "./matrix.js";
 

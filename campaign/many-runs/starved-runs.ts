@@ -4,8 +4,8 @@
 import { readFileSync, unlinkSync } from "node:fs";
 import { join } from "node:path";
 import { namesIn } from "../../cluster/index.js";
-import { machineName } from "../run/machine-load.js";
-import { makeStoreFolder, writeText } from "../stored-runs/store.js";
+import { machineName } from "../../run/machine-load.js";
+import { makeStoreFolder, writeText } from "../../run/stored-runs/store.js";
 import type { CampaignRecord } from "./campaign-record.js";
 import { isStarved } from "./parallel.js";
 

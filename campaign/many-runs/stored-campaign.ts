@@ -1,10 +1,10 @@
 // Reads the files of a stored campaign. The schemas name the fields that readers rely on, and each
 // reader throws DamagedFile.
 import * as v from "valibot";
-import { lieKinds } from "../canary/lies.js";
-import { exitCodes } from "../exit-code.js";
-import { readStored } from "../stored-runs/damage.js";
-import { validitySchema, withKnownMeasures } from "../stored-runs/run-files.js";
+import { lieKinds } from "../../run/canary/lies.js";
+import { exitCodes } from "../../run/exit-code.js";
+import { readStored } from "../../run/stored-runs/damage.js";
+import { validitySchema, withKnownMeasures } from "../../run/stored-runs/run-files.js";
 import type { CampaignHeader } from "./campaign-record.js";
 import type { CampaignSummary } from "./campaign-summary.js";
 import type { CanarySummary } from "./canary-summary.js";

@@ -9,9 +9,9 @@ import type { SeedResult } from "../bisect/seed-messages.js";
 import { SeedThreads } from "../bisect/seed-threads.js";
 import { withSystemAt, type SystemReference } from "../bisect/system-at-commit.js";
 import { isBad, nothingSeen, ratedRuns, shows, tallyOf, withResult } from "../bisect/tally.js";
-import { UsageError } from "../exit-code.js";
-import type { Plan } from "../plan.js";
-import { isPath } from "../systems.js";
+import { UsageError } from "../../run/exit-code.js";
+import type { Plan } from "../../run/plan.js";
+import { isPath } from "../../plan/systems.js";
 import type { Outcome, TrialResult } from "./trial.js";
 
 export interface Base {

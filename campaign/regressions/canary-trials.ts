@@ -1,11 +1,11 @@
 // The canary of `minos ci`: injects each lie in simulation, to show that the checker finds it.
 import { workloads } from "../../workloads/index.js";
-import { foundBy } from "../canary/canary.js";
-import { lieKinds, lieNames, whyNotApplicable, type LieName } from "../canary/lies.js";
-import { simulateAndJudge } from "../run/simulated/simulate-and-judge.js";
-import { swarmName } from "../run/simulated/swarm.js";
-import type { Plan } from "../plan.js";
-import { functionsOf } from "../resolve-plan.js";
+import { foundBy } from "../../run/canary/canary.js";
+import { lieKinds, lieNames, whyNotApplicable, type LieName } from "../../run/canary/lies.js";
+import { simulateAndJudge } from "../../run/simulated/simulate-and-judge.js";
+import { swarmName } from "../../run/simulated/swarm.js";
+import type { Plan } from "../../run/plan.js";
+import { functionsOf } from "../../plan/resolve-plan.js";
 import { seedPlan, type SimulatedSystem } from "./seed-trials.js";
 import type { Outcome, Trial } from "./trial.js";
 

@@ -1,10 +1,10 @@
 // The terminal output and exit code of `minos ci`.
-import { allowingCode } from "../foreign-plan.js";
+import { allowingCode } from "../../plan/foreign-plan.js";
 import type { HistoryEvent } from "../../history/index.js";
-import { combineExitCodes, exitCodes, type ExitCode } from "../exit-code.js";
+import { combineExitCodes, exitCodes, type ExitCode } from "../../run/exit-code.js";
 import { scenesIn, triggersIn } from "../hunt/plan-lists.js";
-import type { JudgedSimulation } from "../run/simulated/simulate-and-judge.js";
-import type { Plan } from "../plan.js";
+import type { JudgedSimulation } from "../../run/simulated/simulate-and-judge.js";
+import type { Plan } from "../../run/plan.js";
 import type { Attribution } from "./attribution.js";
 import { doubtOf, parts, reasonOf, type Outcome, type Part, type TrialResult } from "./trial.js";
 

@@ -3,9 +3,9 @@
 import { basename, join } from "node:path";
 import type { Verdict } from "../../checker/index.js";
 import { maxBytesOf, readBounded, readHistory, type ReadOptions } from "../../history/index.js";
-import { quoted } from "../command-line.js";
-import { UsageError } from "../exit-code.js";
-import { judgeDocument } from "../judge-document.js";
+import { quoted } from "../../run/command-line.js";
+import { UsageError } from "../../run/exit-code.js";
+import { judgeDocument } from "../../run/judge-document.js";
 import { processorMsSince, type HistoryRegression, type MadeRegression, type ReadingFields } from "./regressions.js";
 import type { Outcome } from "./trial.js";
 

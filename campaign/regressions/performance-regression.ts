@@ -5,10 +5,10 @@ import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import type { DeterministicSystem } from "../../cluster/index.js";
 import { operationsOf, readHistory } from "../../history/index.js";
-import { UsageError } from "../exit-code.js";
-import { simulateAndJudge } from "../run/simulated/simulate-and-judge.js";
-import type { Plan } from "../plan.js";
-import { deterministicOf } from "../systems.js";
+import { UsageError } from "../../run/exit-code.js";
+import { simulateAndJudge } from "../../run/simulated/simulate-and-judge.js";
+import type { Plan } from "../../run/plan.js";
+import { deterministicOf } from "../../plan/systems.js";
 import { outcomeOfCurrent } from "./campaign-regression.js";
 import { runOnCluster, type ClusterRun } from "./cluster-runs.js";
 import { figureOf, measures, type MeasuredRun, type MeasureName } from "./measures.js";
@@ -16,7 +16,7 @@ import type { CiSurroundings } from "./regression-run.js";
 import { knownBadOf, processorMsSince, type PerformanceRegression, type RegressionFile } from "./regressions.js";
 import { buildNamed, type SystemBuild } from "./schedule-regression.js";
 import { reasonOf, type Outcome } from "./trial.js";
-import { readJson } from "../stored-runs/store.js";
+import { readJson } from "../../run/stored-runs/store.js";
 
 /** `inside`: within the noise band. `slower`: at least twice the band above the baseline. */
 export type Change = "inside" | "between" | "slower";

@@ -12,7 +12,7 @@ import { ciLines, exitCodeOfCi, type CiResult } from "./ci-report.js";
 import { regressionTrial } from "./regression-run.js";
 import { knownBadOf, readRegressions, type Regression, type ScheduleRegression } from "./regressions.js";
 import { tryPlan } from "./schedule-regression.js";
-import { systemNamed } from "../systems.js";
+import { systemNamed } from "../../plan/systems.js";
 
 const surroundings = { program: "", storeRoot: "store", signal: new AbortController().signal };
 const adding = { ...surroundings, name: null, title: null, knownBad: null, measure: null, reading: {} };

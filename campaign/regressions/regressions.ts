@@ -4,10 +4,10 @@ import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync } from "node:f
 import { basename, join } from "node:path";
 import * as v from "valibot";
 import type { JsonValue } from "../../history/index.js";
-import { unknownWord, UsageError } from "../exit-code.js";
+import { unknownWord, UsageError } from "../../run/exit-code.js";
 import { readReplayFile, type ReplayFile } from "../hunt/replay-file.js";
-import { readJson, writeJson } from "../stored-runs/store.js";
-import { isPath } from "../systems.js";
+import { readJson, writeJson } from "../../run/stored-runs/store.js";
+import { isPath } from "../../plan/systems.js";
 import { measureNames } from "./measures.js";
 
 const text = v.pipe(v.string(), v.nonEmpty());

@@ -1,10 +1,10 @@
 // Renews a regression that no longer detects its bug, by hunting the known-bad build again.
 import { availableParallelism } from "node:os";
-import { UsageError } from "../exit-code.js";
+import { UsageError } from "../../run/exit-code.js";
 import { hunt } from "../hunt/hunt.js";
 import { huntPlan, loadOf, usualLoad } from "../hunt/hunt-plan.js";
 import { shrink } from "../hunt/shrink.js";
-import { deterministicOf } from "../systems.js";
+import { deterministicOf } from "../../plan/systems.js";
 import { knownBadOf, writeRegression, type RegressionFile, type ScheduleRegression } from "./regressions.js";
 import { buildNamed, makeSchedule, performSchedule } from "./schedule-regression.js";
 

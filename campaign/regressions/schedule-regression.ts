@@ -2,16 +2,16 @@
 // and both must reach the same events.
 import { relative } from "node:path";
 import { messageOf } from "../../history/index.js";
-import type { SystemUnderTest, TraceEvent } from "../../cluster/index.js";
+import type { System, TraceEvent } from "../../cluster/index.js";
 import type { UnknownReason, Verdict } from "../../checker/index.js";
 import { Trace } from "../../simulation/index.js";
-import { UsageError } from "../exit-code.js";
-import { simulateAndJudge, type JudgedSimulation } from "../run/simulated/simulate-and-judge.js";
+import { UsageError } from "../../run/exit-code.js";
+import { simulateAndJudge, type JudgedSimulation } from "../../run/simulated/simulate-and-judge.js";
 import { scenesIn, triggersIn, withWorkload } from "../hunt/plan-lists.js";
 import { replayOf } from "../hunt/replay-file.js";
-import type { Plan } from "../plan.js";
-import { finalReadsOption, listOption } from "../run/listed-load.js";
-import { deterministicOf, isModule, isPath, systemNamed } from "../systems.js";
+import type { Plan } from "../../run/plan.js";
+import { finalReadsOption, listOption } from "../../run/listed-load.js";
+import { deterministicOf, isModule, isPath, systemNamed } from "../../plan/systems.js";
 import { knownBadOf, processorMsSince, type MadeRegression, type ScheduleRegression } from "./regressions.js";
 import type { Outcome } from "./trial.js";
 
@@ -31,7 +31,7 @@ interface CountedEvent {
 }
 
 /** Runs a plan on a build and counts the trace events. */
-export async function tryPlan(plan: Plan, mutant: string | null, system: SystemUnderTest): Promise<TriedPlan> {
+export async function tryPlan(plan: Plan, mutant: string | null, system: System): Promise<TriedPlan> {
   const deterministic = await deterministicOf(system);
   const trace = new Trace(deterministic);
   const built: Plan = { ...plan, mutant, build: system.buildHash };
@@ -48,7 +48,7 @@ const countIn = (events: Events, name: string): number => events.get(name)?.coun
 
 /** The current build or a known-bad one. */
 export interface SystemBuild {
-  readonly system: SystemUnderTest;
+  readonly system: System;
   /** Null for a module, which is a separate system. */
   readonly mutant: string | null;
 }

@@ -1,22 +1,22 @@
 // Simulated runs of `minos ci`: fixed seeds, and new but repeatable seeds for each commit.
 import { createHash } from "node:crypto";
 import { availableParallelism } from "node:os";
-import type { DeterministicSystem, SystemUnderTest } from "../../cluster/index.js";
-import { UsageError } from "../exit-code.js";
+import type { DeterministicSystem, System } from "../../cluster/index.js";
+import { UsageError } from "../../run/exit-code.js";
 import { hunt, type HuntResult } from "../hunt/hunt.js";
 import type { HuntReport } from "../hunt/tally.js";
 import { huntPlan, usualLoad, type HuntBase } from "../hunt/hunt-plan.js";
-import { simulateAndJudge, type JudgedSimulation } from "../run/simulated/simulate-and-judge.js";
+import { simulateAndJudge, type JudgedSimulation } from "../../run/simulated/simulate-and-judge.js";
 import { shrink } from "../hunt/shrink.js";
-import type { Plan } from "../plan.js";
-import { systemNamed } from "../systems.js";
+import type { Plan } from "../../run/plan.js";
+import { systemNamed } from "../../plan/systems.js";
 import { smallRunCodes } from "./schedule-regression.js";
 import { seconds, type Outcome, type Part, type Trial } from "./trial.js";
 
 export interface SimulatedSystem {
   /** As a plan names it. */
   readonly name: string;
-  readonly system: SystemUnderTest;
+  readonly system: System;
   readonly deterministic: DeterministicSystem;
   /** Distinguishes the trials of several systems. */
   readonly suffix: string;

@@ -11,9 +11,9 @@ import { basename, join } from "node:path";
 import * as v from "valibot";
 import { namesIn } from "../../cluster/index.js";
 import { maxBytesOf, readBounded } from "../../history/index.js";
-import { UsageError } from "../exit-code.js";
-import { DamagedFile, orDamage, readStored, withStoredFile } from "../stored-runs/damage.js";
-import { makeStoreFolder, timeOfStamp, writeJson } from "../stored-runs/store.js";
+import { UsageError } from "../../run/exit-code.js";
+import { DamagedFile, orDamage, readStored, withStoredFile } from "../../run/stored-runs/damage.js";
+import { makeStoreFolder, timeOfStamp, writeJson } from "../../run/stored-runs/store.js";
 import { allShards, shardsAtMost, type Shard } from "./shards.js";
 
 const jobSchema = v.object({

@@ -1,6 +1,6 @@
 // The last step of a job waits for the workers. Neither Kubernetes nor Swarm can order two jobs.
 import { setTimeout } from "node:timers/promises";
-import { formatDuration } from "../duration.js";
+import { formatDuration } from "../../run/duration.js";
 import { growthOf, JobFolder } from "./job-folder.js";
 
 export interface Waiting {

@@ -10,7 +10,7 @@ import type {
   JsonValue,
   NodeInput,
   NodeOutput,
-  SystemUnderTest,
+  System,
 } from "../../cluster/index.js";
 import { simulatedSystem } from "../../simulation/index.js";
 
@@ -206,7 +206,7 @@ class LateClient implements DeterministicClient {
   }
 }
 
-export function lateSystem(late: Lateness, loadAfterReturnMs: number): SystemUnderTest {
+export function lateSystem(late: Lateness, loadAfterReturnMs: number): System {
   const system = simulatedSystem({
     name: "late",
     model: "cas-register",

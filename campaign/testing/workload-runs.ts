@@ -1,9 +1,9 @@
 // Runs and judges a workload as `minos run --workload NAME --on simulation` does.
 import type { CheckerResult } from "../../checker/index.js";
-import { simulateAndJudge, type JudgedSimulation } from "../run/simulated/simulate-and-judge.js";
-import { prepareRun } from "../prepare.js";
-import type { KnobValues } from "../run-flags.js";
-import { deterministicOf } from "../systems.js";
+import { simulateAndJudge, type JudgedSimulation } from "../../run/simulated/simulate-and-judge.js";
+import { prepareRun } from "../../plan/prepare.js";
+import type { KnobValues } from "../../plan/run-flags.js";
+import { deterministicOf } from "../../plan/systems.js";
 
 export interface WorkloadRunOfTest extends JudgedSimulation {
   /** What the workload's own judge says. */

@@ -11,7 +11,7 @@ import {
   systemNamed,
 } from "../../campaign/index.js";
 import { judge } from "../../checker/index.js";
-import { findFaketime, findProgram, installFaketime, nodeNames, type SystemUnderTest } from "../../cluster/index.js";
+import { findFaketime, findProgram, installFaketime, nodeNames, type System } from "../../cluster/index.js";
 import type { HistoryEvent, JsonValue } from "../../history/index.js";
 import type { Finding as ProbeFinding } from "../../docker/index.js";
 import type { Session } from "../cli.js";
@@ -59,10 +59,7 @@ export function registerDoctor(program: Command, session: Session): void {
 }
 
 /** Lists the faults that this kind of cluster refuses for the store. Starts nothing. */
-async function refusals(
-  where: "local" | "docker" | "simulation",
-  system: SystemUnderTest,
-): Promise<readonly Finding[]> {
+async function refusals(where: "local" | "docker" | "simulation", system: System): Promise<readonly Finding[]> {
   const create = await clusterFactory(where, { toxiproxy: null, baseImage: null });
   const { capabilities } = create({ system, nodes: nodeNames(3), replication: 3, runId: "doctor", directory: "." });
   return Object.entries(capabilities).flatMap(([name, capability]) =>
@@ -72,7 +69,7 @@ async function refusals(
   );
 }
 
-async function localFindings(system: SystemUnderTest): Promise<readonly Finding[]> {
+async function localFindings(system: System): Promise<readonly Finding[]> {
   const faketime = findFaketime();
   const proxy = findProgram("toxiproxy-server");
   return [
@@ -91,7 +88,7 @@ async function localFindings(system: SystemUnderTest): Promise<readonly Finding[
 }
 
 /** Simulates one seed twice. Both runs must give the same history, without a violation. */
-async function simulationFindings(system: SystemUnderTest): Promise<readonly Finding[]> {
+async function simulationFindings(system: System): Promise<readonly Finding[]> {
   const deterministic = await system.deterministic?.();
   if (deterministic === undefined)
     return [{ what: "simulation", works: false, detail: "the store cannot be simulated", optional: false }];
@@ -105,7 +102,7 @@ async function simulationFindings(system: SystemUnderTest): Promise<readonly Fin
   return [{ what: "simulation", works, detail, optional: false }, ...(await refusals("simulation", system))];
 }
 
-async function dockerFindings(system: SystemUnderTest): Promise<readonly Finding[]> {
+async function dockerFindings(system: System): Promise<readonly Finding[]> {
   const { probeDocker, probePackets } = await import("../../docker/index.js");
   const probe = await within(dockerLimitMs, probeDocker());
   if (probe === null) {

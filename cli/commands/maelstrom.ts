@@ -2,7 +2,7 @@
 import { Option, type Command } from "commander";
 import { exitCodes, prepareRun, quoted, UsageError, type ExitCode, type PlanRequest } from "../../campaign/index.js";
 import { isolationLevels, isTransactionModel } from "../../checker/index.js";
-import { commandText, latencyDistributions, topologies } from "../../stdio/index.js";
+import { commandText, latencyDistributions, topologies } from "../../maelstrom/cluster/index.js";
 import { programWorkloads } from "../../workloads/index.js";
 import type { Session } from "../cli.js";
 import { knobsFrom } from "../knob-options.js";

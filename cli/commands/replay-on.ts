@@ -13,14 +13,14 @@ import {
   rerunOfReplay,
 } from "../../campaign/index.js";
 import type { Verdict } from "../../checker/index.js";
-import type { SystemUnderTest } from "../../cluster/index.js";
+import type { System } from "../../cluster/index.js";
 import { performRun } from "../perform-run.js";
 import type { Terminal } from "../terminal.js";
 
 export interface ReplayOn {
   readonly path: string;
   readonly file: ReplayFile;
-  readonly system: SystemUnderTest;
+  readonly system: System;
   readonly on: ClusterChoice;
   readonly times: number;
   readonly ratePerS: number | null;

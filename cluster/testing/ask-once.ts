@@ -1,8 +1,8 @@
-import { invokeClient, type Address, type ClientInvocation, type ClientReply, type SystemUnderTest } from "../index.js";
+import { invokeClient, type Address, type ClientInvocation, type ClientReply, type System } from "../index.js";
 
 /** Runs one unrecorded operation with a new client. */
 export async function askOnce(
-  system: Pick<SystemUnderTest, "connect">,
+  system: Pick<System, "connect">,
   address: Address,
   invocation: ClientInvocation,
 ): Promise<ClientReply> {

@@ -15,7 +15,7 @@ import {
   type LinkObservation,
   type NodeName,
   type ProcessObservation,
-  type SystemUnderTest,
+  type System,
 } from "../index.js";
 import { askOnce } from "./ask-once.js";
 import { elapse, until } from "./until.js";
@@ -39,7 +39,7 @@ export class BenchCluster {
   /** Not booted; in a directory of its own. */
   static async create(
     create: CreateCluster,
-    system: SystemUnderTest,
+    system: System,
     size: { readonly nodes: number; readonly replication: number },
   ): Promise<BenchCluster> {
     const options: ClusterOptions = {

@@ -16,7 +16,7 @@ import {
   type DirectedLink,
   type NodeName,
   type NodeStatus,
-  type SystemUnderTest,
+  type System,
 } from "../index.js";
 import { BenchCluster, type CreateCluster } from "./bench-cluster.js";
 import { elapse, until } from "./until.js";
@@ -25,7 +25,7 @@ export type { CreateCluster } from "./bench-cluster.js";
 
 /** What the suite must know of a system to ask it too. The tiny system's is the default. */
 export interface ConformanceSystem {
-  readonly system: SystemUnderTest;
+  readonly system: System;
   readonly nodes: number;
   readonly replication: number;
   /** How many connections a node keeps open to each peer. Default 1. */
@@ -46,7 +46,7 @@ export interface ConformanceSystem {
    */
   readonly forwarding: { readonly via: number; readonly home: number } | null;
   /** Ends at boot after it wrote "cannot boot" to its log; null when there is none. */
-  readonly diesAtBoot: SystemUnderTest | null;
+  readonly diesAtBoot: System | null;
 }
 
 export const tinyConformance: ConformanceSystem = {

@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { sharingSystem } from "../../test/tiny-system/sharing.js";
-import { nodeName, type SystemUnderTest } from "../index.js";
+import { nodeName, type System } from "../index.js";
 import { BenchCluster, type CreateCluster } from "./bench-cluster.js";
 import { until } from "./until.js";
 
@@ -21,7 +21,7 @@ setInterval(() => {
 }, 300);`;
 
 const sharing = sharingSystem();
-const system: SystemUnderTest = {
+const system: System = {
   ...sharing,
   launch: (context) => ({
     ...sharing.launch(context),

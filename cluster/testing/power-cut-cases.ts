@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
-import { namesIn, readText, type SystemUnderTest } from "../index.js";
+import { namesIn, readText, type System } from "../index.js";
 import { BenchCluster, type CreateCluster } from "./bench-cluster.js";
 import { until } from "./until.js";
 
@@ -13,8 +13,8 @@ export const loopFiles = (text: string): readonly string[] =>
     .filter((path) => path.includes(text));
 
 /** `tiny`: the tiny system, whose first node holds all data. */
-export async function showPowerCuts(create: CreateCluster, tiny: SystemUnderTest): Promise<void> {
-  const system: SystemUnderTest = {
+export async function showPowerCuts(create: CreateCluster, tiny: System): Promise<void> {
+  const system: System = {
     ...tiny,
     survivesRollBack: true,
     filesToCollect: ["registers.json", "once.conf"],

@@ -6,13 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type Docker from "dockerode";
 import { onTestFinished, TestRunner } from "vitest";
-import {
-  nodeNames,
-  type BootReport,
-  type Cluster,
-  type ClusterEvent,
-  type SystemUnderTest,
-} from "../../cluster/index.js";
+import { nodeNames, type BootReport, type Cluster, type ClusterEvent, type System } from "../../cluster/index.js";
 import { tinySystem } from "../../test/tiny-system/description.js";
 import { ask, connectEngine } from "../engine.js";
 import { createDockerCluster, type DockerClusterOptions } from "../index.js";
@@ -36,7 +30,7 @@ export interface BootOptions extends Partial<DockerClusterOptions> {
 export function prepareTiny({ count = 2, ...options }: BootOptions = {}): Omit<Booted, "report"> {
   const directory = mkdtempSync(join(tmpdir(), "minos-docker-"));
   const runId = options.runId ?? `test-${randomUUID().slice(0, 8)}`;
-  const system: SystemUnderTest = options.system ?? tinySystem();
+  const system: System = options.system ?? tinySystem();
   const cluster = createDockerCluster({
     nodes: nodeNames(count),
     replication: count,

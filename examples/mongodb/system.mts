@@ -1,7 +1,7 @@
 // A MongoDB replica set. With mongod on your PATH, in this folder:
 //   npm install && npx minos run --system ./system.mts
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Address, SystemUnderTest } from "minos-suite/cluster";
+import type { Address, System } from "minos-suite/cluster";
 import type { Document, MongoClient } from "mongodb";
 import { connect, driverFor } from "./client.mjs";
 
@@ -16,7 +16,7 @@ async function ask(address: Address, command: Document, signal: AbortSignal): Pr
   return driver.db("admin").command(command, { signal });
 }
 
-const system: SystemUnderTest = {
+const system: System = {
   name: "mongodb",
   version: "8.3",
   buildHash: null,

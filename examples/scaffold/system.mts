@@ -1,6 +1,6 @@
 // Describes your system to Minos. Run it: npx minos run --plan plan.yaml
 import { fileURLToPath } from "node:url";
-import type { Address, NodeStatus, SystemUnderTest } from "minos-suite/cluster";
+import type { Address, NodeStatus, System } from "minos-suite/cluster";
 import { ToyClient } from "./client.mjs";
 import { handOver } from "./workload.mjs";
 
@@ -17,7 +17,7 @@ async function status({ host, port }: Address, signal: AbortSignal): Promise<Nod
   return { node, ready: true, groups: [{ group: 0, members: nodes, leader: home }] };
 }
 
-const system: SystemUnderTest = {
+const system: System = {
   name: "toy",
   version: "1",
   buildHash: null,

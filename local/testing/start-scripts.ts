@@ -1,6 +1,6 @@
 // Systems whose server runs behind a start script or a supervisor.
 import { join } from "node:path";
-import type { SystemUnderTest } from "../../cluster/index.js";
+import type { System } from "../../cluster/index.js";
 
 /** Shell scripts: `"$0" "$@"` is the server. */
 export const startScripts = {
@@ -14,7 +14,7 @@ export const startScripts = {
 export type StartScript = keyof typeof startScripts;
 
 /** The same system, started by the script. */
-export function startedBy(script: StartScript, system: SystemUnderTest): SystemUnderTest {
+export function startedBy(script: StartScript, system: System): System {
   return {
     ...system,
     launch: (context) => {

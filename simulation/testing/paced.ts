@@ -9,7 +9,7 @@ import type {
   ClientReply,
   ClusterEvent,
   ClusterOptions,
-  SystemUnderTest,
+  System,
   TeardownReport,
 } from "../../cluster/index.js";
 import { ClusterError, nodeName } from "../../cluster/index.js";
@@ -77,7 +77,7 @@ export class PacedCluster extends SimulatedCluster {
 }
 
 /** The system with clients and admin ports that live in the paced cluster `of()` gives. */
-export function pacedSystem(system: SystemUnderTest, of: (address: Address) => PacedCluster): SystemUnderTest {
+export function pacedSystem(system: System, of: (address: Address) => PacedCluster): System {
   return {
     ...system,
     connect: async (address) => of(address).connect(address),

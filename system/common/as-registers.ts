@@ -1,7 +1,7 @@
-import { transactionFunction, type Client, type MicroOperation, type SystemUnderTest } from "../../cluster/index.js";
+import { transactionFunction, type Client, type MicroOperation, type System } from "../../cluster/index.js";
 
 /** Offers `get` and `put` as transactions of one step, for tools that follow single writes. */
-export function asRegisters(system: SystemUnderTest): SystemUnderTest {
+export function asRegisters(system: System): System {
   if (system.functions.includes("put") || !system.functions.includes(transactionFunction)) return system;
   return {
     ...system,

@@ -1,5 +1,5 @@
 // What each real system of the catalogue provides.
-import type { KnownError, SystemUnderTest } from "../../cluster/index.js";
+import type { KnownError, System } from "../../cluster/index.js";
 
 /** A choice of `--set NAME=VALUE`. */
 export interface Setting {
@@ -63,7 +63,7 @@ export interface CatalogueEntry<S extends Settings = Settings> {
   readonly experiments: readonly [Experiment, ...Experiment[]];
   /** The rows of the table of power cuts. The safest comes first, and also gets the long runs. */
   readonly durability: readonly Experiment[];
-  describe(release: Release, settings: Chosen<S>): Promise<SystemUnderTest>;
+  describe(release: Release, settings: Chosen<S>): Promise<System>;
 }
 
 /** The classes as which a lost write can show, depending on what clients do next. */

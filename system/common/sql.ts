@@ -10,7 +10,7 @@ import {
   type JsonValue,
   type KnownError,
   type MicroOperation,
-  type SystemUnderTest,
+  type System,
 } from "../../cluster/index.js";
 
 /** Each row is a list of its columns. */
@@ -40,7 +40,7 @@ export const sqlSystem = {
   filesToCollect: [],
   wipedNodeMayRejoin: false,
   groupOfKey: () => 0,
-} satisfies Partial<SystemUnderTest>;
+} satisfies Partial<System>;
 
 /** Minos owns the socket, because the libraries wait for the server when they close. */
 export interface Session {

@@ -1,5 +1,5 @@
 // How Minos starts etcd, and what it may expect of it.
-import type { DocumentedWeakness, NodeContext, SystemUnderTest } from "../../cluster/index.js";
+import type { DocumentedWeakness, NodeContext, System } from "../../cluster/index.js";
 import { lossClasses, type CatalogueEntry, type Release } from "../common/entry.js";
 import { programOf } from "../common/releases.js";
 import { etcdClient } from "./client.js";
@@ -7,7 +7,7 @@ import type { EtcdSettings } from "./index.js";
 import { memberArgs } from "./member.js";
 import { statusReader } from "./status.js";
 
-export function describeEtcd(entry: CatalogueEntry, release: Release, settings: EtcdSettings): SystemUnderTest {
+export function describeEtcd(entry: CatalogueEntry, release: Release, settings: EtcdSettings): System {
   const program = programOf(entry, release, { command: ["/usr/local/bin/etcd"] });
   return {
     name: entry.name,

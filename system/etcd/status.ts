@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { request, type IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
-import type { Address, JsonValue, NodeName, SystemUnderTest } from "../../cluster/index.js";
+import type { Address, JsonValue, NodeName, System } from "../../cluster/index.js";
 import type { EtcdSettings } from "./index.js";
 
 /** The gateway writes numbers of 64 bits as text, and leaves out zeros and empty lists. */
@@ -19,7 +19,7 @@ interface Answer {
 const firstKeys = { key: btoa("\0"), range_end: btoa("\0"), limit: 16, serializable: true };
 
 /** It reports no ballot, because etcd does not read its term and its leader together. */
-export function statusReader({ commits }: EtcdSettings): SystemUnderTest["status"] {
+export function statusReader({ commits }: EtcdSettings): System["status"] {
   // etcd names its leader by id, and each member tells its own id.
   const names = new Map<string, NodeName>();
   return async (admin, signal, { node, nodes }) => {

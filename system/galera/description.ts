@@ -1,5 +1,5 @@
 // What Minos may expect of Galera, and how it observes the nodes.
-import { withLimit, type Address, type DocumentedWeakness, type SystemUnderTest } from "../../cluster/index.js";
+import { withLimit, type Address, type DocumentedWeakness, type System } from "../../cluster/index.js";
 import type { CatalogueEntry, Release } from "../common/entry.js";
 import { retry } from "../common/retry.js";
 import { asker, sqlClient, sqlSystem } from "../common/sql.js";
@@ -9,7 +9,7 @@ import { launch } from "./launch.js";
 
 const bootTimeoutMs = 180_000;
 
-export function describeGalera(entry: CatalogueEntry, release: Release, settings: GaleraSettings): SystemUnderTest {
+export function describeGalera(entry: CatalogueEntry, release: Release, settings: GaleraSettings): System {
   const { isolation } = settings;
   const ask = asker(dialect.driver);
   const phaseAt = async (address: Address, signal: AbortSignal): Promise<string> =>

@@ -1,5 +1,5 @@
 // A cluster of NATS servers that all hold a replica of one bucket.
-import { withLimit, type Address, type NodeContext, type SystemUnderTest } from "../../cluster/index.js";
+import { withLimit, type Address, type NodeContext, type System } from "../../cluster/index.js";
 import type { CatalogueEntry, Release } from "../common/entry.js";
 import { programOf } from "../common/releases.js";
 import { createBucket, natsClient } from "./client.js";
@@ -8,7 +8,7 @@ import { weaknessesOf, type NatsSettings } from "./settings.js";
 const bootTimeoutMs = 45_000;
 const configurationFile = "server.conf";
 
-export function describeNats(entry: CatalogueEntry, release: Release, settings: NatsSettings): SystemUnderTest {
+export function describeNats(entry: CatalogueEntry, release: Release, settings: NatsSettings): System {
   const { version } = release;
   return {
     name: entry.name,
@@ -90,7 +90,7 @@ interface JetStreamPage {
 }
 
 const statusWith =
-  ({ catch_up }: NatsSettings): SystemUnderTest["status"] =>
+  ({ catch_up }: NatsSettings): System["status"] =>
   async (admin, signal, { node, nodes }) => {
     const page = (await (await fetch(`http://${text(admin)}/jsz?streams=true`, { signal })).json()) as JetStreamPage;
     const [stream] = page.account_details?.flatMap((account) => account.stream_detail ?? []) ?? [];

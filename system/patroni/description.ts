@@ -5,7 +5,7 @@ import {
   type Address,
   type DocumentedWeakness,
   type NodeName,
-  type SystemUnderTest,
+  type System,
 } from "../../cluster/index.js";
 import { lostTransactionClasses, type CatalogueEntry, type Release } from "../common/entry.js";
 import { installedReleases } from "../common/releases.js";
@@ -29,7 +29,7 @@ export async function describePatroni(
   entry: CatalogueEntry,
   release: Release,
   settings: PatroniSettings,
-): Promise<SystemUnderTest> {
+): Promise<System> {
   const { isolation, standby } = settings;
   const programs = {
     patroni: release.path ?? entry.server.file,

@@ -1,11 +1,5 @@
 // How Minos starts one PostgreSQL server.
-import {
-  withLimit,
-  type DocumentedWeakness,
-  type Launch,
-  type NodeContext,
-  type SystemUnderTest,
-} from "../../cluster/index.js";
+import { withLimit, type DocumentedWeakness, type Launch, type NodeContext, type System } from "../../cluster/index.js";
 import { lostTransactionClasses, type CatalogueEntry, type Release } from "../common/entry.js";
 import { asker, createTable, sqlClient, sqlSystem } from "../common/sql.js";
 import { unprivileged } from "../common/unprivileged.js";
@@ -16,11 +10,7 @@ import { crashPatterns, initdbOptions, installationOf, parameters } from "./serv
 
 const bootTimeoutMs = 90_000;
 
-export function describePostgresql(
-  entry: CatalogueEntry,
-  release: Release,
-  settings: PostgresqlSettings,
-): SystemUnderTest {
+export function describePostgresql(entry: CatalogueEntry, release: Release, settings: PostgresqlSettings): System {
   const { isolation, synchronous_commit } = settings;
   const ask = asker(driver);
   return {

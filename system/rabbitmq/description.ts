@@ -4,14 +4,14 @@ import { realpathSync } from "node:fs";
 import { connect } from "node:net";
 import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
-import { findProgram, type Launch, type NodeContext, type Program, type SystemUnderTest } from "../../cluster/index.js";
+import { findProgram, type Launch, type NodeContext, type Program, type System } from "../../cluster/index.js";
 import type { CatalogueEntry, Release } from "../common/entry.js";
 import { programOf } from "../common/releases.js";
 import { declareQueue, rabbitMqClient } from "./client.js";
 import { homeOf, serverScript } from "./installation.js";
 import { bootExpression, moduleName, moduleSource } from "./node-module.js";
 
-export function describeRabbitMq(entry: CatalogueEntry, release: Release): SystemUnderTest {
+export function describeRabbitMq(entry: CatalogueEntry, release: Release): System {
   const program = programOf(entry, release, { command: [serverScript], ...hostFiles(release) });
   // The cookie allows running code in a node, so it must be secret.
   const cookie = randomUUID();

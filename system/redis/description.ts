@@ -7,7 +7,7 @@ import {
   type DocumentedWeakness,
   type NodeContext,
   type NodeName,
-  type SystemUnderTest,
+  type System,
 } from "../../cluster/index.js";
 import { lossClasses, type CatalogueEntry, type Release } from "../common/entry.js";
 import { programOf } from "../common/releases.js";
@@ -18,7 +18,7 @@ import { Sentinels, service } from "./sentinels.js";
 
 const bootTimeoutMs = 30_000;
 
-export function describeRedis(entry: CatalogueEntry, release: Release, settings: RedisSettings): SystemUnderTest {
+export function describeRedis(entry: CatalogueEntry, release: Release, settings: RedisSettings): System {
   const program = programOf(entry, release, { command: ["redis-server"] });
   const sentinels = new Sentinels();
   return {

@@ -1,6 +1,6 @@
 // Asks a node's Sentinel who the primary is, and whether the node's own server answers.
 import type { Redis } from "ioredis";
-import { unlessAborted, type Address, type NodeName, type SystemUnderTest } from "../../cluster/index.js";
+import { unlessAborted, type Address, type NodeName, type System } from "../../cluster/index.js";
 import { openRedis } from "./client.js";
 
 /** The name under which the Sentinels know the servers. */
@@ -18,7 +18,7 @@ export class Sentinels {
     this.#names.set(textOf(server), node);
   }
 
-  readonly status: SystemUnderTest["status"] = async (admin, signal, { node, nodes }) => {
+  readonly status: System["status"] = async (admin, signal, { node, nodes }) => {
     const servers = (await this.#askForServers(admin, signal)).map((fields) => {
       const field = (name: string): string => fields[fields.indexOf(name) + 1] ?? "";
       // The run id is empty until the server has answered this Sentinel.

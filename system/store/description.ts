@@ -1,4 +1,4 @@
-// The store's `SystemUnderTest`, and single operations for `minos kv`.
+// The store's `System`, and single operations for `minos kv`.
 import * as http from "node:http";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -12,7 +12,7 @@ import type {
   JsonValue,
   NodeContext,
   NodeStatus,
-  SystemUnderTest,
+  System,
 } from "../../cluster/index.js";
 import type { SystemBuild } from "./build.js";
 import { drawSettings, leaseOf } from "./draw-settings.js";
@@ -35,7 +35,7 @@ export async function loadClient(build: SystemBuild): Promise<ClientModule> {
  * Describes a build as a system under test, with the build's own client.
  * `settings` is `NAME=VALUE,…` (`runtime/settings.ts`). Rejects if one is wrong.
  */
-export async function storeSystem(build: SystemBuild, settings = ""): Promise<SystemUnderTest> {
+export async function storeSystem(build: SystemBuild, settings = ""): Promise<System> {
   const { spares } = parseSettings(settings);
   const client = await loadClient(build);
   return {

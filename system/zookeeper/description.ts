@@ -1,5 +1,5 @@
 // What Minos must know about ZooKeeper. README.md gives the reasons.
-import { withLimit, type Address, type DocumentedWeakness, type SystemUnderTest } from "../../cluster/index.js";
+import { withLimit, type Address, type DocumentedWeakness, type System } from "../../cluster/index.js";
 import { lossClasses, type CatalogueEntry, type Release } from "../common/entry.js";
 import { retry } from "../common/retry.js";
 import { zooKeeperClient } from "./client.js";
@@ -12,7 +12,7 @@ type Entry = Pick<CatalogueEntry, "name" | "claim" | "server">;
 
 const bootTimeoutMs = 60_000;
 
-export function describeZooKeeper(entry: Entry, release: Release, settings: ZooKeeperSettings): SystemUnderTest {
+export function describeZooKeeper(entry: Entry, release: Release, settings: ZooKeeperSettings): System {
   return {
     name: entry.name,
     version: release.version,

@@ -1,10 +1,10 @@
 // Describes a small system that survives disk roll-backs, and a faulty variant that trusts its
 // disk.
-import type { SystemUnderTest } from "../../cluster/index.js";
+import type { System } from "../../cluster/index.js";
 import { tinySystem } from "./description.js";
 
 /** Both say that they survive a roll-back; only the one that `recovers` does. */
-export function copyingSystem(recovers: boolean): SystemUnderTest {
+export function copyingSystem(recovers: boolean): System {
   const tiny = tinySystem({ entry: "copying-server.js" });
   return {
     ...tiny,

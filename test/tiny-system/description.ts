@@ -11,7 +11,7 @@ import type {
   JsonValue,
   NodeName,
   NodeStatus,
-  SystemUnderTest,
+  System,
 } from "../../cluster/index.js";
 
 /** Lines that a node has heard from each peer since it started, over connections of either side. */
@@ -27,7 +27,7 @@ export interface TinySystemOptions {
   readonly entry?: string;
 }
 
-export function tinySystem(options: TinySystemOptions = {}): SystemUnderTest {
+export function tinySystem(options: TinySystemOptions = {}): System {
   return {
     name: "tiny",
     version: "1",

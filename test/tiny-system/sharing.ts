@@ -1,8 +1,8 @@
 // The tiny system with shared addresses, two ports between peers, and a companion.
-import type { SystemUnderTest } from "../../cluster/index.js";
+import type { System } from "../../cluster/index.js";
 import { tinySystem } from "./description.js";
 
-export function sharingSystem(): SystemUnderTest {
+export function sharingSystem(): System {
   const tiny = tinySystem();
   return {
     ...tiny,

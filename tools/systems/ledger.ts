@@ -8,7 +8,7 @@ import {
   type ClientRequest,
   type Cluster,
   type NodeName,
-  type SystemUnderTest,
+  type System,
 } from "../../cluster/index.js";
 
 const timeoutMs = 3_000;
@@ -25,7 +25,7 @@ export type Fate = "unread" | "found" | "lost";
 type Ask = (request: ClientRequest) => Promise<ClientReply>;
 
 export interface LedgerOptions {
-  readonly system: Pick<SystemUnderTest, "functions" | "connect">;
+  readonly system: Pick<System, "functions" | "connect">;
   readonly cluster: Pick<Cluster, "nodes" | "clientAddress">;
   /** How long reads may make no progress. */
   readonly patienceMs: number;

@@ -9,7 +9,7 @@ import { setTimeout as elapse } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { systemNamed } from "../../campaign/index.js";
-import { nodeNames, type Cluster, type NodeName, type SystemUnderTest } from "../../cluster/index.js";
+import { nodeNames, type Cluster, type NodeName, type System } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
 import { createLocalCluster } from "../../local/index.js";
 import { agreedLeader, createNemesis, drawSchedule, limitsOf, type Fault } from "../../nemesis/index.js";
@@ -47,7 +47,7 @@ const pollMs = 200;
 const statusTimeoutMs = 2_000;
 
 /** Rejects if the machine fails. It tries at most twice the cuts, so read `confirmedCuts`. */
-export async function measurePowerCuts(system: SystemUnderTest, options: PowerCutOptions): Promise<PowerCutRow> {
+export async function measurePowerCuts(system: System, options: PowerCutOptions): Promise<PowerCutRow> {
   const row = { confirmedCuts: 0, acknowledged: 0, lost: 0, unreadable: 0, nodesNotBack: 0, brokenClusters: 0 };
   let faults: Fault[] | undefined;
   do {
@@ -99,7 +99,7 @@ class Trial {
   #failure: string | null = null;
 
   constructor(
-    private readonly system: SystemUnderTest,
+    private readonly system: System,
     private readonly cluster: Cluster,
     private readonly options: PowerCutOptions,
     private readonly row: PowerCutRow,

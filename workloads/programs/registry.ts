@@ -1,5 +1,5 @@
 // Maelstrom's workloads, for programs on standard input and output. Source: doc/workloads.md in
-// https://github.com/jepsen-io/maelstrom. `stdio/calls.ts` turns their functions into messages.
+// https://github.com/jepsen-io/maelstrom. `maelstrom/cluster/calls.ts` turns their functions into messages.
 import {
   fieldOf,
   transactionFunction,

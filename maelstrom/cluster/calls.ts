@@ -1,0 +1,117 @@
+// The requests of Maelstrom's workloads, and what their replies mean for a history. Source:
+// doc/workloads.md of Maelstrom. Replies may have further fields.
+import * as v from "valibot";
+import type { ClientRequest } from "../../cluster/index.js";
+import { fieldOf, transactionFunction, type JsonValue } from "../../history/index.js";
+import { errorCodes, identityOf, type Body } from "./protocol.js";
+
+export interface Call {
+  readonly request: Body & { readonly type: string };
+  /** The fields of a right reply besides its type, as the user is shown them. */
+  readonly expects: string;
+  /** The operation's output; undefined if the reply is malformed. `exact` keeps all digits. */
+  output(reply: Body, exact: () => Body): JsonValue | undefined;
+  /** The outputs for error codes that are answers, such as "the key does not exist". */
+  readonly answers?: Readonly<Record<number, JsonValue>>;
+}
+
+export const acknowledged = (request: Call["request"], output: JsonValue = null): Call => ({
+  request,
+  expects: "",
+  output: () => output,
+});
+
+/** A call whose reply has one field that matters. */
+function asking(request: Call["request"], field: string, shown: string, schema: v.GenericSchema): Call {
+  return {
+    request,
+    expects: `"${field}":${shown}`,
+    output(reply) {
+      const read = v.safeParse(schema, reply[field]);
+      return read.success && field in reply ? (read.output as JsonValue) : undefined;
+    },
+  };
+}
+
+const integer = v.pipe(v.number(), v.safeInteger());
+/** Go writes an empty list or map as null, and Maelstrom accepts that for lists. */
+const list = (item: v.GenericSchema = v.unknown()) => v.nullable(v.array(item), []);
+const map = (item: v.GenericSchema) => v.nullable(v.record(v.string(), item), {});
+
+type Calls = Readonly<Record<string, (request: ClientRequest) => Call>>;
+
+const counter: Calls = {
+  add: ({ input }) => acknowledged({ type: "add", delta: input }),
+  get: () => asking({ type: "read" }, "value", "<an integer>", integer),
+};
+
+/** The reply must repeat the transaction, with the values that its reads found. */
+const transactions = (shown: string, read: v.GenericSchema): Calls => ({
+  [transactionFunction]: ({ input }) => {
+    const steps = (input as readonly (readonly [string, number, number | null])[]).map(([action, key, value]) =>
+      v.strictTuple([v.literal(action), v.literal(key), value === null ? read : v.literal(value)]),
+    );
+    return asking(
+      { type: "txn", txn: input },
+      "txn",
+      JSON.stringify(input).replaceAll("null", shown),
+      v.strictTuple(steps),
+    );
+  },
+});
+
+/** For each workload, the call of each of its functions. */
+export const callsOf: Readonly<Record<string, Calls>> = {
+  echo: { echo: ({ input }) => asking({ type: "echo", echo: input }, "echo", JSON.stringify(input), v.unknown()) },
+  "unique-ids": {
+    generate: () => ({
+      request: { type: "generate" },
+      expects: '"id":<any value>',
+      // As text, because a history's numbers have only 53 bits.
+      output: (reply, exact) => ("id" in reply ? identityOf(exact()["id"]) : undefined),
+    }),
+  },
+  broadcast: {
+    broadcast: ({ input }) => acknowledged({ type: "broadcast", message: input }),
+    get: () => asking({ type: "read" }, "messages", "[<each message>]", list()),
+  },
+  "g-set": {
+    add: ({ input }) => acknowledged({ type: "add", element: input }),
+    get: () => asking({ type: "read" }, "value", "[<each element>]", list()),
+  },
+  "g-counter": counter,
+  "pn-counter": counter,
+  kafka: {
+    send: ({ key, input }) => asking({ type: "send", key, msg: input }, "offset", "<an integer>", integer),
+    poll: ({ input }) =>
+      asking(
+        { type: "poll", offsets: input },
+        "msgs",
+        "{<key>:[[<offset>,<message>],…]}",
+        map(list(v.strictTuple([integer, v.unknown()]))),
+      ),
+    commit: ({ input }) => acknowledged({ type: "commit_offsets", offsets: input }),
+    "list-committed": ({ input }) =>
+      asking({ type: "list_committed_offsets", keys: input }, "offsets", "{<key>:<offset>}", map(v.nullable(integer))),
+  },
+  "lin-kv": {
+    get: ({ key }) => ({
+      ...asking({ type: "read", key }, "value", "<the value>", v.unknown()),
+      answers: { [errorCodes["key-does-not-exist"]]: null },
+    }),
+    put: ({ key, input }) => acknowledged({ type: "write", key, value: input }),
+    cas: ({ key, input }) => ({
+      ...acknowledged(
+        { type: "cas", key, from: fieldOf(input, "expected"), to: fieldOf(input, "new") },
+        { status: "ok" },
+      ),
+      // Many programs do not tell these two apart, and either says that the comparison failed.
+      answers: {
+        [errorCodes["key-does-not-exist"]]: { status: "mismatch" },
+        [errorCodes["precondition-failed"]]: { status: "mismatch" },
+      },
+    }),
+  },
+  "txn-list-append": transactions("<the list>", v.nullable(v.array(integer))),
+  "txn-rw-register": transactions("<the value or null>", v.nullable(integer)),
+};

@@ -1,0 +1,304 @@
+// A cluster of programs on standard input and output. Minos carries every message itself, so faults
+// need no proxy and no privileges.
+import { join, resolve } from "node:path";
+import {
+  able,
+  BootInterrupted,
+  capabilityNames,
+  ClusterError,
+  unable,
+  type Capabilities,
+  type CapabilityName,
+  type Client,
+  type Cluster,
+  type ClusterEvent,
+  type ClusterOptions,
+  type NodeName,
+  type ProtocolMistake,
+} from "../../cluster/index.js";
+import { createRandom } from "../../history/index.js";
+import { RunRegistration } from "../../local/index.js";
+import { acknowledged, callsOf } from "./calls.js";
+import type { Caller } from "./callers.js";
+import { isWindows } from "./command.js";
+import { lineBytesAtMost, NodeProgram } from "./node-program.js";
+import { shortened } from "./protocol.js";
+import { Router } from "./router.js";
+import { isProgramSystem, type ProgramDescription } from "./system.js";
+import { neighboursIn } from "./topologies.js";
+
+const abilities: readonly CapabilityName[] = [
+  ...(["kill", "cut-drop", "cut-stall", "shape-latency", "count-lost-bytes", "packet-loss", "client-death"] as const),
+  ...(isWindows ? [] : (["terminate", "pause"] as const)),
+];
+
+const capabilities = Object.fromEntries(
+  capabilityNames.map((name) => {
+    const isSignal = name === "pause" || name === "terminate";
+    const reason = isSignal ? "Windows has no such signal" : "a program has only messages and a process";
+    return [name, abilities.includes(name) ? able : unable(reason)];
+  }),
+) as Capabilities;
+
+const killMs = 5_000;
+const unansweredEveryMs = 1_000;
+
+export function createStdioCluster(options: ClusterOptions): Cluster {
+  if (!isProgramSystem(options.system)) throw new ClusterError("the cluster stdio runs only programs", "use --program");
+  return new StdioCluster(options, options.system.program);
+}
+
+class StdioCluster implements Cluster {
+  readonly kind = "stdio";
+  readonly capabilities = capabilities;
+  readonly nodes: readonly NodeName[];
+  readonly #programs = new Map<NodeName, NodeProgram>();
+  readonly #ready = new Set<NodeName>();
+  readonly #listeners: ((event: ClusterEvent) => void)[] = [];
+  readonly #router: Router;
+  /** By thread: the client that sent a node its first `init`, until that thread takes it over. */
+  readonly #introducers = new Map<number, Caller>();
+  /** By type of request: when a missing reply was last reported. A fault may excuse the first ones. */
+  readonly #unansweredMs = new Map<string | null, number>();
+  /** Events that end the run. They wait until the load begins, because only then is there a history. */
+  #held: ClusterEvent[] | null = [];
+  #registration: RunRegistration | null = null;
+  #isOver = false;
+
+  constructor(
+    private readonly options: ClusterOptions,
+    private readonly program: ProgramDescription,
+  ) {
+    this.nodes = options.nodes;
+    this.#router = new Router({
+      nodes: this.nodes,
+      inboxes: this.#programs,
+      settings: program.settings,
+      random: createRandom(options.runId, "router"),
+      complain: (mistake) => this.#complain(mistake),
+      onFlood: (detail) => this.#end({ type: "error", detail, endsRun: true }),
+      show: (line) => this.#emit({ type: "output", line }),
+    });
+  }
+
+  onEvent(listener: (event: ClusterEvent) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  /** A program's mistake during `init` is a verdict, so it does not fail the boot. */
+  async boot(signal: AbortSignal) {
+    const beganMs = performance.now();
+    const { runId, directory } = this.options;
+    const onAbort = (): void => this.#router.hangUp();
+    signal.addEventListener("abort", onAbort, { once: true });
+    try {
+      // Windows ends the programs with Minos. Elsewhere `minos clean` must find them after a kill.
+      if (!isWindows) this.#registration = new RunRegistration(runId, resolve(directory));
+      for (const [at, node] of this.nodes.entries()) this.#programs.set(node, this.#createProgram(node, at + 1));
+      for (const program of this.#programs.values()) await program.start();
+      for (const node of this.nodes) this.#router.awaitFirstLine(node);
+      if (!signal.aborted) await this.#introduce(this.nodes);
+      if (signal.aborted) throw new BootInterrupted();
+    } catch (error) {
+      await this.teardown();
+      throw error;
+    } finally {
+      signal.removeEventListener("abort", onAbort);
+    }
+    return { bootMs: performance.now() - beganMs, details: { command: this.program.command.join(" ") } };
+  }
+
+  loadBegins(nowNs: () => number): void {
+    this.#router.journal.useClock(nowNs);
+    const held = this.#held ?? [];
+    this.#held = null;
+    for (const event of held) this.#emit(event);
+  }
+
+  messageCounts = () => ({ ...this.#router.counts });
+
+  clientOf(node: NodeName, thread: number): Client {
+    const caller = this.#introducers.get(thread) ?? this.#router.newCaller(thread);
+    this.#introducers.delete(thread);
+    return {
+      invoke: async (invocation, hooks) => {
+        const call = callsOf[this.program.workload]?.[invocation.function]?.(invocation);
+        if (call === undefined) throw new Error(`${this.program.workload} has no function ${invocation.function}`);
+        if (!this.#ready.has(node) || this.#isOver) return { outcome: "fail", error: "the node is down" };
+        const { key, timeoutMs } = invocation;
+        return caller.ask({ node, call, timeoutMs, operation: { thread, key, hooks } });
+      },
+      close: () => caller.hangUp(),
+    };
+  }
+
+  clientAddress = () => ({ host: "stdin", port: 0 });
+  adminAddress = this.clientAddress;
+
+  status: Cluster["status"] = async (node) => ({
+    node,
+    ready: this.#ready.has(node),
+    groups: [{ group: 0, members: this.nodes }],
+  });
+
+  async start(node: NodeName): Promise<void> {
+    await this.#programOf(node).start();
+    this.#router.restarting.add(node);
+    void this.#introduce([node]);
+  }
+
+  kill: Cluster["kill"] = async (node) => this.#stop(node, "SIGKILL");
+  terminate: Cluster["terminate"] = async (node) => this.#stop(node, "SIGTERM");
+  observeProcess: Cluster["observeProcess"] = (node) => this.#programOf(node).observe();
+
+  async pause(node: NodeName): Promise<void> {
+    await this.#programOf(node).pause();
+    this.#router.journal.note({ what: "pause", node, text: "paused" });
+  }
+
+  async resume(node: NodeName): Promise<void> {
+    this.#programOf(node).resume();
+    this.#router.journal.note({ what: "resume", node, text: "resumed" });
+  }
+
+  cut: Cluster["cut"] = async (links, mode) => this.#router.network.cut(links, mode);
+  heal: Cluster["heal"] = async (links) => this.#router.network.heal(links);
+  shape: Cluster["shape"] = async (links, shape) => this.#router.network.shape(links, shape);
+  dropPackets: Required<Cluster>["dropPackets"] = async (links, percent) =>
+    this.#router.network.dropPackets(links, percent);
+  observeLinks = async () => this.#router.network.observeLinks();
+  observePackets = async () => this.#router.network.observePackets();
+  attempt = async () => "accepted" as const;
+
+  async disableAllLinks(): Promise<void> {
+    const { network } = this.#router;
+    network.cut(
+      network.observeLinks().map(({ link }) => link),
+      "drop",
+    );
+  }
+
+  async healEverything(): Promise<void> {
+    this.#router.network.heal();
+    for (const [node, program] of this.#programs)
+      if (program.isRunning) program.resume();
+      else await this.start(node);
+  }
+
+  async teardown() {
+    const beganMs = performance.now();
+    const programs = [...this.#programs];
+    this.#isOver = true;
+    this.#router.hangUp();
+    const ended = await Promise.all(programs.map(([, program]) => program.destroy(killMs)));
+    this.#programs.clear();
+    this.#router.network.stop();
+    const leftBehind = programs.flatMap(([node], at) => (ended[at] === true ? [] : [`the process of ${node}`]));
+    if (leftBehind.length === 0) this.#registration?.close();
+    if (programs.length > 0) this.#router.journal.write(join(this.options.directory, "trace.jsonl"));
+    return { teardownMs: performance.now() - beganMs, leftBehind };
+  }
+
+  /** Sends `init`, and to a node of a broadcast its neighbours. As in Maelstrom, no node gets ahead. */
+  async #introduce(nodes: readonly NodeName[]): Promise<void> {
+    const { workload, settings } = this.program;
+    const init = (node: NodeName) => ({ type: "init", node_id: node, node_ids: this.nodes });
+    const topology = () => ({ type: "topology", topology: neighboursIn(settings.topology, this.nodes) });
+    const callers = nodes.map((node) => {
+      const thread = this.nodes.indexOf(node);
+      const caller = this.#router.newCaller(thread);
+      if (this.#held !== null) this.#introducers.set(thread, caller);
+      return { node, caller };
+    });
+    // Many nodes share few processors while they start.
+    const timeoutMs = this.options.system.timing.bootTimeoutMs + 1_000 * Math.max(0, this.nodes.length - 5);
+    for (const requestFor of [init, ...(workload === "broadcast" ? [topology] : [])]) {
+      if (this.#isOver) return;
+      const answers = await Promise.all(
+        callers.map(({ node, caller }) =>
+          caller.ask({ node, call: acknowledged(requestFor(node)), timeoutMs, operation: null }),
+        ),
+      );
+      if (answers.some(({ outcome }) => outcome !== "ok")) return;
+    }
+    for (const node of nodes) {
+      this.#ready.add(node);
+      this.#router.restarting.delete(node);
+    }
+  }
+
+  #stop(node: NodeName, signal: NodeJS.Signals): void {
+    this.#ready.delete(node);
+    this.#programOf(node).end(signal);
+  }
+
+  #createProgram(node: NodeName, place: number): NodeProgram {
+    const { command, settings } = this.program;
+    const onError = (text: string): void => {
+      for (const line of text.trimEnd().split("\n")) this.#emit({ type: "output", line: `${node} ${line}` });
+    };
+    return new NodeProgram({
+      node,
+      command,
+      directory: join(resolve(this.options.directory), "nodes", node),
+      environment: this.#registration?.environment(place) ?? {},
+      emit: (event) => this.#onProgramEvent(event),
+      onLine: (line) => {
+        if (!this.#isOver) this.#router.route(node, line);
+      },
+      onEndlessLine: (begun) => {
+        const sentence = `${node} wrote more than ${lineBytesAtMost / 2 ** 20} MiB without a line break: ${shortened(begun)} Expected: one message on each line.`;
+        this.#complain({ node, mistake: "not-json", sentence, thread: null, request: null });
+      },
+      onError: settings["log-stderr"] ? onError : () => undefined,
+    });
+  }
+
+  #onProgramEvent(event: ClusterEvent): void {
+    const { journal } = this.#router;
+    if (event.type === "started" && this.#held === null)
+      journal.note({ what: "start", node: event.node, text: "started" });
+    if (event.type !== "exited") return this.#emit(event);
+    if (this.#isOver) return;
+    this.#ready.delete(event.node);
+    journal.note({ what: "crash", node: event.node, text: event.signal ?? `exit code ${event.code}` });
+    if (event.expected) this.#emit(event);
+    else this.#end({ ...event, endsRun: true });
+  }
+
+  #complain(mistake: ProtocolMistake): void {
+    const event = { type: "protocol-error", ...mistake } as const;
+    if (mistake.mistake !== "no-reply") {
+      if (!this.#isOver)
+        this.#router.journal.note({
+          what: "violation",
+          node: mistake.node,
+          invariant: "protocol",
+          text: mistake.sentence,
+        });
+      return this.#end({ ...event, endsRun: true });
+    }
+    if (performance.now() - (this.#unansweredMs.get(mistake.request) ?? -Infinity) < unansweredEveryMs) return;
+    this.#unansweredMs.set(mistake.request, performance.now());
+    this.#emit(event);
+  }
+
+  /** Reports the first event that ends the run. Later ones would only be its consequences. */
+  #end(event: ClusterEvent): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    if (this.#held === null) this.#emit(event);
+    else this.#held.push(event);
+    this.#router.hangUp();
+  }
+
+  #emit(event: ClusterEvent): void {
+    for (const listener of this.#listeners) listener(event);
+  }
+
+  #programOf(node: NodeName): NodeProgram {
+    const program = this.#programs.get(node);
+    if (program === undefined) throw new ClusterError(`the cluster has no running node ${node}`);
+    return program;
+  }
+}

@@ -1,0 +1,95 @@
+// Finds out how to start a user's program.
+import { closeSync, existsSync, openSync, readSync, statSync } from "node:fs";
+import { delimiter, extname, resolve } from "node:path";
+import { findProgram, isProgram } from "../../cluster/index.js";
+
+export type Command = readonly [file: string, ...words: string[]];
+
+export const isWindows = process.platform === "win32";
+
+/** By extension, for a script that the operating system cannot start by itself. */
+const interpreters: Readonly<Record<string, Command>> = {
+  ...Object.fromEntries([".js", ".mjs", ".cjs"].map((extension) => [extension, [process.execPath]])),
+  ".py": [isWindows ? "python" : "python3"],
+  ".rb": ["ruby"],
+  ".jar": ["java", "-jar"],
+};
+
+/** Any word may be asked about, and `statSync` throws for one that is too long for a name. */
+const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile();
+
+/** The program that a script's first line (#!) names. */
+function shebangOf(path: string): string | undefined {
+  const [file, head] = [openSync(path, "r"), Buffer.alloc(256)];
+  try {
+    return /^#![ \t]*([^ \t\n]*)/.exec(head.toString("utf8", 0, readSync(file, head)))?.[1];
+  } finally {
+    closeSync(file);
+  }
+}
+
+/** A bare word such as `run` may be a subcommand, so only a path counts as a folder. */
+const namesPath = (word: string): boolean => isFile(word) || (/^\.\.?$|\//.test(word) && existsSync(word));
+
+/** Splits at spaces outside of quotes. A backslash has no meaning, because Windows has it in paths. */
+const wordsOf = (text: string): readonly string[] =>
+  (text.match(/(?:[^\s"']+|"[^"]*"|'[^']*')+/g) ?? []).map((word) => word.replaceAll(/"([^"]*)"|'([^']*)'/g, "$1$2"));
+
+/** Joins words into a text that `commandOf` splits again. */
+export const commandText = (words: readonly string[]): string =>
+  words.map((word) => (/^[^\s"']+$/.test(word) ? word : `"${word.replaceAll('"', `"'"'"`)}"`)).join(" ");
+
+const isBatchFile = (path: string): boolean => /\.(?:cmd|bat)$/i.test(path);
+const windowsEndings = [".com", ".exe", ".bat", ".cmd"];
+
+/**
+ * The command for a file's path, or for words such as `python3 node.py`. Each node runs in a folder
+ * of its own, so words that name files become absolute. Throws an Error that says what is wrong.
+ */
+export function commandOf(text: string): Command {
+  const [first = "", ...rest] = isFile(text) ? [text] : wordsOf(text);
+  const words = rest.map((word) => (namesPath(word) ? resolve(word) : word));
+  if (isWindows) return windowsCommandOf(first, words);
+  if (!isFile(first)) {
+    if (/[/\\]/.test(first) || findProgram(first) === null) throw new Error(`there is no program ${first}`);
+    return [first, ...words];
+  }
+  const interpreter = interpreters[extname(first)];
+  const named = isProgram(first) ? shebangOf(first) : undefined;
+  if (named?.endsWith("\r") === true)
+    throw new Error(`${first} has the line ends of Windows; save it with those of Unix`);
+  if (named !== undefined && !isFile(named))
+    throw new Error(`the first line of ${first} names ${named}, which does not exist`);
+  if (isProgram(first) && (interpreter === undefined || named !== undefined)) return [resolve(first), ...words];
+  if (interpreter === undefined) throw new Error(`${first} may not be run; allow it with: chmod +x ${first}`);
+  return [...interpreter, resolve(first), ...words];
+}
+
+/** On Windows, only the ending of a file says how it starts. A user may leave that ending out. */
+export function windowsCommandOf(first: string, words: readonly string[]): Command {
+  const ending = extname(first).toLowerCase();
+  const interpreter = interpreters[ending];
+  if (interpreter !== undefined && isFile(first)) return [...interpreter, resolve(first), ...words];
+  const names = windowsEndings.includes(ending) ? [first] : windowsEndings.map((one) => first + one);
+  const isPath = /[/\\]/.test(first);
+  const folders = isPath ? [] : (process.env["PATH"] ?? "").split(delimiter).filter(Boolean);
+  const own = names.find(isFile);
+  const found = own ?? folders.flatMap((folder) => names.map((name) => resolve(folder, name))).find(existsSync);
+  if (own === undefined && isFile(first))
+    throw new Error(`Windows cannot start ${first}; name its interpreter first, or give a program the ending .exe`);
+  if (found === undefined && (isPath || interpreter !== undefined)) throw new Error(`there is no program ${first}`);
+  // Windows finds a plain program by its own rules, also an alias of its store.
+  if (found === undefined || (own === undefined && !isBatchFile(found))) return [first, ...words];
+  const command = [resolve(found), ...words] as const;
+  const unsafe = isBatchFile(found) ? command.find((word) => /["%\r\n]/.test(word)) : undefined;
+  if (unsafe !== undefined) throw new Error(`cmd.exe would change ${unsafe}: a batch file can get no " and no %`);
+  return command;
+}
+
+/** What to spawn. Only cmd.exe can run a batch file, and it has its own rules for quotes. */
+export function launchOf(command: Command): { readonly command: Command; readonly isVerbatim: boolean } {
+  if (!isWindows || !isBatchFile(command[0])) return { command, isVerbatim: false };
+  // A script that compares %1 with a word would see needless quotes.
+  const line = command.map((word) => (/^[\w.:\\/-]+$/.test(word) ? word : `"${word.replace(/\\+$/, "$&$&")}"`));
+  return { command: [process.env["ComSpec"] ?? "cmd.exe", "/d", "/s", "/c", `"${line.join(" ")}"`], isVerbatim: true };
+}

@@ -1,0 +1,166 @@
+// The network between the nodes. A message first travels for its latency. Then it passes its link,
+// where faults strike. So a cut drops what was under way when it began.
+import {
+  linkName,
+  type CutMode,
+  type DirectedLink,
+  type LinkObservation,
+  type LinkShape,
+  type NodeName,
+  type PacketCounts,
+  type SendFate,
+} from "../../cluster/index.js";
+import type { Random } from "../../history/index.js";
+import type { ProgramSettings } from "./settings.js";
+
+/** A message on its way. Exactly one of the two functions is called, unless the run ends first. */
+export interface Parcel {
+  readonly bytes: number;
+  arrive(): void;
+  drop(fate: SendFate): void;
+}
+
+interface Link {
+  readonly link: DirectedLink;
+  cut: CutMode | null;
+  shape: LinkShape;
+  /** Set while a fault drops messages. */
+  loss: { readonly share: number; offeredPackets: number; droppedPackets: number } | null;
+  readonly held: Parcel[];
+  readonly counts: { offeredBytes: number; deliveredBytes: number; lostBytes: number };
+}
+
+/**
+ * A correct program may never use a link, as one that only asks a service. So each look at the links
+ * sends a probe through them, which no node sees. It shows that a fault is in force.
+ */
+const probe: Parcel = { bytes: 1, arrive: () => undefined, drop: () => undefined };
+
+export class Network {
+  readonly #links = new Map<string, Link>();
+  readonly #timers = new Set<NodeJS.Timeout>();
+  #bytesUnderWay = 0;
+
+  constructor(
+    nodes: readonly NodeName[],
+    private readonly settings: Pick<ProgramSettings, "latency-ms" | "latency-dist" | "loss">,
+    private readonly random: Random,
+  ) {
+    for (const link of nodes.flatMap((from) => nodes.flatMap((to) => (to === from ? [] : [{ from, to }])))) {
+      const counts = { offeredBytes: 0, deliveredBytes: 0, lostBytes: 0 };
+      this.#links.set(linkName(link), { link, cut: null, shape: {}, loss: null, held: [], counts });
+    }
+  }
+
+  get bytesUnderWay(): number {
+    return this.#bytesUnderWay;
+  }
+
+  /** Carries a message. One to or from a service, or to its own sender, only has its latency. */
+  send(from: string, to: string, parcel: Parcel): void {
+    const link = this.#links.get(`${from}>${to}`);
+    if (link !== undefined && this.settings.loss > 0 && this.random.chance(this.settings.loss))
+      return parcel.drop("lost");
+    this.#after(
+      this.#latencyMs(),
+      parcel,
+      link === undefined ? () => parcel.arrive() : () => this.#enter(link, parcel),
+    );
+  }
+
+  cut(links: readonly DirectedLink[], mode: CutMode): void {
+    for (const link of this.#named(links)) link.cut = mode;
+  }
+
+  shape(links: readonly DirectedLink[], shape: LinkShape): void {
+    for (const link of this.#named(links)) link.shape = shape;
+  }
+
+  dropPackets(links: readonly DirectedLink[], percent: number | null): void {
+    for (const link of this.#named(links))
+      link.loss = percent === null ? null : { share: percent / 100, offeredPackets: 0, droppedPackets: 0 };
+  }
+
+  /** Ends cuts and delays. Without `links`, it ends every fault of every link. */
+  heal(links?: readonly DirectedLink[]): void {
+    for (const link of links === undefined ? this.#links.values() : this.#named(links)) {
+      [link.cut, link.shape] = [null, {}];
+      if (links === undefined) link.loss = null;
+      for (const parcel of link.held.splice(0)) {
+        this.#bytesUnderWay -= parcel.bytes;
+        this.#leave(link, parcel);
+      }
+    }
+  }
+
+  observeLinks(): readonly LinkObservation[] {
+    return [...this.#links.values()].map((one) => {
+      this.#enter(one, probe);
+      return { link: one.link, ...one.counts, openConnections: 1, acceptedConnections: 1, refusedConnections: 0 };
+    });
+  }
+
+  observePackets(): readonly PacketCounts[] {
+    return [...this.#links.values()].flatMap((one) => {
+      if (one.loss === null) return [];
+      this.#enter(one, probe);
+      return [{ link: one.link, offeredPackets: one.loss.offeredPackets, droppedPackets: one.loss.droppedPackets }];
+    });
+  }
+
+  stop(): void {
+    for (const timer of this.#timers) clearTimeout(timer);
+    this.#timers.clear();
+  }
+
+  #latencyMs(): number {
+    const { "latency-ms": meanMs, "latency-dist": distribution } = this.settings;
+    if (meanMs === 0 || distribution === "constant") return meanMs;
+    return distribution === "uniform" ? this.random.unit() * 2 * meanMs : this.random.exponential(meanMs);
+  }
+
+  #enter(link: Link, parcel: Parcel): void {
+    link.counts.offeredBytes += parcel.bytes;
+    const { latencyMs = 0, jitterMs = 0 } = link.shape;
+    const delayMs = latencyMs === 0 ? 0 : latencyMs + this.random.integer(-jitterMs, jitterMs);
+    this.#after(delayMs, parcel, () => this.#leave(link, parcel));
+  }
+
+  #leave(link: Link, parcel: Parcel): void {
+    const { cut, loss, counts } = link;
+    if (cut === "stall") {
+      this.#bytesUnderWay += parcel.bytes;
+      return void link.held.push(parcel);
+    }
+    const isLost = loss !== null && this.random.chance(loss.share);
+    if (loss !== null) {
+      loss.offeredPackets += 1;
+      loss.droppedPackets += Number(isLost);
+    }
+    if (cut !== null || isLost) {
+      counts.lostBytes += parcel.bytes;
+      return parcel.drop(cut === null ? "lost" : "discarded by a cut");
+    }
+    counts.deliveredBytes += parcel.bytes;
+    parcel.arrive();
+  }
+
+  #after(delayMs: number, { bytes }: Parcel, then: () => void): void {
+    if (delayMs <= 0) return then();
+    this.#bytesUnderWay += bytes;
+    const timer = setTimeout(() => {
+      this.#timers.delete(timer);
+      this.#bytesUnderWay -= bytes;
+      then();
+    }, Math.round(delayMs));
+    this.#timers.add(timer);
+  }
+
+  #named(links: readonly DirectedLink[]): readonly Link[] {
+    return links.map((link) => {
+      const found = this.#links.get(linkName(link));
+      if (found === undefined) throw new Error(`the cluster has no link ${linkName(link)}`);
+      return found;
+    });
+  }
+}

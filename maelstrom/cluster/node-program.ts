@@ -1,0 +1,228 @@
+// One node: a process that reads and writes lines, and is started again after a kill. Its standard
+// error goes to its log, with the time of arrival.
+import { spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
+import { once } from "node:events";
+import { appendFileSync, closeSync, mkdirSync, openSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as elapse } from "node:timers/promises";
+import {
+  ClusterError,
+  logFile,
+  LogTimes,
+  logTimesFile,
+  messageOf,
+  operatingSystem,
+  readTail,
+  sendSignal,
+  steadyUnixMs,
+  type ClusterEvent,
+  type NodeName,
+  type ProcessObservation,
+} from "../../cluster/index.js";
+import { withDescendants } from "../../local/index.js";
+import { isWindows, launchOf, type Command } from "./command.js";
+
+export interface NodeProgramOptions {
+  readonly node: NodeName;
+  readonly command: Command;
+  /** `<run>/nodes/<n>`: holds the log, and the working directory `data`. */
+  readonly directory: string;
+  readonly environment: Readonly<Record<string, string>>;
+  emit(event: ClusterEvent): void;
+  /** A line of standard output, without its end. */
+  onLine(line: string): void;
+  /** The output has grown beyond `lineBytesAtMost` without the end of a line. */
+  onEndlessLine(begun: string): void;
+  onError(text: string): void;
+}
+
+export const lineBytesAtMost = 32 * 2 ** 20;
+/** A process that the program left behind can keep its pipes open for ever. */
+const lastOutputMs = 200;
+/** A log ends here, because a program in a loop would fill the disk. */
+const logBytesAtMost = 256 * 2 ** 20;
+
+interface Life {
+  readonly child: ChildProcessWithoutNullStreams;
+  readonly incarnation: string;
+  readonly ended: Promise<void>;
+  isEndRequested: boolean;
+  isOver: boolean;
+}
+
+export class NodeProgram {
+  readonly #log: number;
+  readonly #times: LogTimes;
+  #logBytes = 0;
+  #life: Life | null = null;
+  #starts = 0;
+  #unsent = "";
+  #rest = "";
+  /** The processes that the last pause stopped. Only they are worth asking the system about. */
+  #paused: readonly number[] = [];
+
+  constructor(private readonly options: NodeProgramOptions) {
+    const { directory, emit } = options;
+    mkdirSync(join(directory, "data"), { recursive: true });
+    this.#log = openSync(join(directory, logFile), "a");
+    this.#times = new LogTimes(join(directory, logTimesFile), (detail) => emit({ type: "notice", detail }));
+  }
+
+  get isRunning(): boolean {
+    return this.#life?.isOver === false && !this.#life.isEndRequested;
+  }
+
+  /** Output that waits for the end of its line. */
+  get unfinishedLine(): string {
+    return this.#rest;
+  }
+
+  /** Input that the program has not read. */
+  get unreadBytes(): number {
+    return (this.#life?.child.stdin.writableLength ?? 0) + this.#unsent.length;
+  }
+
+  async start(): Promise<void> {
+    const { node, command, directory, environment, emit } = this.options;
+    if (this.isRunning) throw new ClusterError(`${node} runs already`);
+    await this.#life?.ended;
+    const launch = launchOf(command);
+    const [file, ...words] = launch.command;
+    // In a group of its own, it gets no Ctrl-C, and one signal reaches all its processes.
+    const how = { cwd: join(directory, "data"), detached: !isWindows, windowsHide: true };
+    const child = spawn(file, words, {
+      ...how,
+      windowsVerbatimArguments: launch.isVerbatim,
+      env: { ...process.env, ...environment },
+    });
+    await once(child, "spawn").catch((error: unknown) => {
+      throw new ClusterError(
+        `${file} could not be started: ${messageOf(error)}`,
+        isWindows ? "check that it is installed, and on PATH" : "check the program's first line (#!)",
+      );
+    });
+    // A write to a dead process fails, and its exit is reported anyway.
+    for (const emitter of [child, child.stdin]) emitter.on("error", () => undefined);
+    [this.#rest, this.#unsent, this.#paused] = ["", "", []];
+    child.stdout.setEncoding("utf8").on("data", (text: string) => this.#read(text));
+    child.stderr.on("data", (bytes: Buffer) => this.#keep(bytes));
+    this.#starts += 1;
+    const incarnation = String(this.#starts);
+    this.#life = { child, incarnation, isEndRequested: false, isOver: false, ended: this.#watch(child) };
+    emit({ type: "started", node, pid: child.pid ?? null, incarnation });
+  }
+
+  /** Writes a line to the program. All lines of one turn of the event loop share a system call. */
+  write(line: string): void {
+    if (this.#unsent === "") queueMicrotask(this.#flush);
+    this.#unsent += `${line}\n`;
+  }
+
+  readonly #flush = (): void => {
+    this.#life?.child.stdin.write(this.#unsent);
+    this.#unsent = "";
+  };
+
+  end(signal: NodeJS.Signals): void {
+    if (this.#life?.isOver !== false) return;
+    this.#life.isEndRequested = true;
+    signalAll(this.#life.child, signal);
+  }
+
+  async pause(): Promise<void> {
+    const { child } = this.#living();
+    const table = await operatingSystem.processes();
+    const all = table.pids().flatMap((pid) => table.factsOf(pid) ?? []);
+    this.#paused = withDescendants(all, ({ pid }) => pid === child.pid).map(({ pid }) => pid);
+    signalAll(child, "SIGSTOP");
+  }
+
+  resume(): void {
+    if (this.#paused.length > 0) signalAll(this.#living().child, "SIGCONT");
+  }
+
+  async observe(): Promise<ProcessObservation> {
+    const { node } = this.options;
+    const { child, incarnation = null, isOver = false } = this.#life ?? {};
+    const table = this.#paused.length === 0 || isOver ? null : await operatingSystem.processes(this.#paused);
+    const living = this.#paused.flatMap((pid) => table?.factsOf(pid) ?? []).filter(({ state }) => state !== "exited");
+    const isPaused = living.length > 0 && living.every(({ state }) => state === "paused");
+    return {
+      node,
+      state: child === undefined ? "never-started" : isOver ? "exited" : isPaused ? "paused" : "running",
+      pid: child?.pid ?? null,
+      incarnation,
+      cpuTimeMs: living.length === 0 ? null : living.reduce((sum, { cpuTimeMs }) => sum + cpuTimeMs, 0),
+      mayIdle: true,
+      exitCode: child?.exitCode ?? null,
+      exitSignal: child?.signalCode ?? null,
+    };
+  }
+
+  /** Kills the program and closes its log. Returns false if it did not end within `limitMs`. */
+  async destroy(limitMs: number): Promise<boolean> {
+    this.end("SIGKILL");
+    await Promise.race([this.#life?.ended, elapse(limitMs, undefined, { ref: false })]);
+    for (const stream of this.#life?.child.stdio ?? []) stream?.destroy();
+    this.#times.close();
+    closeSync(this.#log);
+    return this.#life?.isOver !== false;
+  }
+
+  #living(): Life {
+    if (this.#life === null || this.#life.isOver) throw new ClusterError(`${this.options.node} is not running`);
+    return this.#life;
+  }
+
+  async #watch(child: ChildProcessWithoutNullStreams): Promise<void> {
+    const closed = new Promise((resolve) => child.once("close", resolve));
+    await new Promise((resolve) => child.once("exit", resolve));
+    const life = this.#living();
+    const expected = life.isEndRequested;
+    if (!isWindows) signalAll(child, "SIGKILL");
+    await Promise.race([closed, elapse(lastOutputMs, undefined, { ref: false })]);
+    for (const stream of child.stdio) stream?.destroy();
+    const { node, directory, emit } = this.options;
+    const logTail = expected ? [] : await readTail(join(directory, logFile));
+    life.isOver = true;
+    emit({ type: "exited", node, code: child.exitCode, signal: child.signalCode, expected, logTail });
+  }
+
+  #read(text: string): void {
+    const lines = text.split("\n");
+    lines[0] = this.#rest + (lines[0] ?? "");
+    this.#rest = lines.pop() ?? "";
+    for (const line of lines) this.options.onLine(line);
+    if (this.#rest.length <= lineBytesAtMost) return;
+    this.options.onEndlessLine(this.#rest);
+    this.#rest = "";
+  }
+
+  #keep(bytes: Buffer): void {
+    this.options.onError(bytes.toString());
+    if (this.#logBytes >= logBytesAtMost) return;
+    const { node, emit } = this.options;
+    try {
+      appendFileSync(this.#log, bytes);
+      this.#logBytes += bytes.length;
+      this.#times.grown(this.#logBytes, steadyUnixMs(), steadyUnixMs());
+      if (this.#logBytes >= logBytesAtMost) throw new Error(`it has reached ${logBytesAtMost / 2 ** 20} MiB`);
+    } catch (error) {
+      this.#logBytes = Infinity;
+      emit({ type: "error", detail: `the log of ${node} ends here: ${messageOf(error)}` });
+    }
+  }
+}
+
+/** Signals the program and the processes that it started. */
+function signalAll(child: ChildProcessWithoutNullStreams, signal: NodeJS.Signals): void {
+  const { pid } = child;
+  if (pid === undefined) return;
+  if (!isWindows) return sendSignal({ pid: -pid }, signal);
+  // Windows soon gives the number of an ended process to another one.
+  if (child.exitCode !== null || child.signalCode !== null) return;
+  const alone = (): void => void child.kill();
+  spawn("taskkill", ["/pid", String(pid), "/t", "/f"], { stdio: "ignore", windowsHide: true })
+    .once("error", alone)
+    .once("exit", alone);
+}

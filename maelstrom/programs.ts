@@ -1,0 +1,90 @@
+// Runs of a program on standard input and output: its system, and its schedule of faults.
+import { createRandom, messageOf, type JsonValue, type Random } from "../history/index.js";
+import type { System } from "../cluster/index.js";
+import { commandOf, isProgramSystem, parseProgramSettings, programSystem } from "./cluster/index.js";
+import { programWorkloads } from "../workloads/index.js";
+import { unknownWord, UsageError } from "../run/exit-code.js";
+import type { Plan } from "../run/plan.js";
+
+/** The fields of a plan that choose the system, as words. */
+type Words = Readonly<Partial<Record<string, string>>>;
+
+/** Throws UsageError. */
+export function systemOfProgram(program: string, words: Words): System {
+  const { workload: name = "lin-kv", on = "auto", mutant, canary, on_violation: onViolation } = words;
+  if (on !== "auto" && on !== "stdio") throw new UsageError(`--program runs on the cluster stdio, not on ${on}`);
+  if (mutant !== undefined || canary !== undefined || onViolation === "freeze")
+    throw new UsageError("--program does not go with --mutant, --canary or --on-violation freeze");
+  const workload = programWorkloads.get(name);
+  if (workload === undefined) throw unknownWord("workload", name, programWorkloads.keys(), "for a program: ");
+  const orUsage = <T>(flag: string, read: () => T): T => {
+    try {
+      return read();
+    } catch (error) {
+      throw new UsageError(`${flag}: ${messageOf(error)}`, "see docs/maelstrom.md");
+    }
+  };
+  const command = orUsage("--program", () => commandOf(program));
+  const settings = orUsage("--set", () => parseProgramSettings(words["settings"]));
+  return programSystem({ command, workload: name, model: workload.model, settings });
+}
+
+const oneNode = { by: "random", count: 1 };
+
+/** The fields of each kind of fault, and the nodes that it needs. */
+const kinds: Readonly<Record<string, { readonly leastNodes: number; draw(random: Random, nodes: number): object }>> = {
+  partition: {
+    leastNodes: 2,
+    draw: (random, nodes) => {
+      const shape = random.pick(["isolate-one", "halves", ...(nodes < 3 ? [] : ["majorities-ring"])]);
+      return { shape, mode: "drop", group: 0, scope: "group" };
+    },
+  },
+  latency: { leastNodes: 2, draw: () => ({ target: oneNode, latency_ms: 300, jitter_ms: 200 }) },
+  "packet-loss": { leastNodes: 2, draw: () => ({ target: oneNode, percent: 50 }) },
+  pause: { leastNodes: 1, draw: () => ({ target: oneNode }) },
+  kill: { leastNodes: 1, draw: () => ({ target: oneNode }) },
+};
+
+/** Maelstrom's mean time between the start and the end of a partition, and until the next. */
+const usualIntervalMs = 10_000;
+const shortestIntervalMs = 400;
+
+/**
+ * Draws faults and calm times in turn, as Maelstrom does. A program's clients wait seconds for an
+ * answer, so the presets would fit no fault into a short run. Throws UsageError.
+ */
+export function faultsOfProgram(
+  system: System,
+  nemesis: string,
+  { nodes, time_limit_ms: timeLimitMs, seed }: Pick<Plan, "nodes" | "time_limit_ms" | "seed">,
+): readonly JsonValue[] {
+  if (nemesis === "none" || !isProgramSystem(system)) return [];
+  // Most programs keep their state in memory, so kills must be asked for.
+  const asked = nemesis === "standard" ? ["partition", "latency", "packet-loss"] : nemesis.split(",");
+  for (const kind of asked) {
+    if (!(kind in kinds))
+      throw unknownWord("fault", kind, ["none", "standard", ...Object.keys(kinds)], "for a program: ");
+    if (kind === "pause" && process.platform === "win32")
+      throw new UsageError(
+        "--nemesis pause needs Linux or macOS: Windows has no signal that stops a process",
+        "leave it out, or use WSL",
+      );
+    if (nodes < (kinds[kind]?.leastNodes ?? 1)) throw new UsageError(`--nemesis ${kind} needs two nodes or more`);
+  }
+  const random = createRandom(seed, "faults of a program");
+  const wantedMs =
+    system.program.settings["fault-interval-ms"] || Math.min(usualIntervalMs, timeLimitMs / (2 * asked.length + 2));
+  // Even a short run gets a fault.
+  const meanMs = Math.max(shortestIntervalMs, Math.min(wantedMs, timeLimitMs / 2.5));
+  const drawMs = (): number => Math.round(meanMs * (0.5 + random.unit()));
+  const order = random.shuffle(asked);
+  const faults: JsonValue[] = [];
+  for (let atMs = drawMs(); atMs + meanMs / 2 <= timeLimitMs; atMs += drawMs()) {
+    const kind = order[faults.length % order.length] ?? "";
+    const forMs = Math.min(drawMs(), timeLimitMs - atMs);
+    faults.push({ kind, at_ms: atMs, for_ms: forMs, glitch: true, ...kinds[kind]?.draw(random, nodes) });
+    atMs += forMs;
+  }
+  return faults;
+}

@@ -1,0 +1,82 @@
+// A stored plan or a replay file looks like data, and may come from anybody. So Minos checks it
+// like a plan file, and runs code that it names only if the user allows it (docs/security.md).
+import * as v from "valibot";
+import { messageOf } from "../history/index.js";
+import { parseFaults } from "../nemesis/index.js";
+import { parseSettings } from "../simulation/index.js";
+import { UsageError } from "../run/exit-code.js";
+import { scenesIn, triggersIn } from "../campaign/hunt/plan-lists.js";
+import { planFileOf } from "./plan-file.js";
+import type { Plan } from "../run/plan.js";
+import { listOption, parseOperations } from "../run/listed-load.js";
+import { settingsOption } from "../run/simulated/simulate.js";
+import { isPath } from "./systems.js";
+
+type NamesCode = Partial<Readonly<Record<"system" | "mutant" | "program", unknown>>>;
+
+const codeOf = ({ system, mutant, program }: NamesCode): readonly string[] =>
+  typeof program === "string" ? [program] : [system, mutant].map(String).filter(isPath);
+
+/** Throws UsageError if the plan from the file at `path` names a module, a patch or a program. */
+export function refuseCode(plan: NamesCode, path: string): void {
+  const code = codeOf(plan);
+  if (code.length > 0)
+    throw new UsageError(
+      `${path} would run code with your rights: ${code.join(", ")}`,
+      "if you trust the file, add --allow-code (docs/security.md)",
+    );
+}
+
+/** Adds `--allow-code` to a command that repeats the plan, if it needs that. */
+export const allowingCode = (command: string, plan: NamesCode): string =>
+  codeOf(plan).length === 0 ? command : `${command} --allow-code`;
+
+/** Parses the content of a file. Throws UsageError naming the file and the field. */
+export function parseContent<T>(schema: v.GenericSchema<unknown, T>, value: unknown, path: string): T {
+  const read = v.safeParse(schema, value, { abortEarly: true });
+  if (read.success) return read.output;
+  const [issue] = read.issues;
+  throw new UsageError(`${path} is damaged: ${v.getDotPath(issue) ?? "its content"}: ${issue.message}`);
+}
+
+const named = { name: v.string(), options: v.looseObject({}) };
+
+/** A plan file may leave these out, or give them with units. */
+const completePlan = v.looseObject({
+  ...v.entriesFromList(["name", "system"], v.string()),
+  ...v.entriesFromList(["build", "mutant"], v.nullable(v.string())),
+  ...v.entriesFromList(["nodes", "replication", "rate_per_s", "concurrency", "keys"], v.number()),
+  ...v.entriesFromList(
+    ["time_limit_ms", "operation_timeout_ms", "recovery_bound_ms"],
+    v.pipe(v.number(), v.gtValue(0)),
+  ),
+  on: v.picklist(["simulation", "local", "docker"]),
+  seed: v.pipe(v.number(), v.safeInteger()),
+  workload: v.object(named),
+  nemesis: v.object({ ...named, faults: v.array(v.unknown()) }),
+  floors: v.looseObject({}),
+  checker: v.object({ time_ms: v.number(), memory_mb: v.number() }),
+});
+
+/** Checks a complete plan before it runs again. Throws UsageError naming the file and the field. */
+export function checkedPlan(value: unknown, path: string): Plan {
+  if ((value as Partial<Plan> | null)?.program != null)
+    throw new UsageError(
+      `${path} is the plan of a program, which has no builds to compare`,
+      "repeat it with minos run --plan",
+    );
+  parseContent(completePlan, value, path);
+  const plan = value as Plan;
+  const { nemesis, workload } = plan;
+  // A hunt makes shorter runs and larger seeds than a plan file may ask for.
+  planFileOf({ ...plan, seed: 0, time_limit_ms: Math.max(plan.time_limit_ms, 1000), nemesis: nemesis.name }, path);
+  try {
+    scenesIn.of(plan);
+    triggersIn.of(plan);
+    parseSettings(nemesis.options[settingsOption]);
+    parseOperations(workload.options[listOption]);
+    return { ...plan, nemesis: { ...nemesis, faults: parseFaults(nemesis.faults) } };
+  } catch (error) {
+    throw new UsageError(`${path} is damaged: ${messageOf(error)}`);
+  }
+}

@@ -1,0 +1,91 @@
+// Turns `--system etcd --system-version 3.5 --set reads=serializable` into a description.
+import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { join } from "node:path";
+import type { System } from "../cluster/index.js";
+import { installedReleases, packageRoot, versionsFolder, type CatalogueEntry, type Release } from "../system/index.js";
+import { unknownWord, UsageError } from "../run/exit-code.js";
+
+/** The fields of a plan that choose a variant of a system. */
+export interface SystemChoice {
+  readonly on?: string;
+  readonly system_version?: string;
+  readonly settings?: string | undefined;
+}
+
+/** Throws UsageError for an unknown setting, or if the server or its client is missing. */
+export async function realSystem(entry: CatalogueEntry, choice: SystemChoice): Promise<System> {
+  if (choice.on === "simulation")
+    throw new UsageError(`${entry.name} cannot be simulated`, "use --on local or --on docker");
+  if (choice.on === "docker" && entry.server.whyOnlyLocal !== undefined)
+    throw new UsageError(`${entry.name} cannot run on docker: ${entry.server.whyOnlyLocal}`, "use --on local");
+  const settings = settingsOf(entry, choice.settings ?? "");
+  const release = await releaseOf(entry, choice);
+  const command = installClient(entry);
+  if (command !== null) throw new UsageError(`the client of ${entry.name} is not installed`, `run: ${command}`);
+  return entry.describe(release, settings);
+}
+
+function settingsOf({ name: system, settings }: CatalogueEntry, text: string): Readonly<Record<string, string>> {
+  const known = new Map(Object.entries(settings));
+  const chosen = new Map([...known].map(([name, { values }]) => [name, values[0]]));
+  for (const pair of text.split(",").filter(Boolean)) {
+    const [name = "", value = ""] = pair.split("=");
+    const values = known.get(name)?.values;
+    if (values === undefined) throw unknownWord(`setting of ${system}`, name, known.keys(), "--set: ");
+    if (!values.includes(value)) throw unknownWord("value", value, values, `--set ${name}: `);
+    chosen.set(name, value);
+  }
+  return Object.fromEntries(chosen);
+}
+
+async function releaseOf(entry: CatalogueEntry, { on, system_version: wanted }: SystemChoice): Promise<Release> {
+  const installed = await installedReleases(entry);
+  const fits = (version: string): boolean => wanted === undefined || `${version}.`.startsWith(`${wanted}.`);
+  const found = installed.find(({ version }) => fits(version));
+  if (found !== undefined) return found;
+  const { pinnedVersion } = entry.server;
+  const version = wanted === undefined || fits(pinnedVersion) ? pinnedVersion : wanted;
+  // An image of "3.5" would change over time, so a run could not say what it tested.
+  const isExact = version.split(".").length === 3;
+  const hasImage = entry.server.image !== undefined;
+  if (on === "docker" && hasImage && isExact) return { version, path: null };
+  const others = installed.length === 0 ? "" : `; this machine has ${installed.map((one) => one.version).join(", ")}`;
+  const way = wanted === undefined ? `run: ${installDebian(entry)}` : installVersion(entry, version);
+  const withImage = isExact
+    ? `add --on docker for the official image, or ${way}`
+    : `name an exact version, such as ${pinnedVersion}`;
+  throw new UsageError(
+    `${[entry.name, wanted ?? []].flat().join(" ")} is not installed${others}`,
+    hasImage ? withImage : way,
+  );
+}
+
+export const installDebian = ({ server }: CatalogueEntry): string =>
+  `sudo apt-get install ${server.debianPackages.join(" ")}`;
+
+/** Says how to install a version beside the machine's own. */
+export function installVersion(entry: CatalogueEntry, version: string): string {
+  const folder = join(versionsFolder(entry), version);
+  const command = entry.server.install?.(version, folder);
+  return command === undefined ? `put or link its ${entry.server.file} into ${folder}` : `run: ${command}`;
+}
+
+/** The command that installs the missing packages of the client; null if none is missing. */
+export function installClient({ packages }: CatalogueEntry): string | null {
+  const missing = packages.filter((name) => !isInstalled(name));
+  if (missing.length === 0) return null;
+  const { devDependencies: tested } = JSON.parse(readFileSync(join(packageRoot(), "package.json"), "utf8")) as {
+    readonly devDependencies: Readonly<Record<string, string>>;
+  };
+  return `npm install --save-dev ${missing.map((name) => `${name}@${tested[name] ?? "latest"}`).join(" ")}`;
+}
+
+function isInstalled(name: string): boolean {
+  try {
+    createRequire(import.meta.url).resolve(name);
+    return true;
+  } catch {
+    return false;
+  }
+}

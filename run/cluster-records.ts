@@ -1,0 +1,70 @@
+// Converts cluster events and statuses for the history and the checker.
+import type { JudgeInput } from "../checker/index.js";
+import type { ClusterEvent, LeaderChange, StatusSample, System } from "../cluster/index.js";
+import type { HeaderRecord, OtherRecord } from "../history/index.js";
+import type { Plan } from "./plan.js";
+import { modelOf } from "./model.js";
+
+/** The header of a run's history. */
+export function historyHeader(plan: Plan, system: System, run: string, startedAt: Date): HeaderRecord {
+  return {
+    model: modelOf(plan, system),
+    ...(plan.isolation === undefined ? {} : { isolation: plan.isolation }),
+    initial: system.initialValue,
+    keyed: true,
+    plan: plan.name,
+    run,
+    build: system.buildHash,
+    concurrency: plan.concurrency,
+    startedAt: startedAt.toISOString(),
+  };
+}
+
+/** Lines of a dead node's log that the history keeps; the whole log is in the store. */
+const tailLines = 20;
+
+export function recordOfClusterEvent(event: ClusterEvent): OtherRecord {
+  switch (event.type) {
+    case "started": {
+      const { node, pid, incarnation } = event;
+      return { type: "node", node, what: "started", expected: true, detail: { pid, incarnation } };
+    }
+    case "exited": {
+      const { node, code, signal, expected, logTail } = event;
+      const detail = { code, signal, log_tail: expected ? [] : logTail.slice(-tailLines) };
+      return { type: "node", node, what: "exited", expected, detail };
+    }
+    case "panic":
+      return { type: "node", node: event.node, what: "panic", expected: false, detail: { line: event.line } };
+    case "protocol-error": {
+      const { node, mistake, sentence, thread } = event;
+      return { type: "node", node, what: "protocol-error", expected: false, detail: { mistake, sentence, thread } };
+    }
+    case "output":
+      return { type: "runner", what: "note", detail: event.line };
+    case "proxy-died":
+      return { type: "runner", what: "proxy-died", detail: event.detail };
+    case "notice":
+      return { type: "runner", what: "note", detail: event.detail };
+    case "error":
+      return { type: "runner", what: "cluster-error", detail: event.detail };
+  }
+}
+
+/** The record of a leader change; null for a group's first leader. */
+export function recordOfLeaderChange({ group, leader, ballot, previous }: LeaderChange): OtherRecord | null {
+  if (previous === null) return null;
+  const ballots = ballot === undefined ? {} : { from_ballot: previous.ballot ?? null, to_ballot: ballot };
+  const detail = { group, from: previous.leader, to: leader, ...ballots };
+  return { type: "node", node: leader, what: "leader-change", expected: true, detail };
+}
+
+/** Converts samples for the checker. The process stands in for a missing incarnation. */
+export function judgedStatuses(samples: readonly StatusSample[]): NonNullable<JudgeInput["statuses"]> {
+  return samples.map(({ time_ns, node, status, process }) => ({
+    timeNs: time_ns,
+    node,
+    incarnation: status?.incarnation ?? process ?? undefined,
+    groups: status?.groups ?? [],
+  }));
+}

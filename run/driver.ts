@@ -1,0 +1,33 @@
+// A driver gives the run loop time and clients, either real or simulated.
+import type { ClientReply, ClientRequest, NodeName, RequestRepeat } from "../cluster/index.js";
+import type { TimeNs } from "../history/index.js";
+
+export interface InvocationEvents {
+  called(): void;
+  returned(): void;
+  /** A copy of a request went out, or a request was answered a further time; also after `done`. */
+  repeated?(what: "sent" | "answered"): void;
+  done(reply: ClientReply): void;
+}
+
+export interface Invocation extends ClientRequest {
+  readonly thread: number;
+  /** The node to ask. Roaming clients call `retire` before they change it. */
+  readonly node: NodeName;
+  readonly timeoutMs: number;
+  /** Set by a fault that repeats requests. */
+  readonly repeat?: RequestRepeat | null;
+}
+
+export interface Driver {
+  /** Nanoseconds since the run began, monotonic. */
+  now(): TimeNs;
+  /** Calls back once, not before `time`. The returned function cancels the call. */
+  at(time: TimeNs, callback: () => void): () => void;
+  /** Calls back after the current task, before any network event. Callers fall back to `at`. */
+  soon?(callback: () => void): void;
+  /** Starts an operation with the thread's client; `done` is always called, exactly once. */
+  invoke(invocation: Invocation, events: InvocationEvents): void;
+  /** Closes the thread's connection. An open operation ends with `info`; the next reconnects. */
+  retire(thread: number): void;
+}

@@ -1,0 +1,146 @@
+// Judges a stored run and writes its report. The verdict must agree with the live checker.
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import * as v from "valibot";
+import { CertificateMismatch, type Verdict } from "../checker/index.js";
+import {
+  nodeNames,
+  type StatusSample,
+  type TraceDocument,
+  type TraceEvent,
+  type TraceHeader,
+} from "../cluster/index.js";
+import { formatEdn, readHistory, type HistoryDocument } from "../history/index.js";
+import { writeReport, type ReportInput } from "../reports/index.js";
+import { keepCanary, warningsOfCanary } from "./canary/canary.js";
+import { asTyped } from "./command-line.js";
+import type { Plan } from "./plan.js";
+import { rerunLine } from "../plan/prepare.js";
+import { workloadsOn } from "../plan/resolve-plan.js";
+import { logExcerpt } from "./stored-runs/log-excerpts.js";
+import { jsonLines, readJsonLines, writeText, type RunDirectory } from "./stored-runs/store.js";
+import { coverageOf } from "./coverage.js";
+import type { Environment } from "./environment.js";
+import { noProgress } from "./progress.js";
+import type { RunInput, RunResult } from "./run.js";
+import { demandAgreement, verdictOf, type RecordedRun } from "./verdict.js";
+import { DamagedFile, orDamage, readStoredText } from "./stored-runs/damage.js";
+import { storeVerdict } from "./stored-runs/run-files.js";
+
+export interface JudgedRun {
+  readonly verdict: Verdict;
+  readonly document: HistoryDocument;
+}
+
+/** What the judge adds to a run's result. */
+export type JudgedParts = Pick<RunResult, "verdict" | "coverage" | "canary">;
+
+export interface RunToJudge {
+  readonly recorded: RecordedRun;
+  readonly environment: Environment | null;
+  /** Additional warnings, one sentence each. */
+  readonly warnings?: readonly string[];
+}
+
+/** Judges the stored history, and writes the verdict, faults, EDN history and report. */
+export function judgeRun(input: RunInput, directory: RunDirectory, run: RunToJudge): JudgedParts {
+  const { plan, system, observer, provenance } = input;
+  const { recorded, environment, warnings = [] } = run;
+  observer.progress(noProgress(plan, "check"));
+  const document = readStoredHistory(directory);
+  const { events, torn } = document;
+  const verdict = withHistoryKept(directory, () =>
+    verdictOf(recorded, input, events, {
+      model: document.model,
+      initial: document.initial,
+      ...(plan.floors_not_asked === undefined ? {} : { floorsNotAsked: plan.floors_not_asked }),
+      corruptions: { seed: plan.seed },
+      nearFaultNs: 5 * system.timing.electionTimeoutMs * 1e6,
+      warnings: [
+        ...warningsOfCanary(recorded.lying),
+        ...document.warnings,
+        ...(torn === null ? [] : [`line ${torn.line} of history.jsonl is torn and was dropped`]),
+        ...warnings,
+      ],
+    }),
+  );
+  writeText(directory.faultsFile, jsonLines(events.filter((event) => event.type === "fault")));
+  writeText(directory.ednFile, formatEdn(events));
+  storeVerdict(directory, verdict);
+  demandAgreement(recorded, verdict, directory.path);
+  const judged = { verdict, document };
+  const coverage = coverageOf(events, workloadsOn(plan.on).get(plan.workload.name)?.functions ?? []);
+  const canary = keepCanary(directory, recorded.lying, judged);
+  observer.progress(noProgress(plan, "report"));
+  const rerun = input.rerun ?? rerunLine(plan, provenance, directory.planFile);
+  const { samples } = recorded;
+  writeReport(directory.reportFile, reportInputOf({ directory, plan, environment, judged, samples, rerun }));
+  return { verdict, coverage, canary };
+}
+
+/** If the verifier contradicts the verdict, the error names the history file. */
+function withHistoryKept(directory: RunDirectory, judge: () => Verdict): Verdict {
+  try {
+    return judge();
+  } catch (error) {
+    throw error instanceof CertificateMismatch ? error.keptAt(directory.historyFile) : error;
+  }
+}
+
+/** Throws DamagedFile. */
+export function readStoredHistory({ historyFile }: RunDirectory): HistoryDocument {
+  const document = readHistory(readStoredText(historyFile), { format: "jsonl" });
+  if (document instanceof Error) throw new DamagedFile(historyFile, `is damaged: ${document.message}`);
+  // Only the header names the model, and a guess could accuse a correct system.
+  if (document.header === null) throw new DamagedFile(historyFile, "lacks its header");
+  return document;
+}
+
+export interface ReportOfRun {
+  readonly directory: RunDirectory;
+  readonly plan: Plan;
+  readonly environment: Environment | DamagedFile | null;
+  readonly judged: JudgedRun;
+  readonly samples: readonly StatusSample[];
+  readonly rerun: string;
+}
+
+/** Everything that a report shows, from what the run left in its directory. */
+export function reportInputOf({ directory, plan, environment, judged, samples, rerun }: ReportOfRun): ReportInput {
+  const known = environment instanceof DamagedFile ? null : environment;
+  const zeroMs = known?.clock_zero_unix_ms ?? null;
+  const causeNs = judged.verdict.violations.find(({ timeNs }) => timeNs !== null)?.timeNs ?? null;
+  // Minos itself writes the logs of simulated nodes, so they add nothing.
+  const logs =
+    plan.on === "simulation"
+      ? []
+      : nodeNames(plan.nodes, plan.on).flatMap(
+          (node) => logExcerpt({ folder: join(directory.path, "nodes", node), node, zeroMs, causeNs }) ?? [],
+        );
+  const trace = orDamage(() => readTrace(directory));
+  const leftOut = [environment, trace].flatMap((part) =>
+    part instanceof DamagedFile ? `${part.brief}, so the report leaves it out` : [],
+  );
+  return {
+    plan,
+    environment: known,
+    events: judged.document.events,
+    verdict: { ...judged.verdict, warnings: [...judged.verdict.warnings, ...leftOut] },
+    status: samples,
+    logs,
+    ...(trace === null || trace instanceof DamagedFile ? {} : { trace }),
+    rerun: asTyped(rerun),
+  };
+}
+
+const traceEventSchema = v.object({ time_ns: v.number(), what: v.string() });
+
+/** The trace of a simulated run or of programs; null where there is none. Throws DamagedFile. */
+export function readTrace(directory: RunDirectory): TraceDocument | null {
+  if (!existsSync(directory.traceFile)) return null;
+  const [header, ...events] = readJsonLines(directory.traceFile);
+  const { format, version } = (header ?? {}) as Partial<TraceHeader>;
+  if (format !== "minos-trace" || version !== 1 || events.some((event) => !v.is(traceEventSchema, event)))
+    throw new DamagedFile(directory.traceFile, "is not a readable trace");
+  return { header: header as TraceHeader, events: events as readonly TraceEvent[] };
+}

@@ -1,0 +1,173 @@
+// The phases of every run: load with faults, final heal, settling, and final reads.
+import type { GroupLayout, GroupStatus, NodeName, System } from "../cluster/index.js";
+import type { Recorder } from "../history/index.js";
+import type { HealReport, Nemesis } from "../nemesis/index.js";
+import type { WorkloadRun } from "../workloads/index.js";
+import type { Plan } from "./plan.js";
+import { waitForCatchUp } from "./catch-up.js";
+import type { RunLoop } from "./run-loop.js";
+import { Settling } from "./settling.js";
+
+export interface PhasesOptions {
+  readonly plan: Pick<Plan, "recovery_bound_ms">;
+  readonly system: Pick<System, "timing" | "groupOfKey" | "onlyLeaderServes" | "answeredShare">;
+  readonly nodes: readonly NodeName[];
+  readonly groups: () => readonly GroupLayout[];
+  readonly statusOf: (node: NodeName, group: number) => Pick<GroupStatus, "decidedIndex" | "leader"> | null;
+  readonly recorder: Pick<Recorder, "subscribe">;
+  readonly record: (record: Parameters<Recorder["record"]>[0]) => void;
+  readonly loop: RunLoop;
+  readonly run: WorkloadRun;
+  /** Runs additional clients until the signal aborts. */
+  readonly beside?: (signal: AbortSignal) => Promise<void>;
+  readonly nemesis: Nemesis;
+  /** The clock that stamps events. */
+  readonly nowNs: () => number;
+  readonly pause: (ms: number) => Promise<void>;
+  /** No further fault begins, and the load ends as soon as the system has settled. */
+  readonly noMoreFaults: AbortSignal;
+  /** The load ends at once. */
+  readonly noMoreLoad: AbortSignal;
+  /** Whether an interrupt or a machine failure ended the run. Later behaviour is not judged. */
+  readonly isBrokenOff: () => boolean;
+  /** Whether a node's mistake has decided the verdict. The cluster is then only torn down. */
+  readonly isDecided?: () => boolean;
+  /** Ends the final reads too. */
+  readonly interrupted: AbortSignal;
+  /** Called if the load or the nemesis fails. It must stop the other one. */
+  readonly failed: (error: unknown) => void;
+  /** The faults are over. Resolves when the final heal may begin. */
+  readonly faultsOver?: () => Promise<void>;
+  /** Called after the final heal. Returns the nodes that permanently refuse to serve. */
+  readonly healed: (report: HealReport) => ReadonlySet<NodeName>;
+  readonly loadOver: () => void;
+}
+
+const lookEveryMs = 20;
+const notNeeded: HealReport = { healed: true, problems: [], linksHealed: true, refused: [] };
+
+/** A slow load may not reach every node and group. After this time, unasked ones are ignored. */
+const unaskedMs = 1_000;
+
+/** Default load after a node returns. Redis loses writes 8 s after a deposed primary is back. */
+const defaultAfterReturnMs = 10_000;
+
+/**
+ * Performs all phases; returns null if the run was broken off. Else returns the groups without
+ * refusing nodes, and whether all replicas caught up.
+ */
+export async function performPhases(options: PhasesOptions) {
+  const { recorder, record, loop, run, groups, statusOf, nowNs, pause, interrupted } = options;
+  const settling = new Settling({
+    nodes: options.nodes,
+    groups,
+    groupOfKey: (key) => options.system.groupOfKey(key, groups()),
+    afterReturnMs: options.system.timing.loadAfterReturnMs ?? defaultAfterReturnMs,
+  });
+  const unsubscribe = recorder.subscribe((event) => settling.see(event));
+  const boundMs = options.plan.recovery_bound_ms;
+  const nowMs = (): number => nowNs() / 1e6;
+  const { sinceNs, refused } = await loadAndHeal(options, settling).finally(unsubscribe);
+  const dropped = run.load.droppedArrivals();
+  if (dropped > 0) record({ type: "runner", what: "dropped-arrivals", detail: { count: dropped } });
+  options.loadOver();
+  if (options.isBrokenOff() || options.isDecided?.() === true) return null;
+  record({ type: "phase", phase: "final-read" });
+  await loop.drive(run.finalReads(boundMs, notServing(options, refused)), interrupted);
+  const left = groups().map(({ group, members }) => ({
+    group,
+    members: members.filter((member) => !refused.has(member)),
+  }));
+  const caughtUp = await waitForCatchUp({
+    groups: left,
+    statusOf,
+    boundMs: Math.max(0, sinceNs / 1e6 + boundMs - nowMs()),
+    nowMs,
+    pause: () => pause(lookEveryMs),
+    signal: interrupted,
+  });
+  return { groups: left, caughtUp };
+}
+
+/** Load and faults, the final heal, and the time that the system needs after it. */
+async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<Quiet> {
+  const { loop, run, nemesis, record, nowNs, noMoreFaults, noMoreLoad, failed } = options;
+  const failures: unknown[] = [];
+  const fail = (error: unknown): void => {
+    failures.push(error);
+    failed(error);
+  };
+  const ended = new AbortController();
+  const endLoad = (): void => ended.abort();
+  noMoreLoad.addEventListener("abort", endLoad, { once: true });
+  if (noMoreLoad.aborted) endLoad();
+  let [isOver, isLoaded] = [false, true];
+  record({ type: "phase", phase: "load" });
+  const loading = loop
+    .drive(run.load, ended.signal, () => !isOver)
+    .catch(fail)
+    .finally(() => {
+      isLoaded = false;
+    });
+  const besideOver = new AbortController();
+  const beside = options.beside?.(besideOver.signal).catch(fail);
+  await nemesis.run(noMoreFaults).catch(fail);
+  await options.faultsOver?.();
+  record({ type: "phase", phase: "heal" });
+  // Never interrupt healing: it must not leave paused nodes or cut links.
+  const report = options.isDecided?.() === true ? notNeeded : await nemesis.finalHeal(new AbortController().signal);
+  const quiet = { sinceNs: nowNs(), refused: options.healed(report) };
+  // Whatever was still broken is back only now.
+  if (!report.healed) settling.returned(quiet.sinceNs);
+  record({ type: "phase", phase: "quiet" });
+  if (options.system.answeredShare === undefined) await untilSettled(options, settling, quiet, () => isLoaded);
+  isOver = true;
+  // Most of the load may still lie ahead, so a later violation must end it too.
+  noMoreFaults.addEventListener("abort", endLoad, { once: true });
+  if (noMoreFaults.aborted) endLoad();
+  await loading;
+  noMoreFaults.removeEventListener("abort", endLoad);
+  besideOver.abort();
+  await beside;
+  noMoreLoad.removeEventListener("abort", endLoad);
+  if (failures.length > 0) throw failures[0];
+  return quiet;
+}
+
+/** The nodes that owe no answer now. A follower is excused only while it names another leader. */
+function notServing({ system, nodes, groups, statusOf }: PhasesOptions, refused: Quiet["refused"]): Quiet["refused"] {
+  if (system.onlyLeaderServes !== true) return refused;
+  const follows = (node: NodeName): boolean =>
+    groups().every(({ group, members }) => !members.includes(node) || (statusOf(node, group)?.leader ?? node) !== node);
+  return new Set([...refused, ...nodes.filter(follows)]);
+}
+
+/** The state after the final heal. */
+interface Quiet {
+  readonly sinceNs: number;
+  readonly refused: ReadonlySet<NodeName>;
+}
+
+/** Waits until every node answers and every group accepts a write, or records a time-out. */
+async function untilSettled(
+  options: PhasesOptions,
+  settling: Settling,
+  { sinceNs, refused }: Quiet,
+  isLoaded: () => boolean,
+): Promise<void> {
+  const { nowNs, pause, isBrokenOff, record, plan } = options;
+  for (;;) {
+    const fromNs = settling.countsFromNs;
+    if (fromNs === null || isBrokenOff()) return;
+    const sinceMs = (nowNs() - fromNs) / 1e6;
+    const missing = settling.missing({ asked: sinceMs >= unaskedMs, without: notServing(options, refused) });
+    const isWhole = missing.nodes.length === 0 && missing.groups.length === 0;
+    if (sinceMs >= 0 && (isWhole || !isLoaded())) return;
+    const waitedMs = nowNs() / 1e6 - Math.max(fromNs, sinceNs) / 1e6;
+    if (waitedMs >= plan.recovery_bound_ms) {
+      record({ type: "runner", what: "not-settled", detail: { ...missing, waited_ms: Math.round(waitedMs) } });
+      return;
+    }
+    await pause(lookEveryMs);
+  }
+}

@@ -1,0 +1,78 @@
+// One patient client per node reads through every fault on the same connection. Ordinary clients
+// reconnect, but some systems serve stale values only on old connections, as ZooKeeper does after a
+// pause.
+import type { NodeName } from "../../cluster/index.js";
+import type { JsonValue, Recorder } from "../../history/index.js";
+import type { Generator, Workload } from "../../workloads/index.js";
+import type { Plan } from "../plan.js";
+import type { Driver } from "../driver.js";
+import { RunLoop } from "../run-loop.js";
+
+/** Rare enough to add no noticeable load. */
+const calmEveryMs = 500;
+/** Reads are frequent after a node returns, because stale values last only seconds. */
+const quickEveryMs = 20;
+const quickForMs = 3_000;
+
+/** One per node, except in scripted, canary or simulated runs, which extra threads would alter. */
+export function patientCount(plan: Pick<Plan, "on" | "nodes" | "canary">, workload: Workload): number {
+  if (!workload.functions.includes("get")) return 0;
+  return plan.on === "simulation" || plan.canary !== undefined || workload.floors !== undefined ? 0 : plan.nodes;
+}
+
+/** Generates endless reads. An answer slower than `waitedMs` means that the node has returned. */
+function patientReads(keys: () => readonly JsonValue[], waitedMs: number): Generator {
+  const due = new Map<number, { readonly atMs: number; readonly quickUntilMs: number }>();
+  let turn = 0;
+  return {
+    next({ nowMs, freeThreads }) {
+      const known = keys();
+      const atOf = (thread: number): number => due.get(thread)?.atMs ?? 0;
+      const thread = freeThreads.find((one) => atOf(one) <= nowMs);
+      if (thread === undefined) return { type: "wait", untilMs: Math.min(...freeThreads.map(atOf)) };
+      const key = known[turn % known.length];
+      if (key === undefined) return { type: "wait", untilMs: nowMs + calmEveryMs };
+      turn += 1;
+      return {
+        type: "operation",
+        operation: { thread, function: "get", key, input: null, intendedMs: nowMs, phase: "load" },
+      };
+    },
+    update({ nowMs, operation: { thread, intendedMs } }) {
+      const hadToWait = nowMs - intendedMs > waitedMs;
+      const quickUntilMs = hadToWait ? nowMs + quickForMs : (due.get(thread)?.quickUntilMs ?? 0);
+      due.set(thread, { atMs: nowMs + (nowMs < quickUntilMs ? quickEveryMs : calmEveryMs), quickUntilMs });
+    },
+    droppedArrivals: () => 0,
+  };
+}
+
+export interface PatientOptions {
+  readonly plan: Plan;
+  readonly driver: Driver;
+  readonly recorder: Recorder;
+  readonly nodes: readonly NodeName[];
+  readonly keys: () => readonly JsonValue[];
+}
+
+/** Runs the clients until `signal` aborts. Open reads then get one ordinary time-out. */
+export async function runPatientClients(options: PatientOptions, signal: AbortSignal): Promise<void> {
+  const { plan, driver, recorder, nodes, keys } = options;
+  const { concurrency, operation_timeout_ms: waitedMs, recovery_bound_ms: boundMs } = plan;
+  const longestFaultMs = Math.max(0, ...plan.nemesis.faults.map((fault) => fault.for_ms));
+  const loop = new RunLoop({
+    driver,
+    recorder,
+    nodes,
+    concurrency: nodes.length,
+    among: { firstThread: concurrency, threads: concurrency + nodes.length },
+    operationTimeoutMs: longestFaultMs + boundMs,
+  });
+  let hangUp = (): void => undefined;
+  const onEnd = (): void => {
+    hangUp = driver.at(driver.now() + waitedMs * 1e6, () => loop.hangUp());
+  };
+  signal.addEventListener("abort", onEnd, { once: true });
+  await loop.drive(patientReads(keys, waitedMs), signal);
+  hangUp();
+}

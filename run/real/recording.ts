@@ -1,0 +1,104 @@
+// Records a run, and why it ended early. A full disk ends the run without a crash.
+import { messageOf, SinkError, type Recorder } from "../../history/index.js";
+import type { ClusterEvent } from "../../cluster/index.js";
+import { recordOfClusterEvent } from "../cluster-records.js";
+
+/** Why a run ended early. Unless it has a violation, its verdict is unknown. */
+export type CutShort = { readonly reason: string; readonly cause: "interrupted" | "infrastructure" | "violation" };
+
+export class Recording {
+  /** Ends the faults. After a violation, clients continue until the system has settled. */
+  readonly stop = new AbortController();
+  /** Ends the load at once. */
+  readonly stopLoad = new AbortController();
+  /** A node's mistake has decided the verdict, so the run needs neither a heal nor final reads. */
+  readonly decided = new AbortController();
+  #recorder: Recorder | null = null;
+  #cutShort: CutShort | null = null;
+  #diskFull: string | null = null;
+
+  constructor(private readonly note: (text: string) => void) {}
+
+  /** Why the run is incomplete; null if it finished or a violation ended it. */
+  get brokenOff(): string | null {
+    return this.#cutShort === null || this.#cutShort.cause === "violation" ? null : this.#cutShort.reason;
+  }
+
+  get endedByViolation(): boolean {
+    return this.#cutShort?.cause === "violation";
+  }
+
+  /** Why nothing more could be written, if that happened. */
+  get diskFull(): string | null {
+    return this.#diskFull;
+  }
+
+  /** Whether what happens now is recorded. */
+  get isOn(): boolean {
+    return this.#recorder !== null;
+  }
+
+  begin(recorder: Recorder): void {
+    this.#recorder = recorder;
+  }
+
+  end(): void {
+    this.#recorder = null;
+  }
+
+  /** Does nothing before the beginning and after the end. */
+  record(record: Parameters<Recorder["record"]>[0]): void {
+    try {
+      this.#recorder?.record(record);
+    } catch (error) {
+      this.cutByError(error);
+    }
+  }
+
+  /** Records an event of the cluster, tells the user of trouble, and ends the run if the event does. */
+  see(event: ClusterEvent): void {
+    if (event.type === "output") return this.note(event.line);
+    this.record(recordOfClusterEvent(event));
+    if (event.type === "proxy-died") this.cut({ reason: `the proxy died: ${event.detail}`, cause: "infrastructure" });
+    if (event.type === "error" && event.endsRun === true) this.cut({ reason: event.detail, cause: "infrastructure" });
+    if (!this.isOn) return;
+    if (event.type === "error") this.note(`cluster: ${event.detail}`);
+    if (event.type === "exited" && !event.expected)
+      this.note(`${event.node} exited by itself (${event.signal ?? event.code})`);
+    if ((event.type !== "exited" && event.type !== "protocol-error") || event.endsRun !== true) return;
+    this.decided.abort();
+    this.cut({
+      reason: `${event.node} ${event.type === "exited" ? "has ended" : "broke the protocol"}`,
+      cause: "violation",
+    });
+    this.stopLoad.abort();
+  }
+
+  cutByError(error: unknown): void {
+    const reason = messageOf(error);
+    if (error instanceof SinkError) this.end();
+    if (isDiskFull(error)) this.#diskFull ??= reason;
+    this.cut({ reason, cause: "infrastructure" });
+  }
+
+  /** Ends the run early. Keeps the first reason. */
+  cut(cut: CutShort): void {
+    if (this.#cutShort === null) {
+      this.#cutShort = cut;
+      this.note(`the run ends early: ${cut.reason}`);
+    }
+    this.stop.abort();
+    if (cut.cause !== "violation") this.stopLoad.abort();
+  }
+
+  /** Ends only the load. Faults continue until `cut`. */
+  cutLoad(cut: CutShort): void {
+    this.#cutShort ??= cut;
+    this.stopLoad.abort();
+  }
+}
+
+export function isDiskFull(error: unknown): boolean {
+  if (error instanceof SinkError) return error.reason === "disk-full";
+  return error instanceof Error && "code" in error && error.code === "ENOSPC";
+}

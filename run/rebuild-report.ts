@@ -1,0 +1,77 @@
+// Rebuilds the report of a stored run. It judges the history again if the verdict is missing or out
+// of date, but never replaces verdict.json: that may hold a violation which no history shows.
+import { join } from "node:path";
+import * as v from "valibot";
+import { withChecker, type Verdict } from "../checker/index.js";
+import { nodeNames, type StatusSample } from "../cluster/index.js";
+import type { HistoryDocument } from "../history/index.js";
+import { writeReport, type ReportInput } from "../reports/index.js";
+import { judgeDocument } from "./judge-document.js";
+import type { Plan } from "./plan.js";
+import { rerunLine } from "../plan/prepare.js";
+import { DamagedFile, orDamage, readStored } from "./stored-runs/damage.js";
+import { readStoredPlan, readStoredVerdict } from "./stored-runs/run-files.js";
+import { readJsonLines, type RunDirectory } from "./stored-runs/store.js";
+import type { Environment } from "./environment.js";
+import { readStoredHistory, reportInputOf } from "./judge-run.js";
+
+export interface StoredReport extends ReportInput {
+  readonly plan: Plan;
+  /** Whether the verdict is new. Its summary then says why. */
+  readonly judgedAgain: boolean;
+}
+
+const environmentSchema = v.object({ knobs: v.object({}), clock_zero_unix_ms: v.nullish(v.number()) });
+const sampleSchema = v.object({
+  time_ns: v.number(),
+  node: v.string(),
+  status: v.nullable(v.object({ groups: v.array(v.object({ group: v.number(), members: v.array(v.string()) })) })),
+});
+
+/** Writes the report and returns its input, for other pictures of the run. Throws DamagedFile. */
+export function rebuildReport(directory: RunDirectory): StoredReport {
+  const input = readReport(directory);
+  writeReport(directory.reportFile, input);
+  return input;
+}
+
+/**
+ * Reads what the report shows. Throws DamagedFile if the plan or the history is unusable.
+ * `checkerMsAtMost` lowers the time that the plan gives to the checker.
+ */
+export function readReport(directory: RunDirectory, checkerMsAtMost = Infinity): StoredReport {
+  const plan = readStoredPlan(directory);
+  const document = readStoredHistory(directory);
+  const stored = orDamage(() => readStoredVerdict(directory));
+  const judgedAgain = stored instanceof DamagedFile;
+  const verdict = judgedAgain ? judgeAgain(document, plan, stored.brief, checkerMsAtMost) : stored;
+  const environment = orDamage(() => readStored(directory.environmentFile, environmentSchema) as Environment);
+  const rerun = rerunLine(plan, environment instanceof DamagedFile ? null : environment.knobs, directory.planFile);
+  const samples = readStatuses(directory, plan.nodes, plan.on);
+  const input = reportInputOf({ directory, plan, environment, judged: { verdict, document }, samples, rerun });
+  return { ...input, plan, judgedAgain };
+}
+
+/** Never valid: the checks of availability, replicas and the workload need the living run. */
+function judgeAgain(document: HistoryDocument, plan: Plan, why: string, msAtMost: number): Verdict {
+  const budget = { timeMs: Math.min(plan.checker.time_ms, msAtMost), memoryMb: plan.checker.memory_mb };
+  const sentence = "a history alone cannot show that a run is valid";
+  const alone = judgeDocument(document, { asked: {}, budget, engine: null }).verdict;
+  const verdict = withChecker(alone, {
+    checker: "stored-run",
+    valid: "unknown",
+    violations: [],
+    unknown: [{ code: "not-applicable", sentence }],
+  });
+  const summary = alone.valid === true ? `Unknown: no violation was found, but ${sentence}.` : alone.summary;
+  const note = `${why}, so Minos judged the history again`;
+  return { ...verdict, summary: `${summary} ${note}.`, warnings: [note, ...verdict.warnings] };
+}
+
+/** Reads the stored status samples of all nodes, without damaged lines. */
+export function readStatuses(directory: RunDirectory, nodes: number, on?: string): readonly StatusSample[] {
+  return nodeNames(nodes, on).flatMap(
+    (node) =>
+      readJsonLines(join(directory.path, "nodes", node, "status.jsonl"), sampleSchema) as readonly StatusSample[],
+  );
+}

@@ -1,0 +1,94 @@
+// Whether the system has settled after its faults. A leader that returns from a pause may serve old
+// values for seconds before it is deposed, and lose what it acknowledged. So clients go on for a
+// while, and only their later requests count.
+import { keysWritten } from "../checker/index.js";
+import type { GroupLayout, NodeName } from "../cluster/index.js";
+import type { CompleteEvent, HistoryEvent, InvokeEvent, JsonValue, TimeNs } from "../history/index.js";
+
+export interface SettlingOptions {
+  readonly nodes: readonly NodeName[];
+  readonly groups: () => readonly GroupLayout[];
+  readonly groupOfKey: (key: JsonValue) => number;
+  /** How long clients continue after the last node returns. */
+  readonly afterReturnMs: number;
+}
+
+/** Nodes that answered nothing and groups that accepted no write. */
+export interface Unsettled {
+  readonly nodes: readonly NodeName[];
+  readonly groups: readonly number[];
+}
+
+interface Heard<T> {
+  readonly asked: Set<T>;
+  readonly answered: Set<T>;
+}
+
+export class Settling {
+  readonly #calls = new Map<number, InvokeEvent>();
+  readonly #nodes: Heard<NodeName> = { asked: new Set(), answered: new Set() };
+  /** Counts only writes. */
+  readonly #groups: Heard<number> = { asked: new Set(), answered: new Set() };
+  #returnedNs: TimeNs | null = null;
+
+  constructor(private readonly options: SettlingOptions) {}
+
+  /** The time from which answers count; null while no fault has ended. */
+  get countsFromNs(): TimeNs | null {
+    return this.#returnedNs === null ? null : this.#returnedNs + this.options.afterReturnMs * 1e6;
+  }
+
+  /** A fault ended, or a node was started, at this time. */
+  returned(timeNs: TimeNs): void {
+    this.#returnedNs = timeNs;
+    for (const { asked, answered } of [this.#nodes, this.#groups]) {
+      asked.clear();
+      answered.clear();
+    }
+  }
+
+  see(event: HistoryEvent): void {
+    if (event.type === "invoke") this.#called(event);
+    else if (event.type === "ok" || event.type === "fail" || event.type === "info") this.#completed(event);
+    else if (event.type === "node" && event.what === "started") this.returned(event.time);
+    // The final heal retries faults whose end was not confirmed.
+    else if (event.type === "fault" && (event.stage === "confirmed-off" || event.stage === "unconfirmed"))
+      this.returned(event.time);
+  }
+
+  /** Nodes and groups without an answer, except `without`. `asked` ignores unasked ones. */
+  missing({ asked, without }: { readonly asked: boolean; readonly without: ReadonlySet<NodeName> }): Unsettled {
+    const isMissing = <T>(heard: Heard<T>, one: T): boolean =>
+      !heard.answered.has(one) && (!asked || heard.asked.has(one));
+    return {
+      nodes: this.options.nodes.filter((node) => !without.has(node) && isMissing(this.#nodes, node)),
+      groups: this.options.groups().flatMap(({ group }) => (isMissing(this.#groups, group) ? [group] : [])),
+    };
+  }
+
+  #counts({ time }: InvokeEvent): boolean {
+    return time >= (this.countsFromNs ?? 0);
+  }
+
+  #called(call: InvokeEvent): void {
+    this.#calls.set(call.process, call);
+    if (!this.#counts(call)) return;
+    if (call.node !== null) this.#nodes.asked.add(call.node as NodeName);
+    for (const key of keysWritten(call)) this.#groups.asked.add(this.options.groupOfKey(key));
+  }
+
+  #completed({ process, type, output }: CompleteEvent): void {
+    const call = this.#calls.get(process);
+    this.#calls.delete(process);
+    if (call === undefined || type !== "ok" || !this.#counts(call)) return;
+    if (call.node !== null) this.#nodes.answered.add(call.node as NodeName);
+    if (isAccepted(output))
+      for (const key of keysWritten(call)) this.#groups.answered.add(this.options.groupOfKey(key));
+  }
+}
+
+/** A cas with a mismatch has written nothing. */
+function isAccepted(output: JsonValue): boolean {
+  if (output === null || typeof output !== "object" || !("status" in output)) return true;
+  return output["status"] === "ok";
+}

@@ -1,0 +1,49 @@
+// The store and its controls pass simulated runs, and planted bugs do not. A failure names its seed.
+import { expect, test } from "vitest";
+import { judge } from "../../checker/index.js";
+import { huntPlan } from "../../campaign/hunt/hunt-plan.js";
+import { simulateAndJudge } from "./simulate-and-judge.js";
+import { deterministicOf, systemNamed } from "../../plan/systems.js";
+import { cases } from "../../test/testing/cases.js";
+
+// The controls look like planted bugs but are harmless.
+test.each([
+  ["the store as shipped", null, cases(40)],
+  ["control C1", "C1", cases(20)],
+  ["control C2", "C2", cases(20)],
+])("%s breaks no rule and recovers under the swarm, and some faults took hold", async (_, mutant, seeds) => {
+  const system = await systemNamed("store")(mutant);
+  const deterministic = await deterministicOf(system);
+  let faults = 0;
+  let valid = 0;
+  for (let seed = 1; seed <= seeds; seed += 1) {
+    const plan = huntPlan(seed, { system, deterministic, mutant, timeLimitMs: 6_000, ratePerS: 40 });
+    const { verdict, run } = await simulateAndJudge(plan, system, deterministic);
+    expect(`seed ${seed}: ${verdict.violations.map(({ sentence }) => sentence).join("; ")}`).toBe(`seed ${seed}: `);
+    faults += run.faults;
+    if (verdict.valid === true) valid += 1;
+  }
+  expect(faults).toBeGreaterThan(3 * seeds);
+  expect(valid).toBeGreaterThanOrEqual(0.9 * seeds);
+});
+
+test("a planted bug is found, and its invariant names it before the history does", async () => {
+  const system = await systemNamed("store")("M19");
+  const deterministic = await deterministicOf(system);
+  const plan = huntPlan(1, { system, deterministic, mutant: "M19", timeLimitMs: 6_000, ratePerS: 40 });
+  const { verdict, run } = await simulateAndJudge(plan, system, deterministic);
+  expect(verdict.valid).toBe(false);
+  expect(run.violations[0]?.invariant).toBe("claims are durable");
+  expect(judge({ mode: "history", events: run.events, model: system.model, initial: null }).valid).not.toBe(false);
+});
+
+test("a stale read is seen live, ends the load at once, and the check of the whole history says so too", async () => {
+  const system = await systemNamed("store")("M15");
+  const deterministic = await deterministicOf(system);
+  const plan = huntPlan(1000, { system, deterministic, mutant: "M15", timeLimitMs: 10_000, ratePerS: 50 });
+  const { verdict, run } = await simulateAndJudge(plan, system, deterministic);
+  expect(run.seenLive).toMatch(/returned|read/);
+  expect(run.endedByViolation).toBe(true);
+  expect(run.simulatedMs).toBeLessThan(plan.time_limit_ms / 2);
+  expect(verdict.violations.map((violation) => violation.class)).toContain("stale read");
+});

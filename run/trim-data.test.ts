@@ -1,0 +1,15 @@
+import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { temporaryFolder } from "../test/testing/minos.js";
+import { trimData } from "./trim-data.js";
+
+test("only a node's log and the files to collect stay", async () => {
+  const run = temporaryFolder();
+  const node = join(run, "nodes", "n1");
+  for (const folder of ["data/wal", "data/etc"]) mkdirSync(join(node, folder), { recursive: true });
+  for (const file of ["log.txt", "data/wal/0", "data/etc/a.conf"]) writeFileSync(join(node, file), "");
+  await trimData(run, ["./etc/a.conf"]);
+  const left = readdirSync(node, { recursive: true, encoding: "utf8" });
+  expect(left.toSorted()).toEqual(["data", "data/etc", "data/etc/a.conf", "log.txt"]);
+});

@@ -1,0 +1,122 @@
+// Combines the history's verdict, the checks during the run, and the workload's own judge.
+import {
+  judge,
+  withChecker,
+  type CheckerResult,
+  type JudgeInput,
+  type NodeDecisions,
+  type Verdict,
+} from "../checker/index.js";
+import { nodeNames, type GroupLayout, type StatusSample, type System } from "../cluster/index.js";
+import { fieldOf, messageOf, operationsOf, type HistoryEvent } from "../history/index.js";
+import { blindSpots } from "../nemesis/index.js";
+import type { WorkloadHistory, WorkloadRun } from "../workloads/index.js";
+import type { LyingDriver } from "./canary/lying-driver.js";
+import type { Plan } from "./plan.js";
+import { judgedStatuses } from "./cluster-records.js";
+import { effectiveFaults, withDocumentation } from "./documented.js";
+import { modelOf } from "./model.js";
+
+/** The judge's input besides the history. */
+export interface RecordedRun {
+  readonly groups: readonly GroupLayout[];
+  /** Null: the run ended before its load began. */
+  readonly workload: Pick<WorkloadRun, "keys" | "judge"> | null;
+  readonly samples: readonly StatusSample[];
+  readonly decisions: readonly NodeDecisions[];
+  /** Faults that must be confirmed. */
+  readonly faults: number;
+  /** What was checked while the run went on. */
+  readonly checked: readonly CheckerResult[];
+  /** What the live checker saw, if it saw a violation. */
+  readonly seenLive: string | null;
+  /** Why the run ended before its time, if it did. */
+  readonly cutShort: string | null;
+  /** Whether a violation ended the run. Any other early end prevents a valid verdict. */
+  readonly endedByViolation: boolean;
+  /** The driver of a canary run. */
+  readonly lying: LyingDriver | null;
+}
+
+/** Judges a run. `more` adds to or overrides the settings from the plan. */
+export function verdictOf(
+  run: RecordedRun,
+  { plan, system }: { readonly plan: Plan; readonly system: System },
+  events: readonly HistoryEvent[],
+  more: Partial<JudgeInput>,
+): Verdict {
+  const faults = effectiveFaults(events);
+  const unseen = [...blindSpots(faults.map(({ kind }) => kind)), ...(hidesReplicas(run) ? [replicasUnseen] : [])];
+  const verdict = judge({
+    mode: "run",
+    events,
+    model: modelOf(plan, system),
+    isolation: plan.isolation,
+    initial: system.initialValue,
+    budget: { timeMs: plan.checker.time_ms, memoryMb: plan.checker.memory_mb },
+    floors: plan.floors,
+    expectedFaults: run.faults,
+    nodes: nodeNames(plan.nodes, plan.on),
+    keys: run.workload?.keys ?? [],
+    onlyLeaderServes: system.onlyLeaderServes ?? false,
+    groups: run.groups,
+    groupOfKey: (key) => system.groupOfKey(key, run.groups),
+    recoveryBoundMs: plan.recovery_bound_ms,
+    ...(system.answeredShare === undefined ? {} : { answeredShare: system.answeredShare }),
+    statuses: judgedStatuses(run.samples),
+    decisions: run.decisions,
+    interrupted: run.endedByViolation ? null : run.cutShort,
+    endedByViolation: run.endedByViolation,
+    cannotSee: unseen.map(({ sentence }) => sentence),
+    ...more,
+  });
+  const judged = run.checked.reduce((all, result) => withChecker(all, result), verdict);
+  const ownJudge = run.workload?.judge ?? null;
+  const whole =
+    ownJudge === null ? judged : withOwnJudge(judged, ownJudge, { events, operations: operationsOf(events) });
+  return withDocumentation(whole, system.documentedWeaknesses ?? [], faults);
+}
+
+/** A run with statuses that lack `decidedIndex` cannot see this. */
+export const replicasUnseen = {
+  topic: "replicas that lag or differ",
+  sentence: "A replica that lags or differs where no client reads it: the status has no decidedIndex.",
+};
+
+const hidesReplicas = ({ samples }: RecordedRun): boolean =>
+  samples.length > 0 && !samples.some(({ status }) => status?.groups.some((one) => one.decidedIndex !== undefined));
+
+/** The live and the batch checker contradict each other: a bug in Minos. Exit code 255. */
+export class CheckersDisagree extends Error {
+  override readonly name = "CheckersDisagree";
+}
+
+/** Throws CheckersDisagree if only the live checker found a violation. */
+export function demandAgreement({ seenLive }: RecordedRun, verdict: Verdict, directory?: string): void {
+  const batch = verdict.checkers.find(({ checker }) => checker === "linearizability")?.valid;
+  if (seenLive === null || batch !== true) return;
+  const kept = directory === undefined ? "" : `; both are kept in ${directory}`;
+  throw new CheckersDisagree(
+    `the live checker saw a violation where the check of the whole history finds none: ${seenLive}${kept}`,
+  );
+}
+
+type OwnJudge = NonNullable<WorkloadRun["judge"]>;
+
+/** Adds a workload's own checker to a verdict. One that throws makes it unknown. */
+function withOwnJudge(verdict: Verdict, ownJudge: OwnJudge, history: WorkloadHistory): Verdict {
+  const own = carefully(ownJudge, history);
+  const judged = withChecker(verdict, own);
+  const sentence = fieldOf(own.details, "sentence");
+  if (own.valid !== true || typeof sentence !== "string") return judged;
+  return { ...judged, summary: `${judged.summary} ${sentence}` };
+}
+
+function carefully(ownJudge: OwnJudge, history: WorkloadHistory): CheckerResult {
+  try {
+    return ownJudge(history);
+  } catch (error) {
+    const sentence = `the workload's own checker threw: ${messageOf(error)}`;
+    return { checker: "workload", valid: "unknown", violations: [], unknown: [{ code: "checker-threw", sentence }] };
+  }
+}
