@@ -1,4 +1,4 @@
-// This repository obeys the import rules, and the check finds each kind of violation.
+// The check finds each kind of violation. `npm test -- checks` runs it on this repository.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -21,11 +21,8 @@ function tree(files: Readonly<Record<string, string>>): string {
   return root;
 }
 
-test("no room of this repository imports what its row does not allow", () => {
-  const { files, problems } = checkTree(".");
-  expect(problems).toEqual([]);
-  expect(files).toBeGreaterThan(10);
-});
+const names = { backend: ["local", "docker"], workload: ["set", "queue"], system: ["store", "etcd"] };
+const values = (to: string) => `import { x } from "${to}";\nexport const y = x;\n`;
 
 test("each kind of forbidden import is found, with its place", () => {
   const root = tree({
@@ -36,7 +33,7 @@ test("each kind of forbidden import is found, with its place", () => {
     "system/store/core/link.ts": 'import type { Client } from "../client/index.js";\nexport type C = Client;\n',
     "campaign/run.ts": 'export const load = () => import("../cli/index.js");\n',
   });
-  expect(checkTree(root).problems.toSorted()).toEqual([
+  expect(checkTree(root, names).problems.toSorted()).toEqual([
     "campaign/run.ts:1: campaign may not import cli",
     'checker/index.ts:2: history\'s inside ("history/inside.js"): import history/index.js',
     "history/index.ts:1: history may not import checker",
@@ -47,19 +44,57 @@ test("each kind of forbidden import is found, with its place", () => {
 });
 
 test("two folders of a room may not import values from each other, not even by way of a third; types may", () => {
-  const values = (to: string) => `import { x } from "${to}";\nexport const y = x;\n`;
   const root = tree({
     "checker/a/one.ts": values("../b/two.js"),
     "checker/b/two.ts": values("../c/three.js"),
-    "checker/c/three.ts": values("../a/one.js"),
+    "checker/c/three.ts": values("../a/other.js"),
     "checker/d/four.ts": 'import type { X } from "../e/five.js";\nexport type Y = X;\n',
     "checker/e/five.ts": values("../d/four.js"),
   });
-  expect(checkTree(root).problems).toEqual([
-    "checker/a/one.ts:1: checker/a and checker/b import values from each other",
-    "checker/b/two.ts:1: checker/b and checker/c import values from each other",
-    "checker/c/three.ts:1: checker/c and checker/a import values from each other",
+  expect(checkTree(root, names).problems).toEqual([
+    "checker/c/three.ts:1: values are imported in a circle: checker/a > checker/b > checker/c > checker/a",
   ]);
+});
+
+test("files may not import values from each other in a circle; types may", () => {
+  const root = tree({
+    "history/a.ts": values("./b.js"),
+    "history/b.ts": 'export * from "./c.js";\n',
+    "history/c.tsx": values("./a.js"),
+    "history/d.ts": 'import type { X } from "./e.js";\nexport type Y = X;\n',
+    "history/e.ts": values("./d.js"),
+  });
+  expect(checkTree(root, names).problems).toEqual([
+    "history/c.tsx:1: values are imported in a circle: history/a > history/b > history/c > history/a",
+  ]);
+});
+
+test.each([
+  ['plan.on === "docker"', "docker"],
+  ['"local" !== this.#cluster?.kind', "local"],
+  ['workload.name === "bank"', "bank"],
+  ['plan.system !== "store"', "store"],
+  ['where === "docker"', "docker"],
+  ['entry.name === "etcd"', "etcd"],
+  ['workloadOf(plan) === "set"', "set"],
+  ['switch (on) { case "local": }', "local"],
+  ['["set", "queue"].includes(plan.workload.name)', "set"],
+  ['const real = new Set(["local"] as const); real.has(test.on.name)', "local"],
+  ['const usual = "store"; system === usual', "store"],
+])("only plan/ and cli/ may say %s", (code, name) => {
+  const root = tree({ "run/a.ts": `\n${code}`, "plan/a.ts": code, "cli/a.ts": code, "run/a.test.ts": code });
+  expect(checkTree(root, names).problems).toEqual([`run/a.ts:2: only plan/ and cli/ may compare the name "${name}"`]);
+});
+
+test.each([
+  'value.kind === "set"',
+  'model === "queue"',
+  'scope === "local"',
+  'typeof plan.system === "string"',
+  "plan.workload.name === other.workload.name",
+  'console.log("docker", ["local"].includes(folder))',
+])("any file may say %s", (code) => {
+  expect(checkTree(tree({ "run/a.ts": code }), names).problems).toEqual([]);
 });
 
 test("types of cluster are allowed to system, and tests may join rooms", () => {
@@ -67,5 +102,5 @@ test("types of cluster are allowed to system, and tests may join rooms", () => {
     "system/index.ts": 'import type { Client } from "../cluster/index.js";\nexport type C = Client;\n',
     "history/far.test.ts": 'import "../cli/index.js";\n',
   });
-  expect(checkTree(root)).toEqual({ files: 2, problems: [] });
+  expect(checkTree(root, names)).toEqual({ files: 1, problems: [] });
 });

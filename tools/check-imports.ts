@@ -1,11 +1,13 @@
 // Checks the import rules of ARCHITECTURE.md. A room is a top-level folder. It may import only the
 // index.ts of the rooms in its row, and some only as types. A pure folder imports only itself.
+// No files import values from each other in a circle, and only some folders compare names.
 //   npx tsx tools/check-imports.ts [ROOT]
 // Exits with 1 and one line per violation, or with 2 if it found no files to check.
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
-import { parseSync } from "oxc-parser";
-import { isTest, partsOfCampaign, pureFolders, rooms } from "./import-rules.js";
+import { parseSync, type ParseResult } from "oxc-parser";
+import { comparedNames, type Names } from "./compared-names.js";
+import { isTest, knowsNames, partsOfCampaign, pureFolders, rooms, shippedNames } from "./import-rules.js";
 
 export interface ImportFound {
   readonly specifier: string;
@@ -18,10 +20,7 @@ function lineAt(source: string, offset: number): number {
 }
 
 /** Every static import, re-export and literal dynamic import of a source file. */
-function importsOf(path: string, source: string): readonly ImportFound[] {
-  const parsed = parseSync(path, source);
-  const [problem] = parsed.errors;
-  if (problem !== undefined) throw new Error(`${path}: ${problem.message}`);
+function importsOf(parsed: ParseResult, source: string): readonly ImportFound[] {
   const found: ImportFound[] = [];
   for (const statement of parsed.module.staticImports) {
     const typeOnly = statement.entries.length > 0 && statement.entries.every((entry) => entry.isType);
@@ -44,6 +43,12 @@ function importsOf(path: string, source: string): readonly ImportFound[] {
   return found;
 }
 
+const targetOf = (path: string, { specifier }: ImportFound): string =>
+  join(dirname(path), specifier).split(sep).join("/");
+
+/** The viewer is a program of its own, which takes single files from other folders. */
+const isOfViewer = (path: string): boolean => path.startsWith("reports/viewer/");
+
 function roomOf(path: string): string {
   const [folder = ""] = path.split("/");
   return partsOfCampaign.includes(folder) ? "campaign" : folder;
@@ -53,12 +58,12 @@ function roomOf(path: string): string {
 function problemWith(path: string, found: ImportFound): string | null {
   const room = roomOf(path);
   const rule = rooms[room];
-  if (rule === undefined || isTest(path)) return null;
+  if (rule === undefined || isOfViewer(path)) return null;
   const pure = pureFolders.find((folder) => path.startsWith(folder));
   if (!found.specifier.startsWith(".")) {
     return pure === undefined ? null : `${pure} is pure and may import no package, not even "${found.specifier}"`;
   }
-  const target = join(dirname(path), found.specifier).split(sep).join("/");
+  const target = targetOf(path, found);
   if (pure !== undefined && !target.startsWith(pure))
     return `${pure} is pure and may import nothing outside itself ("${target}")`;
   const targetRoom = roomOf(target);
@@ -74,58 +79,79 @@ function problemWith(path: string, found: ImportFound): string | null {
 }
 
 function sourceFiles(root: string, folder: string): string[] {
-  const skip = new Set(["node_modules", "dist", "viewer"]);
+  const skip = new Set(["node_modules", "dist"]);
   return readdirSync(join(root, folder), { withFileTypes: true }).flatMap((entry) => {
     const path = `${folder}/${entry.name}`;
     if (entry.isDirectory()) return skip.has(entry.name) ? [] : sourceFiles(root, path);
-    return /\.tsx?$/.test(entry.name) ? [path] : [];
+    return /\.tsx?$/.test(entry.name) && !isTest(path) ? [path] : [];
   });
 }
 
-/** Checks a whole tree. */
-export function checkTree(root: string): { readonly files: number; readonly problems: readonly string[] } {
+/** Checks a whole tree. It parses each file once. */
+export function checkTree(
+  root: string,
+  names: Names,
+): { readonly files: number; readonly problems: readonly string[] } {
   const present = new Set(readdirSync(root));
   const files = [...Object.keys(rooms), ...partsOfCampaign]
     .filter((room) => present.has(room))
     .flatMap((room) => sourceFiles(root, room));
-  const imports = files.flatMap((path) =>
-    importsOf(path, readFileSync(join(root, path), "utf8")).map((found) => ({ path, found })),
-  );
-  const problems = imports.flatMap(({ path, found }) => {
-    const problem = problemWith(path, found);
-    return problem === null ? [] : [`${path}:${found.line}: ${problem}`];
-  });
-  return { files: files.length, problems: [...problems, ...circlesIn(imports)] };
+  const problems: string[] = [];
+  const edges: Edge[] = [];
+  for (const path of files) {
+    const source = readFileSync(join(root, path), "utf8");
+    const parsed = parseSync(path, source);
+    if (parsed.errors[0] !== undefined) throw new Error(`${path}: ${parsed.errors[0].message}`);
+    for (const found of importsOf(parsed, source)) {
+      const [place, problem] = [`${path}:${found.line}`, problemWith(path, found)];
+      if (problem !== null) problems.push(`${place}: ${problem}`);
+      if (found.typeOnly || !found.specifier.startsWith(".")) continue;
+      edges.push({ from: path.replace(/\.tsx?$/, ""), to: targetOf(path, found).replace(/\.js$/, ""), place });
+    }
+    if (knowsNames(path)) continue;
+    for (const { start, name } of comparedNames(parsed.program, source, names))
+      problems.push(`${path}:${lineAt(source, start)}: only plan/ and cli/ may compare the name "${name}"`);
+  }
+  return { files: files.length, problems: [...problems, ...circlesIn(edges), ...circlesIn(betweenFolders(edges))] };
 }
 
-/** `room/folder`, or null for the files that a room's folders share. */
-function folderOf(path: string): string | null {
-  const [room = "", folder = "", ...rest] = path.split("/");
-  return rest.length === 0 ? null : `${room}/${folder}`;
+/** An import of values, between files or between folders. */
+interface Edge {
+  readonly from: string;
+  readonly to: string;
+  readonly place: string;
 }
 
-/** Finds cycles of value imports between the folders of one room. */
-function circlesIn(imports: readonly { readonly path: string; readonly found: ImportFound }[]): readonly string[] {
-  const edges = imports.flatMap(({ path, found: { specifier, typeOnly, line } }) => {
-    if (typeOnly || isTest(path) || !specifier.startsWith(".")) return [];
-    const [from, to] = [folderOf(path), folderOf(join(dirname(path), specifier).split(sep).join("/"))];
-    const [room = ""] = path.split("/");
-    if (from === null || to === null || from === to || !to.startsWith(`${room}/`)) return [];
-    return [{ from, to, place: `${path}:${line}` }];
+/** The imports between the folders of one room. The files that these folders share do not count. */
+function betweenFolders(edges: readonly Edge[]): readonly Edge[] {
+  return edges.flatMap((edge) => {
+    if (isOfViewer(edge.from)) return [];
+    const [from, to] = [edge.from, edge.to].map((path) => /^([^/]+)\/[^/]+(?=\/)/.exec(path));
+    return from && to && from[1] === to[1] && from[0] !== to[0] ? [{ ...edge, from: from[0], to: to[0] }] : [];
   });
-  const reached = (start: string): ReadonlySet<string> => {
-    const all = new Set([start]);
-    for (const folder of all) for (const { from, to } of edges) if (from === folder) all.add(to);
-    return all;
+}
+
+/** One line for each import that closes a circle, in a depth-first search. */
+function circlesIn(edges: readonly Edge[]): readonly string[] {
+  const leaving = new Map<string, Edge[]>();
+  for (const edge of edges) leaving.set(edge.from, [...(leaving.get(edge.from) ?? []), edge]);
+  const seen = new Set<string>();
+  const search = (from: string, before: readonly string[]): readonly string[] => {
+    if (seen.has(from)) return [];
+    seen.add(from);
+    const path = [...before, from];
+    return (leaving.get(from) ?? []).flatMap(({ to, place }) =>
+      path.includes(to)
+        ? [`${place}: values are imported in a circle: ${[...path.slice(path.indexOf(to)), to].join(" > ")}`]
+        : search(to, path),
+    );
   };
-  return edges.flatMap(({ from, to, place }) =>
-    reached(to).has(from) ? [`${place}: ${from} and ${to} import values from each other`] : [],
-  );
+  return [...leaving.keys()].flatMap((from) => search(from, []));
 }
 
 const invoked = process.argv[1];
 if (invoked !== undefined && relative(resolve(invoked), resolve("tools/check-imports.ts")) === "") {
-  const { files, problems } = checkTree(process.argv[2] ?? ".");
+  const { files, problems } = checkTree(process.argv[2] ?? ".", await shippedNames());
   for (const problem of problems) console.error(problem);
   console.log(`import rules: ${files} files, ${problems.length} violations`);
   process.exitCode = files === 0 ? 2 : problems.length > 0 ? 1 : 0;

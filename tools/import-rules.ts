@@ -1,4 +1,5 @@
 // The import table of ARCHITECTURE.md as data. `check-imports.ts` enforces it.
+import type { Names } from "./compared-names.js";
 
 /** `value`: anything; `type`: only `import type`. */
 export type Permission = "value" | "type";
@@ -57,4 +58,18 @@ export const pureFolders: readonly string[] = ["system/store/core/"];
 /** Tests may import any room, because they are not part of the product. */
 export function isTest(path: string): boolean {
   return path.endsWith(".test.ts") || path.includes("/testing/");
+}
+
+/** These folders turn a user's words into values. bench/ is not part of the product. */
+export const knowsNames = (path: string): boolean => /^(?:plan|cli|bench)\//.test(path);
+
+/** Loads the tables of names. */
+export async function shippedNames(): Promise<Names> {
+  const { catalogue } = await import("../system/catalogue.js");
+  const { workloads } = await import("../workloads/index.js");
+  return {
+    backend: ["local", "docker", "simulation", "stdio"],
+    workload: [...workloads.keys()],
+    system: ["store", ...(await catalogue()).map(({ name }) => name)],
+  };
 }
