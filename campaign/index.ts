@@ -28,6 +28,7 @@ export {
   type CampaignSummary,
 } from "./many-runs/campaign-summary.js";
 export { canaryLines, type CanarySummary } from "./many-runs/canary-summary.js";
+export { keepCanary } from "../lies/canary.js";
 export { runCanary } from "./many-runs/canary-campaign.js";
 export { baseOf, withAttributions } from "./regressions/attribution.js";
 export { junitOf, sarifOf } from "./regressions/ci-files.js";

@@ -6,6 +6,7 @@ import {
   leftoverNotes,
   progressLine,
   readStoredHistory,
+  keepCanary,
   rerunLine,
   rerunOfReplay,
   run,
@@ -105,6 +106,7 @@ export async function runAndPrint(
   const cost = costOf(verdict);
   terminal.document({
     ...resultDocument(result, prepared.plan.seed),
+    ...keepCanary(prepared.system, result),
     machine: result.machine,
     ...(cost === null ? {} : { cost }),
   });

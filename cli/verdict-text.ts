@@ -95,6 +95,5 @@ export function resultDocument(result: RunResult, seed: number): Readonly<Record
     strength: verdict.strength,
     coverage: result.coverage,
     ...(result.frozen == null ? {} : { frozen: result.frozen }),
-    ...(result.canary === null ? {} : { canary: result.canary }),
   };
 }

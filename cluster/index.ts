@@ -11,6 +11,7 @@ export * from "./cluster.js";
 export * from "./deterministic.js";
 export * from "./disk-contents.js";
 export * from "./disk-keeper.js";
+export * from "./driver.js";
 export * from "./fake-clock.js";
 export * from "./invoke-client.js";
 export * from "./flip-bits.js";

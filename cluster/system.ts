@@ -2,6 +2,7 @@
 import type { JsonValue } from "../history/index.js";
 import type { Client } from "./client.js";
 import type { DeterministicSystem } from "./deterministic.js";
+import type { Driver } from "./driver.js";
 import type { Membership } from "./membership.js";
 import type { Address, NodeName } from "./names.js";
 
@@ -298,6 +299,11 @@ export interface System {
   decisions?(admin: Address, group: number, from: number, signal: AbortSignal): Promise<readonly Decision[]>;
   /** Creates a client for one node. It connects lazily, so this succeeds if the node is down. */
   connect(address: Address, signal: AbortSignal): Promise<Client>;
+  /**
+   * Stands between a run's load and all its clients, real or simulated. The history records what the
+   * returned driver reports. The load uses the threads below `concurrency`, and the run adds none.
+   */
+  wrapDriver?(driver: Driver, load: { readonly seed: number; readonly concurrency: number }): Driver;
   /** Its nodes and clients without I/O, if the system can be simulated. */
   deterministic?(): Promise<DeterministicSystem>;
 }

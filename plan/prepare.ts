@@ -2,6 +2,8 @@
 import { relative } from "node:path";
 import type { System } from "../cluster/index.js";
 import { capabilitiesOf, clusterFactory, type ClusterFactory, type ClusterSettings } from "./clusters.js";
+import { lying } from "../lies/canary.js";
+import { lieNames } from "../lies/lies.js";
 import { quoted } from "../run/command-line.js";
 import { UsageError } from "../run/exit-code.js";
 import { allowingCode } from "./foreign-plan.js";
@@ -40,7 +42,13 @@ export async function prepareRun(request: PlanRequest, settings: ClusterSettings
   const size = { nodes: Number(values.nodes), replication: Number(values.replication) };
   const plan = resolvePlan(request, resolved, { system, capabilities: capabilitiesOf(createCluster, system, size) });
   refuseTooFewFiles(plan);
-  return { plan, provenance: resolved.provenance, system, createCluster };
+  const lie = lieNames.find((name) => name === plan.canary);
+  return {
+    plan,
+    provenance: resolved.provenance,
+    system: lie === undefined ? system : lying(system, lie),
+    createCluster,
+  };
 }
 
 /** The shortest command that repeats this plan: with flags if possible, else with the file. */

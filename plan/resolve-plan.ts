@@ -26,7 +26,8 @@ import { messageOf, type JsonValue } from "../history/index.js";
 import { programWorkloads, workloads, type Workload } from "../workloads/index.js";
 import { unknownWord, UsageError } from "../run/exit-code.js";
 import { knobs, ofNodes, type KnobName, type KnobValue, type KnobValues } from "./run-flags.js";
-import { lieNames, whyNotApplicable } from "../run/canary/lies.js";
+import { onViolationOf } from "../lies/canary.js";
+import { lieNames, whyNotApplicable } from "../lies/lies.js";
 import { noFloors, type Floors, type Plan } from "../run/plan.js";
 import { faultsOfProgram } from "../maelstrom/programs.js";
 import { floorsOfPreset } from "../run/preset-floors.js";
@@ -211,7 +212,7 @@ export function resolvePlan(request: PlanRequest, resolved: ResolvedKnobs, aroun
   // Bursts of two make operations overlap all the time, not only while the system stalls.
   const isBursty = workload.ownOptions.some(({ name }) => name === "burst");
   const bursts = !isBursty || Object.keys(further?.asked ?? {}).length === 0 ? {} : { burst: 2 };
-  const { on_violation: onViolation } = values;
+  const onViolation = lie === null ? values.on_violation : onViolationOf(lie, String(values.on_violation));
   const plan: Plan = {
     version: 1,
     name: String(values.name),

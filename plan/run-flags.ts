@@ -3,7 +3,7 @@
 import { defaultIsolation, isolationLevels } from "../checker/index.js";
 import { parseDuration } from "../run/duration.js";
 import { unknownWord, UsageError } from "../run/exit-code.js";
-import { lieNames } from "../run/canary/lies.js";
+import { lieNames } from "../lies/lies.js";
 
 export type KnobValue = number | string | null;
 

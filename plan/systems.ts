@@ -5,7 +5,7 @@ import { join, resolve } from "node:path";
 import * as v from "valibot";
 import { messageOf } from "../history/index.js";
 import { processFolder, type DeterministicSystem, type System } from "../cluster/index.js";
-import { buildMutant, mutants, PatchError, type Mutant, type Patch } from "../mutants/index.js";
+import { buildMutant, mutants, PatchError, type Mutant, type Patch } from "../system/store/mutants/index.js";
 import {
   buildSystem,
   catalogue,

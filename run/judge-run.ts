@@ -12,7 +12,6 @@ import {
 } from "../cluster/index.js";
 import { formatEdn, readHistory, type HistoryDocument } from "../history/index.js";
 import { writeReport, type ReportInput } from "../reports/index.js";
-import { keepCanary, warningsOfCanary } from "./canary/canary.js";
 import { asTyped } from "./command-line.js";
 import type { Plan } from "./plan.js";
 import { rerunLine } from "../plan/prepare.js";
@@ -33,7 +32,7 @@ export interface JudgedRun {
 }
 
 /** What the judge adds to a run's result. */
-export type JudgedParts = Pick<RunResult, "verdict" | "coverage" | "canary">;
+export type JudgedParts = Pick<RunResult, "verdict" | "coverage">;
 
 export interface RunToJudge {
   readonly recorded: RecordedRun;
@@ -57,7 +56,6 @@ export function judgeRun(input: RunInput, directory: RunDirectory, run: RunToJud
       corruptions: { seed: plan.seed },
       nearFaultNs: 5 * system.timing.electionTimeoutMs * 1e6,
       warnings: [
-        ...warningsOfCanary(recorded.lying),
         ...document.warnings,
         ...(torn === null ? [] : [`line ${torn.line} of history.jsonl is torn and was dropped`]),
         ...warnings,
@@ -70,12 +68,11 @@ export function judgeRun(input: RunInput, directory: RunDirectory, run: RunToJud
   demandAgreement(recorded, verdict, directory.path);
   const judged = { verdict, document };
   const coverage = coverageOf(events, workloadsOn(plan.on).get(plan.workload.name)?.functions ?? []);
-  const canary = keepCanary(directory, recorded.lying, judged);
   observer.progress(noProgress(plan, "report"));
   const rerun = input.rerun ?? rerunLine(plan, provenance, directory.planFile);
   const { samples } = recorded;
   writeReport(directory.reportFile, reportInputOf({ directory, plan, environment, judged, samples, rerun }));
-  return { verdict, coverage, canary };
+  return { verdict, coverage };
 }
 
 /** If the verifier contradicts the verdict, the error names the history file. */

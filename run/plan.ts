@@ -2,7 +2,6 @@
 import type { FurtherFloors, IsolationLevel } from "../checker/index.js";
 import type { JsonValue } from "../history/index.js";
 import type { Fault } from "../nemesis/index.js";
-import type { LieName } from "./canary/lies.js";
 
 export type ClusterChoice = "simulation" | "local" | "docker" | "stdio";
 
@@ -41,8 +40,8 @@ export interface Plan {
   readonly build: string | null;
   /** A planted bug, e.g. "M14". */
   readonly mutant: string | null;
-  /** The lie that tests the checker; absent: clients are honest. */
-  readonly canary?: LieName;
+  /** A label: the lie that the clients tell, to test the checker. Absent: they are honest. */
+  readonly canary?: string;
   /** What the run does when a violation is seen; absent: it ends soon. */
   readonly on_violation?: "continue" | "freeze";
   readonly on: ClusterChoice;

@@ -1,9 +1,8 @@
 // Tests the run loop's rounding of waits, roaming clients, and its count of open operations.
 import { expect, test } from "vitest";
-import { nodeNames } from "../cluster/index.js";
+import { nodeNames, type Driver } from "../cluster/index.js";
 import { createRandom, Recorder } from "../history/index.js";
 import type { Generator } from "../workloads/index.js";
-import type { Driver } from "./driver.js";
 import { nanosecondsUntil, RunLoop } from "./run-loop.js";
 
 test("a wait never ends early, so virtual time never stalls", () => {

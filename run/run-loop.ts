@@ -1,9 +1,8 @@
 // The loop of real and simulated runs: sends generated operations to a driver and records them.
-import { neverCalled, type NodeName } from "../cluster/index.js";
+import { neverCalled, type Driver, type NodeName } from "../cluster/index.js";
 import { countWhile, type Recorder, type Ticket } from "../history/index.js";
 import type { Generator, PlannedOperation } from "../workloads/index.js";
 import { ClientFaults, deathAfterNs } from "./client-faults.js";
-import type { Driver } from "./driver.js";
 
 export interface RunLoopOptions {
   readonly driver: Driver;
@@ -191,6 +190,7 @@ class Drive {
         key,
         input,
         timeoutMs: operationTimeoutMs,
+        phase: operation.phase,
         repeat: clients.repeatFor(node),
       },
       {

@@ -2,7 +2,6 @@
 import type { Verdict } from "../checker/index.js";
 import type { Cluster, ClusterOptions, System } from "../cluster/index.js";
 import { messageOf } from "../history/index.js";
-import type { CanaryOutcome } from "./canary/canary.js";
 import type { Plan } from "./plan.js";
 import type { Provenance } from "../plan/resolve-plan.js";
 import { createRunDirectory, writeJson, type RunDirectory } from "./stored-runs/store.js";
@@ -38,8 +37,6 @@ export interface RunResult {
   readonly teardownMs: number;
   /** What teardown could not remove. */
   readonly leftBehind: readonly string[];
-  /** Whether the lie of a canary run was found. */
-  readonly canary: CanaryOutcome | null;
   /** Which faults struck which operations. */
   readonly coverage: Coverage;
   /** Set if a violation froze the cluster. */

@@ -11,7 +11,6 @@ import { nodeNames, type GroupLayout, type StatusSample, type System } from "../
 import { fieldOf, messageOf, operationsOf, type HistoryEvent } from "../history/index.js";
 import { blindSpots } from "../nemesis/index.js";
 import type { WorkloadHistory, WorkloadRun } from "../workloads/index.js";
-import type { LyingDriver } from "./canary/lying-driver.js";
 import type { Plan } from "./plan.js";
 import { judgedStatuses } from "./cluster-records.js";
 import { effectiveFaults, withDocumentation } from "./documented.js";
@@ -34,8 +33,6 @@ export interface RecordedRun {
   readonly cutShort: string | null;
   /** Whether a violation ended the run. Any other early end prevents a valid verdict. */
   readonly endedByViolation: boolean;
-  /** The driver of a canary run. */
-  readonly lying: LyingDriver | null;
 }
 
 /** Judges a run. `more` adds to or overrides the settings from the plan. */

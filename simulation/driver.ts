@@ -1,4 +1,4 @@
-// Gives the run loop a world's time and clients, in the shape of `run/driver.ts`.
+// Gives the run loop a world's time and clients, in the shape of `cluster/driver.ts`.
 import type { ClientInvocation, NodeName } from "../cluster/index.js";
 import type { InvocationHooks, SimulatedClient } from "./clients.js";
 import type { World } from "./world.js";

@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
-import { mutants } from "../mutants/index.js";
+import { mutants } from "../system/store/mutants/index.js";
 import { documentOf, minos, temporaryFolder, type Ended } from "./testing/minos.js";
 
 /**

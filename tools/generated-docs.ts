@@ -3,7 +3,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { formatDuration, knobs, type Knob } from "../campaign/index.js";
-import { mutants, type Mutant } from "../mutants/index.js";
+import { mutants, type Mutant } from "../system/store/mutants/index.js";
 import { faultsDocument } from "../nemesis/index.js";
 import { catalogue } from "../system/index.js";
 import { workloads, workloadsDocument } from "../workloads/index.js";

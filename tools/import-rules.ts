@@ -25,7 +25,6 @@ const allButCliAndBench = [
   "simulation",
   "local",
   "docker",
-  "mutants",
   "reports",
 ];
 
@@ -40,7 +39,6 @@ export const rooms: Readonly<Record<string, Room>> = {
   simulation: { may: value("history", "cluster") },
   local: { may: value("cluster", "toxiproxy") },
   docker: { may: value("cluster", "toxiproxy") },
-  mutants: { may: value("cluster") },
   campaign: { may: value(...allButCliAndBench) },
   reports: { may: { ...value("history", "checker", "nemesis"), ...type("cluster") } },
   cli: { may: value(...allButCliAndBench, "campaign") },
@@ -50,7 +48,7 @@ export const rooms: Readonly<Record<string, Room>> = {
 };
 
 /** Folders that come out of campaign/. They count as that room until each has its own index.ts. */
-export const partsOfCampaign: readonly string[] = ["run", "plan", "maelstrom"];
+export const partsOfCampaign: readonly string[] = ["run", "plan", "maelstrom", "lies"];
 
 /** Folders that import nothing from outside, which keeps out I/O, time and randomness. */
 export const pureFolders: readonly string[] = ["system/store/core/"];

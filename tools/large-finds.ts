@@ -17,7 +17,7 @@ import {
   type Plan,
 } from "../campaign/index.js";
 import type { DeterministicSystem, System } from "../cluster/index.js";
-import { mutants, type Mutant } from "../mutants/index.js";
+import { mutants, type Mutant } from "../system/store/mutants/index.js";
 import { sizeOf, sizeText, type Size } from "./scoreboard.js";
 
 const large = { operations: 500, faults: 20 };

@@ -8,9 +8,9 @@ import { cpus } from "node:os";
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { wilson } from "../campaign/index.js";
-import { mutants } from "../mutants/index.js";
+import { mutants } from "../system/store/mutants/index.js";
 
-export const realRatesFile = "mutants/real-rates.json";
+export const realRatesFile = "system/store/mutants/real-rates.json";
 
 export interface RealRate {
   readonly id: string;

@@ -1,6 +1,6 @@
 // Tests the scoreboard's seeds, rows, pass criteria and --resume.
 import { expect, test } from "vitest";
-import { mutants } from "../mutants/index.js";
+import { mutants } from "../system/store/mutants/index.js";
 import {
   cellsOf,
   convictedBy,

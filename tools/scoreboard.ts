@@ -1,10 +1,10 @@
 // The pure parts of the scoreboard: seeds, rows and the table. `tools/mutants.ts` runs the hunts.
 import { isDeepStrictEqual } from "node:util";
 import { distributionOf, type HuntReport, type JudgedSimulation } from "../campaign/index.js";
-import type { Mutant } from "../mutants/index.js";
+import type { Mutant } from "../system/store/mutants/index.js";
 
 /** Where the latest full scoreboard is kept; `docs/mutants.md` shows it. */
-export const scoreboardFile = "mutants/scoreboard.json";
+export const scoreboardFile = "system/store/mutants/scoreboard.json";
 
 /** Everything that a row depends on. Only rows with equal conditions are comparable. */
 export interface Conditions {

@@ -2,7 +2,7 @@
 // are simulated, and judged only by what the clients saw.
 //   npm run workloads:finds
 //   npm run workloads:finds -- --seeds 1..8 --workloads set --bugs M33 --time-limit 8s --json FILE
-// Bugs come from workloads/testing/planted-bugs.ts (named by their workload) and from mutants/. The
+// Bugs come from workloads/testing/planted-bugs.ts (named by their workload) and from system/store/mutants/. The
 // default is all of the former, plus M15, M33 and M50.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -10,7 +10,7 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { operationsOf } from "../history/index.js";
 import { deterministicOf, judgeSimulated, parseDuration, parseSeeds, prepareRun, simulate } from "../campaign/index.js";
-import { mutants } from "../mutants/index.js";
+import { mutants } from "../system/store/mutants/index.js";
 import { workloads } from "../workloads/index.js";
 import { plantedBugs } from "../workloads/testing/planted-bugs.js";
 

@@ -32,7 +32,7 @@ function section(workload: Workload): string {
   return [`## ${name}`, description, facts.join("\n"), ...(own.length === 0 ? [] : [optionTable(own)])].join("\n\n");
 }
 
-/** Measured with `npm run workloads:finds`, on bugs of mutants/ and `testing/planted-bugs.ts`. */
+/** Measured with `npm run workloads:finds`, on bugs of system/store/mutants/ and `testing/planted-bugs.ts`. */
 const finds: readonly (readonly [workload: string, bug: string, found: string, others: string])[] = [
   [
     "register",

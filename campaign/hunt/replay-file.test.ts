@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { buildMutant } from "../../mutants/index.js";
+import { buildMutant } from "../../system/store/mutants/index.js";
 import { temporaryFolder } from "../../test/testing/minos.js";
 import { UsageError } from "../../run/exit-code.js";
 import { readReplayFile } from "./replay-file.js";

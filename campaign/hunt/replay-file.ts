@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { basename, join } from "node:path";
 import * as v from "valibot";
-import type { Patch } from "../../mutants/index.js";
+import type { Patch } from "../../system/store/mutants/index.js";
 import { quoted } from "../../run/command-line.js";
 import { UsageError } from "../../run/exit-code.js";
 import { allowingCode, checkedPlan, parseContent } from "../../plan/foreign-plan.js";

@@ -1,5 +1,5 @@
 // Turns what `minos jobs` was asked into a job, and refuses what could not work on the engine.
-import { mutants } from "../../mutants/index.js";
+import { mutants } from "../../system/store/mutants/index.js";
 import { unknownWord, UsageError } from "../../run/exit-code.js";
 import type { Campaign } from "../many-runs/campaign-file.js";
 import { parsePlanFile } from "../../plan/plan-file.js";

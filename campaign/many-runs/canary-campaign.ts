@@ -1,7 +1,7 @@
 // The canary of a campaign: one run for each lie that applies.
 import { workloads } from "../../workloads/index.js";
-import type { CanaryOutcome } from "../../run/canary/canary.js";
-import { lieNames, whyNotApplicable, type LieName } from "../../run/canary/lies.js";
+import type { CanaryOutcome } from "../../lies/canary.js";
+import { lieNames, whyNotApplicable, type LieName } from "../../lies/lies.js";
 import { exitCodes, type ExitCode } from "../../run/exit-code.js";
 import type { PreparedRun } from "../../plan/prepare.js";
 import { functionsOf } from "../../plan/resolve-plan.js";

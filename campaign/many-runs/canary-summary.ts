@@ -1,7 +1,7 @@
 // Summarises which lies a campaign caught, missed, or never injected.
 import type { CanaryRow } from "../../reports/index.js";
-import type { CanaryOutcome } from "../../run/canary/canary.js";
-import { lieKinds, type LieName } from "../../run/canary/lies.js";
+import type { CanaryOutcome } from "../../lies/canary.js";
+import { lieKinds, type LieName } from "../../lies/lies.js";
 import { exitCodes, type ExitCode } from "../../run/exit-code.js";
 
 /** A lie that no workload of the campaign allows. */

@@ -1,6 +1,6 @@
 // A campaign: many runs of one request, over seeds, workloads, nemeses and mutants.
 import { UsageError } from "../../run/exit-code.js";
-import type { LieName } from "../../run/canary/lies.js";
+import type { LieName } from "../../lies/lies.js";
 
 /** What varies from run to run; each is given to `minos run` as flags. */
 export interface Cell {

@@ -1,7 +1,7 @@
 // Reads the files of a stored campaign. The schemas name the fields that readers rely on, and each
 // reader throws DamagedFile.
 import * as v from "valibot";
-import { lieKinds } from "../../run/canary/lies.js";
+import { lieKinds } from "../../lies/lies.js";
 import { exitCodes } from "../../run/exit-code.js";
 import { readStored } from "../../run/stored-runs/damage.js";
 import { validitySchema, withKnownMeasures } from "../../run/stored-runs/run-files.js";

@@ -3,7 +3,7 @@ import { existsSync, rmSync, statSync } from "node:fs";
 import { basename, join, relative } from "node:path";
 import { fieldOf, maxBytesOf, messageOf, readBounded, type JsonValue } from "../../history/index.js";
 import { processFolder, scratchFolder } from "../../cluster/index.js";
-import { mutants } from "../../mutants/index.js";
+import { mutants } from "../../system/store/mutants/index.js";
 import { UsageError } from "../../run/exit-code.js";
 import { checkedPlan, refuseCode } from "../../plan/foreign-plan.js";
 import { readReplayFile, unpackPlan } from "../hunt/replay-file.js";

@@ -1,7 +1,7 @@
 // The canary of `minos ci`: injects each lie in simulation, to show that the checker finds it.
 import { workloads } from "../../workloads/index.js";
-import { foundBy } from "../../run/canary/canary.js";
-import { lieKinds, lieNames, whyNotApplicable, type LieName } from "../../run/canary/lies.js";
+import { foundBy, lying } from "../../lies/canary.js";
+import { lieKinds, lieNames, whyNotApplicable, type LieName } from "../../lies/lies.js";
 import { simulateAndJudge } from "../../run/simulated/simulate-and-judge.js";
 import { swarmName } from "../../run/simulated/swarm.js";
 import type { Plan } from "../../run/plan.js";
@@ -42,9 +42,9 @@ function planOf(simulated: SimulatedSystem, seed: number): Plan {
 async function injectLie(simulated: SimulatedSystem, lie: LieName): Promise<Outcome> {
   let told = 0;
   for (const seed of seeds) {
-    const plan = { ...planOf(simulated, seed), canary: lie };
-    const { run, verdict } = await simulateAndJudge(plan, simulated.system, simulated.deterministic);
-    const lies = run.lying?.told ?? [];
+    const system = lying(simulated.system, lie);
+    const { verdict } = await simulateAndJudge(planOf(simulated, seed), system, simulated.deterministic);
+    const lies = system.liar()?.told ?? [];
     const checker = foundBy(lies, verdict);
     if (checker !== null) return { kind: "held", why: `found by ${checker}` };
     told += lies.length;

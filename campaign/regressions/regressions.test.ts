@@ -4,7 +4,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { mutants } from "../../mutants/index.js";
+import { mutants } from "../../system/store/mutants/index.js";
 import { addRegression } from "./add-regression.js";
 import { junitOf, sarifOf } from "./ci-files.js";
 import { annotationsOf } from "./ci-github.js";

@@ -2,10 +2,9 @@
 // others give up, that it reads quickly after its node's return, and that a run's end does not wait
 // for it for ever.
 import { expect, test } from "vitest";
-import { nodeNames, type ClientReply } from "../../cluster/index.js";
+import { nodeNames, type ClientReply, type Driver, type InvocationEvents } from "../../cluster/index.js";
 import { operationsOf, Recorder } from "../../history/index.js";
 import type { Plan } from "../plan.js";
-import type { Driver, InvocationEvents } from "../driver.js";
 import { runPatientClients } from "./patient-clients.js";
 
 const answer: ClientReply = { outcome: "ok", output: 1, error: null, attempts: 1, systemIndex: null };

@@ -4,11 +4,13 @@ import {
   type Address,
   type Client,
   type Cluster,
+  type Driver,
+  type Invocation,
+  type InvocationEvents,
   type NodeName,
   type System,
 } from "../../cluster/index.js";
 import type { TimeNs } from "../../history/index.js";
-import type { Driver, Invocation, InvocationEvents } from "../driver.js";
 
 export interface RealDriver extends Driver {
   close(): void;

@@ -14,8 +14,6 @@ import type { NodeDecisions } from "../../checker/index.js";
 import { createRandom, FileSink, messageOf, Recorder, systemClock } from "../../history/index.js";
 import { createNemesis, limitsOf, needsOf, type HealReport, type Nemesis } from "../../nemesis/index.js";
 import type { WorkloadRun } from "../../workloads/index.js";
-import { goesOnAfterViolation, lyingDriverOf } from "../canary/canary.js";
-import type { LyingDriver } from "../canary/lying-driver.js";
 import { quoted } from "../command-line.js";
 import { frozenNote } from "../frozen-note.js";
 import { ModuleError, onModuleError } from "../module-errors.js";
@@ -87,7 +85,6 @@ class Execution {
   #clock = systemClock();
   #environment: Environment | null = null;
   #run: WorkloadRun | null = null;
-  #lying: LyingDriver | null = null;
   #seenLive: SeenLive | null = null;
   readonly #freeze: Freeze | null;
   teardownMs = 0;
@@ -112,7 +109,7 @@ class Execution {
     });
     cluster.onEvent((event) => this.#recording.see(event));
     this.#freeze =
-      freezeForMs === null || input.plan.canary !== undefined
+      freezeForMs === null
         ? null
         : new Freeze({
             cluster,
@@ -127,7 +124,7 @@ class Execution {
   /** How many patient clients there are beside the load. */
   get #patient(): number {
     const workload = workloadsOn(this.input.plan.on).get(this.input.plan.workload.name);
-    return workload === undefined ? 0 : patientCount(this.input.plan, workload);
+    return workload === undefined ? 0 : patientCount(this.input, workload);
   }
 
   get frozen(): FrozenReport | null {
@@ -209,9 +206,8 @@ class Execution {
       now: this.#clock,
       signal: new AbortController().signal,
     });
-    this.#lying = lyingDriverOf(plan, driver);
     const loop = new RunLoop({
-      driver: this.#lying ?? driver,
+      driver: system.wrapDriver?.(driver, plan) ?? driver,
       recorder,
       nodes: this.cluster.nodes,
       concurrency: plan.concurrency,
@@ -262,10 +258,7 @@ class Execution {
         failed: (error) => this.#recording.cutByError(error),
         faultsOver: async () => this.#freeze?.done(),
         healed: (report) => this.#healed(report),
-        loadOver: () => {
-          loadEnded();
-          this.#lying?.beHonest();
-        },
+        loadOver: loadEnded,
       });
       if (end === null) return;
       const note = (text: string): void => this.input.observer.note(text);
@@ -280,7 +273,7 @@ class Execution {
 
   /** Ends the faults, unless the plan wants to go on or to freeze. */
   #endByViolation(): void {
-    if (goesOnAfterViolation(this.input.plan) || this.#freeze !== null) return;
+    if (this.input.plan.on_violation === "continue" || this.#freeze !== null) return;
     this.#recording.cut({ reason: "a violation was seen", cause: "violation" });
   }
 
@@ -373,7 +366,6 @@ class Execution {
       seenLive: this.#seenLive?.violation.sentence ?? null,
       cutShort: brokenOff,
       endedByViolation,
-      lying: this.#lying,
     };
     const warnings = this.#seenLive === null ? [] : [howSoon(this.#seenLive)];
     return judgeRun(this.input, this.begun.directory, { recorded, environment: this.#environment, warnings });

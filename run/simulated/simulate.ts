@@ -18,8 +18,6 @@ import {
   type WorldSettings,
 } from "../../simulation/index.js";
 import type { WorkloadRun } from "../../workloads/index.js";
-import { goesOnAfterViolation, lyingDriverOf } from "../canary/canary.js";
-import type { LyingDriver } from "../canary/lying-driver.js";
 import type { Plan } from "../plan.js";
 import { historyHeader, recordOfClusterEvent } from "../cluster-records.js";
 import { createLoad } from "../listed-load.js";
@@ -90,7 +88,6 @@ class SimulatedExecution {
   readonly #stop = new AbortController();
   readonly #notes: string[] = [];
   #swarm: SwarmNemesis | null = null;
-  #lying: LyingDriver | null = null;
   #seenLive: string | null = null;
   #recorder: Recorder | null = null;
   #originNs = 0;
@@ -161,7 +158,6 @@ class SimulatedExecution {
       decisions,
       groups: this.#watch.view.groups,
       workload: run,
-      lying: this.#lying,
       violations,
       invariantChecks,
       checked:
@@ -196,7 +192,7 @@ class SimulatedExecution {
       // Defer, because the recorder is still writing the violating event.
       this.#world.queue.after(0, () => {
         this.#record({ type: "runner", what: "note", detail: { live_violation: { key, sentence } } });
-        if (!goesOnAfterViolation(this.input.plan)) this.#cut(sentence, true);
+        if (this.input.plan.on_violation !== "continue") this.#cut(sentence, true);
       });
     });
   }
@@ -205,9 +201,8 @@ class SimulatedExecution {
     const { plan } = this.input;
     const world = this.#world;
     const driver = createSimulatedDriver(world);
-    this.#lying = lyingDriverOf(plan, driver);
     const loop = new RunLoop({
-      driver: this.#lying ?? driver,
+      driver: this.input.system.wrapDriver?.(driver, plan) ?? driver,
       recorder,
       nodes: world.names,
       concurrency: plan.concurrency,
@@ -237,7 +232,7 @@ class SimulatedExecution {
         this.#notes.push(...problems.map((problem) => `heal: ${problem}`));
         return this.#recordRefused();
       },
-      loadOver: () => this.#lying?.beHonest(),
+      loadOver: () => undefined,
     });
   }
 
@@ -301,7 +296,7 @@ class SimulatedExecution {
 
   #onViolation({ invariant, sentence }: InvariantViolation): void {
     this.#record({ type: "runner", what: "note", detail: { violated_invariant: invariant, sentence } });
-    if (!goesOnAfterViolation(this.input.plan)) this.#cut(sentence, true);
+    if (this.input.plan.on_violation !== "continue") this.#cut(sentence, true);
   }
 
   #cut(reason: string, violation: boolean): void {

@@ -3,7 +3,7 @@
 import { cpSync, existsSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
-import { mutants } from "../../mutants/index.js";
+import { mutants } from "../../system/store/mutants/index.js";
 import { buildSystem } from "../../system/index.js";
 import { minos, temporaryFolder } from "./minos.js";
 

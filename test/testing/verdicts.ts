@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { strengthOf } from "../../checker/index.js";
-import { mutants } from "../../mutants/index.js";
+import { mutants } from "../../system/store/mutants/index.js";
 import { documentOf, patientPlan, type Ended } from "./minos.js";
 import { isNightly } from "./cases.js";
 

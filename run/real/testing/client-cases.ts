@@ -7,11 +7,10 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { expect } from "vitest";
 import { check } from "../../../checker/index.js";
-import { nodeNames, type Cluster, type ClusterOptions, type System } from "../../../cluster/index.js";
+import { nodeNames, type Cluster, type ClusterOptions, type Driver, type System } from "../../../cluster/index.js";
 import { createRandom, MemorySink, Recorder, systemClock } from "../../../history/index.js";
 import { createNemesis, type Fault, type FaultRecord } from "../../../nemesis/index.js";
 import type { Generator } from "../../../workloads/index.js";
-import type { Driver } from "../../driver.js";
 import { createRealDriver } from "../real-driver.js";
 import { RunLoop } from "../../run-loop.js";
 

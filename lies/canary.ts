@@ -1,40 +1,39 @@
 // A run whose clients lie. If Minos misses the lie, its valid verdicts prove nothing.
 import { join } from "node:path";
-import { decide, type Verdict } from "../../checker/index.js";
-import { operationsOf, type HistoryDocument, type JsonValue, type Operation } from "../../history/index.js";
-import type { Plan } from "../plan.js";
-import type { Driver } from "../driver.js";
-import type { JudgedRun } from "../judge-run.js";
-import { writeJson, type RunDirectory } from "../stored-runs/store.js";
-import { lieKinds } from "./lies.js";
+import { decide, type Verdict } from "../checker/index.js";
+import { operationsOf, type HistoryDocument, type JsonValue, type Operation } from "../history/index.js";
+import type { RunResult } from "../run/run.js";
+import type { System } from "../cluster/index.js";
+import { readStoredHistory, type JudgedRun } from "../run/judge-run.js";
+import { writeJson } from "../run/stored-runs/store.js";
+import { lieKinds, type LieName } from "./lies.js";
 import { lyingDriver, type LyingDriver, type InjectedLie } from "./lying-driver.js";
 
-/** Wraps the driver if the plan has a canary; else null. */
-export function lyingDriverOf({ canary, seed, concurrency }: Plan, driver: Driver): LyingDriver | null {
-  return canary === undefined ? null : lyingDriver(driver, canary, seed, concurrency);
+export interface LyingSystem extends System {
+  /** The clients of its latest run. */
+  liar(): LyingDriver | null;
 }
 
-/** Stale reads continue to the end, to measure how stale a read must be to be found. */
-export const goesOnAfterViolation = ({ canary, on_violation: wanted }: Plan): boolean =>
-  canary === "stale-read" || wanted === "continue";
-
-export function warningsOfCanary(lying: LyingDriver | null): readonly string[] {
-  if (lying === null) return [];
-  const { name, told, opportunities } = lying;
-  return [
-    `canary: the clients of this run told the lie ${name} ${told.length} times at ${opportunities} opportunities; a violation here is theirs, not the system's`,
-  ];
+/** The same system with clients that tell a lie. */
+export function lying(system: System, lie: LieName): LyingSystem {
+  let liar: LyingDriver | null = null;
+  return {
+    ...system,
+    wrapDriver: (driver, { seed, concurrency }) => (liar = lyingDriver(driver, lie, seed, concurrency)),
+    liar: () => liar,
+  };
 }
 
-export function keepCanary(
-  directory: RunDirectory,
-  lying: LyingDriver | null,
-  judged: JudgedRun,
-): CanaryOutcome | null {
-  if (lying === null) return null;
-  const outcome = outcomeOf(lying, judged);
-  writeJson(join(directory.path, "canary.json"), { ...outcome, lies: lying.told });
-  return outcome;
+/** Stale reads continue to the end, to measure how stale a read must be to be found. Honest nodes never freeze. */
+export const onViolationOf = (lie: LieName, wanted: string): string =>
+  lie === "stale-read" || wanted === "continue" ? "continue" : "end";
+
+export function keepCanary(system: System & Partial<LyingSystem>, { directory, verdict }: RunResult) {
+  const liar = system.liar?.() ?? null;
+  if (liar === null) return {};
+  const canary = outcomeOf(liar, { verdict, document: readStoredHistory(directory) });
+  writeJson(join(directory.path, "canary.json"), { ...canary, lies: liar.told });
+  return { canary };
 }
 
 /** A run's `canary.json`, without the list of lies. */

@@ -1,6 +1,7 @@
 // A driver gives the run loop time and clients, either real or simulated.
-import type { ClientReply, ClientRequest, NodeName, RequestRepeat } from "../cluster/index.js";
-import type { TimeNs } from "../history/index.js";
+import type { Phase, TimeNs } from "../history/index.js";
+import type { ClientReply, ClientRequest, RequestRepeat } from "./client.js";
+import type { NodeName } from "./names.js";
 
 export interface InvocationEvents {
   called(): void;
@@ -15,6 +16,8 @@ export interface Invocation extends ClientRequest {
   /** The node to ask. Roaming clients call `retire` before they change it. */
   readonly node: NodeName;
   readonly timeoutMs: number;
+  /** Default: `load`. */
+  readonly phase?: Phase;
   /** Set by a fault that repeats requests. */
   readonly repeat?: RequestRepeat | null;
 }

@@ -1,5 +1,5 @@
 // Directed scenes in which a node crashes around a disk write. `scenes.ts` lists all scenes.
-import { timing } from "../../system/store/testing/lone-core.js";
+import { timing } from "../../testing/lone-core.js";
 import type { Scene } from "./play.js";
 
 /**

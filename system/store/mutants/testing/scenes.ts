@@ -1,7 +1,7 @@
 // Directed scenes: for each planted bug, the messages, crashes and elections that expose it.
 // Each begins with n1 leading its second ballot, and ends by healing and reading every node (see
 // Play). Scenes do not depend on the build, and the shipped store must pass all of them.
-import { timing } from "../../system/store/testing/lone-core.js";
+import { timing } from "../../testing/lone-core.js";
 import type { Play, Scene } from "./play.js";
 import {
   acceptorCrashesBetweenPromiseAndAcceptSync,

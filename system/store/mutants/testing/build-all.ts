@@ -2,8 +2,8 @@
 // value.
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { buildSystem, type SystemBuild } from "../../system/index.js";
-import type { MakeCore } from "../../system/store/testing/stage.js";
+import { buildSystem, type SystemBuild } from "../../../index.js";
+import type { MakeCore } from "../../testing/stage.js";
 import { buildMutant, mutants, type Mutant } from "../index.js";
 
 export async function buildOf(mutant: Mutant, folder: string): Promise<SystemBuild> {

@@ -1,7 +1,6 @@
 // Wraps a driver so that its clients lie. The history records what they report.
-import type { ClientReply, ClientRequest } from "../../cluster/index.js";
-import { createRandom, type JsonValue, type TimeNs } from "../../history/index.js";
-import type { Driver, Invocation, InvocationEvents } from "../driver.js";
+import type { ClientReply, ClientRequest, Driver, Invocation, InvocationEvents } from "../cluster/index.js";
+import { createRandom, type JsonValue, type TimeNs } from "../history/index.js";
 import { createLie, type Lie, type LieEffect, type LieName, type LiedCall } from "./lies.js";
 
 export interface InjectedLie {
@@ -22,8 +21,6 @@ export interface LyingDriver extends Driver {
   readonly name: LieName;
   readonly opportunities: number;
   readonly told: readonly InjectedLie[];
-  /** Stops lying when the load is over. */
-  beHonest(): void;
 }
 
 interface Open {
@@ -36,7 +33,7 @@ interface Open {
 
 const secretTimeoutMs = 1_000;
 
-/** Wraps a driver. `secretThread` is the first thread number that the load does not use. */
+/** Wraps a driver. It lies until the final reads begin. `secretThread` is the first thread number that the load does not use. */
 export function lyingDriver(driver: Driver, name: LieName, seed: number, secretThread: number): LyingDriver {
   const lie: Lie = createLie(name, createRandom(seed, `canary ${name}`));
   const open = new Map<number, Open>();
@@ -125,11 +122,9 @@ export function lyingDriver(driver: Driver, name: LieName, seed: number, secretT
       calls += 1;
       const one: Open = { call, invocation, events, returned: false };
       open.set(call.id, one);
+      honest ||= invocation.phase === "final-read";
       if (honest) ask(one, call);
       else carryOut(lie.handle({ type: "call", call }, nowMs()));
-    },
-    beHonest() {
-      honest = true;
     },
   };
 }

@@ -1,12 +1,12 @@
 // Tests each lie on handmade replies: it is rare, and changes only what it should. The last test
 // runs a simulated store under all seven lies.
 import { expect, test } from "vitest";
-import { nodeNames, type ClientReply, type JsonValue } from "../../cluster/index.js";
-import { createRandom } from "../../history/index.js";
-import { stalenessOf } from "./canary.js";
+import { nodeNames, type ClientReply, type JsonValue } from "../cluster/index.js";
+import { createRandom } from "../history/index.js";
+import { stalenessOf, type LyingSystem } from "./canary.js";
 import { createLie, lieKinds, lieNames, type Lie, type LieEffect, type LiedCall, type LieName } from "./lies.js";
-import { prepareRun } from "../../plan/prepare.js";
-import { simulate } from "../simulated/simulate.js";
+import { prepareRun } from "../plan/prepare.js";
+import { simulate } from "../run/simulated/simulate.js";
 
 const [node] = nodeNames(1);
 const reply = (output: JsonValue): ClientReply => ({ outcome: "ok", output, error: null, attempts: 1, systemIndex: 7 });
@@ -238,7 +238,7 @@ test.each(lieNames)(
     const deterministic = await system.deterministic?.();
     if (deterministic === undefined) throw new Error("the store can be simulated");
     const simulated = await simulate({ plan, system, deterministic, sink: null });
-    expect(simulated.lying?.told.length).toBeGreaterThan(0);
+    expect((system as LyingSystem).liar()?.told.length).toBeGreaterThan(0);
     expect(simulated.seenLive).not.toBeNull();
     expect(simulated.violations).toEqual([]);
   },

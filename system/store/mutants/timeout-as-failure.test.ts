@@ -5,12 +5,12 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { judge } from "../checker/index.js";
-import type { ClientReply } from "../cluster/index.js";
-import type { HistoryEvent } from "../history/index.js";
-import { ClientCore } from "../system/store/client/index.js";
-import { nodeId } from "../system/store/core/index.js";
-import { loadClient } from "../system/index.js";
+import { judge } from "../../../checker/index.js";
+import type { ClientReply } from "../../../cluster/index.js";
+import type { HistoryEvent } from "../../../history/index.js";
+import { ClientCore } from "../client/index.js";
+import { nodeId } from "../core/index.js";
+import { loadClient } from "../../index.js";
 import { buildOf, mutantNamed } from "./testing/build-all.js";
 import { sceneHeader } from "./testing/play.js";
 

@@ -2,19 +2,13 @@
 // becomes a history, what its nodes decided becomes decisions and statuses, and `judge` of the
 // checker says what was wrong. Beside that the invariants of simulated runs are checked, which no
 // client can see.
-import { judge, type Decided, type StatusSample, type Violation } from "../../checker/index.js";
-import type { HistoryEvent, JsonValue } from "../../history/index.js";
-import { Invariants, type WatchedNode } from "../../simulation/index.js";
-import {
-  type ClientResponse,
-  type Core,
-  type KvOperation,
-  type KvResult,
-  type PeerMessage,
-} from "../../system/store/core/index.js";
-import { deterministicSystem } from "../../system/store/runtime/deterministic.js";
-import { timing } from "../../system/store/testing/lone-core.js";
-import { Stage, type MakeCore, type StageWatcher } from "../../system/store/testing/stage.js";
+import { judge, type Decided, type StatusSample, type Violation } from "../../../../checker/index.js";
+import type { HistoryEvent, JsonValue } from "../../../../history/index.js";
+import { Invariants, type WatchedNode } from "../../../../simulation/index.js";
+import { type ClientResponse, type Core, type KvOperation, type KvResult, type PeerMessage } from "../../core/index.js";
+import { deterministicSystem } from "../../runtime/deterministic.js";
+import { timing } from "../../testing/lone-core.js";
+import { Stage, type MakeCore, type StageWatcher } from "../../testing/stage.js";
 
 const KEY = "k";
 const CLIENTS = 10;

@@ -4,7 +4,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { knobs } from "../campaign/index.js";
+import { knobs } from "../../../campaign/index.js";
 import { applyPatch, mutants, PatchError } from "./index.js";
 
 const all = [...mutants.values()];

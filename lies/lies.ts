@@ -1,8 +1,8 @@
 // Seven lies of clients. Each is a state machine over calls and replies, without clocks or sockets.
 // The seed decides when it lies: first within `firstWithin` opportunities, then about once in
 // `oneIn`. So most answers around a lie are true.
-import type { ClientReply, ClientRequest, NodeName } from "../../cluster/index.js";
-import { fieldOf, type JsonValue, type Random } from "../../history/index.js";
+import type { ClientReply, ClientRequest, NodeName } from "../cluster/index.js";
+import { fieldOf, type JsonValue, type Random } from "../history/index.js";
 
 interface LieKind {
   readonly meaning: string;
