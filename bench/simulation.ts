@@ -9,7 +9,7 @@ import { machine, writePart } from "./results.js";
 
 // Measure the built code that users run, not the loader's version of the sources.
 const built = `${packageRoot()}/dist/campaign/index.js`;
-const { deterministicOf, huntPlan, simulate, simulateAndJudge, systemNamed } = (await import(
+const { deterministicOf, huntPlan, simulate, simulateAndJudge, storedTest, systemNamed } = (await import(
   built
 )) as typeof import("../campaign/index.js");
 
@@ -81,8 +81,7 @@ async function measure(load: Load, checked: Checked, runs: number): Promise<Figu
       checked === allChecks
         ? (await simulateAndJudge(plan, system, deterministic)).run
         : await simulate({
-            plan,
-            system,
+            ...storedTest(plan, system),
             deterministic,
             sink: null,
             invariants: checked === whileItRuns,

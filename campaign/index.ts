@@ -35,7 +35,7 @@ export { junitOf, sarifOf } from "./regressions/ci-files.js";
 export { annotationsOf, jobSummaryOf } from "./regressions/ci-github.js";
 export { againOf, ciLines, doubtOfCi, exitCodeOfCi, whyOf, type CiResult } from "./regressions/ci-report.js";
 export { allowedUnknown, commitHere } from "./regressions/continuous-integration.js";
-export { clusterFactory, leftoverNotes, type ClusterSettings } from "../plan/clusters.js";
+export { backendNamed, leftoverNotes, type ClusterSettings } from "../plan/clusters.js";
 export { asTyped, isInstalledFor, minosCommand, quoted } from "../run/command-line.js";
 export type { Finding } from "./description/findings.js";
 export { trialOf } from "./description/trial.js";
@@ -43,12 +43,7 @@ export { tryDescription } from "./description/try-description.js";
 export { describeEnvironment } from "../run/environment.js";
 export { formatDuration, parseDuration } from "../run/duration.js";
 export { combineExitCodes, exitCodeOf, exitCodes, UsageError, type ExitCode } from "../run/exit-code.js";
-export {
-  historyText,
-  judgeSimulated,
-  simulateAndJudge,
-  type JudgedSimulation,
-} from "../run/simulated/simulate-and-judge.js";
+export { historyText, judgeSimulated, simulateAndJudge, type JudgedSimulation } from "../plan/simulate-and-judge.js";
 export { huntPlan, type HuntBase } from "./hunt/hunt-plan.js";
 export { hunt } from "./hunt/hunt.js";
 export { HuntRecord, isHuntFolder, readHunts, type HuntHeader } from "./hunt/hunt-record.js";
@@ -73,11 +68,11 @@ export {
   isStarved,
   type Parallel,
 } from "./many-runs/parallel.js";
-export type { ClusterChoice, Plan } from "../run/plan.js";
-export { floorNames, parsePlanFile, readPlanFields, readPlanFile } from "../plan/plan-file.js";
-export { prepareRun, systemOfRequest, rerunLine, type PreparedRun } from "../plan/prepare.js";
+export { floorNames, type Plan } from "../run/plan.js";
+export { parsePlanFile, readPlanFields, readPlanFile } from "../plan/plan-file.js";
+export { prepareRun, storedTest, systemOfRequest, rerunLine, type PreparedRun } from "../plan/prepare.js";
 export { progressLine, silentObserver, type RunObserver } from "../run/progress.js";
-export { rebuildReport } from "../run/rebuild-report.js";
+export { rebuildReport } from "./rebuild-report.js";
 export type { PlanRequest } from "../plan/resolve-plan.js";
 export { faultsCarriedOut, realPlan, reproductionOf } from "./hunt/real-replay.js";
 export { trialsOf } from "./regressions/regression-run.js";
@@ -94,7 +89,10 @@ export { allowingCode, refuseCode } from "../plan/foreign-plan.js";
 export { readReplayFile, replayOf, rerunOfReplay, unpackPlan, type ReplayFile } from "./hunt/replay-file.js";
 export type { RunAddresses } from "../run/real/real-run.js";
 export { historyHeader } from "../run/cluster-records.js";
-export { run, runIdOf, type RunResult } from "../run/run.js";
+export { run, runIdOf, type Run, type RunOptions, type RunResult } from "../run/run.js";
+export { nemesis, type Nemesis } from "../run/nemesis.js";
+export { prepare } from "../run/prepare.js";
+export type { Load, PreparedTest, Test } from "../run/test.js";
 export { parseDocument, runCells, type CellResult, type RunDocument } from "./many-runs/runs.js";
 export { oldRuns, removeDeadLinks, removeRun } from "./browse/old-runs.js";
 export { serveStore } from "./browse/store-server.js";
@@ -103,6 +101,7 @@ export {
   makeFolder,
   makeStoreFolder,
   runDirectoryAt,
+  storedNodes,
   writeJson,
   writeText,
   type RunDirectory,

@@ -75,7 +75,7 @@ function line({ cell, exitCode, document, durationMs, stderrTail }: CellResult):
 export async function performSession(session: CampaignSession, terminal: Terminal): Promise<ExitCode> {
   const { record, parallel, timeMs } = session;
   const { header, directory } = record;
-  for (const note of await leftoverNotes(session.prepared.plan.on)) terminal.err(note);
+  for (const note of await leftoverNotes(session.prepared.on)) terminal.err(note);
   const events = openEvents(session.eventsTo);
   const startedMs = performance.now();
   const live = liveOf(session);

@@ -10,14 +10,17 @@ import {
   rerunLine,
   rerunOfReplay,
   run,
+  storedTest,
   type ExitCode,
   type Plan,
   type PreparedRun,
+  type Run,
   type RunDirectory,
   type RunObserver,
   type RunResult,
 } from "../campaign/index.js";
 import { faultSpans } from "../checker/index.js";
+import type { System } from "../cluster/index.js";
 import type { HistoryEvent } from "../history/index.js";
 import { costOf, systemOfPlan } from "../reports/index.js";
 import { printExplanation } from "./explanation-text.js";
@@ -59,11 +62,14 @@ export async function performRun(
   prepared: PreparedRun & { readonly rerun?: string; readonly freezeForMs?: number | null },
   storeRoot: string,
   terminal: Terminal,
-): Promise<Awaited<ReturnType<typeof run>> & { readonly interrupted: boolean }> {
+): Promise<Run & { readonly interrupted: boolean }> {
   const notice = "healing, stopping and judging what there is (once more to leave at once)";
   return interruptible(terminal, notice, async (signal) => {
-    for (const note of await leftoverNotes(prepared.plan.on)) terminal.err(note);
-    const result = await run({ rerun: null, ...prepared, storeRoot, observer: observerFor(terminal), signal });
+    for (const note of await leftoverNotes(prepared.on)) terminal.err(note);
+    const { plan, provenance, freezeForMs = null } = prepared;
+    const rerun = (planFile: string): string => prepared.rerun ?? rerunLine(plan, provenance, planFile);
+    const observer = observerFor(terminal);
+    const result = await run(prepared, { store: storeRoot, signal, observer, freezeForMs, provenance, rerun });
     return { ...result, interrupted: signal.aborted };
   });
 }
@@ -71,18 +77,9 @@ export async function performRun(
 /** Simulates the plan of a replay file, and stores the run with its report. */
 export function runReplay(
   file: string,
-  options: Pick<Parameters<typeof run>[0], "plan" | "system" | "storeRoot" | "observer">,
+  { plan, system, storeRoot, observer }: { plan: Plan; system: System; storeRoot: string; observer: RunObserver },
 ): Promise<RunResult> {
-  const createCluster = (): never => {
-    throw new Error("a replay needs no cluster");
-  };
-  return run({
-    ...options,
-    provenance: {},
-    createCluster,
-    signal: new AbortController().signal,
-    rerun: rerunOfReplay(file, options.plan),
-  });
+  return run(storedTest(plan, system), { store: storeRoot, observer, rerun: () => rerunOfReplay(file, plan) });
 }
 
 /** Runs a plan, prints its result (in detail with --explain), and returns the exit code. */
@@ -100,7 +97,7 @@ export async function runAndPrint(
     directory: fromHere(directory.path),
     report: fromHere(directory.reportFile),
     again: prepared.rerun ?? rerunLine(prepared.plan, prepared.provenance, directory.planFile),
-    isSimulated: prepared.plan.on === "simulation",
+    isSimulated: prepared.on.isVirtual === true,
   };
   for (const line of endOfRun(end, terminal.colors)) terminal.out(line);
   const cost = costOf(verdict);

@@ -5,6 +5,7 @@
 // This folder also holds the helpers that they share.
 export * from "./all-or-first-error.js";
 export * from "./ask-status.js";
+export * from "./backend.js";
 export * from "./client-capabilities.js";
 export * from "./client.js";
 export * from "./cluster.js";

@@ -10,9 +10,9 @@ export function nodeName(name: string): NodeName {
   return name as NodeName;
 }
 
-/** `count` names from `n1` on. Programs on standard input and output count from `n0`, as in Maelstrom. */
-export function nodeNames(count: number, cluster?: string): readonly NodeName[] {
-  return Array.from({ length: count }, (_, index) => nodeName(`n${index + (cluster === "stdio" ? 0 : 1)}`));
+/** `count` names, from `n1` on unless `first` gives another number. */
+export function nodeNames(count: number, first = 1): readonly NodeName[] {
+  return Array.from({ length: count }, (_, index) => nodeName(`n${first + index}`));
 }
 
 export interface Address {

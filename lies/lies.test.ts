@@ -5,7 +5,7 @@ import { nodeNames, type ClientReply, type JsonValue } from "../cluster/index.js
 import { createRandom } from "../history/index.js";
 import { stalenessOf, type LyingSystem } from "./canary.js";
 import { createLie, lieKinds, lieNames, type Lie, type LieEffect, type LiedCall, type LieName } from "./lies.js";
-import { prepareRun } from "../plan/prepare.js";
+import { prepareRun, storedTest } from "../plan/prepare.js";
 import { simulate } from "../run/simulated/simulate.js";
 
 const [node] = nodeNames(1);
@@ -237,7 +237,7 @@ test.each(lieNames)(
     const { plan, system } = await prepareRun({ flags, file: null }, { toxiproxy: null, baseImage: null });
     const deterministic = await system.deterministic?.();
     if (deterministic === undefined) throw new Error("the store can be simulated");
-    const simulated = await simulate({ plan, system, deterministic, sink: null });
+    const simulated = await simulate({ ...storedTest(plan, system), deterministic, sink: null });
     expect((system as LyingSystem).liar()?.told.length).toBeGreaterThan(0);
     expect(simulated.seenLive).not.toBeNull();
     expect(simulated.violations).toEqual([]);

@@ -2,27 +2,14 @@
 // are errors, because a misspelt one would silently take its default.
 import { parse } from "yaml";
 import { messageOf } from "../history/index.js";
-import { furtherFloorNames } from "../checker/index.js";
 import { checkFaults } from "../nemesis/index.js";
 import { UsageError } from "../run/exit-code.js";
 import { knobByName, knobs as allKnobs, parseKnob, type KnobName, type KnobValues } from "./run-flags.js";
-import type { Floors, Plan } from "../run/plan.js";
+import { floorNames, type Floors, type Plan } from "../run/plan.js";
 import type { PlanFile } from "./resolve-plan.js";
 import { readText } from "../run/stored-runs/store.js";
 
 type Fields = Readonly<Record<string, unknown>>;
-
-/** What `floors` of a plan file may name. */
-export const floorNames = [
-  "completed_operations",
-  "confirmed_faults",
-  "operations_per_node",
-  "max_info_share",
-  "max_runner_lag_ms",
-  "exposing_read_share",
-  "exposing_reads_near_faults",
-  ...furtherFloorNames,
-] as const satisfies readonly (keyof Floors)[];
 
 /** Informational fields of a stored plan. A rerun ignores them. */
 const ignored = new Set(["version", "build", "floors_not_asked"]);

@@ -1,24 +1,30 @@
-// Prepares a run, and finds every reason to refuse it before anything starts.
+// Turns flags and plan files into a test, and a stored plan into a test that runs as it is.
 import { relative } from "node:path";
+import { isolationLevels, isTransactionModel } from "../checker/index.js";
 import type { System } from "../cluster/index.js";
-import { capabilitiesOf, clusterFactory, type ClusterFactory, type ClusterSettings } from "./clusters.js";
-import { lying } from "../lies/canary.js";
-import { lieNames } from "../lies/lies.js";
+import { backendNamed, type ClusterSettings } from "./clusters.js";
+import { lying, onViolationOf } from "../lies/canary.js";
+import { lieNames, whyNotApplicable } from "../lies/lies.js";
 import { quoted } from "../run/command-line.js";
-import { UsageError } from "../run/exit-code.js";
+import type { Provenance } from "../run/environment.js";
+import { unknownWord, UsageError } from "../run/exit-code.js";
 import { allowingCode } from "./foreign-plan.js";
 import { knobs } from "./run-flags.js";
-import { refuseTooFewFiles } from "../run/open-files.js";
+import { givenFaults, nemesis, parseNemesis, type Nemesis } from "../run/nemesis.js";
 import type { Plan } from "../run/plan.js";
-import { systemOfProgram } from "../maelstrom/programs.js";
-import { givenKnobs, resolveKnobs, resolvePlan, type PlanRequest, type Provenance } from "./resolve-plan.js";
+import { functionsOf, prepare } from "../run/prepare.js";
+import type { PreparedTest, Test } from "../run/test.js";
+import { faultsOfProgram, systemOfProgram } from "../maelstrom/programs.js";
+import { givenKnobs, resolveKnobs, workloadNamed, type PlanRequest, type ResolvedKnobs } from "./resolve-plan.js";
 import { isPath, systemNamed } from "./systems.js";
 
-export interface PreparedRun {
-  readonly plan: Plan;
+export interface PreparedRun extends PreparedTest {
   readonly provenance: Provenance;
-  readonly system: System;
-  readonly createCluster: ClusterFactory;
+}
+
+/** A stored plan with the values that it names. Throws UsageError for an unknown name. */
+export function storedTest(plan: Plan, system: System): PreparedTest {
+  return { plan, system, on: backendNamed(plan.on), workload: workloadNamed(plan.workload.name, "", plan.on) };
 }
 
 /** Loads the system that the flags and the plan file name, in their version and settings. */
@@ -31,24 +37,73 @@ export function systemOfRequest(request: PlanRequest): Promise<System> {
 }
 
 /** Throws UsageError, ClusterError or PatchError. */
-export async function prepareRun(request: PlanRequest, settings: ClusterSettings): Promise<PreparedRun> {
+export async function prepareRun(request: PlanRequest, settings: ClusterSettings = {}): Promise<PreparedRun> {
   // Load the system first, because it may add workloads and defaults.
   const system = await systemOfRequest(request);
-  const resolved = resolveKnobs(request, system.defaults);
-  const { values } = resolved;
-  if (process.platform === "win32" && (values.on === "local" || values.on === "docker"))
-    throw new UsageError(`the cluster ${values.on} needs Linux or macOS`, "use --on simulation, --program, or WSL");
-  const createCluster = await clusterFactory(values.on as Plan["on"], settings);
-  const size = { nodes: Number(values.nodes), replication: Number(values.replication) };
-  const plan = resolvePlan(request, resolved, { system, capabilities: capabilitiesOf(createCluster, system, size) });
-  refuseTooFewFiles(plan);
-  const lie = lieNames.find((name) => name === plan.canary);
-  return {
-    plan,
-    provenance: resolved.provenance,
-    system: lie === undefined ? system : lying(system, lie),
-    createCluster,
+  const { values, provenance } = resolveKnobs(request, system.defaults);
+  const prepared = await prepare(testOf(request, values, system, settings));
+  const { faults = null, floors = {}, workloadOptions = {} } = request.file ?? {};
+  provenance["nemesis.faults"] = {
+    value: prepared.plan.nemesis.faults.length,
+    from: faults === null ? "seed" : "plan",
   };
+  if (Object.keys(floors).length > 0) provenance["floors"] = { value: floors, from: "plan" };
+  if (Object.keys(workloadOptions).length > 0)
+    provenance["workload.options"] = { value: workloadOptions, from: "plan" };
+  return { ...prepared, provenance };
+}
+
+function testOf(request: PlanRequest, values: ResolvedKnobs["values"], system: System, cluster: ClusterSettings): Test {
+  const { on, program, settings, mutant } = values;
+  const workload = workloadNamed(String(values.workload), "", on);
+  const canary = lieNames.find((name) => name === values.canary);
+  const why = canary === undefined ? null : whyNotApplicable(canary, functionsOf(workload, system));
+  if (why !== null) throw new UsageError(`--canary ${canary}: ${why} in ${workload.name} on ${system.name}`);
+  const onViolation = canary === undefined ? values.on_violation : onViolationOf(canary, String(values.on_violation));
+  const isolation = isolationLevels.find((level) => level === values.isolation);
+  const hasIsolation = isTransactionModel(workload.model) || request.flags.isolation !== undefined;
+  if (hasIsolation && isolation === undefined)
+    throw unknownWord("isolation level", String(values.isolation), isolationLevels);
+  return {
+    system: canary === undefined ? system : lying(system, canary),
+    on: backendNamed(String(on), cluster),
+    workload,
+    nemesis: nemesisOf(request, values, system),
+    seed: Number(values.seed),
+    name: String(values.name),
+    nodes: Number(values.nodes),
+    replication: Number(values.replication),
+    load: {
+      timeLimitMs: Number(values.time_limit_ms),
+      ratePerS: Number(values.rate_per_s),
+      concurrency: Number(values.concurrency),
+      keys: Number(values.keys),
+      operationTimeoutMs: Number(values.operation_timeout_ms),
+      recoveryBoundMs: Number(values.recovery_bound_ms),
+      options: request.file?.workloadOptions ?? {},
+    },
+    ...(hasIsolation && isolation !== undefined ? { isolation } : {}),
+    floors: request.file?.floors ?? {},
+    onViolation: onViolation === "continue" || onViolation === "freeze" ? onViolation : "end",
+    budget: { timeMs: Number(values.checker_time_ms), memoryMb: Number(values.checker_memory_mb) },
+    labels: {
+      ...(program === null ? {} : { program: String(program) }),
+      ...(settings === null ? {} : { settings: String(settings) }),
+      ...(canary === undefined ? {} : { canary }),
+      mutant: mutant === null ? null : String(mutant),
+    },
+  };
+}
+
+/** Undefined if the user chose none, so that a workload's own schedule applies. */
+function nemesisOf(request: PlanRequest, values: ResolvedKnobs["values"], system: System): Nemesis | undefined {
+  const name = String(values.nemesis);
+  const mix = parseNemesis(name);
+  const written = request.file?.faults ?? null;
+  if (written !== null) return { name, draw: (drawing) => givenFaults(written, drawing) };
+  if (values.on !== "stdio") return givenKnobs(request).nemesis === undefined ? undefined : nemesis(name);
+  const size = { nodes: Number(values.nodes), time_limit_ms: Number(values.time_limit_ms), seed: Number(values.seed) };
+  return { name, mix, draw: (drawing) => givenFaults(faultsOfProgram(system, name, size), drawing) };
 }
 
 /** The shortest command that repeats this plan: with flags if possible, else with the file. */

@@ -3,6 +3,8 @@
 import { defaultIsolation, isolationLevels } from "../checker/index.js";
 import { parseDuration } from "../run/duration.js";
 import { unknownWord, UsageError } from "../run/exit-code.js";
+import { ranges } from "../run/test.js";
+import { backendNames } from "./clusters.js";
 import { lieNames } from "../lies/lies.js";
 
 export type KnobValue = number | string | null;
@@ -26,15 +28,14 @@ export type Knob = KnobCommon &
         readonly perNode?: boolean;
       }
     | { readonly kind: "number"; readonly minimum: number; readonly maximum: number; readonly default: number | null }
-    | { readonly kind: "duration"; readonly minimumMs: number; readonly maximumMs: number; readonly default: number }
+    | { readonly kind: "duration"; readonly minimum: number; readonly maximum: number; readonly default: number }
     | { readonly kind: "choice"; readonly choices: readonly string[]; readonly default: string }
     | { readonly kind: "text"; readonly pattern: RegExp; readonly expects: string; readonly default: string | null }
   );
 
-const hour = 3_600_000;
 const name = /^[a-z][a-z0-9-]{0,63}$/;
 
-/** `default: null` means: worked out from the other knobs, see resolvePlan. */
+/** `default: null` means: worked out from the other knobs, see resolveKnobs. */
 export const knobs = [
   {
     name: "name",
@@ -49,7 +50,7 @@ export const knobs = [
     name: "on",
     flag: "on",
     kind: "choice",
-    choices: ["auto", "local", "docker", "simulation", "stdio"],
+    choices: ["auto", ...backendNames],
     default: "auto",
     help: "where nodes run: as OS processes (local), in containers (docker), or in one process with virtual time (simulation); auto means local, or stdio for --program",
   },
@@ -115,41 +116,33 @@ export const knobs = [
     default: "standard",
     help: 'the faults: a preset ("standard", "none") or kinds separated by commas ("kill,partition")',
   },
-  { name: "nodes", flag: "nodes", kind: "integer", minimum: 1, maximum: 30, default: 6, help: "number of nodes" },
+  { name: "nodes", flag: "nodes", kind: "integer", ...ranges.nodes, help: "number of nodes" },
   {
     name: "replication",
     flag: "replication",
     kind: "integer",
-    minimum: 1,
-    maximum: 30,
-    default: 3,
+    ...ranges.replication,
     help: "nodes in one replication group",
   },
   {
     name: "time_limit_ms",
     flag: "time-limit",
     kind: "duration",
-    minimumMs: 1000,
-    maximumMs: 24 * hour,
-    default: 30_000,
+    ...ranges.time_limit_ms,
     help: "how long clients load the system; the final heal and the final reads come after it",
   },
   {
     name: "rate_per_s",
     flag: "rate",
     kind: "number",
-    minimum: 0.1,
-    maximum: 100_000,
-    default: 200,
+    ...ranges.rate_per_s,
     help: "mean number of operations per second, all clients together (open loop)",
   },
   {
     name: "concurrency",
     flag: "concurrency",
     kind: "integer",
-    minimum: 1,
-    maximum: 1000,
-    default: null,
+    ...ranges.concurrency,
     perNode: true,
     help: "number of client threads, each pinned to a node; at least one per node; `2n` means two per node (default: `3n`)",
   },
@@ -157,36 +150,28 @@ export const knobs = [
     name: "keys",
     flag: "keys",
     kind: "integer",
-    minimum: 1,
-    maximum: 10_000,
-    default: 8,
+    ...ranges.keys,
     help: "number of keys",
   },
   {
     name: "operation_timeout_ms",
     flag: "operation-timeout",
     kind: "duration",
-    minimumMs: 50,
-    maximumMs: 60_000,
-    default: 500,
+    ...ranges.operation_timeout_ms,
     help: "how long a client waits for an answer; after that the outcome of its operation is unknown",
   },
   {
     name: "recovery_bound_ms",
     flag: "recovery-bound",
     kind: "duration",
-    minimumMs: 500,
-    maximumMs: 10 * 60_000,
-    default: 10_000,
+    ...ranges.recovery_bound_ms,
     help: "every group must serve again within this time after the final heal",
   },
   {
     name: "seed",
     flag: "seed",
     kind: "integer",
-    minimum: 0,
-    maximum: 2 ** 32 - 1,
-    default: null,
+    ...ranges.seed,
     help: "decides the workload and the schedule of faults (default: random, and printed)",
   },
   {
@@ -219,18 +204,14 @@ export const knobs = [
     name: "checker_time_ms",
     flag: "checker-time",
     kind: "duration",
-    minimumMs: 100,
-    maximumMs: hour,
-    default: 60_000,
+    ...ranges.checker_time_ms,
     help: "time limit of the checker; beyond it the verdict is unknown",
   },
   {
     name: "checker_memory_mb",
     flag: "checker-memory",
     kind: "integer",
-    minimum: 16,
-    maximum: 1_000_000,
-    default: 2048,
+    ...ranges.checker_memory_mb,
     help: "memory limit of the checker, in MB; beyond it the verdict is unknown",
   },
 ] as const satisfies readonly Knob[];
@@ -277,7 +258,7 @@ export function parseKnob(knob: Knob, given: unknown, what: string): KnobValue {
     case "duration": {
       // A plan file's field carries its unit in its name, so a bare number is milliseconds there.
       const milliseconds = typeof given === "number" ? given : parseDuration(text, what);
-      return within(milliseconds, knob.minimumMs, knob.maximumMs, what, " ms");
+      return within(milliseconds, knob.minimum, knob.maximum, what, " ms");
     }
     case "choice":
       if (!knob.choices.includes(text)) throw unknownWord("value", text, knob.choices, `${what}: `);

@@ -5,7 +5,7 @@ import { nodeNames, type NodeName } from "../cluster/index.js";
 import type { Fault } from "../nemesis/index.js";
 import { ClientFaults } from "./client-faults.js";
 import { huntPlan } from "../campaign/hunt/hunt-plan.js";
-import { simulateAndJudge } from "./simulated/simulate-and-judge.js";
+import { simulateAndJudge } from "../plan/simulate-and-judge.js";
 import { deterministicOf, systemNamed } from "../plan/systems.js";
 
 const [n1, n2]: readonly (NodeName | undefined)[] = nodeNames(2);

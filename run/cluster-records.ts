@@ -1,14 +1,15 @@
 // Converts cluster events and statuses for the history and the checker.
 import type { JudgeInput } from "../checker/index.js";
-import type { ClusterEvent, LeaderChange, StatusSample, System } from "../cluster/index.js";
+import type { ClusterEvent, LeaderChange, StatusSample } from "../cluster/index.js";
 import type { HeaderRecord, OtherRecord } from "../history/index.js";
-import type { Plan } from "./plan.js";
 import { modelOf } from "./model.js";
+import type { PreparedTest } from "./test.js";
 
 /** The header of a run's history. */
-export function historyHeader(plan: Plan, system: System, run: string, startedAt: Date): HeaderRecord {
+export function historyHeader(test: PreparedTest, run: string, startedAt: Date): HeaderRecord {
+  const { plan, system } = test;
   return {
-    model: modelOf(plan, system),
+    model: modelOf(test),
     ...(plan.isolation === undefined ? {} : { isolation: plan.isolation }),
     initial: system.initialValue,
     keyed: true,

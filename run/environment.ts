@@ -1,12 +1,16 @@
 // `environment.json`: the versions and hashes of a run, and each knob with its origin.
 import { arch, cpus, platform, release, totalmem } from "node:os";
-import type { BootReport, System } from "../cluster/index.js";
+import type { BootReport } from "../cluster/index.js";
 import { packageInfo } from "./package-root.js";
-import type { Provenance } from "../plan/resolve-plan.js";
+import type { PreparedTest } from "./test.js";
+
+/** Where a knob's value came from. */
+export type Origin = "default" | "system" | "plan" | "flag" | "seed" | "derived";
+export type Provenance = Readonly<Record<string, { readonly value: unknown; readonly from: Origin }>>;
 
 export type Environment = Readonly<ReturnType<typeof describeEnvironment>>;
 
-export function describeEnvironment(system: System, boot: BootReport | null, knobs: Provenance) {
+export function describeEnvironment({ system, on }: PreparedTest, boot: BootReport | null, knobs: Provenance) {
   return {
     version: 1,
     minos: packageInfo().version,
@@ -14,6 +18,7 @@ export function describeEnvironment(system: System, boot: BootReport | null, kno
     os: { platform: platform(), release: release(), arch: arch() },
     machine: { processors: cpus().length, memory_mb: Math.round(totalmem() / 2 ** 20) },
     system: { name: system.name, version: system.version, build: system.buildHash },
+    virtual_time: on.isVirtual === true,
     cluster: boot?.details ?? {},
     boot_ms: boot === null ? null : Math.round(boot.bootMs),
     /** Unix time of the run clock's zero (steady clock); null before the load and in simulation. */

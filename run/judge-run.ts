@@ -3,21 +3,13 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
 import { CertificateMismatch, type Verdict } from "../checker/index.js";
-import {
-  nodeNames,
-  type StatusSample,
-  type TraceDocument,
-  type TraceEvent,
-  type TraceHeader,
-} from "../cluster/index.js";
+import { type StatusSample, type TraceDocument, type TraceEvent, type TraceHeader } from "../cluster/index.js";
 import { formatEdn, readHistory, type HistoryDocument } from "../history/index.js";
 import { writeReport, type ReportInput } from "../reports/index.js";
 import { asTyped } from "./command-line.js";
 import type { Plan } from "./plan.js";
-import { rerunLine } from "../plan/prepare.js";
-import { workloadsOn } from "../plan/resolve-plan.js";
 import { logExcerpt } from "./stored-runs/log-excerpts.js";
-import { jsonLines, readJsonLines, writeText, type RunDirectory } from "./stored-runs/store.js";
+import { jsonLines, readJsonLines, storedNodes, writeText, type RunDirectory } from "./stored-runs/store.js";
 import { coverageOf } from "./coverage.js";
 import type { Environment } from "./environment.js";
 import { noProgress } from "./progress.js";
@@ -43,7 +35,7 @@ export interface RunToJudge {
 
 /** Judges the stored history, and writes the verdict, faults, EDN history and report. */
 export function judgeRun(input: RunInput, directory: RunDirectory, run: RunToJudge): JudgedParts {
-  const { plan, system, observer, provenance } = input;
+  const { plan, system, observer } = input;
   const { recorded, environment, warnings = [] } = run;
   observer.progress(noProgress(plan, "check"));
   const document = readStoredHistory(directory);
@@ -67,9 +59,9 @@ export function judgeRun(input: RunInput, directory: RunDirectory, run: RunToJud
   storeVerdict(directory, verdict);
   demandAgreement(recorded, verdict, directory.path);
   const judged = { verdict, document };
-  const coverage = coverageOf(events, workloadsOn(plan.on).get(plan.workload.name)?.functions ?? []);
+  const coverage = coverageOf(events, input.workload.functions);
   observer.progress(noProgress(plan, "report"));
-  const rerun = input.rerun ?? rerunLine(plan, provenance, directory.planFile);
+  const rerun = input.rerun(directory.planFile);
   const { samples } = recorded;
   writeReport(directory.reportFile, reportInputOf({ directory, plan, environment, judged, samples, rerun }));
   return { verdict, coverage };
@@ -109,9 +101,9 @@ export function reportInputOf({ directory, plan, environment, judged, samples, r
   const causeNs = judged.verdict.violations.find(({ timeNs }) => timeNs !== null)?.timeNs ?? null;
   // Minos itself writes the logs of simulated nodes, so they add nothing.
   const logs =
-    plan.on === "simulation"
+    known?.virtual_time === true
       ? []
-      : nodeNames(plan.nodes, plan.on).flatMap(
+      : storedNodes(directory).flatMap(
           (node) => logExcerpt({ folder: join(directory.path, "nodes", node), node, zeroMs, causeNs }) ?? [],
         );
   const trace = orDamage(() => readTrace(directory));

@@ -4,7 +4,7 @@
 import { expect, test } from "vitest";
 import type { JsonValue } from "../history/index.js";
 import { huntPlan } from "../campaign/hunt/hunt-plan.js";
-import { simulateAndJudge } from "./simulated/simulate-and-judge.js";
+import { simulateAndJudge } from "../plan/simulate-and-judge.js";
 import { listedLoad, listOperations, parseOperations } from "./listed-load.js";
 import { deterministicOf, systemNamed } from "../plan/systems.js";
 

@@ -1,10 +1,10 @@
 // A load from a list of operations. Shrinking can remove one without changing the others.
 import { keysOf } from "../checker/index.js";
-import type { GroupLayout, NodeName, System } from "../cluster/index.js";
+import type { GroupLayout, NodeName } from "../cluster/index.js";
 import type { HistoryEvent, JsonValue } from "../history/index.js";
 import { finalReads, getsOf, type Generator, type PlannedOperation, type WorkloadRun } from "../workloads/index.js";
-import type { Plan } from "./plan.js";
-import { workloadNamed, workloadOptionsOf } from "../plan/resolve-plan.js";
+import { workloadOptionsOf } from "./prepare.js";
+import type { PreparedTest } from "./test.js";
 
 export type ListedOperation = {
   /** Since the load began. */
@@ -66,9 +66,9 @@ export function parseOperations(value: JsonValue | undefined): readonly ListedOp
 }
 
 /** Creates the plan's load, from its listed operations or else from its workload. */
-export function createLoad(plan: Plan, system: System, groups: readonly GroupLayout[]): WorkloadRun {
-  const workload = workloadNamed(plan.workload.name, "", plan.on);
-  const options = workloadOptionsOf(plan, system, groups);
+export function createLoad(test: PreparedTest, groups: readonly GroupLayout[]): WorkloadRun {
+  const { plan, workload } = test;
+  const options = workloadOptionsOf(test, groups);
   const { [listOption]: list, [finalReadsOption]: reads, ...own } = options.own;
   const drawn = workload.create({ ...options, own }, plan.seed);
   const operations = parseOperations(list);

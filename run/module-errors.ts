@@ -28,6 +28,9 @@ export function actAs<T>(module: string | null, work: () => T): T {
   return acting.run(module, work);
 }
 
+/** Whether Minos has loaded a user's module from this path. */
+export const isLoadedModule = (path: string): boolean => loaded.has(path);
+
 /** Attributes an uncaught error to a module; null: to Minos. Call it where the error arrives. */
 export function moduleErrorOf(thrown: unknown): ModuleError | null {
   if (thrown instanceof ModuleError) return thrown;

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import type { Fault } from "../nemesis/index.js";
 import { huntPlan } from "../campaign/hunt/hunt-plan.js";
-import { simulateAndJudge } from "./simulated/simulate-and-judge.js";
+import { simulateAndJudge } from "../plan/simulate-and-judge.js";
 import { deterministicOf } from "../plan/systems.js";
 import { lateSystem, type Lateness } from "../campaign/testing/late-systems.js";
 import type { Plan } from "./plan.js";

@@ -1,9 +1,7 @@
 // The plan: everything that decides a run, fully resolved and serialisable. Names carry the units.
-import type { FurtherFloors, IsolationLevel } from "../checker/index.js";
+import { furtherFloorNames, type FurtherFloors, type IsolationLevel } from "../checker/index.js";
 import type { JsonValue } from "../history/index.js";
 import type { Fault } from "../nemesis/index.js";
-
-export type ClusterChoice = "simulation" | "local" | "docker" | "stdio";
 
 /** Below one of these a run is `unknown: weak`. */
 export interface Floors extends FurtherFloors {
@@ -16,6 +14,18 @@ export interface Floors extends FurtherFloors {
   readonly max_info_share: number;
   readonly max_runner_lag_ms: number;
 }
+
+/** What `floors` of a test or a plan file may name. */
+export const floorNames = [
+  "completed_operations",
+  "confirmed_faults",
+  "operations_per_node",
+  "max_info_share",
+  "max_runner_lag_ms",
+  "exposing_read_share",
+  "exposing_reads_near_faults",
+  ...furtherFloorNames,
+] as const satisfies readonly (keyof Floors)[];
 
 /** For runs whose own test strength does not matter, such as one of a hunt's many. */
 export const noFloors: Floors = {
@@ -44,7 +54,8 @@ export interface Plan {
   readonly canary?: string;
   /** What the run does when a violation is seen; absent: it ends soon. */
   readonly on_violation?: "continue" | "freeze";
-  readonly on: ClusterChoice;
+  /** The backend's name. */
+  readonly on: string;
   readonly nodes: number;
   readonly replication: number;
   readonly seed: number;

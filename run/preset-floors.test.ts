@@ -10,7 +10,7 @@ const usual: PresetRun = {
   cutsLinks: true,
   faults: 9,
   deposingFaults: 2,
-  on: "local",
+  isVirtual: false,
   timeLimitMs: 30_000,
   ratePerS: 200,
   electsLeaders: true,
@@ -88,7 +88,7 @@ test("a system without leaders, and kinds of faults asked for by name, are not a
 });
 
 test.each([
-  ["in virtual time, where a run is one of thousands", { on: "simulation" }],
+  ["in virtual time, where a run is one of thousands", { isVirtual: true }],
   ["the run is shorter than 20 s", { timeLimitMs: 19_999 }],
   ["there are fewer than 100 operations/s", { ratePerS: 99 }],
 ] as const)("a run is asked for none because %s", (why, change) => {

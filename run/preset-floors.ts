@@ -2,7 +2,7 @@
 import type { FurtherFloors } from "../checker/index.js";
 import { fitsFewElections, floorsBeyond, presetFloors, type PresetFloor, type PresetName } from "../nemesis/index.js";
 import type { Workload } from "../workloads/index.js";
-import type { Floors, Plan } from "./plan.js";
+import type { Floors } from "./plan.js";
 
 export interface PresetRun {
   readonly preset: PresetName;
@@ -14,7 +14,7 @@ export interface PresetRun {
   readonly faults: number;
   /** How many of them force a new leader. */
   readonly deposingFaults: number;
-  readonly on: Plan["on"];
+  readonly isVirtual: boolean;
   readonly timeLimitMs: number;
   readonly ratePerS: number;
   readonly electsLeaders: boolean;
@@ -56,14 +56,14 @@ export function floorsOfPreset({
   cutsLinks,
   faults,
   deposingFaults,
-  on,
+  isVirtual,
   timeLimitMs,
   ratePerS,
   electsLeaders,
   electionTimeoutMs,
   beyondLoad,
 }: PresetRun): AskedFloors {
-  if (on === "simulation") return noneOf("in virtual time, where a run is one of thousands");
+  if (isVirtual) return noneOf("in virtual time, where a run is one of thousands");
   if (timeLimitMs < leastTimeMs) return noneOf(`the run is shorter than ${leastTimeMs / 1000} s`);
   if (ratePerS < leastRatePerS) return noneOf(`there are fewer than ${leastRatePerS} operations/s`);
   const why: Partial<Record<PresetFloor, string>> = {

@@ -1,36 +1,48 @@
-// Starts a run. All results go to its directory, so it can be judged even if this process dies.
+// Runs a test. All results go to its directory, so it can be judged even if this process dies.
 import type { Verdict } from "../checker/index.js";
-import type { Cluster, ClusterOptions, System } from "../cluster/index.js";
 import { messageOf } from "../history/index.js";
+import { quoted } from "./command-line.js";
 import type { Plan } from "./plan.js";
-import type { Provenance } from "../plan/resolve-plan.js";
 import { createRunDirectory, writeJson, type RunDirectory } from "./stored-runs/store.js";
 import type { Coverage } from "./coverage.js";
-import { describeEnvironment } from "./environment.js";
+import { describeEnvironment, type Provenance } from "./environment.js";
 import { watchMachine, type MachineLoad } from "./machine-load.js";
-import type { RunObserver } from "./progress.js";
+import { prepare } from "./prepare.js";
+import { silentObserver, type RunObserver } from "./progress.js";
 import type { FrozenReport } from "./real/freeze.js";
 import { realRun } from "./real/real-run.js";
 import { simulatedRun } from "./simulated/simulated-run.js";
+import type { PreparedTest, Test } from "./test.js";
 import { trimData } from "./trim-data.js";
 
-export interface RunInput {
-  readonly plan: Plan;
-  readonly provenance: Provenance;
-  readonly system: System;
-  /** Not called for a run in virtual time. */
-  readonly createCluster: (options: ClusterOptions) => Cluster;
-  readonly storeRoot: string;
-  readonly observer: RunObserver;
-  /** Aborted by Ctrl-C: heal, stop, save, judge what there is. */
-  readonly signal: AbortSignal;
-  /** The command that repeats this run; null: derive it from the plan. */
-  readonly rerun: string | null;
-  /** On a violation, freeze all nodes for this long after copying their data; null: end the run. */
+export interface RunOptions {
+  /** The folder below which the run gets its own. Default: `store`. */
+  readonly store?: string;
+  /** Ends the run early: it heals, stops its nodes, and judges what there is. */
+  readonly signal?: AbortSignal;
+  /** Gets notes and progress. Default: the run prints nothing. */
+  readonly observer?: RunObserver;
+  /** On a violation, freeze all nodes for this long after copying their data. Default: end the run. */
   readonly freezeForMs?: number | null;
+  /** Where each value of the plan came from, for environment.json. */
+  readonly provenance?: Provenance;
+  /** The command that the report shows to repeat the run. Default: `minos run --plan FILE`. */
+  readonly rerun?: (planFile: string) => string;
+}
+
+export type RunInput = PreparedTest & Required<RunOptions>;
+
+export interface Run extends RunResult {
+  /** The complete plan, with the seed and the drawn faults. */
+  readonly plan: Plan;
+  /** The path of the HTML report. */
+  readonly report: string;
+  /** How busy the machine was meanwhile. */
+  readonly machine: MachineLoad;
 }
 
 export interface RunResult {
+  /** The run's folder is `directory.path`. The other fields are the paths of its files. */
   readonly directory: RunDirectory;
   readonly verdict: Verdict;
   readonly bootMs: number;
@@ -55,16 +67,29 @@ export function runIdOf(directory: RunDirectory, seed: number): string {
   return `${stamp.toLowerCase().replaceAll(/[^a-z0-9]/g, "")}-${seed.toString(36)}-${process.pid.toString(36)}`;
 }
 
-/** Runs a plan to its verdict. Rejects with ClusterError if the machine cannot run it. */
-export async function run(input: RunInput): Promise<RunResult & { readonly machine: MachineLoad }> {
+/**
+ * Runs a test to its verdict, and stores the history and the report in a folder of their own.
+ * A violation is a verdict, not an error. Rejects with UsageError before anything starts if the test
+ * cannot run, and with ClusterError if the machine fails. It always stops its nodes.
+ */
+export async function run(test: Test | PreparedTest, options: RunOptions = {}): Promise<Run> {
+  const input: RunInput = {
+    ...("plan" in test ? test : await prepare(test)),
+    store: options.store ?? "store",
+    signal: options.signal ?? new AbortController().signal,
+    observer: options.observer ?? silentObserver,
+    freezeForMs: options.freezeForMs ?? null,
+    provenance: options.provenance ?? {},
+    rerun: options.rerun ?? ((planFile) => `minos run --plan ${quoted(planFile)}`),
+  };
   const { plan, system, provenance, observer } = input;
   const startedAt = new Date();
-  const directory = createRunDirectory(input.storeRoot, plan.name, startedAt);
+  const directory = createRunDirectory(input.store, plan.name, startedAt);
   const id = runIdOf(directory, plan.seed);
   writeJson(directory.planFile, plan);
-  writeJson(directory.environmentFile, describeEnvironment(system, null, provenance));
+  writeJson(directory.environmentFile, describeEnvironment(input, null, provenance));
   observer.note(`run ${id} in ${directory.path}`);
-  const perform = plan.on === "simulation" ? simulatedRun : realRun;
+  const perform = input.on.isVirtual === true ? simulatedRun : realRun;
   const loadSoFar = watchMachine();
   const result = await perform(input, { id, directory, startedAt });
   const machine = loadSoFar();
@@ -75,5 +100,5 @@ export async function run(input: RunInput): Promise<RunResult & { readonly machi
     // A full disk must not cost the verdict.
     observer.note(`the machine's load was not stored: ${messageOf(error)}`);
   }
-  return { ...result, machine };
+  return { ...result, plan, report: directory.reportFile, machine };
 }

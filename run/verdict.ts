@@ -7,14 +7,14 @@ import {
   type NodeDecisions,
   type Verdict,
 } from "../checker/index.js";
-import { nodeNames, type GroupLayout, type StatusSample, type System } from "../cluster/index.js";
+import { nodesOn, type GroupLayout, type StatusSample } from "../cluster/index.js";
 import { fieldOf, messageOf, operationsOf, type HistoryEvent } from "../history/index.js";
 import { blindSpots } from "../nemesis/index.js";
 import type { WorkloadHistory, WorkloadRun } from "../workloads/index.js";
-import type { Plan } from "./plan.js";
 import { judgedStatuses } from "./cluster-records.js";
 import { effectiveFaults, withDocumentation } from "./documented.js";
 import { modelOf } from "./model.js";
+import type { PreparedTest } from "./test.js";
 
 /** The judge's input besides the history. */
 export interface RecordedRun {
@@ -38,22 +38,23 @@ export interface RecordedRun {
 /** Judges a run. `more` adds to or overrides the settings from the plan. */
 export function verdictOf(
   run: RecordedRun,
-  { plan, system }: { readonly plan: Plan; readonly system: System },
+  test: PreparedTest,
   events: readonly HistoryEvent[],
   more: Partial<JudgeInput>,
 ): Verdict {
+  const { plan, system } = test;
   const faults = effectiveFaults(events);
   const unseen = [...blindSpots(faults.map(({ kind }) => kind)), ...(hidesReplicas(run) ? [replicasUnseen] : [])];
   const verdict = judge({
     mode: "run",
     events,
-    model: modelOf(plan, system),
+    model: modelOf(test),
     isolation: plan.isolation,
     initial: system.initialValue,
     budget: { timeMs: plan.checker.time_ms, memoryMb: plan.checker.memory_mb },
     floors: plan.floors,
     expectedFaults: run.faults,
-    nodes: nodeNames(plan.nodes, plan.on),
+    nodes: nodesOn(test.on, plan.nodes),
     keys: run.workload?.keys ?? [],
     onlyLeaderServes: system.onlyLeaderServes ?? false,
     groups: run.groups,

@@ -1,5 +1,6 @@
 // A cluster in one process, with virtual time, a seeded network, disks, clocks and invariants. It
 // runs any `DeterministicSystem`. The seed decides everything, so it reproduces a bug.
+export { simulation } from "./backend.js";
 export * from "./cluster.js";
 export { SimulatedClient, type InvocationHooks } from "./clients.js";
 export * from "./driver.js";

@@ -25,7 +25,7 @@ function typeOf(knob: Knob): Schema {
     case "number":
       return { type: "number", minimum: knob.minimum, maximum: knob.maximum };
     case "duration":
-      return { anyOf: [{ type: "number", minimum: knob.minimumMs, maximum: knob.maximumMs }, duration] };
+      return { anyOf: [{ type: "number", minimum: knob.minimum, maximum: knob.maximum }, duration] };
     case "choice":
       return { enum: knob.choices };
     case "text":

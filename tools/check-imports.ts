@@ -73,7 +73,8 @@ function problemWith(path: string, found: ImportFound): string | null {
   if (permission === undefined) return `${room} may not import ${targetRoom}`;
   if (partsOfCampaign.includes(target.split("/")[0] ?? "")) return null;
   if (permission === "type" && !found.typeOnly) return `${room} may import only types of ${targetRoom}`;
-  return target === `${targetRoom}/index.js`
+  // A backend has an entry of its own, which loads the rest of its folder only for a run.
+  return target === `${targetRoom}/index.js` || target === `${targetRoom}/backend.js`
     ? null
     : `${targetRoom}'s inside ("${target}"): import ${targetRoom}/index.js`;
 }

@@ -22,7 +22,7 @@ function limitsOf(knob: Knob): string {
     case "number":
       return `${knob.minimum} … ${knob.maximum}`;
     case "duration":
-      return `${formatDuration(knob.minimumMs)} … ${formatDuration(knob.maximumMs)}`;
+      return `${formatDuration(knob.minimum)} … ${formatDuration(knob.maximum)}`;
     case "choice":
       return knob.choices.join(", ");
     case "text":

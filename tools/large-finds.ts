@@ -13,6 +13,7 @@ import {
   shrink,
   simulate,
   simulateAndJudge,
+  storedTest,
   systemNamed,
   type Plan,
 } from "../campaign/index.js";
@@ -43,7 +44,13 @@ function isLarge({ operations, faults }: Size): boolean {
 
 /** The size of the run if the violation does not stop it. */
 async function sizeUnstopped(plan: Plan, system: System, deterministic: DeterministicSystem): Promise<Size> {
-  const run = await simulate({ plan, system, deterministic, sink: null, live: false, invariants: false });
+  const run = await simulate({
+    ...storedTest(plan, system),
+    deterministic,
+    sink: null,
+    live: false,
+    invariants: false,
+  });
   const operations = run.events.filter((event) => event.type === "invoke").length;
   return { operations, faults: run.faults, nodes: plan.nodes };
 }

@@ -9,7 +9,15 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { operationsOf } from "../history/index.js";
-import { deterministicOf, judgeSimulated, parseDuration, parseSeeds, prepareRun, simulate } from "../campaign/index.js";
+import {
+  deterministicOf,
+  judgeSimulated,
+  parseDuration,
+  parseSeeds,
+  prepareRun,
+  simulate,
+  storedTest,
+} from "../campaign/index.js";
 import { mutants } from "../system/store/mutants/index.js";
 import { workloads } from "../workloads/index.js";
 import { plantedBugs } from "../workloads/testing/planted-bugs.js";
@@ -48,7 +56,7 @@ async function play(workload: string, mutant: string, seed: number, timeLimitMs:
   const { plan, system } = await prepareRun({ flags, file: null }, { toxiproxy: null, baseImage: null });
   const deterministic = await deterministicOf(system);
   // Neither invariants nor the nodes' own logs: only what the clients saw.
-  const run = await simulate({ plan, system, deterministic, sink: null, invariants: false });
+  const run = await simulate({ ...storedTest(plan, system), deterministic, sink: null, invariants: false });
   const { violations } = judgeSimulated({ ...run, samples: [], decisions: [] }, plan, system);
   const operations = operationsOf(run.events);
   if (violations.length === 0) return null;

@@ -13,10 +13,11 @@ import {
   writeJson,
   type Plan,
   type PlanFields,
+  type PreparedTest,
   type RunDirectory,
 } from "../campaign/index.js";
 import { judge } from "../checker/index.js";
-import { nodeNames, Readiness, type Cluster, type ClusterEvent, type NodeName, type System } from "../cluster/index.js";
+import { nodeNames, Readiness, type Cluster, type ClusterEvent, type NodeName } from "../cluster/index.js";
 import { createRandom, FileSink, Recorder, systemClock, type HistoryEvent, type Random } from "../history/index.js";
 import { TestClient } from "./test-client.js";
 
@@ -55,13 +56,13 @@ export async function bootFixture({ plan: fields, store, seed, signal }: BootInp
   const file = parsePlanFile(JSON.stringify(fields), "the plan of clusterTest");
   const flags = { nemesis: "none", name: "vitest", ...(seed === null ? {} : { seed }) };
   const prepared = await prepareRun({ flags, file }, { toxiproxy: null, baseImage: null });
-  const { provenance, system, createCluster } = prepared;
-  if (prepared.plan.on === "simulation")
+  const { provenance, system, on } = prepared;
+  if (on.isVirtual === true)
     throw new UsageError("clusterTest: a simulated cluster runs in virtual time", "campaign(…) runs in simulation");
   const plan: Plan = { ...prepared.plan, concurrency: clientsMax };
   const directory = createRunDirectory(store, plan.name, new Date());
   const runId = runIdOf(directory, plan.seed);
-  const cluster = createCluster({
+  const cluster = await on.create({
     system,
     nodes: nodeNames(plan.nodes),
     replication: plan.replication,
@@ -72,13 +73,13 @@ export async function bootFixture({ plan: fields, store, seed, signal }: BootInp
   cluster.onEvent((event) => trouble.push(...troubleOf(event)));
   try {
     writeJson(directory.planFile, plan);
-    writeJson(directory.environmentFile, describeEnvironment(system, null, provenance));
+    writeJson(directory.environmentFile, describeEnvironment(prepared, null, provenance));
     await cluster.boot(signal);
   } catch (error) {
     await cluster.teardown();
     throw error;
   }
-  return new BootedFixture({ plan, system, cluster, directory, runId, trouble });
+  return new BootedFixture({ ...prepared, plan, cluster, directory, runId, trouble });
 }
 
 /** Describes an unexpected event. */
@@ -100,9 +101,7 @@ function troubleOf(event: ClusterEvent): readonly string[] {
   }
 }
 
-interface BootedInput {
-  readonly plan: Plan;
-  readonly system: System;
+interface BootedInput extends PreparedTest {
   readonly cluster: Cluster;
   readonly directory: RunDirectory;
   readonly runId: string;
@@ -118,11 +117,11 @@ class BootedFixture {
 
   constructor(input: BootedInput) {
     this.#input = input;
-    const { plan, system, cluster, directory, runId } = input;
+    const { plan, cluster, directory, runId } = input;
     this.#recorder = new Recorder({
       clock: systemClock(),
       sink: new FileSink(directory.historyFile),
-      header: historyHeader(plan, system, runId, new Date()),
+      header: historyHeader(input, runId, new Date()),
     });
     this.fixture = {
       seed: plan.seed,

@@ -1,20 +1,12 @@
 // Another seed keeps what the user specified, and redraws the rest.
 import { expect, test } from "vitest";
-import { nodeNames } from "../../cluster/index.js";
-import { clusterFactory } from "../../plan/clusters.js";
 import type { Plan } from "../../run/plan.js";
 import { prepareRun } from "../../plan/prepare.js";
 import { systemNamed } from "../../plan/systems.js";
 import { readFailure } from "./failure.js";
-import type { PlanSurroundings } from "../../plan/resolve-plan.js";
 import { otherSeed, sameSeed } from "./other-seeds.js";
 
-async function around(): Promise<PlanSurroundings> {
-  const system = await systemNamed("store")(null);
-  const createCluster = await clusterFactory("simulation", { toxiproxy: null, baseImage: null });
-  const place = { system, nodes: nodeNames(3), replication: 3, runId: "capabilities", directory: "." };
-  return { system, capabilities: createCluster(place).capabilities };
-}
+const around = () => systemNamed("store")(null);
 
 test("a drawn schedule is redrawn, and the user's schedule stays", async () => {
   const flags = { on: "simulation", seed: 5, nodes: 3, replication: 3 } as const;
@@ -36,6 +28,6 @@ test("the neighbours of a replay file are whole runs of a hunt, without the plan
   expect(failure).toEqual({ classes: ["stale read"], fingerprints: null });
   const here = await around();
   const next = await otherSeed(plan, 77, here);
-  expect(next).toMatchObject({ seed: 77, mutant: null, time_limit_ms: 10_000, build: here.system.buildHash });
+  expect(next).toMatchObject({ seed: 77, mutant: null, time_limit_ms: 10_000, build: here.buildHash });
   expect(sameSeed(plan, here)).toMatchObject({ seed: plan.seed, mutant: null, nemesis: plan.nemesis });
 });

@@ -4,24 +4,26 @@ import { drawSchedule } from "../../nemesis/index.js";
 import { huntPlan, loadOf, usualLoad } from "../hunt/hunt-plan.js";
 import { swarmName } from "../../run/simulated/swarm.js";
 import { noFloors, type Plan } from "../../run/plan.js";
-import { parseNemesis, scheduleLimits, type PlanSurroundings } from "../../plan/resolve-plan.js";
+import type { System } from "../../cluster/index.js";
+import { backendNamed } from "../../plan/clusters.js";
+import { parseNemesis } from "../../run/nemesis.js";
+import { scheduleLimits } from "../../run/prepare.js";
 import { deterministicOf } from "../../plan/systems.js";
 
 /** Runs on busy machines count despite their lag. */
 const floors: Plan["floors"] = { ...noFloors, max_runner_lag_ms: 600_000 };
 
 /** The recorded plan for the given system, without a planted bug. */
-export function sameSeed(plan: Plan, { system }: Pick<PlanSurroundings, "system">): Plan {
+export function sameSeed(plan: Plan, system: System): Plan {
   const { floors_not_asked: _, ...rest } = plan;
   return { ...rest, system: system.name, build: system.buildHash, mutant: null, floors };
 }
 
-export async function otherSeed(plan: Plan, seed: number, around: PlanSurroundings): Promise<Plan> {
-  const same = sameSeed(plan, around);
+export async function otherSeed(plan: Plan, seed: number, system: System): Promise<Plan> {
+  const same = sameSeed(plan, system);
   if (plan.nemesis.name !== swarmName)
-    return { ...same, seed, nemesis: { ...plan.nemesis, faults: scheduleOf(plan, seed, around) } };
+    return { ...same, seed, nemesis: { ...plan.nemesis, faults: await scheduleOf(plan, seed, system) } };
   // A replay file was shrunk, so other seeds use full hunt plans again.
-  const { system } = around;
   const deterministic = await deterministicOf(system);
   const timeLimitMs = Math.max(usualLoad.timeLimitMs, plan.time_limit_ms);
   return huntPlan(seed, {
@@ -35,7 +37,7 @@ export async function otherSeed(plan: Plan, seed: number, around: PlanSurroundin
 }
 
 /** Redraws the schedule if the old seed generated it. Keeps a schedule that the user wrote. */
-function scheduleOf(plan: Plan, seed: number, around: PlanSurroundings): Plan["nemesis"]["faults"] {
+async function scheduleOf(plan: Plan, seed: number, system: System): Promise<Plan["nemesis"]["faults"]> {
   const { faults, name } = plan.nemesis;
   let drawn: ReturnType<typeof parseNemesis>;
   try {
@@ -45,9 +47,10 @@ function scheduleOf(plan: Plan, seed: number, around: PlanSurroundings): Plan["n
     return faults;
   }
   const { preset, kinds } = drawn;
+  const limits = await scheduleLimits({ plan, system, on: backendNamed(plan.on) });
   const draw = (from: number): Plan["nemesis"]["faults"] =>
     drawSchedule({
-      ...scheduleLimits(plan, around),
+      ...limits,
       seed: from,
       preset,
       ...(kinds === null ? {} : { kinds }),

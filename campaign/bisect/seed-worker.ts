@@ -4,11 +4,10 @@ import { parentPort, workerData } from "node:worker_threads";
 import { scratchFolder } from "../../cluster/index.js";
 import { messageOf } from "../../history/index.js";
 import type { Verdict } from "../../checker/index.js";
-import { capabilitiesOf, clusterFactory } from "../../plan/clusters.js";
-import { simulateAndJudge } from "../../run/simulated/simulate-and-judge.js";
+import { storedTest } from "../../plan/prepare.js";
+import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 import { keepModuleErrors } from "../../run/module-errors.js";
 import type { Plan } from "../../run/plan.js";
-import { silentObserver } from "../../run/progress.js";
 import { run } from "../../run/run.js";
 import { otherSeed, sameSeed } from "./other-seeds.js";
 import type { FromSeedThread, SeedResult, SeedThreadData, ToSeedThread } from "./seed-messages.js";
@@ -27,20 +26,18 @@ async function prepare(reference: SystemReference) {
   const system = await loadSystem(reference, recorded);
   const deterministic = (await system.deterministic?.()) ?? null;
   if (recorded.on === "simulation" && deterministic === null) throw new Error(`${system.name} cannot be simulated`);
-  const createCluster = await clusterFactory(recorded.on, { toxiproxy: null, baseImage: null });
   const { nodes, replication } = recorded;
   const refusal = system.refuses(nodes, replication);
   if (refusal !== null) throw new Error(refusal);
-  return { system, deterministic, createCluster, capabilities: capabilitiesOf(createCluster, system, recorded) };
+  return { system, deterministic };
 }
 
-async function verdictOf(plan: Plan, { system, deterministic, createCluster }: Prepared): Promise<Verdict> {
+async function verdictOf(plan: Plan, { system, deterministic }: Prepared): Promise<Verdict> {
   if (plan.on === "simulation" && deterministic !== null)
     return (await simulateAndJudge(plan, system, deterministic)).verdict;
   const storeRoot = scratchFolder("run");
   try {
-    const input = { plan, system, createCluster, storeRoot, observer: silentObserver, signal: stop.signal };
-    return (await run({ ...input, provenance: {}, rerun: "" })).verdict;
+    return (await run(storedTest(plan, system), { store: storeRoot, signal: stop.signal })).verdict;
   } finally {
     rmSync(storeRoot, { recursive: true, force: true });
   }
@@ -49,7 +46,7 @@ async function verdictOf(plan: Plan, { system, deterministic, createCluster }: P
 async function perform(seed: number | null): Promise<SeedResult> {
   const around = await preparing;
   if (around === null) throw new Error("no system was loaded");
-  const plan = seed === null ? sameSeed(recorded, around) : await otherSeed(recorded, seed, around);
+  const plan = seed === null ? sameSeed(recorded, around.system) : await otherSeed(recorded, seed, around.system);
   const { valid, violations, summary } = await verdictOf(plan, around);
   const left = leftByModule();
   if (left !== null) throw left;

@@ -7,7 +7,7 @@ import * as v from "valibot";
 import type { Verdict } from "../../checker/index.js";
 import type { ListedCampaign, ListedRun } from "../../reports/index.js";
 import type { Plan } from "../../run/plan.js";
-import { readReport, type StoredReport } from "../../run/rebuild-report.js";
+import { readReport, type StoredReport } from "../rebuild-report.js";
 import { codeOfDamage, DamagedFile, orDamage } from "../../run/stored-runs/damage.js";
 import { readRunFiles, type RunFiles } from "../../run/stored-runs/run-files.js";
 import { runDirectoryAt, timeOfStamp } from "../../run/stored-runs/store.js";

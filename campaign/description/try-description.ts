@@ -4,7 +4,7 @@ import { sinceLoad } from "../../reports/index.js";
 import type { Validity } from "../../checker/index.js";
 import type { Plan } from "../../run/plan.js";
 import { readStoredHistory } from "../../run/judge-run.js";
-import { readStatuses } from "../../run/rebuild-report.js";
+import { readStatuses } from "../rebuild-report.js";
 import type { RunResult } from "../../run/run.js";
 import { findingsOf } from "./findings.js";
 
@@ -17,7 +17,7 @@ export function tryDescription(system: System, plan: Plan, result: RunResult) {
     operationTimeoutMs: plan.operation_timeout_ms,
     bootMs,
     events: readStoredHistory(directory).events,
-    samples: sinceLoad(readStatuses(directory, plan.nodes)),
+    samples: sinceLoad(readStatuses(directory)),
     verdict,
   });
   const valid: Validity = findings.some(({ kind }) => kind === "wrong") ? "unknown" : verdict.valid;

@@ -1,11 +1,11 @@
 // The plan of a seed: size, load, faults. The seed alone decides.
-import { defaultIsolation } from "../../checker/index.js";
 import { sparesOf, type DeterministicSystem, type System } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
 import { parseFaults } from "../../nemesis/index.js";
 import { UsageError } from "../../run/exit-code.js";
 import { noFloors, type Plan } from "../../run/plan.js";
-import { demandFunctions, isolationOf, workloadNamed } from "../../plan/resolve-plan.js";
+import { demandFunctions, isolationOf } from "../../run/prepare.js";
+import { workloadNamed } from "../../plan/resolve-plan.js";
 import { isConnectivity } from "../../run/simulated/scenes.js";
 import { swarmName } from "../../run/simulated/swarm.js";
 import { drawRests, putRests, restMs } from "./calm.js";
@@ -43,8 +43,7 @@ function workloadOf({ system, workload: name, isolation }: HuntBase): Pick<Plan,
   const workload = workloadNamed(name ?? system.defaults?.workload ?? "register");
   if (workload.ownFaults !== null) throw new UsageError(`a hunt draws its faults, and ${workload.name} has its own`);
   demandFunctions(workload, system);
-  const level = isolation ?? system.defaults?.isolation ?? defaultIsolation;
-  return { workload: { name: workload.name, options: {} }, ...isolationOf(workload, level, isolation !== undefined) };
+  return { workload: { name: workload.name, options: {} }, ...isolationOf(workload, system, isolation) };
 }
 
 /** Adds the wanted spare nodes to the settings, unless their number is pinned or has no setting. */

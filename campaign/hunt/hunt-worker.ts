@@ -1,7 +1,7 @@
 // A thread of a hunt: runs seeds and sends their results.
 import { parentPort, workerData } from "node:worker_threads";
 import { huntPlan } from "./hunt-plan.js";
-import { simulateAndJudge } from "../../run/simulated/simulate-and-judge.js";
+import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 import { statesOf } from "./states.js";
 import type { HuntResult, HuntThreadData } from "./hunt-messages.js";
 import { keepModuleErrors, moduleErrorOf } from "../../run/module-errors.js";

@@ -3,7 +3,7 @@
 import type { FaultEvent, HistoryEvent, JsonValue } from "../../history/index.js";
 import { parseFaults, type Fault } from "../../nemesis/index.js";
 import type { Verdict } from "../../checker/index.js";
-import type { ClusterChoice, Plan } from "../../run/plan.js";
+import type { Plan } from "../../run/plan.js";
 import type { ReplayFile } from "./replay-file.js";
 
 /** The injected faults with their actual start times, counted from the start of the load. */
@@ -25,7 +25,7 @@ export function faultsCarriedOut(events: readonly HistoryEvent[]): readonly Faul
 export function realPlan(
   plan: Plan,
   faults: readonly Fault[],
-  { on, seed, ratePerS }: { readonly on: ClusterChoice; readonly seed: number; readonly ratePerS: number | null },
+  { on, seed, ratePerS }: { readonly on: string; readonly seed: number; readonly ratePerS: number | null },
 ): Plan {
   const rate_per_s = ratePerS ?? plan.rate_per_s;
   return { ...plan, name: "replay", on, seed, rate_per_s, nemesis: { name: "schedule", options: {}, faults } };

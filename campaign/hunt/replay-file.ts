@@ -6,7 +6,7 @@ import type { Patch } from "../../system/store/mutants/index.js";
 import { quoted } from "../../run/command-line.js";
 import { UsageError } from "../../run/exit-code.js";
 import { allowingCode, checkedPlan, parseContent } from "../../plan/foreign-plan.js";
-import { historyText, type JudgedSimulation } from "../../run/simulated/simulate-and-judge.js";
+import { historyText, type JudgedSimulation } from "../../plan/simulate-and-judge.js";
 import type { Plan } from "../../run/plan.js";
 import { makeFolder, readJson, writeJson } from "../../run/stored-runs/store.js";
 import { isPath, patchSchema, readPatch } from "../../plan/systems.js";

@@ -10,7 +10,7 @@ import type { Plan } from "../../run/plan.js";
 import { finalReadsOption, listOperations, type ListedOperation } from "../../run/listed-load.js";
 import { isConnectivity } from "../../run/simulated/scenes.js";
 import { settingsOption } from "../../run/simulated/simulate.js";
-import { simulateAndJudge, type JudgedSimulation } from "../../run/simulated/simulate-and-judge.js";
+import { simulateAndJudge, type JudgedSimulation } from "../../plan/simulate-and-judge.js";
 import {
   faultsIn,
   listedIn,

@@ -10,7 +10,8 @@ import { exportsOf } from "../../plan/load-module.js";
 import { knobByName, parseKnob, type KnobName } from "../../plan/run-flags.js";
 import { matrixOf, parseSeeds, type Cell } from "./matrix.js";
 import { parsePlanFile } from "../../plan/plan-file.js";
-import { parseNemesis, workloadNamed } from "../../plan/resolve-plan.js";
+import { parseNemesis } from "../../run/nemesis.js";
+import { workloadNamed } from "../../plan/resolve-plan.js";
 import { readText } from "../../run/stored-runs/store.js";
 import { isPath } from "../../plan/systems.js";
 

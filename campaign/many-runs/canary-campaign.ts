@@ -4,7 +4,7 @@ import type { CanaryOutcome } from "../../lies/canary.js";
 import { lieNames, whyNotApplicable, type LieName } from "../../lies/lies.js";
 import { exitCodes, type ExitCode } from "../../run/exit-code.js";
 import type { PreparedRun } from "../../plan/prepare.js";
-import { functionsOf } from "../../plan/resolve-plan.js";
+import { functionsOf } from "../../run/prepare.js";
 import { summariseCanary, type CanaryResult, type CanarySummary, type NotApplicable } from "./canary-summary.js";
 import { runCells, type CellResult, type RunCellsOptions } from "./runs.js";
 

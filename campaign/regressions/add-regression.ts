@@ -99,7 +99,7 @@ async function makeOfPlan(
     writeJson(planFile, plan);
     const file =
       measure === null && on !== "simulation"
-        ? await makeCampaign(from, { on, seed, planFile, knownBad }, input)
+        ? await makeCampaign(from, { on: on as "local" | "docker", seed, planFile, knownBad }, input)
         : await makePerformance(from, { plan, planFile, knownBad, measure: measure ?? "latency" }, input);
     return {
       file: { ...file, known_bad: stored } as RegressionFile,

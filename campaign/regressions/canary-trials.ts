@@ -2,10 +2,10 @@
 import { workloads } from "../../workloads/index.js";
 import { foundBy, lying } from "../../lies/canary.js";
 import { lieKinds, lieNames, whyNotApplicable, type LieName } from "../../lies/lies.js";
-import { simulateAndJudge } from "../../run/simulated/simulate-and-judge.js";
+import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 import { swarmName } from "../../run/simulated/swarm.js";
 import type { Plan } from "../../run/plan.js";
-import { functionsOf } from "../../plan/resolve-plan.js";
+import { functionsOf } from "../../run/prepare.js";
 import { seedPlan, type SimulatedSystem } from "./seed-trials.js";
 import type { Outcome, Trial } from "./trial.js";
 

@@ -3,7 +3,7 @@ import { allowingCode } from "../../plan/foreign-plan.js";
 import type { HistoryEvent } from "../../history/index.js";
 import { combineExitCodes, exitCodes, type ExitCode } from "../../run/exit-code.js";
 import { scenesIn, triggersIn } from "../hunt/plan-lists.js";
-import type { JudgedSimulation } from "../../run/simulated/simulate-and-judge.js";
+import type { JudgedSimulation } from "../../plan/simulate-and-judge.js";
 import type { Plan } from "../../run/plan.js";
 import type { Attribution } from "./attribution.js";
 import { doubtOf, parts, reasonOf, type Outcome, type Part, type TrialResult } from "./trial.js";

@@ -9,7 +9,7 @@ import { addRegression, type AddInput } from "./add-regression.js";
 import { changeOf, performPerformance } from "./performance-regression.js";
 import { performRegression } from "./regression-run.js";
 import { readRegressions, type Regression } from "./regressions.js";
-import { historyText } from "../../run/simulated/simulate-and-judge.js";
+import { historyText } from "../../plan/simulate-and-judge.js";
 import { readReplayFile } from "../hunt/replay-file.js";
 import { systemNamed } from "../../plan/systems.js";
 import { tryPlan } from "./schedule-regression.js";

@@ -6,7 +6,7 @@ import { basename, join } from "node:path";
 import type { DeterministicSystem } from "../../cluster/index.js";
 import { operationsOf, readHistory } from "../../history/index.js";
 import { UsageError } from "../../run/exit-code.js";
-import { simulateAndJudge } from "../../run/simulated/simulate-and-judge.js";
+import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 import type { Plan } from "../../run/plan.js";
 import { deterministicOf } from "../../plan/systems.js";
 import { outcomeOfCurrent } from "./campaign-regression.js";
@@ -81,7 +81,8 @@ type Runner = (seed: number, knownBad: string | null) => Promise<MeasuredRun | O
 async function runnerOf(comparison: Comparison, surroundings: CiSurroundings): Promise<Runner> {
   const { on, plan, planFile, knownBad } = comparison;
   if (on === "stdio") throw new UsageError("a run of a program cannot be a regression");
-  if (on !== "simulation") return (seed, build) => real({ planFile, on, seed, knownBad: build }, surroundings);
+  if (on !== "simulation")
+    return (seed, build) => real({ planFile, on: on as "local" | "docker", seed, knownBad: build }, surroundings);
   const make = async (name: string | null): Promise<SimulatedBuild> => {
     const build = await buildNamed(plan.system, name);
     return { ...build, deterministic: await deterministicOf(build.system) };
@@ -178,7 +179,7 @@ export async function makePerformance(
     kind: "performance",
     title: `An operation takes ${words(now, plan.on, measure)}, and with ${basename(knownBad)} ${words(bad, plan.on, measure)}.`,
     took_ms: tookMs,
-    on: plan.on as Exclude<Plan["on"], "stdio">,
+    on: plan.on as "simulation" | "local" | "docker",
     measure,
     baseline: Number(now.toPrecision(5)),
     band,

@@ -6,7 +6,7 @@ import type { System, TraceEvent } from "../../cluster/index.js";
 import type { UnknownReason, Verdict } from "../../checker/index.js";
 import { Trace } from "../../simulation/index.js";
 import { UsageError } from "../../run/exit-code.js";
-import { simulateAndJudge, type JudgedSimulation } from "../../run/simulated/simulate-and-judge.js";
+import { simulateAndJudge, type JudgedSimulation } from "../../plan/simulate-and-judge.js";
 import { scenesIn, triggersIn, withWorkload } from "../hunt/plan-lists.js";
 import { replayOf } from "../hunt/replay-file.js";
 import type { Plan } from "../../run/plan.js";

@@ -6,7 +6,7 @@ import { UsageError } from "../../run/exit-code.js";
 import { hunt, type HuntResult } from "../hunt/hunt.js";
 import type { HuntReport } from "../hunt/tally.js";
 import { huntPlan, usualLoad, type HuntBase } from "../hunt/hunt-plan.js";
-import { simulateAndJudge, type JudgedSimulation } from "../../run/simulated/simulate-and-judge.js";
+import { simulateAndJudge, type JudgedSimulation } from "../../plan/simulate-and-judge.js";
 import { shrink } from "../hunt/shrink.js";
 import type { Plan } from "../../run/plan.js";
 import { systemNamed } from "../../plan/systems.js";

@@ -2,7 +2,7 @@
 // checker on a correct history and on one with a planted lie.
 import type { Command } from "commander";
 import {
-  clusterFactory,
+  backendNamed,
   exitCodes,
   formatDuration,
   historyText,
@@ -60,8 +60,13 @@ export function registerDoctor(program: Command, session: Session): void {
 
 /** Lists the faults that this kind of cluster refuses for the store. Starts nothing. */
 async function refusals(where: "local" | "docker" | "simulation", system: System): Promise<readonly Finding[]> {
-  const create = await clusterFactory(where, { toxiproxy: null, baseImage: null });
-  const { capabilities } = create({ system, nodes: nodeNames(3), replication: 3, runId: "doctor", directory: "." });
+  const { capabilities } = await backendNamed(where).create({
+    system,
+    nodes: nodeNames(3),
+    replication: 3,
+    runId: "doctor",
+    directory: ".",
+  });
   return Object.entries(capabilities).flatMap(([name, capability]) =>
     capability.able
       ? []

@@ -7,6 +7,7 @@ import {
   operationTime,
   parseDuration,
   readStoredPlan,
+  storedNodes,
   readStoredVerdict,
   runDirectoryAt,
   UsageError,
@@ -14,7 +15,6 @@ import {
   type LogQuery,
   type RunDirectory,
 } from "../../campaign/index.js";
-import { nodeNames } from "../../cluster/index.js";
 import type { Session } from "../cli.js";
 import { logText } from "../log-text.js";
 import { durationOption } from "../options.js";
@@ -62,7 +62,7 @@ async function queryOf(directory: RunDirectory, path: string, words: LogWords): 
   const plan = readStoredPlan(directory);
   if (plan.on === "simulation")
     throw new UsageError("nodes of a simulated run write no logs", `minos trace ${path} shows what happened inside`);
-  const known = nodeNames(plan.nodes, plan.on).map(String);
+  const known = storedNodes(directory).map(String);
   const nodes = words.node?.split(",").map((name) => name.trim()) ?? known;
   for (const node of nodes)
     if (!known.includes(node))

@@ -1,13 +1,12 @@
 // minos replay FILE --on local|docker: counts how often a real cluster reproduces a simulated run.
 import {
   deterministicOf,
-  clusterFactory,
   exitCodes,
   faultsCarriedOut,
   realPlan,
   reproductionOf,
   simulateAndJudge,
-  type ClusterChoice,
+  storedTest,
   type ExitCode,
   type ReplayFile,
   rerunOfReplay,
@@ -21,7 +20,7 @@ export interface ReplayOn {
   readonly path: string;
   readonly file: ReplayFile;
   readonly system: System;
-  readonly on: ClusterChoice;
+  readonly on: string;
   readonly times: number;
   readonly ratePerS: number | null;
   readonly store: string;
@@ -34,7 +33,6 @@ export async function replayOn(replay: ReplayOn): Promise<ExitCode> {
   const { plan } = file;
   const simulated = await simulateAndJudge(plan, system, deterministic);
   const faults = faultsCarriedOut(simulated.run.events);
-  const createCluster = await clusterFactory(on, { toxiproxy: null, baseImage: null });
   terminal.err(
     `${plan.nodes} nodes on ${on}, ${faults.length} faults in ${plan.time_limit_ms / 1000} s, ${times} tries of ${file.summary}`,
   );
@@ -44,7 +42,7 @@ export async function replayOn(replay: ReplayOn): Promise<ExitCode> {
   for (let turn = 0; turn < times; turn += 1) {
     const began = performance.now();
     const tried = realPlan(plan, faults, { on, seed: plan.seed + turn, ratePerS });
-    const prepared = { plan: tried, provenance: {}, system, createCluster, rerun };
+    const prepared = { ...storedTest(tried, system), provenance: {}, rerun };
     const { verdict, directory, interrupted } = await performRun(prepared, store, terminal);
     if (interrupted) break;
     verdicts.push(verdict);

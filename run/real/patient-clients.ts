@@ -1,11 +1,12 @@
 // One patient client per node reads through every fault on the same connection. Ordinary clients
 // reconnect, but some systems serve stale values only on old connections, as ZooKeeper does after a
 // pause.
-import type { Driver, NodeName, System } from "../../cluster/index.js";
+import type { Driver, NodeName } from "../../cluster/index.js";
 import type { JsonValue, Recorder } from "../../history/index.js";
-import type { Generator, Workload } from "../../workloads/index.js";
+import type { Generator } from "../../workloads/index.js";
 import type { Plan } from "../plan.js";
 import { RunLoop } from "../run-loop.js";
+import type { PreparedTest } from "../test.js";
 
 /** Rare enough to add no noticeable load. */
 const calmEveryMs = 500;
@@ -14,12 +15,9 @@ const quickEveryMs = 20;
 const quickForMs = 3_000;
 
 /** One per node, except in scripted, wrapped or simulated runs, which extra threads would alter. */
-export function patientCount(
-  { plan, system }: { plan: Pick<Plan, "on" | "nodes">; system: Pick<System, "wrapDriver"> },
-  workload: Workload,
-): number {
+export function patientCount({ plan, system, on, workload }: PreparedTest): number {
   if (!workload.functions.includes("get")) return 0;
-  return plan.on === "simulation" || system.wrapDriver !== undefined || workload.floors !== undefined ? 0 : plan.nodes;
+  return on.isVirtual === true || system.wrapDriver !== undefined || workload.floors !== undefined ? 0 : plan.nodes;
 }
 
 /** Generates endless reads. An answer slower than `waitedMs` means that the node has returned. */

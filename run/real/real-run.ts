@@ -4,7 +4,7 @@ import { join } from "node:path";
 import {
   ClusterError,
   DescriptionError,
-  nodeNames,
+  nodesOn,
   steadyUnixMs,
   type Address,
   type Cluster,
@@ -16,10 +16,8 @@ import { createNemesis, limitsOf, needsOf, type HealReport, type Nemesis } from 
 import type { WorkloadRun } from "../../workloads/index.js";
 import { quoted } from "../command-line.js";
 import { frozenNote } from "../frozen-note.js";
-import { ModuleError, onModuleError } from "../module-errors.js";
-import { workloadsOn } from "../../plan/resolve-plan.js";
+import { isLoadedModule, ModuleError, onModuleError } from "../module-errors.js";
 import { writeJson } from "../stored-runs/store.js";
-import { isModule } from "../../plan/systems.js";
 import { historyHeader } from "../cluster-records.js";
 import { writeDecisions } from "../decisions-file.js";
 import { describeEnvironment, type Environment } from "../environment.js";
@@ -46,9 +44,9 @@ export interface RunAddresses {
 
 export async function realRun(input: RunInput, begun: BegunRun): Promise<RunResult> {
   const { plan, system } = input;
-  const cluster = input.createCluster({
+  const cluster = await input.on.create({
     system,
-    nodes: nodeNames(plan.nodes, plan.on),
+    nodes: nodesOn(input.on, plan.nodes),
     replication: plan.replication,
     runId: begun.id,
     directory: begun.directory.path,
@@ -66,7 +64,8 @@ export async function realRun(input: RunInput, begun: BegunRun): Promise<RunResu
     await execution.perform();
   } catch (error) {
     // A broken description is the module's error.
-    if (error instanceof DescriptionError && isModule(system.name)) failed ??= new ModuleError(system.name, error);
+    if (error instanceof DescriptionError && isLoadedModule(system.name))
+      failed ??= new ModuleError(system.name, error);
     throw failed ?? error;
   } finally {
     await execution.end();
@@ -123,8 +122,7 @@ class Execution {
 
   /** How many patient clients there are beside the load. */
   get #patient(): number {
-    const workload = workloadsOn(this.input.plan.on).get(this.input.plan.workload.name);
-    return workload === undefined ? 0 : patientCount(this.input, workload);
+    return patientCount(this.input);
   }
 
   get frozen(): FrozenReport | null {
@@ -136,12 +134,12 @@ class Execution {
   }
 
   async boot(): Promise<number> {
-    const { observer, plan, system, signal } = this.input;
+    const { observer, plan, signal } = this.input;
     observer.progress(noProgress(plan, "boot"));
     const report = await this.cluster.boot(signal).catch(async (error: unknown) => {
       throw await explainBootFailure(this.begun.directory.path, error);
     });
-    this.#environment = describeEnvironment(system, report, this.input.provenance);
+    this.#environment = describeEnvironment(this.input, report, this.input.provenance);
     writeJson(this.begun.directory.environmentFile, this.#environment);
     const { nodes } = this.cluster;
     const addresses: RunAddresses = {
@@ -156,7 +154,7 @@ class Execution {
   }
 
   async perform(): Promise<void> {
-    const { plan, system } = this.input;
+    const { plan } = this.input;
     this.#clock = systemClock();
     if (this.#environment !== null) {
       this.#environment = { ...this.#environment, clock_zero_unix_ms: steadyUnixMs() };
@@ -167,7 +165,7 @@ class Execution {
       clock: this.#clock,
       sink: new FileSink(this.begun.directory.historyFile),
       header: {
-        ...historyHeader(plan, system, this.begun.id, this.begun.startedAt),
+        ...historyHeader(this.input, this.begun.id, this.begun.startedAt),
         concurrency: plan.concurrency + this.#patient,
       },
     });
@@ -197,7 +195,7 @@ class Execution {
 
   async #phases(recorder: Recorder, loadEnded: () => void): Promise<void> {
     const { plan, system } = this.input;
-    const run = createLoad(plan, system, this.#watch.view.groups);
+    const run = createLoad(this.input, this.#watch.view.groups);
     this.#run = run;
     const driver = createRealDriver({
       system,

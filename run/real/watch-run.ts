@@ -1,16 +1,13 @@
 // Watches a run: checks it live on another thread, and reports progress.
 import { isJudgedAsWhole, watchInWorker, type LiveVerdict, type LiveViolation } from "../../checker/index.js";
-import type { System } from "../../cluster/index.js";
 import type { HistoryEvent, JsonValue, MonotonicClock, Recorder } from "../../history/index.js";
 import type { Nemesis } from "../../nemesis/index.js";
-import type { Plan } from "../plan.js";
+import type { PreparedTest } from "../test.js";
 import { noProgress, type RunObserver } from "../progress.js";
 import type { RunLoop } from "../run-loop.js";
 import { modelOf } from "../model.js";
 
-export interface WatchOptions {
-  readonly plan: Plan;
-  readonly system: System;
+export interface WatchOptions extends PreparedTest {
   readonly observer: RunObserver;
   readonly recorder: Recorder;
   readonly loop: RunLoop;
@@ -40,8 +37,8 @@ const evidenceMs = 3000;
 export function watchRun(options: WatchOptions): () => void {
   const { plan, system, observer, recorder, loop, nemesis } = options;
   let evidence: NodeJS.Timeout | undefined;
-  const model = modelOf(plan, system);
-  if (isJudgedAsWhole(model) && plan.on !== "stdio")
+  const model = modelOf(options);
+  if (isJudgedAsWhole(model) && system.answeredShare === undefined)
     observer.note(`no live verdict: ${model} is judged when the run has ended`);
   const live = isJudgedAsWhole(model)
     ? null

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { readPlanFile } from "../../plan/plan-file.js";
 import { prepareRun } from "../../plan/prepare.js";
 import { deterministicOf } from "../../plan/systems.js";
-import { simulateAndJudge } from "./simulate-and-judge.js";
+import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 
 async function verdictWith(settings: string) {
   const request = { flags: { on: "simulation", settings }, file: readPlanFile("docs/examples/slow-clock.json") };

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { Fault } from "../../nemesis/index.js";
 import { huntPlan } from "../../campaign/hunt/hunt-plan.js";
-import { simulateAndJudge, historyText, type JudgedSimulation } from "./simulate-and-judge.js";
+import { simulateAndJudge, historyText, type JudgedSimulation } from "../../plan/simulate-and-judge.js";
 import type { Plan } from "../plan.js";
 import { drawDamage } from "../../campaign/hunt/draw-swarm.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";

@@ -4,7 +4,7 @@ import type { Fault } from "../../nemesis/index.js";
 import { huntPlan, usualLoad } from "../../campaign/hunt/hunt-plan.js";
 import type { Plan } from "../plan.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
-import { simulateAndJudge } from "./simulate-and-judge.js";
+import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 
 const system = await systemNamed("store")(null);
 const base = { system, deterministic: await deterministicOf(system), mutant: null, ...usualLoad };

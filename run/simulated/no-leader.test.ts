@@ -3,7 +3,8 @@
 import { expect, test } from "vitest";
 import type { DeterministicSystem } from "../../cluster/index.js";
 import { huntPlan } from "../../campaign/hunt/hunt-plan.js";
-import { simulateAndJudge } from "./simulate-and-judge.js";
+import { storedTest } from "../../plan/prepare.js";
+import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 import { simulate } from "./simulate.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
 
@@ -38,7 +39,7 @@ test("a group without a leader before the first fault is a violation: unavailabl
 
 test("without invariants the run fails with an error", async () => {
   const { system, silent, plan } = await leaderless();
-  await expect(simulate({ plan, system, deterministic: silent, sink: null, invariants: false })).rejects.toThrow(
-    "had no leader",
-  );
+  await expect(
+    simulate({ ...storedTest(plan, system), deterministic: silent, sink: null, invariants: false }),
+  ).rejects.toThrow("had no leader");
 });

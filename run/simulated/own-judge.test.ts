@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { deterministicOf } from "../../plan/systems.js";
 import { prepareRun } from "../../plan/prepare.js";
-import { simulateAndJudge } from "./simulate-and-judge.js";
+import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 
 test("a workload's own judge has a say in a simulated run's verdict", async () => {
   const flags = { workload: "set", on: "simulation", seed: 1, time_limit_ms: 3_000, nemesis: "none" };

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { nodeNames } from "../../cluster/index.js";
 import { createRandom, type JsonValue } from "../../history/index.js";
 import { huntPlan } from "../../campaign/hunt/hunt-plan.js";
-import { simulateAndJudge } from "./simulate-and-judge.js";
+import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 import { membersThatServe } from "./play-scenes.js";
 import { drawScenes } from "../../campaign/hunt/draw-scenes.js";
 import { parseScenes, type Scene } from "./scenes.js";

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { judge } from "../../checker/index.js";
 import { huntPlan } from "../../campaign/hunt/hunt-plan.js";
-import { simulateAndJudge } from "./simulate-and-judge.js";
+import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
 import { cases } from "../../test/testing/cases.js";
 

@@ -2,7 +2,7 @@
 // real one. It reads no clock: equal plan, build and seed give the same history, byte for byte.
 import { setMaxListeners } from "node:events";
 import { createIncrementalChecker, isJudgedAsWhole, type NodeDecisions } from "../../checker/index.js";
-import type { DeterministicSystem, GroupLayout, NodeName, System } from "../../cluster/index.js";
+import type { DeterministicSystem, GroupLayout, NodeName } from "../../cluster/index.js";
 import { createRandom, Recorder, type AppendSink, type HistoryEvent } from "../../history/index.js";
 import { createNemesis, type Nemesis } from "../../nemesis/index.js";
 import {
@@ -18,7 +18,7 @@ import {
   type WorldSettings,
 } from "../../simulation/index.js";
 import type { WorkloadRun } from "../../workloads/index.js";
-import type { Plan } from "../plan.js";
+import type { PreparedTest } from "../test.js";
 import { historyHeader, recordOfClusterEvent } from "../cluster-records.js";
 import { createLoad } from "../listed-load.js";
 import { modelOf } from "../model.js";
@@ -33,9 +33,7 @@ import { SimulatedStatusWatch } from "./status-watch.js";
 import { SwarmNemesis, swarmName } from "./swarm.js";
 import { parseTriggers } from "./triggers.js";
 
-export interface SimulateInput {
-  readonly plan: Plan;
-  readonly system: System;
+export interface SimulateInput extends PreparedTest {
   readonly deterministic: DeterministicSystem;
   /** Null: keep events only in memory. */
   readonly sink: AppendSink | null;
@@ -126,7 +124,7 @@ class SimulatedExecution {
     const recorder = new Recorder({
       clock: () => world.queue.nowNs - this.#originNs,
       sink,
-      header: historyHeader(plan, system, `simulation-${plan.seed}`, startedAt),
+      header: historyHeader(this.input, `simulation-${plan.seed}`, startedAt),
     });
     this.#recorder = recorder;
     this.#watch.keepFrom(this.#originNs);
@@ -134,7 +132,7 @@ class SimulatedExecution {
     if (this.input.live !== false) this.#judgeLive(recorder);
     const onInterrupt = (): void => this.#cut("interrupted", false);
     signal?.addEventListener("abort", onInterrupt, { once: true });
-    const run = createLoad(plan, system, this.#watch.view.groups);
+    const run = createLoad(this.input, this.#watch.view.groups);
     let decisions: readonly NodeDecisions[] = [];
     try {
       const limitNs = world.queue.nowNs + plan.time_limit_ms * 1e6 + graceNs;
@@ -178,8 +176,8 @@ class SimulatedExecution {
   }
 
   #judgeLive(recorder: Recorder): void {
-    const { plan, system } = this.input;
-    const model = modelOf(plan, system);
+    const { system } = this.input;
+    const model = modelOf(this.input);
     if (isJudgedAsWhole(model)) return;
     const live = createIncrementalChecker(model, { initial: system.initialValue, budget: liveBudget });
     for (const event of recorder.events) live.feed(event);

@@ -15,7 +15,7 @@ import { simulate, type SimulatedRun } from "./simulate.js";
 const count = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
 
 export async function simulatedRun(input: RunInput, { directory }: BegunRun): Promise<RunResult> {
-  const { plan, system, observer, provenance, signal } = input;
+  const { plan, system, observer, provenance } = input;
   const deterministic = await system.deterministic?.();
   if (deterministic === undefined)
     throw new ClusterError(`${system.name} cannot be simulated`, "its description has no `deterministic` nodes");
@@ -24,12 +24,12 @@ export async function simulatedRun(input: RunInput, { directory }: BegunRun): Pr
   const cpuBegan = process.cpuUsage();
   const trace = new Trace(deterministic);
   const sink = new FileSink(directory.historyFile);
-  const recorded = await simulate({ plan, system, deterministic, sink, trace, signal });
+  const recorded = await simulate({ ...input, deterministic, sink, trace });
   const cpu = process.cpuUsage(cpuBegan);
   const cpuMs = (cpu.user + cpu.system) / 1000;
   const { counts, simulatedMs, bootMs, settings } = recorded;
   const details = { simulation: `seed ${plan.seed}`, settings };
-  const environment = describeEnvironment(system, { bootMs, details }, provenance);
+  const environment = describeEnvironment(input, { bootMs, details }, provenance);
   writeJson(directory.environmentFile, environment);
   keepNodes(directory, recorded);
   writeText(directory.traceFile, trace.text());

@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import { drawTrace, findBreaches } from "../../reports/index.js";
 import { Trace } from "../../simulation/index.js";
 import { huntPlan } from "../../campaign/hunt/hunt-plan.js";
-import { simulateAndJudge, type JudgedSimulation } from "./simulate-and-judge.js";
+import { simulateAndJudge, type JudgedSimulation } from "../../plan/simulate-and-judge.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
 import { cases, isNightly } from "../../test/testing/cases.js";
 

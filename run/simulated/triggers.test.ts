@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { createRandom } from "../../history/index.js";
 import { huntPlan } from "../../campaign/hunt/hunt-plan.js";
-import { simulateAndJudge } from "./simulate-and-judge.js";
+import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
 import { drawTriggers } from "../../campaign/hunt/draw-triggers.js";
 import { parseTriggers, type Trigger } from "./triggers.js";

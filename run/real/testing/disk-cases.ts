@@ -26,7 +26,7 @@ import {
   type NemesisLimits,
 } from "../../../nemesis/index.js";
 import { lying } from "../../../nemesis/testing/lying-cluster.js";
-import { expectedGroups } from "../../../plan/resolve-plan.js";
+import { expectedGroups } from "../../prepare.js";
 
 const nodes = nodeNames(5);
 /** A cluster of three, where one may be harmed. */
@@ -132,7 +132,7 @@ function over(cluster: Cluster, system: System, events: readonly ClusterEvent[],
         cluster: lying(cluster, { fillDisk }),
         faults,
         random: createRandom(1, "nemesis"),
-        groups: () => expectedGroups(nodes.length, nodes.length - sparesOf(system), sparesOf(system)),
+        groups: () => expectedGroups(nodes, nodes.length - sparesOf(system), sparesOf(system)),
         leaderOf: () => null,
         record: (event) => {
           records.push(event);

@@ -2,12 +2,11 @@
 import { expect, test } from "vitest";
 import { openFilesAllowed, refuseTooFewFiles } from "./open-files.js";
 
-const plan = { on: "local", nodes: 6, concurrency: 18 } as const;
+const plan = { nodes: 6, concurrency: 18 } as const;
 
 test("a limit below what nodes and clients need is refused, with both numbers", () => {
   expect(() => refuseTooFewFiles(plan, 130)).toThrow(/^130 files .* a run of 6 nodes and 18 clients needs 208$/);
   expect(() => refuseTooFewFiles({ ...plan, nodes: 3, concurrency: 9 }, 130)).not.toThrow();
-  expect(() => refuseTooFewFiles({ ...plan, on: "simulation" }, 130)).not.toThrow();
   expect(() => refuseTooFewFiles(plan, null)).not.toThrow();
 });
 

@@ -1,11 +1,12 @@
 // A simulated run and its verdict in memory: nothing is kept.
-import type { Verdict } from "../../checker/index.js";
-import type { DeterministicSystem, System } from "../../cluster/index.js";
-import type { Trace } from "../../simulation/index.js";
-import type { Plan } from "../plan.js";
-import { jsonLines } from "../stored-runs/store.js";
-import { demandAgreement, verdictOf } from "../verdict.js";
-import { simulate, type SimulatedRun } from "./simulate.js";
+import type { Verdict } from "../checker/index.js";
+import type { DeterministicSystem, System } from "../cluster/index.js";
+import type { Trace } from "../simulation/index.js";
+import { storedTest } from "./prepare.js";
+import type { Plan } from "../run/plan.js";
+import { jsonLines } from "../run/stored-runs/store.js";
+import { demandAgreement, verdictOf } from "../run/verdict.js";
+import { simulate, type SimulatedRun } from "../run/simulated/simulate.js";
 
 export interface JudgedSimulation {
   readonly plan: Plan;
@@ -15,7 +16,7 @@ export interface JudgedSimulation {
 
 /** Judges a simulated run. Throws CheckersDisagree if only the live checker finds a violation. */
 export function judgeSimulated(run: SimulatedRun, plan: Plan, system: System): Verdict {
-  const verdict = verdictOf(run, { plan, system }, run.events, { corruptions: { count: 0 } });
+  const verdict = verdictOf(run, storedTest(plan, system), run.events, { corruptions: { count: 0 } });
   demandAgreement(run, verdict);
   return verdict;
 }
@@ -27,7 +28,12 @@ export async function simulateAndJudge(
   deterministic: DeterministicSystem,
   trace?: Trace,
 ): Promise<JudgedSimulation> {
-  const run = await simulate({ plan, system, deterministic, sink: null, ...(trace === undefined ? {} : { trace }) });
+  const run = await simulate({
+    ...storedTest(plan, system),
+    deterministic,
+    sink: null,
+    ...(trace === undefined ? {} : { trace }),
+  });
   return { plan, run, verdict: judgeSimulated(run, plan, system) };
 }
 

@@ -3,17 +3,17 @@
 import { join } from "node:path";
 import * as v from "valibot";
 import { withChecker, type Verdict } from "../checker/index.js";
-import { nodeNames, type StatusSample } from "../cluster/index.js";
+import type { StatusSample } from "../cluster/index.js";
 import type { HistoryDocument } from "../history/index.js";
 import { writeReport, type ReportInput } from "../reports/index.js";
-import { judgeDocument } from "./judge-document.js";
-import type { Plan } from "./plan.js";
+import { judgeDocument } from "../run/judge-document.js";
+import type { Plan } from "../run/plan.js";
 import { rerunLine } from "../plan/prepare.js";
-import { DamagedFile, orDamage, readStored } from "./stored-runs/damage.js";
-import { readStoredPlan, readStoredVerdict } from "./stored-runs/run-files.js";
-import { readJsonLines, type RunDirectory } from "./stored-runs/store.js";
-import type { Environment } from "./environment.js";
-import { readStoredHistory, reportInputOf } from "./judge-run.js";
+import { DamagedFile, orDamage, readStored } from "../run/stored-runs/damage.js";
+import { readStoredPlan, readStoredVerdict } from "../run/stored-runs/run-files.js";
+import { readJsonLines, storedNodes, type RunDirectory } from "../run/stored-runs/store.js";
+import type { Environment } from "../run/environment.js";
+import { readStoredHistory, reportInputOf } from "../run/judge-run.js";
 
 export interface StoredReport extends ReportInput {
   readonly plan: Plan;
@@ -47,7 +47,7 @@ export function readReport(directory: RunDirectory, checkerMsAtMost = Infinity):
   const verdict = judgedAgain ? judgeAgain(document, plan, stored.brief, checkerMsAtMost) : stored;
   const environment = orDamage(() => readStored(directory.environmentFile, environmentSchema) as Environment);
   const rerun = rerunLine(plan, environment instanceof DamagedFile ? null : environment.knobs, directory.planFile);
-  const samples = readStatuses(directory, plan.nodes, plan.on);
+  const samples = readStatuses(directory);
   const input = reportInputOf({ directory, plan, environment, judged: { verdict, document }, samples, rerun });
   return { ...input, plan, judgedAgain };
 }
@@ -69,8 +69,8 @@ function judgeAgain(document: HistoryDocument, plan: Plan, why: string, msAtMost
 }
 
 /** Reads the stored status samples of all nodes, without damaged lines. */
-export function readStatuses(directory: RunDirectory, nodes: number, on?: string): readonly StatusSample[] {
-  return nodeNames(nodes, on).flatMap(
+export function readStatuses(directory: RunDirectory): readonly StatusSample[] {
+  return storedNodes(directory).flatMap(
     (node) =>
       readJsonLines(join(directory.path, "nodes", node, "status.jsonl"), sampleSchema) as readonly StatusSample[],
   );

@@ -1,13 +1,14 @@
 // Refuses a run with too few file descriptors: a correct system would look unavailable.
 import { spawnSync } from "node:child_process";
 import { ClusterError } from "../cluster/index.js";
-import type { Plan } from "./plan.js";
+
+type Size = { readonly nodes: number; readonly concurrency: number };
 
 /** For files that every run opens, and for connections that are still closing. */
 const reserve = 64;
 
 /** The proxy needs the most: a listener and two sockets per directed link and per client. */
-function openFilesNeeded({ nodes, concurrency }: Pick<Plan, "nodes" | "concurrency">): number {
+function openFilesNeeded({ nodes, concurrency }: Size): number {
   return 3 * nodes * (nodes - 1) + 3 * concurrency + reserve;
 }
 
@@ -18,14 +19,11 @@ export function openFilesAllowed(): number | null {
 }
 
 /** Throws ClusterError, before anything is started. */
-export function refuseTooFewFiles(
-  plan: Pick<Plan, "on" | "nodes" | "concurrency">,
-  allowed = plan.on === "local" ? openFilesAllowed() : null,
-): void {
-  const needed = openFilesNeeded(plan);
-  if (plan.on !== "local" || allowed === null || allowed >= needed) return;
+export function refuseTooFewFiles(size: Size, allowed = openFilesAllowed()): void {
+  const needed = openFilesNeeded(size);
+  if (allowed === null || allowed >= needed) return;
   throw new ClusterError(
-    `${allowed} files may be open at a time, and a run of ${plan.nodes} nodes and ${plan.concurrency} clients needs ${needed}`,
+    `${allowed} files may be open at a time, and a run of ${size.nodes} nodes and ${size.concurrency} clients needs ${needed}`,
     "raise the limit, e.g. ulimit -n 4096",
   );
 }

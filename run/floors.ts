@@ -1,0 +1,66 @@
+// The floors of a test: how much a run must do and see before it may be valid.
+import { isTransactionModel } from "../checker/index.js";
+import { unseatsLeader, type Fault } from "../nemesis/index.js";
+import type { WorkloadOptions } from "../workloads/index.js";
+import { noFloors, type Floors } from "./plan.js";
+import { floorsOfPreset } from "./preset-floors.js";
+import type { Test } from "./test.js";
+
+const maxRunnerLagMs = 2000;
+
+/** The plan's floors, and whether the load must come in bursts to meet them. */
+export function floorsOf(test: Test, options: WorkloadOptions, replication: number, faults: readonly Fault[]) {
+  const { system, on, workload, nemesis } = test;
+  const isVirtual = on.isVirtual === true;
+  const electsLeaders = system.electsLeaders === true;
+  const deposingFaults = faults.filter(unseatsLeader).length;
+  // A scripted load has its own floors.
+  const own = workload.floors?.(options);
+  const further =
+    nemesis?.mix !== undefined && workload.ownFaults == null && own === undefined
+      ? floorsOfPreset({
+          ...nemesis.mix,
+          cutsLinks: faults.some(({ kind }) => kind === "partition"),
+          faults: faults.length,
+          deposingFaults,
+          isVirtual,
+          timeLimitMs: options.timeLimitMs,
+          ratePerS: options.ratePerS,
+          electsLeaders,
+          electionTimeoutMs: system.timing.electionTimeoutMs,
+          beyondLoad: workload.floorsBeyond ?? {},
+        })
+      : null;
+  // If only leaders serve, they get their share of the load, and a node may complete nothing.
+  const onlyLeaders = system.onlyLeaderServes === true;
+  const arrivals = (options.timeLimitMs / 1000) * (options.ratePerS / (onlyLeaders ? replication : 1));
+  const perNode = onlyLeaders ? 0 : Math.max(1, Math.floor(arrivals / options.nodes.length / 20));
+  const floors: Floors = {
+    completed_operations: own?.completedOperations ?? Math.max(1, Math.floor(arrivals / 4)),
+    confirmed_faults: faults.length,
+    operations_per_node: own?.operationsPerNode ?? perNode,
+    max_info_share: 0.1,
+    max_runner_lag_ms: maxRunnerLagMs,
+    ...floorsOfLoad(test, options),
+    ...further?.asked,
+    ...(!isVirtual && electsLeaders && deposingFaults > 0 ? { leaders_deposed: 1 } : {}),
+    ...test.floors,
+  };
+  // Bursts of two make operations overlap all the time, not only while the system stalls.
+  const needsBursts =
+    workload.ownOptions.some(({ name }) => name === "burst") && Object.keys(further?.asked ?? {}).length > 0;
+  return { floors, ...(further === null ? {} : { floors_not_asked: further.notAsked }), needsBursts };
+}
+
+function floorsOfLoad({ system, workload }: Test, { timeLimitMs, ratePerS }: WorkloadOptions): Partial<Floors> {
+  // Such a system promises no answers, unless its share says so, and tutorials ask for few operations.
+  // So only the runner's lag tells a slow system from a run that stood still for most of its load.
+  if (system.answeredShare !== undefined)
+    return {
+      max_info_share: noFloors.max_info_share,
+      max_runner_lag_ms: Math.min(maxRunnerLagMs, Math.max(maxRunnerLagMs, timeLimitMs) / 2),
+    };
+  // Transactions that never meet need no isolation. One in 200 must, and at least five.
+  const contended = Math.max(5, Math.floor(((timeLimitMs / 1000) * ratePerS) / 200));
+  return isTransactionModel(workload.model) ? { contended_transactions: contended } : {};
+}

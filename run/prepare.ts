@@ -1,0 +1,156 @@
+// Completes the plan of a test, and finds every reason to refuse it before anything starts.
+import { randomInt } from "node:crypto";
+import { defaultIsolation, isolationLevels, isTransactionModel } from "../checker/index.js";
+import { nodesOn, sparesOf, type GroupLayout, type System } from "../cluster/index.js";
+import { checkSchedule, type Drawing } from "../nemesis/index.js";
+import type { Workload, WorkloadOptions } from "../workloads/index.js";
+import { unknownWord, UsageError } from "./exit-code.js";
+import { floorsOf } from "./floors.js";
+import { givenFaults, nemesis as nemesisNamed } from "./nemesis.js";
+import type { Plan } from "./plan.js";
+import { checkTest, ranges, type PreparedTest, type Test } from "./test.js";
+
+/**
+ * Fills in the defaults of a test, draws its faults and sets its floors. It starts nothing.
+ * Throws UsageError for a test that cannot run, and ClusterError if this machine cannot run it.
+ */
+export async function prepare(test: Test): Promise<PreparedTest> {
+  checkTest(test);
+  const { system, on, workload, labels = {} } = test;
+  const numbers = numbersOf(test);
+  const { nodes, replication, concurrency, seed } = numbers;
+  const refusal = system.refuses(nodes, replication);
+  if (refusal !== null) throw new UsageError(refusal, `nodes ${nodes}, replication ${replication}`);
+  if (concurrency < nodes) {
+    throw new UsageError(
+      `--concurrency: ${concurrency} is less than the ${nodes} nodes`,
+      "each node needs a thread of its own for the final reads",
+    );
+  }
+  on.demandMachine?.(numbers);
+  demandFunctions(workload, system);
+  const sized = { ...numbers, workload: { name: workload.name, options: test.load?.options ?? {} } };
+  const limits = await scheduleLimits({ system, on, plan: sized });
+  const options = workloadOptionsOf({ system, on, plan: sized }, limits.groups);
+  const problems = workload.problems(options);
+  if (problems.length > 0) throw new UsageError(problems.join("; "));
+  const nemesis = test.nemesis ?? nemesisNamed(system.defaults?.nemesis ?? "standard");
+  const own = test.nemesis === undefined ? workload.ownFaults?.(options) : undefined;
+  const faults = own === undefined ? nemesis.draw({ seed, limits }) : givenFaults(own, { seed, limits });
+  const broken = checkSchedule(faults, limits);
+  if (broken.length > 0) throw new UsageError(`the schedule of faults cannot run: ${broken.join("; ")}`);
+  const { needsBursts, ...floors } = floorsOf({ ...test, nemesis }, options, replication, faults);
+  const onViolation = test.onViolation ?? system.defaults?.on_violation ?? "end";
+  const plan: Plan = {
+    version: 1,
+    name: test.name ?? workload.name,
+    system: system.name,
+    // A release of the catalogue has a version. The store and modules have the hash of their build.
+    ...(system.buildHash === null ? { system_version: system.version } : {}),
+    build: system.buildHash,
+    mutant: null,
+    ...labels,
+    ...(onViolation === "end" ? {} : { on_violation: onViolation }),
+    on: on.name,
+    ...numbers,
+    workload: { name: workload.name, options: { ...(needsBursts ? { burst: 2 } : {}), ...options.own } },
+    ...isolationOf(workload, system, test.isolation),
+    nemesis: { name: nemesis.name, options: {}, faults },
+    ...floors,
+    checker: {
+      time_ms: test.budget?.timeMs ?? ranges.checker_time_ms.default,
+      memory_mb: test.budget?.memoryMb ?? ranges.checker_memory_mb.default,
+    },
+  };
+  return { system, on, workload, plan };
+}
+
+/** The size and the load of a test, with all defaults. */
+function numbersOf({ system: { defaults }, workload: { prefers }, load = {}, ...test }: Test) {
+  const usual = (name: Exclude<keyof typeof ranges & keyof NonNullable<typeof defaults>, "concurrency">): number =>
+    defaults?.[name] ?? ranges[name].default;
+  const nodes = test.nodes ?? prefers?.nodes ?? usual("nodes");
+  return {
+    nodes,
+    replication: test.replication ?? (defaults === undefined ? usual("replication") : (defaults.replication ?? nodes)),
+    seed: test.seed ?? randomInt(ranges.seed.maximum),
+    time_limit_ms: load.timeLimitMs ?? usual("time_limit_ms"),
+    rate_per_s: load.ratePerS ?? usual("rate_per_s"),
+    concurrency: load.concurrency ?? defaults?.concurrency ?? 3 * nodes,
+    keys: load.keys ?? prefers?.keys ?? usual("keys"),
+    operation_timeout_ms: load.operationTimeoutMs ?? usual("operation_timeout_ms"),
+    recovery_bound_ms: load.recoveryBoundMs ?? usual("recovery_bound_ms"),
+  };
+}
+
+/** A test whose plan has its size and its load. */
+interface SizedTest extends Pick<Test, "system" | "on"> {
+  readonly plan: Pick<Plan, keyof ReturnType<typeof numbersOf> | "workload">;
+}
+
+/** What a schedule of faults must respect. */
+export async function scheduleLimits({ system, on, plan }: SizedTest): Promise<Drawing["limits"]> {
+  const { replication } = plan;
+  const nodes = nodesOn(on, plan.nodes);
+  const { capabilities } = await on.create({ system, nodes, replication, runId: "capabilities", directory: "." });
+  return {
+    nodes,
+    groups: expectedGroups(nodes, replication, sparesOf(system)),
+    timeLimitMs: plan.time_limit_ms,
+    operationTimeoutMs: plan.operation_timeout_ms,
+    electionTimeoutMs: system.timing.electionTimeoutMs,
+    capabilities,
+    isLeaderless: system.electsLeaders === false,
+  };
+}
+
+/** Predicts the groups, to draw a schedule before boot. Only their number and size matter. */
+export function expectedGroups(nodes: GroupLayout["members"], size: number, spareCount = 0): readonly GroupLayout[] {
+  const count = Math.floor((nodes.length - spareCount) / size);
+  return Array.from({ length: count }, (_, group) => {
+    const spares = nodes.slice(nodes.length - spareCount).filter((_name, at) => at % count === group);
+    const members = nodes.slice(group * size, (group + 1) * size);
+    return { group, members, ...(spares.length === 0 ? {} : { spares }) };
+  });
+}
+
+/** The workload's view of a test. */
+export function workloadOptionsOf({ system, on, plan }: SizedTest, groups: readonly GroupLayout[]): WorkloadOptions {
+  return {
+    nodes: nodesOn(on, plan.nodes),
+    groups,
+    groupOfKey: (key) => system.groupOfKey(key, groups),
+    initialValue: system.initialValue,
+    concurrency: plan.concurrency,
+    keys: plan.keys,
+    ratePerS: plan.rate_per_s,
+    timeLimitMs: plan.time_limit_ms,
+    operationTimeoutMs: plan.operation_timeout_ms,
+    own: plan.workload.options,
+  };
+}
+
+/** The plan's isolation level. Throws UsageError if it is unknown, or asked for in vain. */
+export function isolationOf({ name, model }: Workload, system: System, asked?: string): Pick<Plan, "isolation"> {
+  if (!isTransactionModel(model)) {
+    if (asked === undefined) return {};
+    throw new UsageError(`--isolation: the workload ${name} has no transactions`, "add --workload list-append");
+  }
+  const level = asked ?? system.defaults?.isolation ?? defaultIsolation;
+  const isolation = isolationLevels.find((one) => one === level);
+  if (isolation === undefined) throw unknownWord("isolation level", level, isolationLevels);
+  return { isolation };
+}
+
+/** The functions that both the workload and the system have. */
+export function functionsOf(workload: Workload, system: System): readonly string[] {
+  return workload.functions.filter((name) => system.functions.includes(name));
+}
+
+/** Throws UsageError if the system cannot run the workload. */
+export function demandFunctions(workload: Workload, system: System): void {
+  if (functionsOf(workload, system).length === 0)
+    throw new UsageError(
+      `${system.name} has no function of the workload ${workload.name}: ${workload.functions.join(", ")}`,
+    );
+}

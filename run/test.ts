@@ -1,0 +1,133 @@
+// A test is a value: a system, where it runs, what its clients do, and what goes wrong meanwhile.
+import * as v from "valibot";
+import { isolationLevels, type IsolationLevel } from "../checker/index.js";
+import type { Backend, System } from "../cluster/index.js";
+import type { Workload } from "../workloads/index.js";
+import { UsageError } from "./exit-code.js";
+import type { Nemesis } from "./nemesis.js";
+import { floorNames, type Floors, type Plan } from "./plan.js";
+
+/** A missing field takes what the workload prefers, else the system's `defaults`, else that of Minos. */
+export interface Test {
+  readonly system: System;
+  /** Where the nodes run, such as `local()`. */
+  readonly on: Backend;
+  /** What the clients do, and what judges their answers. */
+  readonly workload: Workload;
+  /** Draws the faults. Default: the workload's own schedule, the system's preset, or `standard`. */
+  readonly nemesis?: Nemesis | undefined;
+  /** Decides the load and the faults. Default: a random one, which the plan keeps. */
+  readonly seed?: number | undefined;
+  /** Names the run's folder. Default: the workload's name. */
+  readonly name?: string;
+  /** Default: 6. */
+  readonly nodes?: number;
+  /** Nodes in one replication group. Default: 3, or all nodes if the system has `defaults`. */
+  readonly replication?: number;
+  readonly load?: Load;
+  /** The level that transactions must satisfy. Only for a workload that has transactions. */
+  readonly isolation?: IsolationLevel;
+  /** Replaces floors of test strength. Below a floor, a run is unknown (docs/test-strength.md). */
+  readonly floors?: Partial<Floors>;
+  /** What the run does when it sees a violation. Default: `end`. */
+  readonly onViolation?: "end" | "continue" | "freeze";
+  /** The limits of the checker. Beyond them, the verdict is unknown. Default: 60 s and 2,048 MB. */
+  readonly budget?: { readonly timeMs?: number; readonly memoryMb?: number };
+  /** The words that chose the system, so that the stored plan can choose it again. */
+  readonly labels?: Partial<Pick<Plan, "program" | "settings" | "mutant" | "canary">>;
+}
+
+export interface Load {
+  /** How long clients load the system. The final heal and reads come after it. Default: 30,000. */
+  readonly timeLimitMs?: number;
+  /** Mean operations per second, of all clients together. Default: 200. */
+  readonly ratePerS?: number;
+  /** Client threads, at least one per node. Default: three per node. */
+  readonly concurrency?: number;
+  /** Default: 8. */
+  readonly keys?: number;
+  /** After this time, the outcome of an operation is unknown. Default: 500. */
+  readonly operationTimeoutMs?: number;
+  /** Every group must serve again within this time after the final heal. Default: 10,000. */
+  readonly recoveryBoundMs?: number;
+  /** The workload's own options (docs/workloads.md). */
+  readonly options?: Plan["workload"]["options"];
+}
+
+/** A test whose plan decides everything. It runs exactly as the plan says, without further checks. */
+export interface PreparedTest extends Pick<Test, "system" | "on" | "workload"> {
+  readonly plan: Plan;
+}
+
+const hourMs = 3_600_000;
+
+/** The range and the default of each number of a plan. Null: it follows from other fields. */
+export const ranges = {
+  nodes: { minimum: 1, maximum: 30, default: 6 },
+  replication: { minimum: 1, maximum: 30, default: 3 },
+  time_limit_ms: { minimum: 1000, maximum: 24 * hourMs, default: 30_000 },
+  rate_per_s: { minimum: 0.1, maximum: 100_000, default: 200 },
+  concurrency: { minimum: 1, maximum: 1000, default: null },
+  keys: { minimum: 1, maximum: 10_000, default: 8 },
+  operation_timeout_ms: { minimum: 50, maximum: 60_000, default: 500 },
+  recovery_bound_ms: { minimum: 500, maximum: 600_000, default: 10_000 },
+  seed: { minimum: 0, maximum: 2 ** 32 - 1, default: null },
+  checker_time_ms: { minimum: 100, maximum: hourMs, default: 60_000 },
+  checker_memory_mb: { minimum: 16, maximum: 1_000_000, default: 2048 },
+} as const;
+
+function within(name: keyof typeof ranges, isWhole = true) {
+  const { minimum, maximum } = ranges[name];
+  const fits = (value: unknown): boolean =>
+    typeof value === "number" && value >= minimum && value <= maximum && (!isWhole || Number.isInteger(value));
+  return v.optional(v.custom(fits, `expected a ${isWhole ? "whole " : ""}number from ${minimum} to ${maximum}`));
+}
+
+/** A part of a test. One method tells it from a name, a promise, or a function that was not called. */
+const part = (method: string, example: string) =>
+  v.custom((value) => typeof Reflect.get(Object(value), method) === "function", `expected ${example}`);
+
+/** Refuses unknown fields, because a misspelt one would silently take its default. */
+const fields = <const T extends v.ObjectEntries>(entries: T) =>
+  v.strictObject(entries, ({ expected }) =>
+    expected === "never" || expected === "Object"
+      ? `expected only the fields ${Object.keys(entries).join(", ")}`
+      : "a test needs this field",
+  );
+
+const testSchema = fields({
+  system: part("refuses", "a system, such as await store()"),
+  on: part("create", "a backend, such as local()"),
+  workload: part("create", "a workload, such as workloads.register"),
+  nemesis: v.optional(part("draw", 'a nemesis, such as nemesis("standard")')),
+  seed: within("seed"),
+  name: v.optional(v.pipe(v.string(), v.regex(/^[a-z][a-z0-9-]{0,63}$/, "expected lower-case letters, digits and -"))),
+  nodes: within("nodes"),
+  replication: within("replication"),
+  load: v.optional(
+    fields({
+      timeLimitMs: within("time_limit_ms", false),
+      ratePerS: within("rate_per_s", false),
+      concurrency: within("concurrency"),
+      keys: within("keys"),
+      operationTimeoutMs: within("operation_timeout_ms", false),
+      recoveryBoundMs: within("recovery_bound_ms", false),
+      options: v.optional(v.looseObject({})),
+    }),
+  ),
+  isolation: v.optional(v.picklist(isolationLevels)),
+  floors: v.optional(fields(v.entriesFromList(floorNames, v.optional(v.pipe(v.number(), v.minValue(0)))))),
+  onViolation: v.optional(v.picklist(["end", "continue", "freeze"])),
+  budget: v.optional(fields({ timeMs: within("checker_time_ms", false), memoryMb: within("checker_memory_mb") })),
+  labels: v.optional(v.looseObject({})),
+});
+
+/** Checks what the types promise, because a caller in JavaScript has none. Throws UsageError. */
+export function checkTest(test: Test): void {
+  const [issue] = v.safeParse(testSchema, test, { abortEarly: true }).issues ?? [];
+  if (issue === undefined) return;
+  throw new UsageError(
+    `${["test", v.getDotPath(issue) ?? []].flat().join(".")}: ${issue.message}`,
+    "see docs/library.md",
+  );
+}
