@@ -2,7 +2,7 @@
 // of date, but never replaces verdict.json: that may hold a violation which no history shows.
 import { join } from "node:path";
 import * as v from "valibot";
-import { withChecker, type Verdict } from "../checker/index.js";
+import { composeValidity, type Verdict } from "../checker/index.js";
 import type { StatusSample } from "../cluster/index.js";
 import type { HistoryDocument } from "../history/index.js";
 import { writeReport, type ReportInput } from "../reports/index.js";
@@ -57,12 +57,8 @@ function judgeAgain(document: HistoryDocument, plan: Plan, why: string, msAtMost
   const budget = { timeMs: Math.min(plan.checker.time_ms, msAtMost), memoryMb: plan.checker.memory_mb };
   const sentence = "a history alone cannot show that a run is valid";
   const alone = judgeDocument(document, { asked: {}, budget, engine: null }).verdict;
-  const verdict = withChecker(alone, {
-    checker: "stored-run",
-    valid: "unknown",
-    violations: [],
-    unknown: [{ code: "not-applicable", sentence }],
-  });
+  const unknown = [...alone.unknown, { code: "not-applicable" as const, sentence }];
+  const verdict = { ...alone, valid: composeValidity([alone.valid, "unknown"]), unknown };
   const summary = alone.valid === true ? `Unknown: no violation was found, but ${sentence}.` : alone.summary;
   const note = `${why}, so Minos judged the history again`;
   return { ...verdict, summary: `${summary} ${note}.`, warnings: [note, ...verdict.warnings] };

@@ -14,7 +14,7 @@ describe.each([...workloads.keys()].filter((name) => name !== "queue"))("%s", (n
     expect(plan.on).toBe("simulation");
     const { load } = run.workload;
     expect(load.droppedArrivals()).toBeGreaterThanOrEqual(0);
-    if (run.workload.judge !== null) expect(own).toMatchObject({ valid: true, unknown: [] });
+    if (own !== null) expect(own).toMatchObject({ valid: true, unknown: [] });
     const threads = new Map<number, Set<string | null>>();
     for (const event of run.events)
       if (event.type === "invoke" && event.phase === "load")

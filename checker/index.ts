@@ -11,7 +11,9 @@ export {
   type LiveVerdict,
   type LiveViolation,
 } from "./live/incremental.js";
-export { atLeastOnceQueue } from "./checkers/delivery.js";
+export { atLeastOnceQueue, isolation, linearizable } from "./built-in.js";
+export { all, composed, demandChecker, resultsOf, withResults, type Checker } from "./common/checker.js";
+export * from "./programs/checkers.js";
 export { CertificateMismatch } from "./common/certificate.js";
 export { faultSpans, type FaultSpan } from "./common/faults.js";
 export { startWorker } from "../history/index.js";
@@ -25,7 +27,7 @@ export { engineNames, type EngineName } from "./engines/engine.js";
 export * from "./common/measure.js";
 export { runnerStrain } from "./strength/runner-lag.js";
 export { readVerdict, strengthOf } from "./read-verdict.js";
-export { judge } from "./judge.js";
+export { judge, type JudgeInput } from "./judge.js";
 export { refusedOperation } from "./common/keys.js";
 export {
   checkLinearizability,
@@ -73,12 +75,11 @@ export {
 export { grouped, show } from "./common/values.js";
 export { transactionVerdict } from "./transaction-verdict.js";
 export * from "./common/verdict.js";
-export { isAsBad, withChecker } from "./common/worst-first.js";
+export { isAsBad } from "./common/worst-first.js";
 export { verifyOrder } from "./verifier/transactions/verify-order.js";
 export { verifyCore, type CoreClaim } from "./verifier/verifier-core.js";
 export { registerSpecification, verifyLinearization, type Specification } from "./verifier/verifier.js";
 export { isTransaction, keysOf, keysWritten } from "./common/access.js";
-export { isJudgedAsWhole, isTransactionModel } from "./whole-history.js";
 export * from "./common/isolation.js";
 export * from "./transactions/result.js";
 export * from "./check-transactions.js";

@@ -1,9 +1,11 @@
 // How a verdict is composed: its checkers, their input and errors, and the order of violations.
 import { describe, expect, test } from "vitest";
+import { linearizable } from "./built-in.js";
+import type { JudgeInput } from "./judge.js";
 import type { HistoryEvent, JsonValue } from "../history/index.js";
 import { CertificateMismatch } from "./common/certificate.js";
 import { defineModel } from "./models/define-model.js";
-import type { JudgeInput, NodeDecisions } from "./common/judge-input.js";
+import type { NodeDecisions } from "./common/judge-input.js";
 import { anyModel } from "./common/model.js";
 import { runnerEvent, smallCas, smallGet as get, smallPut as put, smallRun } from "./testing/small-run.js";
 import { second, judged, names, reported, reasons, end, valid, simple, add } from "./testing/judged.js";
@@ -11,44 +13,55 @@ import { second, judged, names, reported, reasons, end, valid, simple, add } fro
 describe("the checkers", () => {
   const always = ["crash", "stats", "strength", "vacuity"];
   test.each(["register", "cas-register", "kv"])("of a %s look for failed writes that were seen", (model) => {
-    expect(names(judged(simple, { model }))).toEqual(["linearizability", "failed-but-seen", ...always]);
+    expect(names(judged(simple, { checker: linearizable(model) }))).toEqual([
+      "linearizability",
+      "failed-but-seen",
+      ...always,
+    ]);
   });
 
   test.each(["queue", "unordered-queue"])("of a %s too", (model) => {
     const events = smallRun([{ ...put("k", 1, 0), function: "enqueue" }]);
-    expect(names(judged(events, { model, initial: [] }))).toEqual(["linearizability", "queue", ...always]);
+    expect(names(judged(events, { checker: linearizable(model), initial: [] }))).toEqual([
+      "linearizability",
+      "queue",
+      ...always,
+    ]);
   });
 
   test("of a set or a counter include its own checker and monotonic reads", () => {
     const set = smallRun([add("a", 0), get("k", ["a"], 2)]);
-    expect(names(judged(set, { model: "set", initial: [] }))).toEqual([
+    expect(names(judged(set, { checker: linearizable("set"), initial: [] }))).toEqual([
       "linearizability",
       "set",
       "monotonic",
       ...always,
     ]);
     const counter = smallRun([add(2, 0), get("k", 2, 2)]);
-    const verdict = judged(counter, { model: "counter", initial: 0 });
+    const verdict = judged(counter, { checker: linearizable("counter"), initial: 0 });
     expect(names(verdict)).toEqual(["linearizability", "counter", "monotonic", ...always]);
     expect(verdict.valid).toBe(true);
   });
 
   test("of any other model are the common ones", () => {
     const own = defineModel<number>({ name: "own", initial: () => 0, step: (state) => ({ state }) });
-    expect(names(judged(simple, { model: own }))).toEqual(["linearizability", ...always]);
-    expect(names(judged(smallRun([{ ...put("k", null, 0), function: "acquire" }]), { model: "mutex" }))).toEqual([
-      "linearizability",
-      ...always,
-    ]);
+    expect(names(judged(simple, { checker: linearizable(own) }))).toEqual(["linearizability", ...always]);
+    expect(
+      names(judged(smallRun([{ ...put("k", null, 0), function: "acquire" }]), { checker: linearizable("mutex") })),
+    ).toEqual(["linearizability", ...always]);
   });
 
   test("of a model are skipped if it rejects an operation, or the search threw", () => {
-    const refused = judged(smallRun([put("k", 1, 0)]), { model: "set", initial: [] });
+    const refused = judged(smallRun([put("k", 1, 0)]), { checker: linearizable("set"), initial: [] });
     expect([names(refused), refused.unknown.map(({ code }) => code)]).toEqual([
       ["linearizability", ...always],
       ["malformed"],
     ]);
-    expect(names(judged(simple, { model: "no such" }))).toEqual(["linearizability", ...always]);
+    const step = (): never => {
+      throw new Error("no step");
+    };
+    const broken = linearizable(defineModel<number>({ name: "register", initial: () => 0, step }));
+    expect(names(judged(simple, { checker: broken }))).toEqual(["linearizability", ...always]);
     // A doubt of another kind does not silence them.
     const hard = judged(simple, { budget: { configurations: 0 }, engine: "wing-gong" });
     expect(names(hard)).toContain("failed-but-seen");
@@ -258,7 +271,10 @@ describe("violations", () => {
     expect(reported(two).filter((one) => one === "read of a failed write of y")).toHaveLength(1);
     // Two checkers that find different things on one key are both heard.
     const both = smallRun([{ ...add("a", 0) }, get("k", ["a"], 2), get("k", [], 4)]);
-    expect(new Set(judged(both, { model: "set", initial: [] }).violations.map(({ checker }) => checker)).size).toBe(2);
+    expect(
+      new Set(judged(both, { checker: linearizable("set"), initial: [] }).violations.map(({ checker }) => checker))
+        .size,
+    ).toBe(2);
   });
 
   test("with evidence from the log come first", () => {
@@ -344,5 +360,5 @@ test("a rejected certificate is rethrown, because no verdict is reliable then", 
     refuses: () => null,
     isRead: () => false,
   });
-  expect(() => judged(simple, { model: broken })).toThrow(CertificateMismatch);
+  expect(() => judged(simple, { checker: linearizable(broken) })).toThrow(CertificateMismatch);
 });

@@ -1,6 +1,6 @@
 // A verdict's summary, its reasons for an incomplete run, its warnings and its blind spots.
 import { describe, expect, test } from "vitest";
-import type { JudgeInput } from "./common/judge-input.js";
+import type { JudgeInput } from "./judge.js";
 import { runnerEvent, smallGet as get, smallPut as put, smallRun } from "./testing/small-run.js";
 import { second, judged, reasons, end, valid, simple } from "./testing/judged.js";
 

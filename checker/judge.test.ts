@@ -1,11 +1,11 @@
 // The composed verdict: a whole simulated run is valid, and each thing taken away or broken in it
 // is noticed and named.
 import { describe, expect, test } from "vitest";
+import { linearizable } from "./built-in.js";
 import type { HistoryEvent } from "../history/index.js";
 import { defineModel } from "./models/define-model.js";
 import type { MeasureId } from "./common/measure.js";
-import { judge } from "./judge.js";
-import type { JudgeInput } from "./common/judge-input.js";
+import { judge, type JudgeInput } from "./judge.js";
 import { wholeRun } from "./testing/run-events.js";
 import type { Verdict } from "./common/verdict.js";
 
@@ -272,7 +272,7 @@ describe("a run that was cut short", () => {
 
 describe("what cannot be judged", () => {
   test("no operations at all is nothing to judge", () => {
-    const verdict = judge({ mode: "history", events: [], model: "cas-register", initial: null });
+    const verdict = judge({ mode: "history", events: [], checker: linearizable("cas-register"), initial: null });
     expect([verdict.valid, codes(verdict)]).toEqual(["unknown", ["nothing-to-judge"]]);
   });
 
@@ -293,7 +293,7 @@ describe("what cannot be judged", () => {
       refuses: () => null,
       isRead: () => false,
     });
-    const verdict = judged({ model: explodes });
+    const verdict = judged({ checker: linearizable(explodes) });
     expect(verdict.valid).toBe("unknown");
     expect(verdict.unknown).toEqual([{ code: "checker-threw", sentence: "the linearizability checker threw: boom" }]);
   });
@@ -301,13 +301,13 @@ describe("what cannot be judged", () => {
   test("operations that the model refuses are judged by none of its checkers", () => {
     const [header, ...rest] = run.events;
     if (header === undefined) throw new Error("a run has a header");
-    const verdict = judge({ mode: "history", events: [header, ...rest], model: "set", initial: null });
+    const verdict = judge({ mode: "history", events: [header, ...rest], checker: linearizable("set"), initial: null });
     expect([verdict.valid, codes(verdict)]).toEqual(["unknown", ["malformed"]]);
     expect(verdict.checkers.map(({ checker }) => checker)).not.toContain("set");
   });
 
   test("an unknown model is unknown, naming those there are", () => {
-    expect(judged({ model: "cas-regster" }).unknown[0]?.sentence).toMatch(
+    expect(judged({ checker: linearizable("cas-regster") }).unknown[0]?.sentence).toMatch(
       /"cas-regster" is not one of register, cas-register, kv, kv-append, set, counter, mutex, queue, unordered-queue$/,
     );
   });
@@ -316,6 +316,6 @@ describe("what cannot be judged", () => {
 describe("a recorded history", () => {
   test("is judged without faults, phases and final reads", () => {
     const events = without((event) => event.type === "fault" || event.type === "phase" || event.type === "runner");
-    expect(judge({ mode: "history", events, model: "cas-register", initial: null }).valid).toBe(true);
+    expect(judge({ mode: "history", events, checker: linearizable("cas-register"), initial: null }).valid).toBe(true);
   });
 });

@@ -20,7 +20,7 @@ const valid: Verdict = {
       valid: true,
       violations: [],
       unknown: [],
-      details: { sentence: "Each element is where it belongs." },
+      sentence: "Each element is where it belongs.",
     },
   ],
   strength: [],

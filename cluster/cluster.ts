@@ -1,4 +1,5 @@
 // The contract of a cluster: where a system runs and what can be done to it there.
+import type { Checker } from "../checker/index.js";
 import type { Client, ClientReply } from "./client.js";
 import type { DiskContents } from "./disk-contents.js";
 import type { MemberChange } from "./membership.js";
@@ -228,6 +229,8 @@ export interface Cluster {
   readonly kind: ClusterKind;
   readonly nodes: readonly NodeName[];
   readonly capabilities: Capabilities;
+  /** Judges what only this cluster can see, such as the messages between nodes. */
+  readonly checker?: Checker;
 
   /**
    * Starts proxies and nodes, and waits until every node is ready.

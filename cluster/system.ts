@@ -1,4 +1,5 @@
 // The contract of a system under test: what Minos must know, as data and pure functions.
+import type { Checker } from "../checker/index.js";
 import type { JsonValue } from "../history/index.js";
 import type { Client } from "./client.js";
 import type { DeterministicSystem } from "./deterministic.js";
@@ -278,11 +279,10 @@ export interface System {
   readonly electsLeaders?: boolean;
   /** Followers refuse all operations, so the final reads need only the leader. Default: false. */
   readonly onlyLeaderServes?: boolean;
-  /**
-   * The share of all operations that must succeed, from 0 to 1. It replaces the promise to serve
-   * again within the recovery bound. Programs on standard input and output have it.
-   */
-  readonly answeredShare?: number;
+  /** It promises that all replicas serve and catch up within the recovery bound after its faults. Default: true. */
+  readonly owesRecovery?: boolean;
+  /** Judges a promise that it makes under every workload. */
+  readonly checker?: Checker;
   /** Returns why the system cannot run in this size, or null. A simulation passes the `settings` of its plan. */
   refuses(nodes: number, replication: number, settings?: string): string | null;
   launch(context: NodeContext): Launch;

@@ -26,7 +26,7 @@ export function systemOfProgram(program: string, words: Words): System {
   };
   const command = orUsage("--program", () => commandOf(program));
   const settings = orUsage("--set", () => parseProgramSettings(words["settings"]));
-  return programSystem({ command, workload: name, model: workload.model, settings });
+  return programSystem({ command, workload: name, model: workload.checker.model ?? name, settings });
 }
 
 const oneNode = { by: "random", count: 1 };

@@ -1,6 +1,7 @@
 // Turns flags and plan files into a test, and a stored plan into a test that runs as it is.
 import { relative } from "node:path";
-import { isolationLevels, isTransactionModel } from "../checker/index.js";
+import { hasTransactions } from "../workloads/index.js";
+import { isolationLevels } from "../checker/index.js";
 import type { System } from "../cluster/index.js";
 import { backendNamed, type ClusterSettings } from "./clusters.js";
 import { lying, onViolationOf } from "../lies/canary.js";
@@ -61,7 +62,7 @@ function testOf(request: PlanRequest, values: ResolvedKnobs["values"], system: S
   if (why !== null) throw new UsageError(`--canary ${canary}: ${why} in ${workload.name} on ${system.name}`);
   const onViolation = canary === undefined ? values.on_violation : onViolationOf(canary, String(values.on_violation));
   const isolation = isolationLevels.find((level) => level === values.isolation);
-  const hasIsolation = isTransactionModel(workload.model) || request.flags.isolation !== undefined;
+  const hasIsolation = hasTransactions(workload) || request.flags.isolation !== undefined;
   if (hasIsolation && isolation === undefined)
     throw unknownWord("isolation level", String(values.isolation), isolationLevels);
   return {

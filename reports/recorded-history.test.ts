@@ -1,7 +1,7 @@
 // Tests that the report of a history file keeps the file's own times: line numbers, very short
 // steps, or a distant origin.
 import { expect, test } from "vitest";
-import { judge, type Verdict } from "../checker/index.js";
+import { judge, linearizable, type Verdict } from "../checker/index.js";
 import { readHistory, type HistoryDocument } from "../history/index.js";
 import { encodePayload } from "./encode-payload.js";
 import { unpackSections } from "./pack-sections.js";
@@ -29,7 +29,7 @@ function read(text: string): HistoryDocument {
 }
 
 function judged({ events, model, initial, reading }: HistoryDocument): Verdict {
-  return judge({ mode: "history", events, model, initial, clock: reading.clock });
+  return judge({ mode: "history", events, checker: linearizable(model), initial, clock: reading.clock });
 }
 
 test.each([

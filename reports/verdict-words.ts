@@ -19,13 +19,8 @@ const meanings: Readonly<Record<UnknownReason["code"], string>> = {
 
 /** The fields that a verdict and its copy in a report share. */
 type Summarized = Pick<Verdict, "valid" | "unknown" | "counts" | "summary" | "strength"> & {
-  readonly checkers: readonly (Pick<CheckerResult, "details" | "level"> & { readonly keys?: readonly unknown[] })[];
+  readonly checkers: readonly (Pick<CheckerResult, "sentence" | "level"> & { readonly keys?: readonly unknown[] })[];
 };
-
-function sentenceIn(details: CheckerResult["details"]): string | null {
-  if (details == null || typeof details !== "object" || !("sentence" in details)) return null;
-  return typeof details.sentence === "string" ? details.sentence : null;
-}
 
 /** The result of the checker of transactions, if it ran. */
 export function isolationOf<Result extends Pick<CheckerResult, "level">>({
@@ -47,8 +42,7 @@ export function meaningOf({ valid, unknown, counts, checkers, summary, strength 
   const on = keys === 0 ? "" : ` on ${keys} ${keys === 1 ? "key" : "keys"}`;
   const faults = strength.find(({ id }) => id === "confirmed_faults")?.value ?? 0;
   const under = faults === 0 ? "" : ` under ${faults} ${faults === 1 ? "fault" : "faults"}`;
-  // What a workload's own checker judged.
-  const own = checkers.map(({ details }) => sentenceIn(details)).filter((sentence) => sentence !== null);
+  const own = checkers.flatMap(({ sentence }) => sentence ?? []);
   const level = isolationOf({ checkers })?.level;
   const claim =
     level === undefined ? `operations${on}${under} are consistent` : `transactions${under} satisfy the level ${level}`;

@@ -2,14 +2,16 @@
 import type { JudgeInput } from "../checker/index.js";
 import type { ClusterEvent, LeaderChange, StatusSample } from "../cluster/index.js";
 import type { HeaderRecord, OtherRecord } from "../history/index.js";
-import { modelOf } from "./model.js";
 import type { PreparedTest } from "./test.js";
+
+/** The model in the header of a history that a user's code has judged. No checker of Minos has this name. */
+export const ownChecker = "own-checker";
 
 /** The header of a run's history. */
 export function historyHeader(test: PreparedTest, run: string, startedAt: Date): HeaderRecord {
   const { plan, system } = test;
   return {
-    model: modelOf(test),
+    model: (system.checker === undefined ? test.workload.checker.model : undefined) ?? ownChecker,
     ...(plan.isolation === undefined ? {} : { isolation: plan.isolation }),
     initial: system.initialValue,
     keyed: true,

@@ -1,7 +1,6 @@
 // The floors of a test: how much a run must do and see before it may be valid.
-import { isTransactionModel } from "../checker/index.js";
 import { unseatsLeader, type Fault } from "../nemesis/index.js";
-import type { WorkloadOptions } from "../workloads/index.js";
+import { hasTransactions, type WorkloadOptions } from "../workloads/index.js";
 import { noFloors, type Floors } from "./plan.js";
 import { floorsOfPreset } from "./preset-floors.js";
 import type { Test } from "./test.js";
@@ -55,12 +54,12 @@ export function floorsOf(test: Test, options: WorkloadOptions, replication: numb
 function floorsOfLoad({ system, workload }: Test, { timeLimitMs, ratePerS }: WorkloadOptions): Partial<Floors> {
   // Such a system promises no answers, unless its share says so, and tutorials ask for few operations.
   // So only the runner's lag tells a slow system from a run that stood still for most of its load.
-  if (system.answeredShare !== undefined)
+  if (system.owesRecovery === false)
     return {
       max_info_share: noFloors.max_info_share,
       max_runner_lag_ms: Math.min(maxRunnerLagMs, Math.max(maxRunnerLagMs, timeLimitMs) / 2),
     };
   // Transactions that never meet need no isolation. One in 200 must, and at least five.
   const contended = Math.max(5, Math.floor(((timeLimitMs / 1000) * ratePerS) / 200));
-  return isTransactionModel(workload.model) ? { contended_transactions: contended } : {};
+  return hasTransactions(workload) ? { contended_transactions: contended } : {};
 }

@@ -1,9 +1,8 @@
 // Judges a recorded history. The file, the user or the operations decide the model. If no model
 // fits, the verdict is unknown and comes with advice.
+import { checkerOfModel } from "../plan/checkers.js";
 import {
-  isJudgedAsWhole,
   judge,
-  isTransactionModel,
   modelNamed,
   modelNames,
   refusedOperation,
@@ -12,7 +11,14 @@ import {
   verdictVersion,
   type Verdict,
 } from "../checker/index.js";
-import { jsonToEdn, type HistoryDocument, type JsonValue, type Operation, type ReadOptions } from "../history/index.js";
+import {
+  isTransactionModel,
+  jsonToEdn,
+  type HistoryDocument,
+  type JsonValue,
+  type Operation,
+  type ReadOptions,
+} from "../history/index.js";
 import { assumedOf, type Assumed } from "./recorded/assumed.js";
 import { optionWords, type Asked } from "./recorded/check-command.js";
 import { valueBefore } from "./recorded/first-reads.js";
@@ -90,10 +96,13 @@ function judgeBy(
   const torn = document.torn === null ? [] : [`line ${document.torn.line} is torn and was dropped`];
   const ended = document.events.some((event) => event.type === "phase" && event.phase === "end");
   const ours = document.format === "jsonl" && document.events.some((event) => event.type === "phase");
+  const checker = checkerOfModel(by.model);
+  if (checker === null) return notJudged(document, `Minos has no checker for the model ${by.model}`);
   return judge({
     mode: "history",
     events: document.events,
-    ...by,
+    checker,
+    initial: by.initial,
     isolation: asked.isolation,
     clock: document.reading.clock,
     budget,
@@ -115,8 +124,8 @@ function unusedOption({ model }: HistoryDocument, { isolation, transactionOrder 
 /** The model that judges, or why none does. */
 function chooseModel(document: HistoryDocument, kind: ObjectKind, asked: ReadOptions): JudgedBy | NotJudged {
   const { operations, header, reading, initial } = document;
-  if (isJudgedAsWhole(document.model)) return { model: document.model, initial };
   const model = modelNamed(document.model);
+  if (model === null && checkerOfModel(document.model) !== null) return { model: document.model, initial };
   if (model === null)
     return {
       why: `the file's model "${document.model}" is none of ${modelNames.join(", ")}; say which with --model`,

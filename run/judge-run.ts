@@ -42,7 +42,6 @@ export function judgeRun(input: RunInput, directory: RunDirectory, run: RunToJud
   const { events, torn } = document;
   const verdict = withHistoryKept(directory, () =>
     verdictOf(recorded, input, events, {
-      model: document.model,
       initial: document.initial,
       ...(plan.floors_not_asked === undefined ? {} : { floorsNotAsked: plan.floors_not_asked }),
       corruptions: { seed: plan.seed },

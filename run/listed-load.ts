@@ -83,7 +83,7 @@ export function createLoad(test: PreparedTest, groups: readonly GroupLayout[]): 
       reads === false
         ? listedLoad([])
         : finalReads((workload.readsOf ?? getsOf)(keys, options), options.nodes, boundMs, without),
-    judge: drawn.judge,
+    setup: drawn.setup,
   };
 }
 

@@ -10,7 +10,7 @@ import { Settling } from "./settling.js";
 
 export interface PhasesOptions {
   readonly plan: Pick<Plan, "recovery_bound_ms">;
-  readonly system: Pick<System, "timing" | "groupOfKey" | "onlyLeaderServes" | "answeredShare">;
+  readonly system: Pick<System, "timing" | "groupOfKey" | "onlyLeaderServes" | "owesRecovery">;
   readonly nodes: readonly NodeName[];
   readonly groups: () => readonly GroupLayout[];
   readonly statusOf: (node: NodeName, group: number) => Pick<GroupStatus, "decidedIndex" | "leader"> | null;
@@ -120,7 +120,7 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
   // Whatever was still broken is back only now.
   if (!report.healed) settling.returned(quiet.sinceNs);
   record({ type: "phase", phase: "quiet" });
-  if (options.system.answeredShare === undefined) await untilSettled(options, settling, quiet, () => isLoaded);
+  if (options.system.owesRecovery !== false) await untilSettled(options, settling, quiet, () => isLoaded);
   isOver = true;
   // Most of the load may still lie ahead, so a later violation must end it too.
   noMoreFaults.addEventListener("abort", endLoad, { once: true });

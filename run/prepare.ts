@@ -1,9 +1,9 @@
 // Completes the plan of a test, and finds every reason to refuse it before anything starts.
 import { randomInt } from "node:crypto";
-import { defaultIsolation, isolationLevels, isTransactionModel } from "../checker/index.js";
+import { defaultIsolation, isolationLevels } from "../checker/index.js";
 import { nodesOn, sparesOf, type GroupLayout, type System } from "../cluster/index.js";
 import { checkSchedule, type Drawing } from "../nemesis/index.js";
-import type { Workload, WorkloadOptions } from "../workloads/index.js";
+import { hasTransactions, type Workload, type WorkloadOptions } from "../workloads/index.js";
 import { unknownWord, UsageError } from "./exit-code.js";
 import { floorsOf } from "./floors.js";
 import { givenFaults, nemesis as nemesisNamed } from "./nemesis.js";
@@ -131,8 +131,12 @@ export function workloadOptionsOf({ system, on, plan }: SizedTest, groups: reado
 }
 
 /** The plan's isolation level. Throws UsageError if it is unknown, or asked for in vain. */
-export function isolationOf({ name, model }: Workload, system: System, asked?: string): Pick<Plan, "isolation"> {
-  if (!isTransactionModel(model)) {
+export function isolationOf(workload: Workload, system: System, asked?: string): Pick<Plan, "isolation"> {
+  const { name, checker } = workload;
+  if (checker.level !== undefined && (asked ?? checker.level) !== checker.level)
+    throw new UsageError(`--isolation: the checker of the workload ${name} demands ${checker.level}`);
+  if (checker.level !== undefined) return { isolation: checker.level };
+  if (!hasTransactions(workload)) {
     if (asked === undefined) return {};
     throw new UsageError(`--isolation: the workload ${name} has no transactions`, "add --workload list-append");
   }

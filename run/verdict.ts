@@ -1,32 +1,24 @@
-// Combines the history's verdict, the checks during the run, and the workload's own judge.
-import {
-  judge,
-  withChecker,
-  type CheckerResult,
-  type JudgeInput,
-  type NodeDecisions,
-  type Verdict,
-} from "../checker/index.js";
+// Gives the judge what a run has recorded, and the checkers of its workload, system and cluster.
+import { judge, type Checker, type JudgeInput, type NodeDecisions, type Verdict } from "../checker/index.js";
 import { nodesOn, type GroupLayout, type StatusSample } from "../cluster/index.js";
-import { fieldOf, messageOf, operationsOf, type HistoryEvent } from "../history/index.js";
+import type { HistoryEvent } from "../history/index.js";
 import { blindSpots } from "../nemesis/index.js";
-import type { WorkloadHistory, WorkloadRun } from "../workloads/index.js";
+import type { WorkloadRun } from "../workloads/index.js";
 import { judgedStatuses } from "./cluster-records.js";
 import { effectiveFaults, withDocumentation } from "./documented.js";
-import { modelOf } from "./model.js";
 import type { PreparedTest } from "./test.js";
 
 /** The judge's input besides the history. */
 export interface RecordedRun {
   readonly groups: readonly GroupLayout[];
   /** Null: the run ended before its load began. */
-  readonly workload: Pick<WorkloadRun, "keys" | "judge"> | null;
+  readonly workload: Pick<WorkloadRun, "keys" | "setup"> | null;
   readonly samples: readonly StatusSample[];
   readonly decisions: readonly NodeDecisions[];
   /** Faults that must be confirmed. */
   readonly faults: number;
-  /** What was checked while the run went on. */
-  readonly checked: readonly CheckerResult[];
+  /** The cluster's checker, if it has one. */
+  readonly checker: Checker | undefined;
   /** What the live checker saw, if it saw a violation. */
   readonly seenLive: string | null;
   /** Why the run ended before its time, if it did. */
@@ -48,7 +40,8 @@ export function verdictOf(
   const verdict = judge({
     mode: "run",
     events,
-    model: modelOf(test),
+    checker: test.workload.checker,
+    others: [system.checker, run.checker],
     isolation: plan.isolation,
     initial: system.initialValue,
     budget: { timeMs: plan.checker.time_ms, memoryMb: plan.checker.memory_mb },
@@ -56,23 +49,19 @@ export function verdictOf(
     expectedFaults: run.faults,
     nodes: nodesOn(test.on, plan.nodes),
     keys: run.workload?.keys ?? [],
+    setup: run.workload?.setup,
     onlyLeaderServes: system.onlyLeaderServes ?? false,
     groups: run.groups,
     groupOfKey: (key) => system.groupOfKey(key, run.groups),
-    recoveryBoundMs: plan.recovery_bound_ms,
-    ...(system.answeredShare === undefined ? {} : { answeredShare: system.answeredShare }),
-    statuses: judgedStatuses(run.samples),
-    decisions: run.decisions,
+    ...(system.owesRecovery === false
+      ? {}
+      : { recoveryBoundMs: plan.recovery_bound_ms, statuses: judgedStatuses(run.samples), decisions: run.decisions }),
     interrupted: run.endedByViolation ? null : run.cutShort,
     endedByViolation: run.endedByViolation,
     cannotSee: unseen.map(({ sentence }) => sentence),
     ...more,
   });
-  const judged = run.checked.reduce((all, result) => withChecker(all, result), verdict);
-  const ownJudge = run.workload?.judge ?? null;
-  const whole =
-    ownJudge === null ? judged : withOwnJudge(judged, ownJudge, { events, operations: operationsOf(events) });
-  return withDocumentation(whole, system.documentedWeaknesses ?? [], faults);
+  return withDocumentation(verdict, system.documentedWeaknesses ?? [], faults);
 }
 
 /** A run with statuses that lack `decidedIndex` cannot see this. */
@@ -97,24 +86,4 @@ export function demandAgreement({ seenLive }: RecordedRun, verdict: Verdict, dir
   throw new CheckersDisagree(
     `the live checker saw a violation where the check of the whole history finds none: ${seenLive}${kept}`,
   );
-}
-
-type OwnJudge = NonNullable<WorkloadRun["judge"]>;
-
-/** Adds a workload's own checker to a verdict. One that throws makes it unknown. */
-function withOwnJudge(verdict: Verdict, ownJudge: OwnJudge, history: WorkloadHistory): Verdict {
-  const own = carefully(ownJudge, history);
-  const judged = withChecker(verdict, own);
-  const sentence = fieldOf(own.details, "sentence");
-  if (own.valid !== true || typeof sentence !== "string") return judged;
-  return { ...judged, summary: `${judged.summary} ${sentence}` };
-}
-
-function carefully(ownJudge: OwnJudge, history: WorkloadHistory): CheckerResult {
-  try {
-    return ownJudge(history);
-  } catch (error) {
-    const sentence = `the workload's own checker threw: ${messageOf(error)}`;
-    return { checker: "workload", valid: "unknown", violations: [], unknown: [{ code: "checker-threw", sentence }] };
-  }
 }

@@ -7,7 +7,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { exitCodes, fixedParallel, runCells, type CellResult } from "../campaign/index.js";
-import { judge, registerSpecification, verifyLinearization, type Validity } from "../checker/index.js";
+import { judge, linearizable, registerSpecification, verifyLinearization, type Validity } from "../checker/index.js";
 import { simulateRegister } from "../checker/testing/simulated-register.js";
 import {
   formatEvent,
@@ -25,7 +25,7 @@ const options = { seed: 7, clients: 10, keys: 3, operations: isNightly ? 3000 : 
 const truth = simulateRegister(options);
 
 function verdictOf(events: readonly HistoryEvent[], initial: JsonValue = null): Validity {
-  return judge({ mode: "history", events, model: "cas-register", initial }).valid;
+  return judge({ mode: "history", events, checker: linearizable("cas-register"), initial }).valid;
 }
 
 const isCompletion = (event: HistoryEvent): event is CompleteEvent =>

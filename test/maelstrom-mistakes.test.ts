@@ -2,22 +2,21 @@
 // find them are in maelstrom.e2e.nightly.test.ts.
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { judge } from "../checker/index.js";
+import { workloadNamed } from "../plan/resolve-plan.js";
+import { judge, recordedMistakes } from "../checker/index.js";
 import type { HistoryEvent } from "../history/index.js";
 import { mistakes } from "./testing/maelstrom-mistakes.js";
 
 test.each(mistakes)("%s: the verdict on a recorded history names the node's mistake", (workload, words) => {
   const lines = readFileSync(`test/histories/maelstrom-mistakes/${workload}.jsonl`, "utf8").trimEnd().split("\n");
-  const [header, ...events] = lines.map((line): unknown => JSON.parse(line));
-  const { model } = header as { readonly model: string };
-  // `answeredShare` marks the run of a program, whose verdict names typical causes.
+  const [, ...events] = lines.map((line): unknown => JSON.parse(line));
   const verdict = judge({
     mode: "history",
     events: events as HistoryEvent[],
-    model,
+    checker: workloadNamed(workload, "", "stdio").checker,
+    others: [recordedMistakes],
     initial: null,
     nodes: ["n0", "n1"],
-    answeredShare: 0,
   });
   expect(verdict).toMatchObject({ valid: false, summary: expect.stringMatching(words) });
 });

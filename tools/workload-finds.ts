@@ -120,7 +120,7 @@ async function main(): Promise<void> {
   const seeds = parseSeeds(values.seeds ?? "1..8");
   const names =
     values.workloads?.split(",") ??
-    [...workloads.values()].flatMap(({ name, model }) => (model === "cas-register" ? [name] : []));
+    [...workloads.values()].flatMap(({ name, checker }) => (checker.model === "cas-register" ? [name] : []));
   const unknown = names.find((name) => !workloads.has(name));
   if (unknown !== undefined) throw new Error(`no workload is called ${unknown}`);
   const timeLimitMs = parseDuration(values["time-limit"] ?? defaultLimit, "--time-limit");

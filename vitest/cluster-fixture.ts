@@ -16,7 +16,7 @@ import {
   type PreparedTest,
   type RunDirectory,
 } from "../campaign/index.js";
-import { judge } from "../checker/index.js";
+import { judge, linearizable } from "../checker/index.js";
 import { nodeNames, Readiness, type Cluster, type ClusterEvent, type NodeName } from "../cluster/index.js";
 import { createRandom, FileSink, Recorder, systemClock, type HistoryEvent, type Random } from "../history/index.js";
 import { TestClient } from "./test-client.js";
@@ -192,7 +192,7 @@ class BootedFixture {
     const verdict = judge({
       mode: "history",
       events: this.#recorder.events,
-      model: system.model,
+      checker: linearizable(system.model),
       initial: system.initialValue,
       corruptions: { count: 0 },
       warnings: [...trouble, "the clients and faults of this run were a test's own"],

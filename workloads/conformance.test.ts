@@ -1,6 +1,7 @@
 // Tests for every workload, against a map in virtual time. A workload is deterministic, and uses
 // all its functions and threads. A correct store is valid, and a lying store is not.
 import { describe, expect, test } from "vitest";
+import { ownResult } from "./testing/own-result.js";
 import { checkLinearizability, decide } from "../checker/index.js";
 import { workloads } from "./registry.js";
 import { simulate, type StoreBehaviour } from "./testing/simulated-store.js";
@@ -17,7 +18,7 @@ function play(workload: Workload, seed: number, store: Partial<StoreBehaviour> =
   const groupOfKey = workload.ownFaults === null ? testOptions.groupOfKey : () => 0;
   const run = workload.create({ ...testOptions, groupOfKey, keys, timeLimitMs, own }, seed);
   const played = simulate({ ...behaviour, seed, ...store }, [run.load, { ...finalOf(run) }]);
-  return { run, ...played, own: run.judge?.({ operations: played.operations, events: played.events }) ?? null };
+  return { run, ...played, own: ownResult(workload, run, played) };
 }
 
 /** Creates the final reads after the load, because only then are all keys known. */
@@ -63,9 +64,9 @@ describe.each(generated.map((workload) => [workload.name, workload] as const))("
         lostReplies: 0.03,
         stall: { fromMs: 3_000, toMs: 4_000 },
       });
-      const linearizability = checkLinearizability(operations, workload.model, { initial: null });
+      const linearizability = checkLinearizability(operations, "cas-register", { initial: null });
       expect(linearizability).toMatchObject({ valid: true, violations: [], unknown: [] });
-      if (run.judge !== null) expect(own).toMatchObject({ valid: true, violations: [], unknown: [] });
+      if (own !== null) expect(own).toMatchObject({ valid: true, violations: [], unknown: [] });
       // Neither stall nor losses may leave a key out.
       const written = operations.filter(({ outcome, function: name }) => outcome === "ok" && name === "put");
       expect(new Set(written.map(({ key }) => key)).size).toBeGreaterThanOrEqual(run.keys.length);
@@ -97,9 +98,9 @@ const lies: readonly (readonly [string, Partial<StoreBehaviour>])[] = [
 
 describe.each(generated.map((workload) => [workload.name, workload] as const))("the judge of %s", (_, workload) => {
   test.each(lies)("convicts a store with %s", (_what, store) => {
-    const { own, operations, run } = play(workload, 6, store);
+    const { own, operations } = play(workload, 6, store);
     // Those without a judge of their own leave it to the model.
-    const valid = run.judge === null ? decide(operations, workload.model, { initial: null }).valid : own?.valid;
+    const valid = own === null ? decide(operations, "cas-register", { initial: null }).valid : own.valid;
     expect(valid).toBe(false);
   });
 });

@@ -1,12 +1,12 @@
 // One counter per key, changed by cas. Totals recur (5 → 6 → 5), so a cas that runs twice, or that
 // two nodes grant, finds the value it expects. Only the sum reveals it.
-import { checkCounter, type CheckerResult } from "../checker/index.js";
+import { checkCounter, type CheckerResult, type Recorded } from "../checker/index.js";
 import type { Operation } from "../history/index.js";
 import { countOutcomes, derivedOf, derivedRead, judgeDerived, objectKey } from "./derived.js";
 import { objectText, sightings, swapOf, swapTask, type Change } from "./objects.js";
 import { objectWorkload } from "./object-workload.js";
 import { share, wholeNumber } from "./options.js";
-import type { Workload, WorkloadHistory } from "./workload.js";
+import type { Workload } from "./workload.js";
 
 const totalOf = (text: string): number | null => (/^-?\d+$/.test(text) ? Number(text) : null);
 
@@ -28,7 +28,7 @@ export function counterHistory(operations: readonly Operation[]): readonly Opera
   return derived;
 }
 
-function judge({ operations }: WorkloadHistory): CheckerResult {
+function check({ operations }: Recorded): CheckerResult {
   const derived = counterHistory(operations);
   const { ok, info } = countOutcomes(derived.filter((operation) => operation.function === "add"));
   const counter = checkCounter(derived, 0);
@@ -47,8 +47,7 @@ export const counter: Workload = objectWorkload({
     wholeNumber("max_amount", 2, [1, 1000], "the largest amount of one change"),
   ],
   empty: () => "0",
-  judgedBy: "whether each total fits the additions so far",
-  judge,
+  checker: { name: "counter", question: "whether each total fits the additions so far", check },
   writer({ random, own }) {
     return (key, known) => {
       const sign = random.chance(own("subtract_share")) ? -1 : 1;

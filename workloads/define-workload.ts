@@ -1,12 +1,12 @@
 // Workloads that users define. A user chooses the next operation; Minos provides arrivals, keys,
 // pinned threads and final reads.
 import { createRandom, type JsonValue, type Random } from "../history/index.js";
-import type { CheckerResult } from "../checker/index.js";
+import { linearizable, type Checker } from "../checker/index.js";
 import type { NodeName } from "../cluster/index.js";
 import { generatedWorkload, nextStep, type Beginning } from "./generated-workload.js";
 import type { Generator, GeneratorUpdate } from "./generator.js";
 import { arrivalsOf, burstOption, pickerOf, shapeOptions } from "./load-shape.js";
-import type { Workload, WorkloadHistory } from "./workload.js";
+import type { Workload } from "./workload.js";
 
 /** What a client may look at when it chooses its next operation. */
 export interface Choice {
@@ -36,24 +36,21 @@ export interface DefinedLoad {
 export interface WorkloadDefinition {
   readonly name: string;
   readonly description: string;
-  /** The model that judges it (docs/checker.md). Default: `cas-register`. */
-  readonly model?: string;
+  /** Judges the answers: `linearizable(model)`, your own, or `all` of several. Default: `linearizable("cas-register")`. */
+  readonly checker?: Checker;
   /** The system's functions that it calls. The final reads need `get`. */
   readonly functions: readonly string[];
   /** Called once per run. Keep all state inside, so that the same seed gives the same load. */
   readonly begin: () => DefinedLoad;
-  /** Checks expectations beyond the model. Must be a pure function of the history. */
-  readonly judge?: (history: WorkloadHistory) => CheckerResult;
 }
 
 /** Creates a workload. Throws an Error that says what the definition lacks. */
 export function defineWorkload(definition: WorkloadDefinition): Workload {
-  const { name, description, model = "cas-register", functions, judge } = definition;
+  const { name, description, checker = linearizable("cas-register"), functions } = definition;
   refuse(definition);
   const table = [...shapeOptions, burstOption];
-  return generatedWorkload({ name, description, model, functions }, table, (beginning) => ({
+  return generatedWorkload({ name, description, checker, functions }, table, (beginning) => ({
     load: loadOf(definition, beginning),
-    ...(judge === undefined ? {} : { judge }),
   }));
 }
 

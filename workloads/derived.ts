@@ -1,8 +1,21 @@
 // Derives the history of sets, counters and locks from the operations on the store. A derived
 // operation keeps the index of the store operation that decided it, so violations point into the
 // run.
-import type { CheckerResult, UnknownReason, Violation } from "../checker/index.js";
+import {
+  all,
+  linearizable,
+  type Checker,
+  type CheckerResult,
+  type UnknownReason,
+  type Violation,
+} from "../checker/index.js";
 import type { JsonValue, Operation, Outcome } from "../history/index.js";
+
+/** Checks the registers below the objects too. `minos check` judges only these. */
+export const overRegisters = (checker: Checker): Checker => ({
+  ...all(linearizable("cas-register"), checker),
+  model: "cas-register",
+});
 
 /** One try of a derived operation: an operation of the store that may have carried it out. */
 export interface Attempt {
@@ -74,7 +87,7 @@ export function judgeDerived(
   const unknown: readonly UnknownReason[] =
     done > 0 ? [] : [{ code: "nothing-to-judge", sentence: `${workload}: no ${what} was acknowledged` }];
   const valid = violations.length > 0 ? false : unknown.length > 0 ? "unknown" : true;
-  return { checker: workload, valid, violations, unknown, details: { sentence, ...details } };
+  return { checker: workload, valid, violations, unknown, sentence, details };
 }
 
 /** How many derived operations there were by outcome. */

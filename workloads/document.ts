@@ -19,12 +19,12 @@ const shared: Options = [...shapeOptions, burstOption];
 const isShared = ({ name }: Options[number]): boolean => shared.some((option) => option.name === name);
 
 function section(workload: Workload): string {
-  const { name, description, functions, model, judgedBy, ownOptions } = workload;
+  const { name, description, functions, checker, ownOptions } = workload;
   const { keys, nodes } = workload.prefers ?? {};
   const sizes = [...(keys === undefined ? [] : [`${keys} keys`]), ...(nodes === undefined ? [] : [`${nodes} nodes`])];
   const facts = [
     `- Functions: ${functions.map((one) => `\`${one}\``).join(", ")}`,
-    `- Judged by the model \`${model}\`${judgedBy === undefined ? "" : `, and by ${judgedBy}`}`,
+    `- Judged by ${checker.question ?? checker.name}`,
     ...(sizes.length === 0 ? [] : [`- Default size: ${sizes.join(", ")}`]),
     ...Object.entries(workload.floorsBeyond ?? {}).map(([floor, why]) => `- Without the floor \`${floor}\`: ${why}`),
   ];

@@ -17,7 +17,6 @@ export interface Beginning {
 
 interface Begun {
   readonly load: Generator;
-  readonly judge?: WorkloadRun["judge"];
   /** Default: a `get` of each key through each node. */
   readonly finalReads?: WorkloadRun["finalReads"];
   /** The final keys, if the load creates new ones. */
@@ -46,7 +45,7 @@ export function generatedWorkload(
       if (wrong.length > 0) throw new Error(wrong.join("; "));
       const spread = spreadKeys(options.keys, options.groups, options.groupOfKey);
       const begun = begin({ keys: spread, options, seed, own: ownOf(options) });
-      const { load, judge = null, keys = () => spread } = begun;
+      const { load, keys = () => spread } = begun;
       return {
         get keys() {
           return keys();
@@ -54,7 +53,10 @@ export function generatedWorkload(
         load,
         finalReads:
           begun.finalReads ?? ((boundMs, without) => finalReads(getsOf(keys()), options.nodes, boundMs, without)),
-        judge,
+        setup: {
+          keys: spread,
+          options: Object.fromEntries(table.map(({ name }) => [name, valueOf(table, options.own, name)])),
+        },
       };
     },
   };

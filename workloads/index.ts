@@ -1,4 +1,4 @@
-// A workload is a seeded generator of operations, a model that judges them, and further checks.
+// A workload is a seeded generator of operations, and a checker that judges their answers.
 // Generators are pure state machines. The run loop in campaign/ drives them.
 export type { Choice, DefinedLoad, WorkloadDefinition } from "./define-workload.js";
 export { defineWorkload } from "./define-workload.js";

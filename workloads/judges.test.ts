@@ -1,5 +1,6 @@
 // Tests the judges of counter, unique-ids, mutex and monotonic on hand-written histories.
 import { describe, expect, test } from "vitest";
+import { ownResult } from "./testing/own-result.js";
 import { counter, counterHistory } from "./counter.js";
 import { monotonic } from "./monotonic.js";
 import { mutex } from "./mutex.js";
@@ -11,7 +12,7 @@ import type { Workload } from "./workload.js";
 const judgeOf = (workload: Workload) => (rows: readonly Row[]) => {
   // Keys k0, k1, … whatever the groups.
   const options = { ...testOptions, groups: [], groupOfKey: () => 0 };
-  const result = workload.create(options, 1).judge?.({ operations: handMade(...rows), events: [] });
+  const result = ownResult(workload, workload.create(options, 1), { operations: handMade(...rows), events: [] });
   return { valid: result?.valid, classes: result?.violations.map((violation) => violation.class), result };
 };
 const fine = { valid: true, classes: [] };

@@ -1,7 +1,7 @@
 // Tests real-time order across keys. A writer raises the keys of a chain to its version, each after
 // the previous one was acknowledged. Readers go the other way. After a client sees a version at one
 // key, all earlier keys must have at least that version, even in other groups.
-import type { CheckerResult } from "../checker/index.js";
+import type { CheckerResult, Recorded } from "../checker/index.js";
 import type { ClientReply, JsonValue } from "../cluster/index.js";
 import type { Random } from "../history/index.js";
 import { judgeDerived } from "./derived.js";
@@ -11,7 +11,7 @@ import { taskWorkload } from "./object-workload.js";
 import { wholeNumber } from "./options.js";
 import { checkRising, type Observation } from "./rising.js";
 import { getOf, type Task, type TaskSource, type TaskStep } from "./task-load.js";
-import type { Workload, WorkloadHistory } from "./workload.js";
+import type { Workload } from "./workload.js";
 
 interface Chain {
   readonly keys: readonly string[];
@@ -105,7 +105,7 @@ function chainsOf(keys: readonly string[], length: number): readonly (readonly s
   return chains;
 }
 
-function judgeChains(chains: readonly (readonly string[])[], { operations }: WorkloadHistory): CheckerResult {
+function judgeChains(chains: readonly (readonly string[])[], { operations }: Recorded): CheckerResult {
   const observations: Observation[] = [];
   const places = new Map<JsonValue, { readonly chain: number; readonly position: number }>();
   for (const [chain, keys] of chains.entries())
@@ -136,10 +136,13 @@ export const monotonic: Workload = taskWorkload({
     "Each key holds a version, and keys form chains across the groups. A writer raises the first key of a chain by cas, and each further key when the one before is acknowledged. Readers read a chain in the opposite direction.",
   readShare: 0.45,
   options: [wholeNumber("chain_keys", 4, [1, 100], "keys of one chain")],
-  judgedBy: "whether each answer is at least as new as what the key, or a later key of its chain, had already shown",
+  checker: {
+    name: "monotonic",
+    question: "whether each answer is at least as new as what the key, or a later key of its chain, had already shown",
+    check: (run) => judgeChains(chainsOf(run.setup?.keys ?? [], Number(run.setup?.options["chain_keys"] ?? 1)), run),
+  },
   source(random: Random, keys, own, options) {
     const pick = pickerOf(options);
     return new ChainTasks(chainsOf(keys, own("chain_keys")), (chains) => pick(random, chains));
   },
-  judge: (history, keys, own) => judgeChains(chainsOf(keys, own("chain_keys")), history),
 });

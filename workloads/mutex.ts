@@ -2,7 +2,7 @@
 // `token,count`. A client takes the lock with the next token, reads it back, writes the counter and
 // releases the lock. Clients break a lock that is held too long, because its owner's answer may be
 // lost. The token then stops an owner that was only slow.
-import { describeAnswers, checkCounter, type CheckerResult, type Violation } from "../checker/index.js";
+import { checkCounter, describeAnswers, type CheckerResult, type Recorded, type Violation } from "../checker/index.js";
 import type { ClientReply, JsonValue } from "../cluster/index.js";
 import { countWhile, type Operation } from "../history/index.js";
 import { derivedOf, derivedRead, judgeDerived, objectKey } from "./derived.js";
@@ -11,7 +11,7 @@ import { answerOf, objectText, parseObject, sightings, swapOf, type Swap } from 
 import { wholeNumber } from "./options.js";
 import { checkRising, type Observation } from "./rising.js";
 import { getOf, readOf, type Task, type TaskStep } from "./task-load.js";
-import type { Workload, WorkloadHistory } from "./workload.js";
+import type { Workload } from "./workload.js";
 
 interface Lock {
   readonly token: number;
@@ -130,7 +130,7 @@ interface LockHistory {
   readonly sights: { readonly operation: Operation; readonly owner: string }[];
 }
 
-function judge({ operations }: WorkloadHistory): CheckerResult {
+function check({ operations }: Recorded): CheckerResult {
   const locks = new Map<string, LockHistory>();
   const tokens: Observation[] = [];
   const fences: Observation[] = [];
@@ -300,9 +300,12 @@ export const mutex: Workload = objectWorkload({
     ),
   ],
   empty: (_key, place) => (place % 2 === 0 ? lockText({ token: 0, owner: "" }) : guardedText({ token: 0, count: 0 })),
-  judgedBy:
-    "whether two owners held a lock at once, a token fell, an old owner wrote after a new one, or a guarded write was lost",
-  judge,
+  checker: {
+    name: "mutex",
+    question:
+      "whether two owners held a lock at once, a token fell, an old owner wrote after a new one, or a guarded write was lost",
+    check,
+  },
   writer(context: ObjectContext) {
     const { objects, own } = context;
     const memory = new Map<string, Memory>();

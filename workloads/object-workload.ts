@@ -1,13 +1,14 @@
 // Shared by the workloads of sets, counters and locks. A put creates one object per key, and many
 // threads read and swap it. Minos judges both the store's history and the derived history.
-import type { CheckerResult } from "../checker/index.js";
+import { overRegisters } from "./derived.js";
+import type { Checker } from "../checker/index.js";
 import type { JsonValue, Random } from "../history/index.js";
 import { generatedWorkload } from "./generated-workload.js";
 import { pickerOf, shapeOptions } from "./load-shape.js";
 import { answerOf, Objects } from "./objects.js";
 import { share, type OwnOption } from "./options.js";
 import { readOf, TaskLoad, type Task, type TaskSource } from "./task-load.js";
-import type { Workload, WorkloadHistory, WorkloadOptions } from "./workload.js";
+import type { Workload, WorkloadOptions } from "./workload.js";
 
 export interface ObjectContext {
   readonly random: Random;
@@ -28,10 +29,10 @@ export interface ObjectSpecification {
   /** What a new object of a key holds. */
   readonly empty: (key: string, place: number) => string;
   readonly prefers?: NonNullable<Workload["prefers"]>;
-  readonly judgedBy: string;
+  /** Judges the objects. The answers of the store must be linearizable too. */
+  readonly checker: Checker;
   /** Losers retry at once, so tasks overlap on a key however fast the system is. */
   readonly isContended?: true;
-  judge(history: WorkloadHistory, keys: readonly string[], own: (name: string) => number): CheckerResult;
   writer(context: ObjectContext): ObjectWriter;
 }
 
@@ -52,7 +53,7 @@ export interface TaskSpecification extends Omit<ObjectSpecification, "empty" | "
 }
 
 export function taskWorkload(specification: TaskSpecification): Workload {
-  const { name, description, judgedBy, prefers } = specification;
+  const { name, description, checker, prefers } = specification;
   const table = [
     share("read_share", specification.readShare, "share of tasks that only read"),
     ...specification.options,
@@ -61,18 +62,14 @@ export function taskWorkload(specification: TaskSpecification): Workload {
   const about = {
     name,
     description,
-    model: "cas-register",
+    checker: overRegisters(checker),
     functions: ["get", "put", "cas"],
-    judgedBy,
     ...(prefers === undefined ? {} : { prefers }),
     ...(specification.isContended === true ? {} : { floorsBeyond: { mean_concurrency: oneAfterTheOther } }),
   };
   return generatedWorkload(about, table, ({ keys, options, seed, own }) => {
     const source = (random: Random): TaskSource => specification.source(random, keys, own, options);
-    return {
-      load: new TaskLoad(source, options, name, seed, own("read_share")),
-      judge: (history) => specification.judge(history, keys, own),
-    };
+    return { load: new TaskLoad(source, options, name, seed, own("read_share")) };
   });
 }
 

@@ -39,7 +39,7 @@ function play(broker: Broker, without: ReadonlySet<string> = new Set()) {
   const behaviour = { nodes: 6, concurrency: 18, seed: 1, latencyMs: 8, lostReplies, perform: brokerOf(broker) };
   const { events, operations } = simulate(behaviour, [run.load, run.finalReads(10_000, without)]);
   const questions = operations.filter((one) => one.function === "is-empty");
-  return { questions, ...judge({ mode: "history", events, model: queue.model, initial: null }) };
+  return { questions, ...judge({ mode: "history", events, checker: queue.checker, initial: null }) };
 }
 
 test("a broker that delivers a message again is valid, and the summary counts it", () => {

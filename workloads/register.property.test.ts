@@ -37,7 +37,7 @@ function verdictOf(seed: number, misbehaviour: Partial<StoreBehaviour>) {
     const event = returnEvent === null ? undefined : events[returnEvent];
     return event !== undefined && "attempts" in event ? (event.attempts ?? null) : null;
   };
-  return checkLinearizability(operations, register.model, { initial: null, attemptsOf });
+  return checkLinearizability(operations, "cas-register", { initial: null, attemptsOf });
 }
 
 describe("a correct store", () => {

@@ -11,6 +11,7 @@
 // - Each key is written first, so that reads see more than the initial value.
 //
 // `register` does all of this. The other workloads add or stress one aspect.
+import { linearizable } from "../checker/index.js";
 import { generatedWorkload } from "./generated-workload.js";
 import { burstOption, shapeOptions } from "./load-shape.js";
 import { share, wholeNumber, type OwnOption } from "./options.js";
@@ -50,7 +51,7 @@ function registerWorkload(specification: RegisterSpecification): Workload {
     {
       name,
       description,
-      model: "cas-register",
+      checker: linearizable("cas-register"),
       functions: ["get", "put", "cas"],
       ...(retire === undefined ? {} : { bearsKeys: true }),
       ...(prefers === undefined ? {} : { prefers }),

@@ -1,11 +1,12 @@
 // Each scenario matches the course project, passes on a correct store and fails on a wrong one.
 // Scenario 3 also proves the kill that the original missed.
 import { describe, expect, test } from "vitest";
+import { ownResult, type History } from "./testing/own-result.js";
 import { nodeNames } from "../cluster/index.js";
 import type { FaultStage, HistoryEvent, JsonValue, Operation } from "../history/index.js";
 import { scenario1, scenario2, scenario3 } from "./scenarios.js";
 import { simulate, type StoreBehaviour } from "./testing/simulated-store.js";
-import type { Workload, WorkloadHistory, WorkloadOptions } from "./workload.js";
+import type { Workload, WorkloadOptions } from "./workload.js";
 
 const nodes = nodeNames(6);
 const options: WorkloadOptions = {
@@ -28,9 +29,10 @@ const behaviour: StoreBehaviour = { nodes: 6, concurrency: 6, seed: 1, latencyMs
 function play(workload: Workload, store: Partial<StoreBehaviour> = {}) {
   const run = workload.create(options, 1);
   const played = simulate({ ...behaviour, ...store }, [run.load, run.finalReads(5_000)]);
-  const judge = (history: Partial<WorkloadHistory> = {}) => {
-    if (run.judge === null) throw new Error(`${workload.name} has no judge of its own`);
-    return run.judge({ operations: played.operations, events: played.events, ...history });
+  const judge = (history: Partial<History> = {}) => {
+    const result = ownResult(workload, run, { operations: played.operations, events: played.events, ...history });
+    if (result === null) throw new Error(`${workload.name} has no judge of its own`);
+    return result;
   };
   return { ...played, judge };
 }

@@ -1,9 +1,10 @@
 // The three scenarios of the store's original course project, with their expected answers.
-import type { CheckerResult, UnknownReason, Violation, ViolationClass } from "../checker/index.js";
+import { overRegisters } from "./derived.js";
+import type { Checker, CheckerResult, Recorded, UnknownReason, Violation, ViolationClass } from "../checker/index.js";
 import type { FaultEvent, HistoryEvent, JsonValue, NodeEvent, Operation, TimeNs } from "../history/index.js";
 import { finalReads, getsOf } from "./final-reads.js";
 import { scriptLoad, type ScriptStep } from "./script.js";
-import type { Workload, WorkloadHistory, WorkloadOptions } from "./workload.js";
+import type { Workload, WorkloadOptions } from "./workload.js";
 
 const range = (first: number, last: number): readonly number[] =>
   Array.from({ length: last - first + 1 }, (_, offset) => first + offset);
@@ -34,7 +35,7 @@ interface Interval {
 function judgeChains(
   checker: string,
   chains: readonly (readonly ScriptStep[])[],
-  { operations }: WorkloadHistory,
+  { operations }: Recorded,
   during: Interval | null,
 ): CheckerResult {
   const violations: Violation[] = [];
@@ -88,7 +89,7 @@ interface Scenario extends Partial<Pick<Workload, "ownFaults" | "problems">> {
   readonly description: string;
   readonly chains: readonly (readonly ScriptStep[])[];
   readonly startMs: number;
-  readonly judge?: (history: WorkloadHistory) => CheckerResult;
+  readonly check?: Checker["check"];
 }
 
 function scenarioWorkload(scenario: Scenario): Workload {
@@ -104,7 +105,7 @@ function scenarioWorkload(scenario: Scenario): Workload {
   return {
     name,
     description,
-    model: "cas-register",
+    checker: overRegisters({ name, check: scenario.check ?? ((run) => judgeChains(name, chains, run, null)) }),
     functions: ["get", "put", "cas"],
     ownOptions: [],
     prefers: { keys: keys.length, nodes: 6 },
@@ -118,7 +119,6 @@ function scenarioWorkload(scenario: Scenario): Workload {
         keys,
         load: scriptLoad({ chains, startMs, endMs: options.timeLimitMs }, options.nodes.length),
         finalReads: (boundMs, without) => finalReads(getsOf(keys), options.nodes, boundMs, without),
-        judge: scenario.judge ?? ((history) => judgeChains(name, chains, history, null)),
       };
     },
   };
@@ -160,7 +160,7 @@ function deathOf(events: readonly HistoryEvent[]): (Interval & { readonly nodes:
 }
 
 /** Also proves the kill from two sources, because the original scenario silently killed no node. */
-function judgeScenario3(history: WorkloadHistory): CheckerResult {
+function judgeScenario3(history: Recorded): CheckerResult {
   const unknown = (sentence: string): CheckerResult => ({
     checker: "scenario-3",
     valid: "unknown",
@@ -182,7 +182,7 @@ export const scenario3 = scenarioWorkload({
     "Minos kills the leader of one group. Keys 30 to 40 must still work, because a majority is alive. The run also checks that the node died.",
   chains: scenario3Chains,
   startMs: operationsFromMs,
-  judge: judgeScenario3,
+  check: judgeScenario3,
   ownFaults: () => [{ kind: "kill", target: { by: "leader", group: 0 }, at_ms: killAtMs, for_ms: deadForMs }],
   problems: (options) => [
     ...(options.timeLimitMs < killAtMs + deadForMs

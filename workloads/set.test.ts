@@ -1,5 +1,6 @@
 // Tests how set additions are derived from cas operations, and that the judge finds wrong answers.
 import { describe, expect, test } from "vitest";
+import { ownResult } from "./testing/own-result.js";
 import { operationsOf, type Operation } from "../history/index.js";
 import { set, setHistory } from "./set.js";
 import { cas, get, handMade, mismatch, put } from "./testing/histories.js";
@@ -9,7 +10,7 @@ import { simulate } from "./testing/simulated-store.js";
 const adds = (operations: readonly Operation[]) =>
   setHistory(operations).flatMap(({ function: name, input, outcome }) => (name === "add" ? [[input, outcome]] : []));
 const judge = (operations: readonly Operation[]) =>
-  set.create(testOptions, 1).judge?.({ operations, events: [] }) ?? null;
+  ownResult(set, set.create(testOptions, 1), { operations, events: [] });
 
 test("a set grows up to max_elements, and no further", () => {
   const { load } = set.create({ ...testOptions, timeLimitMs: 2_000, own: { max_elements: 3 } }, 1);

@@ -1,12 +1,12 @@
 // One grow-only set per key, changed by cas. A lost cas, a stale read, and a cas that two nodes
 // granted each show as a missing element.
-import { checkMonotonic, checkSet, type CheckerResult } from "../checker/index.js";
+import { checkMonotonic, checkSet, type CheckerResult, type Recorded } from "../checker/index.js";
 import type { JsonValue, Operation } from "../history/index.js";
 import { countOutcomes, derivedOf, derivedRead, judgeDerived, objectKey, type Attempt } from "./derived.js";
 import { objectText, sightings, swapOf, swapTask, type Change } from "./objects.js";
 import { wholeNumber } from "./options.js";
 import { objectWorkload } from "./object-workload.js";
-import type { Workload, WorkloadHistory } from "./workload.js";
+import type { Workload } from "./workload.js";
 
 const elementsOf = (text: string): readonly number[] => (text === "" ? [] : text.split(",").map(Number));
 
@@ -39,7 +39,7 @@ export function setHistory(operations: readonly Operation[]): readonly Operation
   return derived;
 }
 
-function judge({ operations }: WorkloadHistory): CheckerResult {
+function check({ operations }: Recorded): CheckerResult {
   const derived = setHistory(operations);
   const { ok, info, fail } = countOutcomes(derived.filter((operation) => operation.function === "add"));
   const set = checkSet(derived, null);
@@ -64,8 +64,7 @@ export const set: Workload = objectWorkload({
   readShare: 0.4,
   options: [maxElements],
   empty: () => "",
-  judgedBy: "whether an element is lost, stale or from nowhere",
-  judge,
+  checker: { name: "set", question: "whether an element is lost, stale or from nowhere", check },
   writer({ random, objects, own }) {
     let lastElement = 0;
     return (key, known) => {

@@ -1,6 +1,6 @@
 // Transactions over lists or registers. Source of both workloads: Kingsbury and Alvaro, "Elle:
 // Inferring Isolation Anomalies from Experimental Observations" (2020).
-import { grouped } from "../checker/index.js";
+import { grouped, isolation } from "../checker/index.js";
 import {
   transactionFunction,
   type JsonValue,
@@ -138,7 +138,7 @@ function transactionWorkload(name: TransactionModel, action: "append" | "w", des
     {
       name,
       description,
-      model: name,
+      checker: isolation("planned", name),
       functions: [transactionFunction],
       bearsKeys: true,
       readsOf,

@@ -1,12 +1,12 @@
 // One id sequence per key. A client that increments it by cas owns the new id. Nearly every
 // operation is a contended cas, and an id granted twice is an obvious violation.
-import { describeAnswers, type CheckerResult, type Violation } from "../checker/index.js";
+import { describeAnswers, type CheckerResult, type Recorded, type Violation } from "../checker/index.js";
 import type { Operation } from "../history/index.js";
 import { judgeDerived, objectKey } from "./derived.js";
 import { numberIn, objectText, sightings, swapOf, swapTask, type Change } from "./objects.js";
 import { objectWorkload } from "./object-workload.js";
 import { checkRising, type Observation } from "./rising.js";
-import type { Workload, WorkloadHistory } from "./workload.js";
+import type { Workload } from "./workload.js";
 
 const shownAtMost = 5;
 
@@ -34,7 +34,7 @@ function idsOf(operations: readonly Operation[]): {
   return { granted, seen, unknown };
 }
 
-function judge({ operations }: WorkloadHistory): CheckerResult {
+function check({ operations }: Recorded): CheckerResult {
   const { granted, seen, unknown } = idsOf(operations);
   const rising = checkRising("unique-ids", "stale read", "from", [...granted, ...seen]);
   const twice = grantedTwice(granted);
@@ -77,8 +77,11 @@ export const uniqueIds: Workload = objectWorkload({
   empty: () => "0",
   prefers: { keys: 4 },
   isContended: true,
-  judgedBy: "whether each id was given out only once, and later ids are greater",
-  judge,
+  checker: {
+    name: "unique-ids",
+    question: "whether each id was given out only once, and later ids are greater",
+    check,
+  },
   writer({ random }) {
     const raise: Change = ({ made, rest }) => {
       const last = numberIn(rest);

@@ -1,7 +1,7 @@
 // A workload: what clients do, and what makes its answers right or wrong.
-import type { CheckerResult, JudgeFloors } from "../checker/index.js";
+import type { Checker, JudgeFloors, WorkloadSetup } from "../checker/index.js";
 import type { ClientRequest, GroupLayout, NodeName } from "../cluster/index.js";
-import type { HistoryEvent, JsonValue, Operation } from "../history/index.js";
+import { transactionFunction, type JsonValue } from "../history/index.js";
 import type { Generator } from "./generator.js";
 
 /** Everything a workload may depend on besides the seed. */
@@ -24,20 +24,14 @@ export interface WorkloadOptions {
   readonly own: { readonly [name: string]: JsonValue };
 }
 
-/** What a workload's own checker may look at. */
-export interface WorkloadHistory {
-  readonly operations: readonly Operation[];
-  readonly events: readonly HistoryEvent[];
-}
-
 export interface WorkloadRun {
   /** The run's keys, including any created so far. The final reads cover all of them. */
   readonly keys: readonly JsonValue[];
   readonly load: Generator;
   /** Reads every key through every node not in `without`, for at most `boundMs`. */
   finalReads(boundMs: number, without?: ReadonlySet<string>): Generator;
-  /** Checks expectations beyond the model, e.g. a scenario's exact answers. Pure. */
-  readonly judge: ((history: WorkloadHistory) => CheckerResult) | null;
+  /** What the workload's checker needs to know of this run. */
+  readonly setup?: WorkloadSetup | undefined;
 }
 
 export interface WorkloadFloors {
@@ -48,15 +42,13 @@ export interface WorkloadFloors {
 export interface Workload {
   readonly name: string;
   readonly description: string;
-  /** Kebab-case name of the model that judges it. */
-  readonly model: string;
+  /** Judges its answers. */
+  readonly checker: Checker;
   readonly functions: readonly string[];
   /** The workload creates keys while it runs, so they are known only at the end. */
   readonly bearsKeys?: boolean;
   /** The requests that read these keys at the end. Default: a `get` of each. */
   readonly readsOf?: (keys: readonly JsonValue[], options: WorkloadOptions) => readonly ClientRequest[];
-  /** What its own judge checks. Completes the sentence "judged by the model … and by …". */
-  readonly judgedBy?: string;
   /** Its own options: default and meaning of each. */
   readonly ownOptions: readonly { readonly name: string; readonly default: JsonValue; readonly meaning: string }[];
   /** Overrides the plan's defaults, but not the user's choices. */
@@ -71,3 +63,5 @@ export interface Workload {
   problems(options: WorkloadOptions): readonly string[];
   create(options: WorkloadOptions, seed: number): WorkloadRun;
 }
+
+export const hasTransactions = ({ functions }: Workload): boolean => functions.includes(transactionFunction);

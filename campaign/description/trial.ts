@@ -1,5 +1,5 @@
 // The trial run of a description: a few calm seconds, then one fault of each relevant kind.
-import { isTransactionModel } from "../../checker/index.js";
+import { isTransactionModel } from "../../history/index.js";
 import { nodeNames, type System } from "../../cluster/index.js";
 import { workloads } from "../../workloads/index.js";
 import { UsageError } from "../../run/exit-code.js";

@@ -15,6 +15,6 @@ export async function runWorkload(workload: string, flags: KnobValues): Promise<
   const { plan, system } = await prepareRun(request, { toxiproxy: null, baseImage: null });
   const deterministic = await deterministicOf(system);
   const judged = await simulateAndJudge(plan, system, deterministic);
-  const own = judged.run.workload.judge === null ? null : (judged.verdict.checkers.at(-1) ?? null);
+  const own = judged.verdict.checkers.find(({ checker }) => checker === workload) ?? null;
   return { ...judged, own };
 }

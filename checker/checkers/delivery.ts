@@ -13,9 +13,6 @@ import { resultOf, type CheckerResult, type KeyResult, type UnknownReason, type 
 import { refusedByQueue } from "../models/queue.js";
 import { elementsOf, taken, violationOf, type Element, type Found } from "./queue.js";
 
-/** The name of this model. It has no sequential specification, so no engine can judge it. */
-export const atLeastOnceQueue = "at-least-once-queue";
-
 const shownAtMost = 5;
 
 /** `nodes` must all find each queue empty. Default: those that were asked after the last enqueue. */
@@ -55,7 +52,7 @@ export function checkDelivery(
     keys.push({ key, valid, operations: own.length, engine: "delivery", durationMs, linearization: null, reason });
   }
   const sentence = `Messages: ${counts.acknowledged} acknowledged, ${counts.undelivered} of them never delivered; ${counts.redelivered} redelivered; ${counts.recovered} delivered after an enqueue of unknown outcome.`;
-  return { ...resultOf("delivery", violations, { ...counts, sentence }, unknown), keys };
+  return { ...resultOf("delivery", violations, counts, unknown), sentence, keys };
 }
 
 function problemOf(operation: Operation): string | null {

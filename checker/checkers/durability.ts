@@ -2,12 +2,12 @@
 // real time allow a lost append, because they can order its transaction after all reads.
 import type { Operation, TimeNs } from "../../history/index.js";
 import { byTouchedKey, stepsIn } from "../common/access.js";
-import type { JudgedRun } from "../common/judge-input.js";
+import type { Recorded } from "../common/judge-input.js";
 import { canonical, grouped, listOf, show } from "../common/values.js";
 import { resultOf, type CheckerResult, type UnknownReason, type Violation } from "../common/verdict.js";
 import { secondsOf } from "../explain/moments.js";
 
-type DurabilityInput = Pick<JudgedRun, "events" | "operations" | "onlyLeaderServes">;
+type DurabilityInput = Pick<Recorded, "events" | "operations" | "onlyLeaderServes">;
 
 /**
  * An append that no final read shows is lost, if the node that acknowledged it (or the leader)

@@ -6,12 +6,12 @@ import {
   type TransactionModel,
 } from "../../history/index.js";
 import { defaultIsolation, isolationLevels, type IsolationLevel } from "../common/isolation.js";
-import type { JudgedRun } from "../common/judge-input.js";
+import type { Recorded } from "../common/judge-input.js";
 import { resultOf, type CheckerResult } from "../common/verdict.js";
 import { judgeTransactions } from "../transactions/judge-transactions.js";
 import type { TransactionOptions, TransactionResult } from "../transactions/result.js";
 
-export function checkIsolation(run: JudgedRun, model: TransactionModel): CheckerResult {
+export function checkIsolation(run: Recorded, model: TransactionModel): CheckerResult {
   const { events, operations, initial, clock = "times", budget = {}, watch = {} } = run;
   const asked = run.isolation ?? events.find((event) => event.type === "header")?.isolation ?? defaultIsolation;
   const level = isolationLevels.find((one) => one === asked);
@@ -29,8 +29,19 @@ export function checkIsolation(run: JudgedRun, model: TransactionModel): Checker
 export function isolationResult(history: TransactionHistory, options: TransactionOptions): CheckerResult {
   const result = judgeTransactions(history, options);
   const { checker, valid, violations, unknown, level, levels, allowed, assumed } = result;
-  const details = { class: result.class, ...(valid === true ? { sentence: otherLevels(result) } : {}) };
-  return { checker, valid, violations, unknown, level, levels, allowed, assumed, details };
+  const words = valid === true ? { sentence: otherLevels(result) } : {};
+  return {
+    checker,
+    valid,
+    violations,
+    unknown,
+    level,
+    levels,
+    allowed,
+    assumed,
+    ...words,
+    details: { class: result.class },
+  };
 }
 
 const malformed = (sentence: string): CheckerResult =>

@@ -1,13 +1,18 @@
 // No write counts as lost until the system has settled. Missing answers are stale, missing log
 // entries are unknown, and the run is not valid.
 import { expect, test } from "vitest";
-import { judge } from "../judge.js";
-import type { JudgeInput } from "../common/judge-input.js";
+import { linearizable } from "../built-in.js";
+import { judge, type JudgeInput } from "../judge.js";
 import { runnerEvent, smallGet as get, smallPut as put, smallRun } from "../testing/small-run.js";
 
 const detail = { nodes: ["n3"], groups: [1], waited_ms: 10_000 };
 const unsettled = runnerEvent(90, "not-settled", detail);
-const common = { mode: "history", model: "cas-register", initial: null, corruptions: { count: 0 } } as const;
+const common = {
+  mode: "history",
+  checker: linearizable("cas-register"),
+  initial: null,
+  corruptions: { count: 0 },
+} as const;
 
 /** The first value comes back, and everybody sees it. */
 const gone = [

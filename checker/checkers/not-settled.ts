@@ -23,7 +23,7 @@ export function notSettled(events: readonly HistoryEvent[]): UnknownReason | nul
 /** Turns writes missing from the log into unknowns, for a system that has not settled. */
 export function withoutLosses(checker: CheckerResult): CheckerResult {
   const lost = checker.violations.filter((violation) => violation.class === "lost write");
-  if (checker.checker !== "acknowledged" || lost.length === 0) return checker;
+  if (lost.length === 0) return checker;
   const unknown = lost.map(({ sentence }) => ({
     code: "not-settled" as const,
     sentence: `not seen again, but the system had not settled: ${sentence}`,

@@ -1,5 +1,6 @@
 // The exact results of the queue checker. The property tests compare it with the models.
 import { expect, test } from "vitest";
+import { linearizable } from "../built-in.js";
 import { readHistory, type Operation } from "../../history/index.js";
 import { judge } from "../judge.js";
 import { failed, timedHistory as history } from "../testing/timed-history.js";
@@ -56,7 +57,13 @@ test("one lost element among fifty is found, although a search would not end", (
   const document = readHistory([...puts, ...drains].join("\n"), { model: "unordered-queue" });
   if (document instanceof Error) throw document;
   const { events, model, initial } = document;
-  const verdict = judge({ mode: "history", events, model, initial, budget: { configurations: 100 } });
+  const verdict = judge({
+    mode: "history",
+    events,
+    checker: linearizable(model),
+    initial,
+    budget: { configurations: 100 },
+  });
   expect(verdict.valid).toBe(false);
   expect(verdict.violations[0]?.sentence).toMatch(/enqueue 20 by process 0 .* no dequeue that may have taken 20/);
 });

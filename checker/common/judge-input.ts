@@ -1,10 +1,9 @@
-// What `judge` is given: plain values only.
+// What `judge` is given, and what it gives to a checker.
 import type { HistoryEvent, JsonValue, Operation, Reading, TimeNs } from "../../history/index.js";
 import type { BudgetLimits, BudgetWatch } from "./budget.js";
 import type { EngineName } from "../engines/engine.js";
 import type { FurtherFloors } from "../strength/floors.js";
 import type { FaultSpan } from "./faults.js";
-import type { AnyModel } from "./model.js";
 import type { IsolationLevel } from "./isolation.js";
 
 /** The floors of a plan. A run below one of them is `unknown: weak`. */
@@ -69,12 +68,12 @@ export interface LoggedCommand {
   readonly input: JsonValue;
 }
 
-export interface JudgeInput {
+/** What is known of a run or a recorded history. */
+export interface Observed {
   /** `run` also judges faults, vacuity and availability. `history` is for recorded histories. */
   readonly mode: "run" | "history";
   readonly events: readonly HistoryEvent[];
-  /** A built-in's name, or your own model. */
-  readonly model: string | AnyModel;
+  /** The value of each key before the first operation. */
   readonly initial: JsonValue;
   /** The level that transactions must satisfy. Default: the header's, else strict-serializable. */
   readonly isolation?: IsolationLevel | undefined;
@@ -98,13 +97,13 @@ export interface JudgeInput {
   readonly nodes?: readonly string[];
   /** mode run: all keys. Each needs a completed write, a completed read and its final reads. */
   readonly keys?: readonly JsonValue[];
+  /** mode run: what the workload began with. */
+  readonly setup?: WorkloadSetup | undefined;
   readonly groups?: readonly JudgeGroup[];
   /** Which group serves a key; needed for the availability check per group. */
   readonly groupOfKey?: (key: JsonValue) => number;
   /** mode run: after the final heal each group must serve within this bound. */
   readonly recoveryBoundMs?: number;
-  /** mode run, for a program: the share of operations that must succeed. Its protocol is judged too. */
-  readonly answeredShare?: number;
   /** mode run: whether the workload ends with every key read through every node. Default true. */
   readonly finalReads?: boolean;
   /** mode run: followers refuse reads, so one final read of each key is enough. */
@@ -121,8 +120,19 @@ export interface JudgeInput {
   readonly cannotSee?: readonly string[];
 }
 
-/** The input of `judge`, with the operations and faults from its events. */
-export interface JudgedRun extends JudgeInput {
+export interface WorkloadSetup {
+  readonly keys: readonly string[];
+  /** The workload's own options, with their defaults. */
+  readonly options: { readonly [name: string]: JsonValue };
+}
+
+/** What a checker judges. */
+export interface Recorded extends Observed {
+  /** In the order of their calls. `index` is an operation's place in this list. */
   readonly operations: readonly Operation[];
   readonly faults: readonly FaultSpan[];
+  /** The system had not recovered when the final reads began. A write that they miss may still exist. */
+  readonly isUnsettled?: boolean;
+  /** The commands on a key in the decided log, if the system shows one. */
+  readonly logs?: { onKey(key: JsonValue): readonly LoggedCommand[] | null } | null;
 }

@@ -2,28 +2,13 @@
 import type { JsonValue } from "../../history/index.js";
 import type { ErrorCount } from "./errors.js";
 import type { Claim } from "../explain/claims.js";
-import type { AnomalyClass, Counterexample, IsolationLevel } from "./isolation.js";
+import type { Counterexample, IsolationLevel } from "./isolation.js";
 import type { Measure } from "./measure.js";
 
 export type Validity = true | false | "unknown";
 
-export type ViolationClass =
-  | "stale read"
-  | "dirty read"
-  | "lost write"
-  | "resurrected write"
-  | "forked CAS"
-  | "read of a failed write"
-  | "value from nowhere"
-  | "lock held twice"
-  | "duplicate id"
-  | "duplicate offset"
-  | "wrong answer"
-  | "protocol error"
-  | "replica divergence"
-  | "crash"
-  | "unavailable"
-  | AnomalyClass;
+/** The kind of a violation in a few words, such as "stale read". A checker may coin its own. */
+export type ViolationClass = string;
 
 /**
  * How the core of a linearizability violation was proved.
@@ -137,20 +122,23 @@ export function systemViolation(
   return { class: name, checker, sentence, key: null, operations: [], timeNs, fingerprint };
 }
 
+export const unknownCodes = [
+  "vacuous",
+  "weak",
+  "starved",
+  "not-settled",
+  "budget",
+  "interrupted",
+  "infrastructure",
+  "checker-threw",
+  "nothing-to-judge",
+  "malformed",
+  "not-applicable",
+] as const;
+
 /** Why a verdict is unknown, as a machine-readable code and a sentence. */
 export interface UnknownReason {
-  readonly code:
-    | "vacuous"
-    | "weak"
-    | "starved"
-    | "not-settled"
-    | "budget"
-    | "interrupted"
-    | "infrastructure"
-    | "checker-threw"
-    | "nothing-to-judge"
-    | "malformed"
-    | "not-applicable";
+  readonly code: (typeof unknownCodes)[number];
   readonly sentence: string;
   /** The sentence without the measurements at its end, where it has some. */
   readonly brief?: string;
@@ -174,9 +162,31 @@ export interface KeyResult {
   readonly reason: string | null;
 }
 
-export interface CheckerResult {
-  readonly checker: string;
+/** A violation as a checker reports it. Its key and time default to those of its last operation. */
+export type Finding = Pick<Violation, "class" | "sentence"> & Partial<Violation>;
+
+/** What a checker returns. False needs a violation, and "unknown" needs a reason. */
+export interface Result {
   readonly valid: Validity;
+  readonly violations?: readonly Finding[];
+  readonly unknown?: readonly UnknownReason[];
+  /** What was checked, with figures. A valid verdict quotes it. */
+  readonly sentence?: string;
+  /** What is odd but allowed, one sentence each. */
+  readonly warnings?: readonly string[];
+  /** Its violations are missed time bounds. On a starved machine they count as unknown. */
+  readonly isBoundByTime?: true;
+  /** How much the checker could have seen. These join the verdict's `strength`. */
+  readonly measures?: readonly Measure[];
+  /** Anything else that `verdict.json` shall keep. */
+  readonly details?: JsonValue;
+  /** The results that `all` has combined. */
+  readonly parts?: readonly CheckerResult[];
+}
+
+/** A complete result, as a verdict lists it. */
+export interface CheckerResult extends Omit<Result, "parts"> {
+  readonly checker: string;
   readonly violations: readonly Violation[];
   readonly unknown: readonly UnknownReason[];
   /** linearizability and delivery only. */
@@ -187,7 +197,6 @@ export interface CheckerResult {
   /** isolation only: anomalies that break other levels, and what the answer takes for granted. */
   readonly allowed?: readonly Violation[];
   readonly assumed?: readonly string[];
-  readonly details?: JsonValue;
 }
 
 /** Builds a checker's result and derives its validity. `details` holds figures for people. */

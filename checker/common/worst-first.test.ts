@@ -1,17 +1,21 @@
 // The worst finding of any checker is the headline. checker/judge-composition.test.ts tests the
 // order within one verdict.
 import { expect, test } from "vitest";
+import { linearizable } from "../built-in.js";
 import { judge } from "../judge.js";
 import { smallGet, smallPut, smallRun } from "../testing/small-run.js";
 import type { CheckerResult, Violation, ViolationClass } from "./verdict.js";
-import { isAsBad, withChecker } from "./worst-first.js";
+import { isAsBad } from "./worst-first.js";
 
-const stale = judge({
-  mode: "history",
-  events: smallRun([smallPut("k", 1, 0), smallPut("k", 2, 2), smallGet("k", 1, 4), smallGet("k", 2, 6)]),
-  model: "register",
-  initial: null,
-});
+const stale = smallRun([smallPut("k", 1, 0), smallPut("k", 2, 2), smallGet("k", 1, 4), smallGet("k", 2, 6)]);
+const beside = (events: typeof stale, ...results: readonly CheckerResult[]) =>
+  judge({
+    mode: "history",
+    events,
+    checker: linearizable("register"),
+    others: results.map((result) => ({ name: "own", check: () => result })),
+    initial: null,
+  });
 
 function found(...classes: readonly ViolationClass[]): CheckerResult {
   const violations = classes.map((name): Violation => ({
@@ -27,24 +31,27 @@ function found(...classes: readonly ViolationClass[]): CheckerResult {
 }
 
 test("another checker's finding becomes the headline if it is worse, and not if it is not", () => {
-  const diverged = withChecker(stale, found("unavailable", "replica divergence"));
+  const diverged = beside(stale, found("unavailable", "replica divergence"));
   expect(diverged.violations.map((violation) => violation.class)).toEqual([
     "replica divergence",
     "stale read",
     "unavailable",
   ]);
   expect(diverged.summary).toBe("Violation (and 2 more): replica divergence. It is a replica divergence.");
-  expect(withChecker(stale, found("unavailable")).summary).toBe(
-    stale.summary.replace("Violation:", "Violation (and 1 more):"),
+  expect(beside(stale, found("unavailable")).summary).toBe(
+    beside(stale).summary.replace("Violation:", "Violation (and 1 more):"),
   );
 });
 
 test("a checker without findings changes nothing, but its doubt replaces a valid summary", () => {
-  expect(withChecker(stale, found())).toEqual({ ...stale, checkers: [...stale.checkers, found()] });
-  const valid = judge({ mode: "history", events: smallRun([smallPut("k", 1, 0)]), model: "register", initial: null });
-  const doubt = { code: "not-applicable", sentence: "It cannot tell." } as const;
-  const doubted = withChecker(valid, { ...found(), valid: "unknown", unknown: [doubt] });
-  expect([doubted.valid, doubted.summary, doubted.unknown.at(-1)]).toEqual(["unknown", doubt.sentence, doubt]);
+  expect(beside(stale, found())).toMatchObject({ valid: false, summary: beside(stale).summary });
+  const doubt = { code: "not-applicable", sentence: "it cannot tell" } as const;
+  const doubted = beside(smallRun([smallPut("k", 1, 0)]), { ...found(), valid: "unknown", unknown: [doubt] });
+  expect([doubted.valid, doubted.summary, doubted.unknown.at(-1)]).toEqual([
+    "unknown",
+    "Unknown: not-applicable: it cannot tell.",
+    doubt,
+  ]);
 });
 
 test("damaged data ranks worst, and unavailability least bad", () => {

@@ -1,9 +1,8 @@
 // Ranks violations. The worst one from any checker becomes the verdict's headline.
-import type { AnomalyClass } from "./isolation.js";
-import { composeValidity, type CheckerResult, type Verdict, type Violation, type ViolationClass } from "./verdict.js";
+import type { Violation, ViolationClass } from "./verdict.js";
 
 /** Damaged data is worst, then stale answers, crashes and unavailability. */
-const badness: Readonly<Partial<Record<ViolationClass, number>>> = {
+const badness: Readonly<Record<string, number>> = {
   "replica divergence": 4,
   "value from nowhere": 4,
   "read of a failed write": 4,
@@ -19,11 +18,11 @@ const badness: Readonly<Partial<Record<ViolationClass, number>>> = {
   "protocol error": 2,
   crash: 1,
   unavailable: 0,
-} satisfies Record<Exclude<ViolationClass, AnomalyClass>, number>;
+};
 
-/** Anomalies of transactions rank as damaged data, and keep the order that their checker gave. */
+/** Other classes, such as anomalies of transactions, rank as damaged data, and keep the order that their checker gave. */
 function badnessOf(name: ViolationClass): number {
-  return badness[name] ?? 4;
+  return (Object.hasOwn(badness, name) ? badness[name] : undefined) ?? 4;
 }
 
 /** Breaks ties: the class that says most about the system's state comes first. */
@@ -65,21 +64,4 @@ export function headlineOf(violations: readonly Violation[]): string {
   if (worst === undefined) throw new Error("invariant: there is a violation");
   const more = violations.length > 1 ? ` (and ${violations.length - 1} more)` : "";
   return `Violation${more}: ${worst.class}. ${worst.sentence}`;
-}
-
-/** Adds another checker's result to a verdict. */
-export function withChecker(verdict: Verdict, result: CheckerResult): Verdict {
-  const valid = composeValidity([verdict.valid, result.valid]);
-  const violations = worstFirst([...verdict.violations, ...result.violations]);
-  const [doubt] = result.unknown;
-  const summary =
-    violations.length > 0 ? headlineOf(violations) : valid === verdict.valid ? verdict.summary : doubt?.sentence;
-  return {
-    ...verdict,
-    valid,
-    summary: summary ?? verdict.summary,
-    violations,
-    unknown: [...verdict.unknown, ...result.unknown],
-    checkers: [...verdict.checkers, result],
-  };
 }

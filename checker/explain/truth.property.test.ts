@@ -2,6 +2,7 @@
 // histories of faulty systems with many unknown operations. A failure prints its seed.
 //   MINOS_HISTORIES=10000 npx vitest run checker/explain/truth    more of them
 import { expect, test } from "vitest";
+import { linearizable } from "../built-in.js";
 import { createRandom, operationsOf } from "../../history/index.js";
 import { judge } from "../judge.js";
 import { faultyHistory, faultyModels } from "../testing/faulty-history.js";
@@ -19,7 +20,14 @@ test(`no sentence about ${histories} histories is false`, () => {
       faultyModels[seed % faultyModels.length],
     );
     const operations = operationsOf(events);
-    const { violations } = judge({ mode: "history", events, model, initial, clock, corruptions: { count: 0 } });
+    const { violations } = judge({
+      mode: "history",
+      events,
+      checker: linearizable(model),
+      initial,
+      clock,
+      corruptions: { count: 0 },
+    });
     const attemptsOf = ({ returnEvent }: { readonly returnEvent: number | null }): number | null => {
       const event = events[returnEvent ?? -1];
       return event !== undefined && "attempts" in event ? (event.attempts ?? null) : null;

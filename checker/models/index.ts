@@ -19,10 +19,11 @@ export function modelNamed(name: string): AnyModel | null {
 
 /** Looks up a model by name, or returns the given model. Throws for an unknown name. */
 export function resolveModel(model: string | AnyModel): AnyModel {
-  if (typeof model !== "string") return model;
-  const known = modelNamed(model);
-  if (known === null) throw new Error(`model "${model}" is not one of ${modelNames.join(", ")}`);
-  return known;
+  const known = typeof model === "string" ? modelNamed(model) : model;
+  // JavaScript may pass anything, such as a definition that has not been through `defineModel`.
+  if (typeof known?.open === "function") return known;
+  const what = typeof model === "string" ? `model "${model}"` : "a model that does not come from defineModel()";
+  throw new Error(`${what} is not one of ${modelNames.join(", ")}`);
 }
 
 export { casRegister, counter, kv, kvAppend, mutex, queue, register, set, unorderedQueue };

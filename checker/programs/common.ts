@@ -1,11 +1,11 @@
 // What the checkers of Maelstrom's workloads share.
 import type { Operation, Phase } from "../../history/index.js";
 import type { FaultSpan } from "../common/faults.js";
-import type { JudgedRun } from "../common/judge-input.js";
+import type { Recorded } from "../common/judge-input.js";
 import type { UnknownReason, Violation, ViolationClass } from "../common/verdict.js";
 import { seconds } from "../explain/moments.js";
 
-export type ProgramRun = Pick<JudgedRun, "events" | "operations" | "faults" | "nodes">;
+export type ProgramRun = Pick<Recorded, "events" | "operations" | "faults" | "nodes">;
 
 /** One mistake repeats all through a run, and a few examples show it. */
 export const shownAtMost = 5;

@@ -69,11 +69,11 @@ export function checkEventualSet(run: ProgramRun): CheckerResult {
   }
   const latencies = owed.map(({ known, lackedNs }) => Math.max(0, lackedNs - (known?.returnNs ?? 0)));
   const figures = {
-    sentence: `In the end, every node holds all ${owed.length} values.`,
     stable_latency_ms: spreadOf(latencies),
   };
   const isWhole = lost.length === 0 && doubts.length === 0;
-  return resultOf(checker, [...strangers, ...lost], isWhole ? figures : {}, doubts);
+  const sentence = `In the end, every node holds all ${owed.length} values.`;
+  return { ...resultOf(checker, [...strangers, ...lost], isWhole ? figures : {}, doubts), sentence };
 }
 
 /** A final read that shows more than its node had halfway through the wait. Slow gossip is no loss. */
@@ -191,7 +191,7 @@ export function checkEventualCounter(run: ProgramRun): CheckerResult {
     );
   });
   const sentence = `In the end, the nodes read ${[...new Set(reads.map(({ output }) => show(output)))].join(" or ")}.`;
-  return resultOf(checker, violations, violations.length + doubts.length === 0 ? { sentence } : {}, doubts);
+  return { ...resultOf(checker, violations, {}, doubts), sentence };
 }
 
 /** A final read that differs from its node's read halfway through the wait, if slow gossip explains all. */

@@ -78,7 +78,7 @@ export function checkOffsetLog({ operations }: ProgramRun): CheckerResult {
     sentence: `no poll shows ${unseen.length} of ${sends.length} acknowledged messages, such as ${show(send.input)} at offset ${show(send.output)} of key ${show(send.key)}: they are lost, or very late`,
   }));
   const sentence = `Polls showed ${sends.length - unseen.length} acknowledged messages in ${logs.size} logs.`;
-  return resultOf("offset-log", [...found.values()], { sentence }, doubts);
+  return { ...resultOf("offset-log", [...found.values()], {}, doubts), sentence };
 }
 
 type Report = (

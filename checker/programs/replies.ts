@@ -1,6 +1,6 @@
 // Whether a program keeps Maelstrom's protocol, answers its clients, and how many messages it needs.
 import { transactionFunction, transactionModels, type JsonValue, type Operation } from "../../history/index.js";
-import type { JudgedRun } from "../common/judge-input.js";
+import type { Recorded } from "../common/judge-input.js";
 import { fieldOf, grouped, listOf, numberIn } from "../common/values.js";
 import { resultOf, type CheckerResult, type UnknownReason, type Violation } from "../common/verdict.js";
 import { endOf, faultBetween, mistake, nodeOf, spreadOf, type ProgramRun } from "./common.js";
@@ -71,7 +71,7 @@ function readsForeignWrite({ outcome, output }: Operation): boolean {
  * although no fault was in the way, or if fewer than `share` of all requests succeed.
  */
 export function checkReplies(
-  run: ProgramRun & Pick<JudgedRun, "model" | "endedByViolation">,
+  run: ProgramRun & Pick<Recorded, "endedByViolation"> & { readonly model: string },
   share: number,
 ): CheckerResult {
   const { operations, faults, model, endedByViolation = false } = run;
@@ -136,7 +136,7 @@ export function measureMessages({
   operations,
   nodes = [],
   model,
-}: ProgramRun & Pick<JudgedRun, "model">): CheckerResult {
+}: ProgramRun & { readonly model: string }): CheckerResult {
   const [counts = null] = events.flatMap((event) =>
     event.type === "runner" ? (fieldOf(event.detail, "messages") ?? []) : [],
   );

@@ -34,5 +34,5 @@ export function checkUniqueIds({ operations }: ProgramRun): CheckerResult {
       mistake(["unique-ids", isOneNode ? "one node" : "two nodes"], "duplicate id", [first, one], sentence),
     );
   }
-  return resultOf("unique-ids", violations, { sentence: `${owners.size} ids differ.`, repeats });
+  return { ...resultOf("unique-ids", violations, { repeats }), sentence: `${owners.size} ids differ.` };
 }

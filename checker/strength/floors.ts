@@ -3,7 +3,7 @@
 import type { HistoryEvent } from "../../history/index.js";
 import { attemptsOf } from "../common/attempts.js";
 import { disturbances, isProved, type FaultSpan } from "../common/faults.js";
-import type { JudgedRun } from "../common/judge-input.js";
+import type { Recorded } from "../common/judge-input.js";
 import { byTouchedKey, hasKey, keysRead, keysWritten } from "../common/access.js";
 import { boundOf, measureRun, type RunMeasure } from "../common/measure.js";
 import { OpenOperations } from "./open-operations.js";
@@ -41,7 +41,7 @@ export interface FurtherFloors {
   readonly max_runner_lag_share?: number;
 }
 
-type FloorsInput = Required<Pick<JudgedRun, "events" | "operations" | "faults" | "nodes">>;
+type FloorsInput = Required<Pick<Recorded, "events" | "operations" | "faults" | "nodes">>;
 
 /** The measures with an upper limit. */
 const limits = { max_runner_lag_p99_ms: "runner_lag_p99_ms", max_runner_lag_share: "runner_lag_share" } as const;

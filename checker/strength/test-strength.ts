@@ -1,7 +1,7 @@
 // Test strength: how much a run could have shown. Below a floor the run is `unknown: weak`.
 import type { HistoryEvent, Operation } from "../../history/index.js";
 import { struckNothing, type FaultSpan } from "../common/faults.js";
-import type { JudgedRun } from "../common/judge-input.js";
+import type { Recorded } from "../common/judge-input.js";
 import { byTouchedKey } from "../common/access.js";
 import {
   boundOf,
@@ -20,7 +20,7 @@ import { OpenOperations } from "./open-operations.js";
 import { runnerLag, runnerMeasures } from "./runner-lag.js";
 
 type StrengthInput = Pick<
-  JudgedRun,
+  Recorded,
   "mode" | "events" | "operations" | "faults" | "floors" | "floorsNotAsked" | "nodes"
 >;
 

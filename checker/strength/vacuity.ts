@@ -1,7 +1,7 @@
 // Vacuity: a run that skipped what it was meant to test is unknown, not valid.
 import type { Operation } from "../../history/index.js";
 import { struckNothing, type FaultSpan } from "../common/faults.js";
-import type { JudgedRun } from "../common/judge-input.js";
+import type { Recorded } from "../common/judge-input.js";
 import { contendedTransactions } from "./floors.js";
 import { OpenOperations } from "./open-operations.js";
 import { canonical, fieldOf, show } from "../common/values.js";
@@ -9,7 +9,7 @@ import { reasonWith, type UnknownReason } from "../common/verdict.js";
 import { isTransaction, keysOf, keysRead, keysWritten } from "../common/access.js";
 
 export type VacuityInput = Pick<
-  JudgedRun,
+  Recorded,
   "events" | "operations" | "faults" | "expectedFaults" | "nodes" | "keys" | "finalReads" | "onlyLeaderServes"
 >;
 

@@ -1,5 +1,6 @@
 // One damaged file, read and judged: an error that names a place inside the file, or a verdict that
 // stands up. Throws otherwise.
+import { linearizable } from "../built-in.js";
 import {
   createRandom,
   formatEvent,
@@ -129,7 +130,13 @@ function verdictOf({ model: name, initial, operations }: HistoryDocument): Forma
 
 function requireVerdict(document: HistoryDocument, expected: boolean | "unknown" | null): void {
   const { events, model, initial } = document;
-  const verdict = judge({ mode: "history", events, model, initial, budget: { timeMs: 5_000, configurations: 20_000 } });
+  const verdict = judge({
+    mode: "history",
+    events,
+    checker: linearizable(model),
+    initial,
+    budget: { timeMs: 5_000, configurations: 20_000 },
+  });
   const threw = verdict.unknown.find(({ code }) => code === "checker-threw");
   if (threw !== undefined) throw new Error(threw.sentence);
   // A history in which nothing was answered is unknown as a whole, though no key of it is wrong.

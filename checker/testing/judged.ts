@@ -1,14 +1,15 @@
 // Small histories and views of a verdict, for the tests of `judge`.
 import type { HistoryEvent, JsonValue } from "../../history/index.js";
-import { judge } from "../judge.js";
-import type { JudgeInput } from "../common/judge-input.js";
+import { linearizable } from "../built-in.js";
+import { judge, type JudgeInput } from "../judge.js";
 import { smallGet as get, smallPut as put, smallRun, type SmallOperation } from "./small-run.js";
 import type { Verdict } from "../common/verdict.js";
 
 export const second = 1e9;
 
 export function judged(events: readonly HistoryEvent[], more: Partial<JudgeInput> = {}): Verdict {
-  return judge({ mode: "history", events, model: "cas-register", initial: null, corruptions: { count: 0 }, ...more });
+  const checker = linearizable("cas-register");
+  return judge({ mode: "history", events, checker, initial: null, corruptions: { count: 0 }, ...more });
 }
 
 export const names = (verdict: Verdict) => verdict.checkers.map(({ checker }) => checker);

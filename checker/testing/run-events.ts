@@ -1,8 +1,9 @@
 // A whole run's events around a simulated register: phases, faults with their four stages, final
 // reads of every key through every node. Correct and complete, so that a test can take one thing
 // away and see it noticed.
+import { linearizable } from "../built-in.js";
+import type { JudgeInput } from "../judge.js";
 import type { FaultEvent, HistoryEvent, JsonValue } from "../../history/index.js";
-import type { JudgeInput } from "../common/judge-input.js";
 import { simulateRegister, type SimulatedRegisterOptions } from "./simulated-register.js";
 
 export const runNodes: readonly string[] = ["n1", "n2", "n3"];
@@ -62,7 +63,7 @@ export function wholeRun(options: Partial<SimulatedRegisterOptions> = {}): Whole
     input: {
       mode: "run",
       events,
-      model: "cas-register",
+      checker: linearizable("cas-register"),
       initial: null,
       expectedFaults: 2,
       nodes: runNodes,

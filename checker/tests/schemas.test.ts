@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { describe, expect, test } from "vitest";
+import { linearizable } from "../built-in.js";
 import { formatEvent, MalformedHistory, readHistory, type HistoryEvent } from "../../history/index.js";
 import { judge } from "../judge.js";
 import { wholeRun } from "../testing/run-events.js";
@@ -74,7 +75,7 @@ describe("the verdict schema", () => {
     violation: judge(wholeRun({ bug: "lost-writes" }).input),
     unknown: judge({ ...run.input, interrupted: "Ctrl-C" }),
     malformed: judge({ ...run.input, events: run.events.toReversed() }),
-    history: judge({ mode: "history", events: run.events, model: "cas-register", initial: null }),
+    history: judge({ mode: "history", events: run.events, checker: linearizable("cas-register"), initial: null }),
   };
   test.each(Object.entries(verdicts))("holds for a verdict: %s", (_, verdict) => {
     isVerdict(stored(verdict));

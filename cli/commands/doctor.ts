@@ -10,7 +10,7 @@ import {
   simulateAndJudge,
   systemNamed,
 } from "../../campaign/index.js";
-import { judge } from "../../checker/index.js";
+import { judge, linearizable } from "../../checker/index.js";
 import { findFaketime, findProgram, installFaketime, nodeNames, type System } from "../../cluster/index.js";
 import type { HistoryEvent, JsonValue } from "../../history/index.js";
 import type { Finding as ProbeFinding } from "../../docker/index.js";
@@ -175,7 +175,7 @@ function control(last: JsonValue): readonly HistoryEvent[] {
 
 function selfTest(): readonly Finding[] {
   const verdictOf = (last: JsonValue) =>
-    judge({ mode: "history", events: control(last), model: "cas-register", initial: null });
+    judge({ mode: "history", events: control(last), checker: linearizable("cas-register"), initial: null });
   const green = verdictOf(2);
   const lie = verdictOf(1);
   return [

@@ -1,7 +1,8 @@
 // minos maelstrom: `minos run --program`, under the names and units of Maelstrom's command.
 import { Option, type Command } from "commander";
+import { transactionFunction } from "../../history/index.js";
 import { exitCodes, prepareRun, quoted, UsageError, type ExitCode, type PlanRequest } from "../../campaign/index.js";
-import { isolationLevels, isTransactionModel } from "../../checker/index.js";
+import { isolationLevels } from "../../checker/index.js";
 import { commandText, latencyDistributions, topologies } from "../../maelstrom/cluster/index.js";
 import { programWorkloads } from "../../workloads/index.js";
 import type { Session } from "../cli.js";
@@ -175,7 +176,7 @@ function requestOf(
     timeLimit: withUnit(words.timeLimit),
     recoveryBound: withUnit(words.recoveryBound ?? words.recoveryTime),
     keys: words.keyCount,
-    isolation: isTransactionModel(definition?.model ?? "") ? levelOf(words.consistencyModels) : undefined,
+    isolation: definition?.functions.includes(transactionFunction) ? levelOf(words.consistencyModels) : undefined,
     set: settings.length === 0 ? undefined : settings.join(","),
   });
   // Maelstrom ignores the options of other workloads.

@@ -18,6 +18,8 @@ export type MicroOperation =
 
 /** What the keys hold. The names are those of the workloads and of the models. */
 export const transactionModels = ["list-append", "rw-register"] as const;
+
+export const isTransactionModel = (model: string): boolean => transactionModels.some((one) => one === model);
 export type TransactionModel = (typeof transactionModels)[number];
 
 /** Checks that a value is a list of steps. Throws MalformedHistory, without a place. */

@@ -1,6 +1,7 @@
 // A cluster of programs on standard input and output. Minos carries every message itself, so faults
 // need no proxy and no privileges.
 import { join, resolve } from "node:path";
+import { programChecker, type Checker } from "../../checker/index.js";
 import {
   able,
   BootInterrupted,
@@ -52,6 +53,7 @@ class StdioCluster implements Cluster {
   readonly kind = "stdio";
   readonly capabilities = capabilities;
   readonly nodes: readonly NodeName[];
+  readonly checker: Checker;
   readonly #programs = new Map<NodeName, NodeProgram>();
   readonly #ready = new Set<NodeName>();
   readonly #listeners: ((event: ClusterEvent) => void)[] = [];
@@ -70,6 +72,7 @@ class StdioCluster implements Cluster {
     private readonly program: ProgramDescription,
   ) {
     this.nodes = options.nodes;
+    this.checker = programChecker(program.model, program.settings.availability);
     this.#router = new Router({
       nodes: this.nodes,
       inboxes: this.#programs,

@@ -40,7 +40,7 @@ function defaultsOf({ workload, settings }: ProgramDescription): PlanDefaults {
 }
 
 export function programSystem(program: ProgramDescription): ProgramSystem {
-  const { command, workload, model, settings } = program;
+  const { command, workload, model } = program;
   const files = command.filter((word) => isAbsolute(word) && word !== process.execPath);
   const hash = createHash("sha256");
   for (const file of files) hash.update(contentOf(file));
@@ -55,7 +55,7 @@ export function programSystem(program: ProgramDescription): ProgramSystem {
     model,
     initialValue: null,
     functions: Object.keys(callsOf[workload] ?? {}),
-    answeredShare: settings.availability,
+    owesRecovery: false,
     electsLeaders: false,
     peerAddressing: "per-observer",
     ports: { client: 0, peer: 0, admin: 0 },

@@ -1,5 +1,5 @@
 // Reports of small histories of transactions, for tests.
-import { judge, type Counterexample } from "../../checker/index.js";
+import { isolation, judge, type Counterexample } from "../../checker/index.js";
 import { transactionFunction, type HistoryEvent, type MicroOperation } from "../../history/index.js";
 import type { ReportInput } from "../build.js";
 import { reportOfHistory } from "../recorded-history.js";
@@ -58,7 +58,13 @@ export function sampleTransactions(example: Counterexample): ReportInput {
       output: steps,
     })),
   ];
-  const verdict = judge({ mode: "history", events, model: "list-append", initial: null, isolation: "serializable" });
+  const verdict = judge({
+    mode: "history",
+    events,
+    checker: isolation("planned"),
+    initial: null,
+    isolation: "serializable",
+  });
   return reportOfHistory({
     name: "ring",
     assumed: [],

@@ -360,7 +360,7 @@ class Execution {
       samples,
       decisions: this.#decisions,
       faults: this.input.plan.nemesis.faults.length,
-      checked: [],
+      checker: this.cluster.checker,
       seenLive: this.#seenLive?.violation.sentence ?? null,
       cutShort: brokenOff,
       endedByViolation,

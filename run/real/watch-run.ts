@@ -1,11 +1,10 @@
 // Watches a run: checks it live on another thread, and reports progress.
-import { isJudgedAsWhole, watchInWorker, type LiveVerdict, type LiveViolation } from "../../checker/index.js";
+import { modelNamed, watchInWorker, type LiveVerdict, type LiveViolation } from "../../checker/index.js";
 import type { HistoryEvent, JsonValue, MonotonicClock, Recorder } from "../../history/index.js";
 import type { Nemesis } from "../../nemesis/index.js";
 import type { PreparedTest } from "../test.js";
 import { noProgress, type RunObserver } from "../progress.js";
 import type { RunLoop } from "../run-loop.js";
-import { modelOf } from "../model.js";
 
 export interface WatchOptions extends PreparedTest {
   readonly observer: RunObserver;
@@ -37,23 +36,24 @@ const evidenceMs = 3000;
 export function watchRun(options: WatchOptions): () => void {
   const { plan, system, observer, recorder, loop, nemesis } = options;
   let evidence: NodeJS.Timeout | undefined;
-  const model = modelOf(options);
-  if (isJudgedAsWhole(model) && system.answeredShare === undefined)
+  const model = options.workload.checker.model ?? "the workload";
+  if (modelNamed(model) === null && system.owesRecovery !== false)
     observer.note(`no live verdict: ${model} is judged when the run has ended`);
-  const live = isJudgedAsWhole(model)
-    ? null
-    : watchInWorker({
-        model,
-        initial: system.initialValue,
-        onVerdict: (verdict, decidedByNs) => {
-          if (verdict.valid === "unknown") observer.note(`no live verdict any more: ${reasonsOf(verdict)}`);
-          if (verdict.valid !== false) return;
-          const seen = seenLive(verdict.violation, options.clock(), decidedByNs);
-          observer.note(`a violation was seen: ${seen.violation.sentence}`);
-          options.onViolation(seen);
-          evidence = setTimeout(() => options.onEvidence(), evidenceMs);
-        },
-      });
+  const live =
+    modelNamed(model) === null
+      ? null
+      : watchInWorker({
+          model,
+          initial: system.initialValue,
+          onVerdict: (verdict, decidedByNs) => {
+            if (verdict.valid === "unknown") observer.note(`no live verdict any more: ${reasonsOf(verdict)}`);
+            if (verdict.valid !== false) return;
+            const seen = seenLive(verdict.violation, options.clock(), decidedByNs);
+            observer.note(`a violation was seen: ${seen.violation.sentence}`);
+            options.onViolation(seen);
+            evidence = setTimeout(() => options.onEvidence(), evidenceMs);
+          },
+        });
   // Skip patient clients: the live verdict would wait for their long operations.
   const threads = recorder.events.find((event) => event.type === "header")?.concurrency ?? plan.concurrency;
   const feed = (event: HistoryEvent): void => {

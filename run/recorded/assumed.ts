@@ -1,6 +1,6 @@
 // The assumptions behind the verdict on a recorded history.
-import { isTransactionModel, keysOf } from "../../checker/index.js";
-import type { HistoryDocument, JsonValue, LeftOut } from "../../history/index.js";
+import { keysOf } from "../../checker/index.js";
+import { isTransactionModel, type HistoryDocument, type JsonValue, type LeftOut } from "../../history/index.js";
 
 export type Assumed = Readonly<Omit<ReturnType<typeof assumedOf>, "format"> & { format: string }>;
 

@@ -1,5 +1,5 @@
-// Converts the invariant violations of a simulated world to a checker's result.
-import type { CheckerResult, ViolationClass } from "../../checker/index.js";
+// Converts the invariant violations of a simulated world to a checker.
+import type { Checker, Result, ViolationClass } from "../../checker/index.js";
 import type { InvariantName, InvariantViolation } from "../../simulation/index.js";
 
 const classes: Readonly<Record<InvariantName, ViolationClass>> = {
@@ -21,20 +21,16 @@ export function judgeInvariants(
   violations: readonly InvariantViolation[],
   checks: Readonly<Record<InvariantName, number>>,
   groups: number,
-): CheckerResult {
-  return {
-    checker: "invariants",
+): Checker {
+  const result: Result = {
     valid: violations.length === 0,
     violations: violations.map(({ invariant, sentence, timeNs }) => ({
       class: classes[invariant],
-      checker: "invariants",
       sentence: `${sentence} (invariant: ${invariant})`,
-      key: null,
-      operations: [],
       timeNs,
       fingerprint: `${classes[invariant]}/invariants/${invariant}`,
     })),
-    unknown: [],
     details: { checks: { ...checks }, groups },
   };
+  return { name: "invariants", check: () => result };
 }

@@ -7,8 +7,6 @@ import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 test("a workload's own judge has a say in a simulated run's verdict", async () => {
   const flags = { workload: "set", on: "simulation", seed: 1, time_limit_ms: 3_000, nemesis: "none" };
   const { plan, system } = await prepareRun({ flags, file: null }, { toxiproxy: null, baseImage: null });
-  const { run, verdict } = await simulateAndJudge(plan, system, await deterministicOf(system));
-  const own = run.workload.judge?.({ events: run.events, operations: [] });
-  expect(own?.checker).toBeDefined();
-  expect(verdict.checkers.map(({ checker }) => checker)).toContain(own?.checker);
+  const { verdict } = await simulateAndJudge(plan, system, await deterministicOf(system));
+  expect(verdict.checkers.map(({ checker }) => checker)).toContain("set");
 });

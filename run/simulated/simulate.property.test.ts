@@ -1,6 +1,6 @@
 // The store and its controls pass simulated runs, and planted bugs do not. A failure names its seed.
 import { expect, test } from "vitest";
-import { judge } from "../../checker/index.js";
+import { judge, linearizable } from "../../checker/index.js";
 import { huntPlan } from "../../campaign/hunt/hunt-plan.js";
 import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
@@ -34,7 +34,9 @@ test("a planted bug is found, and its invariant names it before the history does
   const { verdict, run } = await simulateAndJudge(plan, system, deterministic);
   expect(verdict.valid).toBe(false);
   expect(run.violations[0]?.invariant).toBe("claims are durable");
-  expect(judge({ mode: "history", events: run.events, model: system.model, initial: null }).valid).not.toBe(false);
+  expect(
+    judge({ mode: "history", events: run.events, checker: linearizable(system.model), initial: null }).valid,
+  ).not.toBe(false);
 });
 
 test("a stale read is seen live, ends the load at once, and the check of the whole history says so too", async () => {

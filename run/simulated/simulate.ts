@@ -1,7 +1,7 @@
 // One run in virtual time, in memory, with the same generators, run loop, nemesis and recorder as a
 // real one. It reads no clock: equal plan, build and seed give the same history, byte for byte.
 import { setMaxListeners } from "node:events";
-import { createIncrementalChecker, isJudgedAsWhole, type NodeDecisions } from "../../checker/index.js";
+import { createIncrementalChecker, modelNamed, type NodeDecisions } from "../../checker/index.js";
 import type { DeterministicSystem, GroupLayout, NodeName } from "../../cluster/index.js";
 import { createRandom, Recorder, type AppendSink, type HistoryEvent } from "../../history/index.js";
 import { createNemesis, type Nemesis } from "../../nemesis/index.js";
@@ -21,7 +21,6 @@ import type { WorkloadRun } from "../../workloads/index.js";
 import type { PreparedTest } from "../test.js";
 import { historyHeader, recordOfClusterEvent } from "../cluster-records.js";
 import { createLoad } from "../listed-load.js";
-import { modelOf } from "../model.js";
 import { performPhases } from "../phases.js";
 import { RunLoop } from "../run-loop.js";
 import type { RecordedRun } from "../verdict.js";
@@ -158,8 +157,10 @@ class SimulatedExecution {
       workload: run,
       violations,
       invariantChecks,
-      checked:
-        invariantChecks === null ? [] : [judgeInvariants(violations, invariantChecks, this.#watch.view.groups.length)],
+      checker:
+        invariantChecks === null
+          ? undefined
+          : judgeInvariants(violations, invariantChecks, this.#watch.view.groups.length),
       seenLive: this.#seenLive,
       cutShort: this.#cutShort?.reason ?? null,
       endedByViolation: this.#cutShort?.violation ?? false,
@@ -177,8 +178,8 @@ class SimulatedExecution {
 
   #judgeLive(recorder: Recorder): void {
     const { system } = this.input;
-    const model = modelOf(this.input);
-    if (isJudgedAsWhole(model)) return;
+    const model = this.input.workload.checker.model ?? "";
+    if (modelNamed(model) === null) return;
     const live = createIncrementalChecker(model, { initial: system.initialValue, budget: liveBudget });
     for (const event of recorder.events) live.feed(event);
     const unsubscribe = recorder.subscribe((event) => {

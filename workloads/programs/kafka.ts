@@ -1,4 +1,5 @@
 // Logs with offsets: clients send messages, poll them, and commit how far they have come.
+import { programCheckers } from "../../checker/index.js";
 import type { JsonValue, Random } from "../../history/index.js";
 import type { Generator } from "../generator.js";
 import { wholeNumber } from "../options.js";
@@ -112,7 +113,7 @@ export const kafka = programWorkload(
   {
     name: "kafka",
     description: "Clients append to logs, poll them from an offset, and commit offsets.",
-    model: "offset-log",
+    checker: programCheckers.offsetLog,
     functions: ["send", "poll", "commit", "list-committed"],
     options: [wholeNumber("retire_after", 32, [1, 1000], "number of sends after which a new key replaces a key")],
     overlaps: true,

@@ -1,4 +1,5 @@
 // What Maelstrom's workloads share. Their keys and values are those that its programs expect.
+import { withCauses } from "../../checker/index.js";
 import type { JsonValue, Random } from "../../history/index.js";
 import { finalReads } from "../final-reads.js";
 import { generatedWorkload, type Beginning } from "../generated-workload.js";
@@ -14,7 +15,7 @@ export interface ProgramLoad {
   readonly finalReads?: WorkloadRun["finalReads"];
 }
 
-interface About extends Pick<Workload, "name" | "description" | "model" | "functions"> {
+interface About extends Pick<Workload, "name" | "description" | "checker" | "functions"> {
   readonly options?: readonly OwnOption[];
   /** Requests start in pairs, because a fast program would never see two at once. */
   readonly overlaps?: boolean;
@@ -30,7 +31,7 @@ export function programWorkload(
     operationsPerNode: 0,
   });
   const table = [...options, ...shapeOptions, { ...burstOption, default: overlaps ? 2 : 1 }];
-  return generatedWorkload({ ...about, floors }, table, (beginning) => {
+  return generatedWorkload({ ...about, checker: withCauses(about.checker), floors }, table, (beginning) => {
     const { source, readShare, finalReads: last = () => finalReads([], [], 0) } = begin(beginning);
     const { seed, own } = beginning;
     const load = new TaskLoad(

@@ -1,5 +1,6 @@
 // Maelstrom's workloads, for programs on standard input and output. Source: doc/workloads.md in
 // https://github.com/jepsen-io/maelstrom. `maelstrom/cluster/calls.ts` turns their functions into messages.
+import { programCheckers, linearizable, isolation } from "../../checker/index.js";
 import {
   fieldOf,
   transactionFunction,
@@ -21,7 +22,12 @@ const only = (task: (count: number) => Task) => () => {
 };
 
 const echo = programWorkload(
-  { name: "echo", description: "Clients send a text, and expect it back.", model: "echo", functions: ["echo"] },
+  {
+    name: "echo",
+    description: "Clients send a text, and expect it back.",
+    checker: programCheckers.echo,
+    functions: ["echo"],
+  },
   only((count) => once("echo", `Please echo ${count}`)),
 );
 
@@ -29,7 +35,7 @@ const uniqueIds = programWorkload(
   {
     name: "unique-ids",
     description: "Clients ask for ids, which must all differ.",
-    model: "unique-ids",
+    checker: programCheckers.uniqueIds,
     functions: ["generate"],
     overlaps: true,
   },
@@ -40,22 +46,28 @@ const uniqueIds = programWorkload(
 const fullyReadElements = 2_000;
 
 const setOf = (name: string, add: string, description: string): Workload =>
-  programWorkload({ name, description, model: "eventual-set", functions: [add, "get"] }, ({ options }) => {
-    let elements = 0;
-    const write = (): Task => once(add, elements++);
-    const source = (random: Random) => ({
-      write,
-      read: () => (random.unit() < (fullyReadElements / elements) ** 2 ? once("get") : write()),
-    });
-    return { source, readShare: 0.5, finalReads: readsAfterPause(options) };
-  });
+  programWorkload(
+    { name, description, checker: programCheckers.eventualSet, functions: [add, "get"] },
+    ({ options }) => {
+      let elements = 0;
+      const write = (): Task => once(add, elements++);
+      const source = (random: Random) => ({
+        write,
+        read: () => (random.unit() < (fullyReadElements / elements) ** 2 ? once("get") : write()),
+      });
+      return { source, readShare: 0.5, finalReads: readsAfterPause(options) };
+    },
+  );
 
 const counterFrom = (least: number, name: string, description: string): Workload =>
-  programWorkload({ name, description, model: "eventual-counter", functions: ["add", "get"] }, ({ options }) => ({
-    source: (random) => ({ read: () => once("get"), write: () => once("add", random.integer(least, 4)) }),
-    readShare: 0.5,
-    finalReads: readsAfterPause(options),
-  }));
+  programWorkload(
+    { name, description, checker: programCheckers.eventualCounter, functions: ["add", "get"] },
+    ({ options }) => ({
+      source: (random) => ({ read: () => once("get"), write: () => once("add", random.integer(least, 4)) }),
+      readShare: 0.5,
+      finalReads: readsAfterPause(options),
+    }),
+  );
 
 /** Each value is written once, so a read names its write. A cas mostly expects the latest value seen. */
 function registers(random: Random, keys: number) {
@@ -85,7 +97,7 @@ const linKv = programWorkload(
   {
     name: "lin-kv",
     description: "Clients read, write and compare-and-set keys, which must be linearizable.",
-    model: "cas-register",
+    checker: linearizable("cas-register"),
     functions: ["get", "put", "cas"],
     overlaps: true,
   },
@@ -97,7 +109,7 @@ const transactionsOver = (model: TransactionModel, action: "append" | "w", descr
     {
       name: `txn-${model}`,
       description,
-      model,
+      checker: isolation("planned", model),
       functions: [transactionFunction],
       options: stepOptions,
       overlaps: true,

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { judge } from "../../../checker/index.js";
+import { judge, linearizable } from "../../../checker/index.js";
 import type { ClientReply } from "../../../cluster/index.js";
 import type { HistoryEvent } from "../../../history/index.js";
 import { ClientCore } from "../client/index.js";
@@ -53,7 +53,7 @@ function violationsAfter(reply: ClientReply): readonly string[] {
     { type: "invoke", time: 3, thread: 1, node: "n1", input: null, ...get },
     { type: "ok", time: 4, output: 1, ...get },
   ];
-  const { violations } = judge({ mode: "history", events, model: "cas-register", initial: null });
+  const { violations } = judge({ mode: "history", events, checker: linearizable("cas-register"), initial: null });
   return violations.map((violation) => violation.class);
 }
 

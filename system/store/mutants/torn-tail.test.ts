@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import * as esbuild from "esbuild";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { judge, type Verdict } from "../../../checker/index.js";
+import { judge, linearizable, type Verdict } from "../../../checker/index.js";
 import type { HistoryEvent } from "../../../history/index.js";
 import type { ClientResponse, Command, DurableState, KvOperation, Value } from "../core/index.js";
 import { RealFiles } from "../runtime/real-files.js";
@@ -123,7 +123,7 @@ function verdictOf(read: Value): Verdict {
     { type: "invoke", time: 3, thread: 1, node: "n1", input: null, ...get },
     { type: "ok", time: 4, output: read, ...get },
   ];
-  return judge({ mode: "history", events, model: "cas-register", initial: null });
+  return judge({ mode: "history", events, checker: linearizable("cas-register"), initial: null });
 }
 
 test("the shipped store cuts the torn batch and reads what was durable", () => {

@@ -2,7 +2,7 @@
 // becomes a history, what its nodes decided becomes decisions and statuses, and `judge` of the
 // checker says what was wrong. Beside that the invariants of simulated runs are checked, which no
 // client can see.
-import { judge, type Decided, type StatusSample, type Violation } from "../../../../checker/index.js";
+import { judge, linearizable, type Decided, type StatusSample, type Violation } from "../../../../checker/index.js";
 import type { HistoryEvent, JsonValue } from "../../../../history/index.js";
 import { Invariants, type WatchedNode } from "../../../../simulation/index.js";
 import { type ClientResponse, type Core, type KvOperation, type KvResult, type PeerMessage } from "../../core/index.js";
@@ -257,7 +257,7 @@ export class Play implements StageWatcher {
     const { violations } = judge({
       mode: "run",
       events: this.#events,
-      model: "cas-register",
+      checker: linearizable("cas-register"),
       initial: null,
       nodes,
       keys: [KEY],

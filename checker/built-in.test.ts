@@ -1,8 +1,8 @@
 // Judges small runs of transactions without faults.
 import { expect, test } from "vitest";
+import { isolation } from "./built-in.js";
 import { Recorder, type JsonValue, type Outcome } from "../history/index.js";
-import type { JudgeInput } from "./common/judge-input.js";
-import { judge } from "./judge.js";
+import { judge, type JudgeInput } from "./judge.js";
 
 /** `r x 1 2, a y 3` reads x as [1, 2] and appends 3 to y. */
 function stepsOf(text: string, isAnswer = false): JsonValue {
@@ -13,10 +13,19 @@ function stepsOf(text: string, isAnswer = false): JsonValue {
 }
 
 /** The transactions of a round overlap. The last round has the final reads. */
-function runOf(rounds: readonly (readonly string[])[], isolation = "strict-serializable"): JudgeInput {
+function runOf(rounds: readonly (readonly string[])[], level = "strict-serializable"): JudgeInput {
   let [nowNs, clients] = [0, 0];
   const about = { model: "list-append", initial: null };
-  const header = { ...about, isolation, keyed: true, plan: "p", run: "r", build: null, concurrency: 99, startedAt: "" };
+  const header = {
+    ...about,
+    isolation: level,
+    keyed: true,
+    plan: "p",
+    run: "r",
+    build: null,
+    concurrency: 99,
+    startedAt: "",
+  };
   const recorder = new Recorder({ clock: () => (nowNs += 1e6), sink: null, header });
   recorder.record({ type: "phase", phase: "quiet" });
   for (const round of rounds) {
@@ -41,7 +50,15 @@ function runOf(rounds: readonly (readonly string[])[], isolation = "strict-seria
     groups: [{ group: 0, members: ["n1"] }],
     groupOfKey: (key: JsonValue) => (key === null ? 1 : 0),
   };
-  return { mode: "run", events: recorder.events, ...about, ...layout, keys: ["x"], recoveryBoundMs: 1000 };
+  return {
+    mode: "run",
+    events: recorder.events,
+    checker: isolation("planned"),
+    initial: null,
+    ...layout,
+    keys: ["x"],
+    recoveryBoundMs: 1000,
+  };
 }
 
 const conflict = ["r x, a x 1", "fail r x, a x 2"];

@@ -1,0 +1,165 @@
+// The checkers that a workload can choose from.
+import { transactionModels, type HistoryEvent, type TransactionModel } from "../history/index.js";
+import { checkCounter } from "./checkers/counter.js";
+import { checkDelivery } from "./checkers/delivery.js";
+import { checkDurability } from "./checkers/durability.js";
+import { checkFailedButSeen } from "./checkers/failed-but-seen.js";
+import { checkIsolation } from "./checkers/isolation.js";
+import { checkMonotonic } from "./checkers/monotonic.js";
+import { checkQueue } from "./checkers/queue.js";
+import { checkSet } from "./checkers/set.js";
+import { attemptsOf } from "./common/attempts.js";
+import { composed, resultsOf, type Checker } from "./common/checker.js";
+import { isolationLevels, type IsolationLevel } from "./common/isolation.js";
+import type { Recorded } from "./common/judge-input.js";
+import type { Measure } from "./common/measure.js";
+import type { AnyModel } from "./common/model.js";
+import { canonical } from "./common/values.js";
+import type { CheckerResult, Result, Violation } from "./common/verdict.js";
+import { checkLinearizability, type LinearizabilityResult } from "./linearizability/linearizability.js";
+import * as models from "./models/index.js";
+import { measureCorruptions } from "./strength/corruptions.js";
+
+const failedButSeen: Checker = {
+  name: "failed-but-seen",
+  check: ({ operations, initial }) => checkFailedButSeen(operations, initial),
+};
+const queue: Checker = { name: "queue", check: ({ operations, initial }) => checkQueue(operations, initial) };
+const set: Checker = { name: "set", check: ({ operations, initial }) => checkSet(operations, initial) };
+const counter: Checker = { name: "counter", check: ({ operations, initial }) => checkCounter(operations, initial) };
+const monotonic: Checker = { name: "monotonic", check: ({ operations }) => checkMonotonic(operations) };
+
+/** These need no search, so they also judge a history that exhausts the search's budget. */
+const withoutSearch = new Map<AnyModel, readonly Checker[]>([
+  [models.register, [failedButSeen]],
+  [models.casRegister, [failedButSeen]],
+  [models.kv, [failedButSeen]],
+  [models.queue, [queue]],
+  [models.unorderedQueue, [queue]],
+  [models.set, [set, monotonic]],
+  [models.counter, [counter, monotonic]],
+]);
+
+/**
+ * Checks that each key behaves like one copy of the model, in an order that respects real time.
+ * `model` is a built-in model's name, such as "cas-register", "counter" or "set", or comes from
+ * `defineModel`. Throws an Error for any other.
+ */
+export function linearizable(model: string | AnyModel): Checker {
+  const chosen = models.resolveModel(model);
+  const name = "linearizability";
+  const measured = (run: Recorded): Result => {
+    const result = search(run, chosen);
+    return result.valid === true ? { ...result, measures: corruptionsOf(run, chosen, result) } : result;
+  };
+  return {
+    name,
+    question: `whether the answers are linearizable for the model \`${chosen.name}\``,
+    ...(models.modelNamed(chosen.name) === chosen ? { model: chosen.name } : {}),
+    checkPrefix: (run) => search(run, chosen),
+    check(run) {
+      const searched = resultsOf({ name, check: measured }, run);
+      // The further checkers would misread operations that the model rejects.
+      const isRejected = searched.some(({ unknown }) => unknown.some(({ code }) => rejections.includes(code)));
+      const further = isRejected ? [] : (withoutSearch.get(chosen) ?? []);
+      const proved = searched.flatMap(({ violations }) => violations);
+      return composed([
+        ...searched,
+        ...further.flatMap((one) =>
+          resultsOf(one, run).map((result) => (one === failedButSeen ? withoutRepeats(result, proved) : result)),
+        ),
+      ]);
+    },
+  };
+}
+
+const rejections: readonly string[] = ["malformed", "checker-threw"];
+
+function search(run: Recorded, model: AnyModel): LinearizabilityResult {
+  const { events, operations, initial, budget, engine, watch, logs = null, isUnsettled = false } = run;
+  return checkLinearizability(operations, model, {
+    initial,
+    attemptsOf: (operation) => attemptsOf(events, operation),
+    leaderChangesNs: events.flatMap((one) => (one.type === "node" && one.what === "leader-change" ? [one.time] : [])),
+    settledNs: isUnsettled ? null : settledSince(events),
+    logOnKey: logs === null || isUnsettled ? undefined : (key) => logs.onKey(key),
+    budget,
+    engine,
+    watch,
+  });
+}
+
+/** When the final reads began, which wait for the system to settle. Null without them. */
+function settledSince(events: readonly HistoryEvent[]): number | null {
+  const reads = events.find((event) => event.type === "phase" && event.phase === "final-read");
+  return reads === undefined || reads.type === "header" ? null : reads.time;
+}
+
+/** Drops the violations that the search has already proved. */
+function withoutRepeats(result: CheckerResult, proved: readonly Violation[]): CheckerResult {
+  const idOf = ({ class: name, key }: Violation): string => `${name} ${canonical(key)}`;
+  const said = new Set(proved.map(idOf));
+  return { ...result, violations: result.violations.filter((one) => !said.has(idOf(one))) };
+}
+
+function corruptionsOf(run: Recorded, model: AnyModel, { keys }: LinearizabilityResult): readonly Measure[] {
+  const { operations, initial, corruptions = {}, floors = {}, floorsNotAsked, nearFaultNs, faults } = run;
+  return measureCorruptions({
+    operations,
+    model,
+    initial,
+    keys,
+    seed: corruptions.seed ?? 1,
+    count: corruptions.count,
+    exposingReadShare: floors.exposing_read_share,
+    exposingReadsNearFaults: floors.exposing_reads_near_faults,
+    floorsNotAsked,
+    // From the fault's confirmed start until `nearFaultNs` after its confirmed end, if any.
+    nearFaults: faults.flatMap(({ confirmedOn, confirmedOff }) =>
+      confirmedOn === null || nearFaultNs === undefined
+        ? []
+        : [{ fromNs: confirmedOn, untilNs: (confirmedOff ?? Infinity) + nearFaultNs }],
+    ),
+  });
+}
+
+const durability: Checker = { name: "durability", check: checkDurability };
+
+/**
+ * Checks that transactions satisfy an isolation level, such as "serializable". With "planned", the
+ * plan's `isolation` names the level. `model` says whether transactions append to lists or write
+ * registers. Throws an Error for an unknown level or model.
+ */
+export function isolation(level: IsolationLevel | "planned", model: TransactionModel = "list-append"): Checker {
+  if (level !== "planned" && !isolationLevels.includes(level))
+    throw new Error(`isolation level "${level}" is not one of ${isolationLevels.join(", ")}`);
+  if (!transactionModels.includes(model))
+    throw new Error(`model "${model}" is not one of ${transactionModels.join(", ")}`);
+  const name = "isolation";
+  const check = (run: Recorded) => checkIsolation(level === "planned" ? run : { ...run, isolation: level }, model);
+  return {
+    name,
+    question: `whether the transactions of the model \`${model}\` satisfy the isolation level`,
+    model,
+    ...(level === "planned" ? {} : { level }),
+    checkPrefix: check,
+    check(run) {
+      const results = resultsOf({ name, check }, run);
+      // Only the final reads of a settled run must show every append.
+      const owesAll = model === "list-append" && run.mode === "run" && run.isUnsettled !== true;
+      const holds = results.every(({ valid }) => valid === true);
+      return composed([...results, ...(owesAll && holds ? resultsOf(durability, run) : [])]);
+    },
+  };
+}
+
+/**
+ * Checks queues with `enqueue`, `dequeue` and `is-empty`. Each acknowledged message must come out
+ * at least once, and no other may. The run must end with a drain.
+ */
+export const atLeastOnceQueue: Checker = {
+  name: "delivery",
+  question: "whether each acknowledged message is delivered at least once",
+  model: "at-least-once-queue",
+  check: (run) => checkDelivery(run.operations, run.initial, run.onlyLeaderServes === true ? [] : run.nodes),
+};

@@ -1,0 +1,94 @@
+// A checker is a value with one method. Workloads, systems and clusters bring their own, and `all` combines them.
+import { messageOf } from "../../history/index.js";
+import { CertificateMismatch } from "./certificate.js";
+import { completed } from "./complete-result.js";
+import type { IsolationLevel } from "./isolation.js";
+import type { Recorded } from "./judge-input.js";
+import { composeValidity, resultOf, type CheckerResult, type Result } from "./verdict.js";
+
+/** Judges one promise. */
+export interface Checker {
+  /** The verdict lists its result under this name. */
+  readonly name: string;
+  /** What it asks, for the documentation: "whether each total fits the additions so far". */
+  readonly question?: string;
+  /**
+   * Judges a whole run. It must be pure and synchronous.
+   * If it throws, or returns anything but a result, the verdict is unknown.
+   */
+  check(run: Recorded): Result;
+  /**
+   * Judges a run that is still going on. Its open operations have the outcome `info`.
+   * A violation ends the run, so report only those that no later event can undo.
+   */
+  checkPrefix?(run: Recorded): Result;
+  /** Only on checkers of Minos: the model by which `minos check` judges the stored history again. */
+  readonly model?: string;
+  /** Only on `isolation`: the level, unless the plan chooses it. */
+  readonly level?: IsolationLevel;
+}
+
+/**
+ * Combines checkers. A violation outranks unknown, and unknown outranks valid. The verdict lists
+ * the result of each. Throws an Error without a checker, or if an argument is none.
+ */
+export function all(...checkers: readonly Checker[]): Checker {
+  if (checkers.length === 0) throw new Error("all() needs at least one checker");
+  for (const checker of checkers) demandChecker(checker, "an argument of all()");
+  const early = checkers.filter((one) => one.checkPrefix !== undefined);
+  const checkPrefix = (run: Recorded): Result => composed(early.flatMap((one) => resultsOf(one, run, "checkPrefix")));
+  return {
+    name: checkers.map(({ name }) => name).join(", "),
+    question: checkers.flatMap(({ question }) => question ?? []).join(", and "),
+    check: (run) => composed(checkers.flatMap((one) => resultsOf(one, run))),
+    ...(early.length === 0 ? {} : { checkPrefix }),
+  };
+}
+
+/** A checker that changes each result of another, for example to add advice. */
+export function withResults(checker: Checker, change: (result: CheckerResult) => CheckerResult): Checker {
+  return { ...checker, check: (run) => composed(resultsOf(checker, run).map(change)) };
+}
+
+/** Throws an Error that begins with `what`, unless the value is a checker. */
+export function demandChecker(value: unknown, what: string): void {
+  const { name, check } = (value ?? {}) as Partial<Checker>;
+  if (typeof name === "string" && name !== "" && typeof check === "function") return;
+  throw new Error(`${what} is not a checker: give { name, check(run) }, or one such as linearizable("counter")`);
+}
+
+/** One result that consists of several. */
+export function composed(parts: readonly CheckerResult[]): Result {
+  return {
+    valid: composeValidity(parts.map(({ valid }) => valid)),
+    violations: parts.flatMap(({ violations }) => violations),
+    unknown: parts.flatMap(({ unknown }) => unknown),
+    parts,
+  };
+}
+
+/**
+ * Runs a checker, and returns its complete result or the parts of that.
+ * Only CertificateMismatch propagates, because then no verdict is reliable.
+ */
+export function resultsOf(
+  checker: Checker,
+  run: Recorded,
+  method: "check" | "checkPrefix" = "check",
+): readonly CheckerResult[] {
+  try {
+    const result = checker[method]?.(run);
+    return isComposed(result) ? result.parts : [completed(checker.name, result, run.operations)];
+  } catch (error) {
+    if (error instanceof CertificateMismatch) throw error;
+    const sentence = `the ${checker.name} checker threw: ${messageOf(error)}`;
+    return [resultOf(checker.name, [], undefined, [{ code: "checker-threw", sentence }])];
+  }
+}
+
+/** A user's checker may copy a composed result and overrule it. Its parts no longer count then. */
+function isComposed(result: Result | undefined): result is Result & Required<Pick<Result, "parts">> {
+  if (!Array.isArray(result?.parts)) return false;
+  const { valid, violations } = composed(result.parts);
+  return result.valid === valid && result.violations?.length === violations?.length;
+}

@@ -1,0 +1,46 @@
+// A result may come from a user's JavaScript, so nothing in it is trusted.
+import type { Operation } from "../../history/index.js";
+import { resultOf, unknownCodes, type CheckerResult, type Finding, type Result, type Violation } from "./verdict.js";
+
+/** Fills in what a result may leave out. A result that makes no sense becomes unknown. */
+export function completed(checker: string, given: Result | undefined, operations: readonly Operation[]): CheckerResult {
+  const nonsense = given === undefined ? "nothing" : nonsenseIn(given, operations.length);
+  if (given === undefined || nonsense !== null) {
+    const sentence = `the ${checker} checker returned ${nonsense}`;
+    return resultOf(checker, [], undefined, [{ code: "checker-threw", sentence }]);
+  }
+  const { violations = [], unknown = [], parts: _, ...rest } = given;
+  return { checker, ...rest, violations: violations.map((one) => violationOf(checker, one, operations)), unknown };
+}
+
+function violationOf(checker: string, finding: Finding, all: readonly Operation[]): Violation {
+  const { operations = [], fingerprint = `${finding.class}/${checker}` } = finding;
+  const last = all[operations.at(-1) ?? -1];
+  const { key = last?.key ?? null, timeNs = last?.returnNs ?? last?.callNs ?? null } = finding;
+  return { checker, ...finding, key, operations, timeNs, fingerprint };
+}
+
+const isText = (value: unknown): boolean => typeof value === "string" && value !== "";
+const isListOf = <Item>(list: readonly Item[], isItem: (item: Item | null) => boolean): boolean =>
+  Array.isArray(list) && list.every(isItem);
+
+function nonsenseIn(result: Result | null, count: number): string | null {
+  if (result instanceof Promise) {
+    // Its rejection would end the process.
+    result.catch(() => undefined);
+    return "a promise, but a checker must not be async";
+  }
+  const { valid, violations = [], unknown = [], sentence = "none", warnings = [] } = result ?? {};
+  if (valid !== true && valid !== false && valid !== "unknown") return 'no { valid: true, false or "unknown" }';
+  if (!isListOf(violations, (one) => isText(one?.class) && isText(one?.sentence)))
+    return "violations that are not a list of { class, sentence }";
+  const isIndex = (index: number | null): boolean =>
+    Number.isInteger(index) && Number(index) >= 0 && Number(index) < count;
+  if (!violations.every(({ operations = [] }) => isListOf(operations, isIndex)))
+    return "a violation whose operations are not a list of the `index` of operations";
+  if (!isListOf(unknown, (one) => unknownCodes.some((code) => code === one?.code) && isText(one?.sentence)))
+    return 'reasons that are not a list of { code: "vacuous", sentence }';
+  if (!isText(sentence) || !isListOf(warnings, isText)) return "a sentence or warnings that are not text";
+  if (valid === (violations.length > 0 ? false : unknown.length > 0 ? "unknown" : true)) return null;
+  return `valid: ${valid} with ${violations.length} violations and ${unknown.length} reasons in "unknown"`;
+}

@@ -1,0 +1,25 @@
+// The checkers by the model that a history's file names.
+import {
+  all,
+  atLeastOnceQueue,
+  isolation,
+  linearizable,
+  modelNames,
+  programCheckers,
+  recordedMistakes,
+  type Checker,
+} from "../checker/index.js";
+import { transactionModels } from "../history/index.js";
+
+const checkers: readonly Checker[] = [
+  ...modelNames.map((name) => linearizable(name)),
+  ...transactionModels.map((model) => isolation("planned", model)),
+  atLeastOnceQueue,
+  ...Object.values(programCheckers),
+];
+
+/** The checker of a recorded history, or null if Minos does not know its model. */
+export function checkerOfModel(model: string): Checker | null {
+  const checker = checkers.find((one) => one.model === model);
+  return checker === undefined ? null : all(checker, recordedMistakes);
+}
