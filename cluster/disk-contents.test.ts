@@ -1,8 +1,7 @@
 // Shows that a disk's summary depends exactly on its paths, sizes and bytes, and that a rollback
 // needs the system's consent.
 import { expect, test } from "vitest";
-import { tinySystem } from "../test/tiny-system/description.js";
-import { contentsOf, rollBackCapability, sameContents } from "./disk-contents.js";
+import { contentsOf, sameContents } from "./disk-contents.js";
 import type { DiskFile } from "./system.js";
 
 const file = (path: string, text: string): DiskFile => ({ path, bytes: Buffer.from(text) });
@@ -21,12 +20,4 @@ test.each([
   ["an empty file less", [file("log/1", "abc")]],
 ])("%s is another state", (_, other) => {
   expect(sameContents(contentsOf(other), contentsOf(disk))).toBe(false);
-});
-
-test("a system that does not say that it survives a roll-back is refused one, with the reason", () => {
-  const reason =
-    "tiny does not say that it survives a disk that forgets what was durable: a node that forgets what it promised or accepted may lie, and cannot notice";
-  expect(rollBackCapability(tinySystem())).toEqual({ able: false, reason });
-  expect(rollBackCapability({ ...tinySystem(), survivesRollBack: false })).toEqual({ able: false, reason });
-  expect(rollBackCapability({ ...tinySystem(), survivesRollBack: true })).toEqual({ able: true });
 });

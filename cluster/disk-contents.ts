@@ -1,7 +1,6 @@
 // Summarizes a node's disk, so that two states can be compared without keeping them.
 import { createHash } from "node:crypto";
-import type { Capability } from "./cluster.js";
-import type { DiskFile, System } from "./system.js";
+import type { DiskFile } from "./system.js";
 
 export interface DiskContents {
   readonly files: number;
@@ -20,16 +19,3 @@ export function contentsOf(files: readonly DiskFile[]): DiskContents {
 
 export const sameContents = (one: DiskContents, other: DiskContents): boolean =>
   one.files === other.files && one.bytes === other.bytes && one.sha256 === other.sha256;
-
-/**
- * Whether a disk may be rolled back. The system must declare that it survives this.
- * A node cannot notice a rollback. If a consensus node forgets what it promised or accepted, its
- * group may decide twice without any bug.
- */
-export function rollBackCapability({ name, survivesRollBack }: System): Capability {
-  if (survivesRollBack === true) return { able: true };
-  return {
-    able: false,
-    reason: `${name} does not say that it survives a disk that forgets what was durable: a node that forgets what it promised or accepted may lie, and cannot notice`,
-  };
-}

@@ -6,7 +6,7 @@
 import { existsSync } from "node:fs";
 import { chmod, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { ClockTrouble } from "./cluster.js";
+import type { ClockTrouble } from "./parts.js";
 
 /** The interval between updates of a drifting clock. */
 const driftStepMs = 50;

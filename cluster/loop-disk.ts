@@ -2,9 +2,10 @@
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
 import { setTimeout as elapse } from "node:timers/promises";
-import { ClusterError, type Canary, type ClusterEvent, type PowerCut, type ProcessObservation } from "./cluster.js";
+import { ClusterError, type ClusterEvent } from "./cluster.js";
 import type { KeeperRequest } from "./disk-keeper.js";
 import type { NodeName } from "./names.js";
+import type { Canary, PowerCut, ProcessObservation } from "./parts.js";
 
 const answerWithinMs = 20_000;
 const exitWithinMs = 5_000;

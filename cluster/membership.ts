@@ -1,6 +1,6 @@
 // Changes of members, for a system that declares `membership`. All clusters share this.
 import type { Client, ClientReply, ClientRequest } from "./client.js";
-import type { Capability, Cluster } from "./cluster.js";
+import type { Cluster } from "./cluster.js";
 import { invokeClient } from "./invoke-client.js";
 import type { NodeName } from "./names.js";
 import type { System } from "./system.js";
@@ -31,7 +31,7 @@ export function requestFor(system: System, change: MemberChange, nodes: readonly
   return system.membership.request(change, nodes);
 }
 
-/** `Cluster.changeMember` for a cluster with real clients. */
+/** `Members.change` for a cluster with real clients. */
 export async function askForChange(
   system: System,
   cluster: Pick<Cluster, "nodes" | "clientAddress">,
@@ -45,19 +45,6 @@ export async function askForChange(
   // The reply already tells of a client that could not connect.
   connecting.then((client) => client.close()).catch(() => undefined);
   return reply;
-}
-
-export function membershipCapabilities({
-  name,
-  membership,
-}: System): Readonly<Record<"change-members" | "spare-nodes", Capability>> {
-  const fixed = { able: false, reason: `${name} does not say that it can change its members (membership)` } as const;
-  if (membership === undefined) return { "change-members": fixed, "spare-nodes": fixed };
-  const reason = `${name} has no spare node: give it one more node, and a setting such as --set spares=1`;
-  return {
-    "change-members": { able: true },
-    "spare-nodes": membership.spares > 0 ? { able: true } : { able: false, reason },
-  };
 }
 
 /** How many nodes begin outside of the groups. */

@@ -4,34 +4,20 @@ import { join, resolve } from "node:path";
 import { messageOf } from "../history/index.js";
 import { allOrFirstError } from "./all-or-first-error.js";
 import { askStatus, Readiness } from "./ask-status.js";
-import {
-  BootInterrupted,
-  ClusterError,
-  neededForShape,
-  type BootReport,
-  type Canary,
-  type Capabilities,
-  type CapabilityName,
-  type ClockTrouble,
-  type Cluster,
-  type ClusterEvent,
-  type ClusterOptions,
-  type CutMode,
-  type LinkObservation,
-  type LinkShape,
-  type PowerCut,
-  type ProcessObservation,
-  type TeardownReport,
-} from "./cluster.js";
-import { contentsOf, type DiskContents } from "./disk-contents.js";
+import { demand, neededForShape, type CapabilityName, type Refusals } from "./capabilities.js";
+import { BootInterrupted, ClusterError } from "./cluster.js";
+import type { BootReport, Cluster, ClusterEvent, ClusterOptions, TeardownReport } from "./cluster.js";
+import { contentsOf } from "./disk-contents.js";
 import { findFaketime, NodeClock } from "./fake-clock.js";
 import { cutFile, flipBits, excuseDamaged, type DamagedFile } from "./flip-bits.js";
 import { withLimit } from "./limit.js";
 import { LogFollower } from "./log-follower.js";
 import { logFile, LogTimes, logTimesFile } from "./log-times.js";
 import type { LoopDisk } from "./loop-disk.js";
-import { askForChange, type MemberChange } from "./membership.js";
+import { askForChange } from "./membership.js";
 import type { Address, DirectedLink, NodeName } from "./names.js";
+import type { Backups, Clocks, CutMode, Disks, Links, Members, Power, Processes } from "./parts.js";
+import type { LinkObservation, LinkShape, ProcessObservation } from "./parts.js";
 import { refuseUnfit } from "./refuse-unfit.js";
 import type { DiskFile, Launch, NodeContext, NodeStatus } from "./system.js";
 import { nodeContext, type Addresses } from "./topology.js";
@@ -87,14 +73,12 @@ export interface LinkProxies {
   shape(links: readonly DirectedLink[], shape: LinkShape): Promise<Recreated>;
   observeLinks(): Promise<readonly LinkObservation[]>;
   attempt(link: DirectedLink): Promise<"accepted" | "refused">;
-  disableAll(): Promise<void>;
   healEverything(): Promise<Recreated>;
 }
 
 export abstract class RealCluster<Node extends RealNode, Proxies extends LinkProxies> implements Cluster {
-  abstract readonly kind: Cluster["kind"];
   readonly nodes: readonly NodeName[];
-  protected readonly members = new Map<NodeName, Node>();
+  protected readonly realNodes = new Map<NodeName, Node>();
   /** Empty unless power cuts were prepared. */
   protected readonly loopDisks = new Map<NodeName, LoopDisk>();
   protected proxies: Proxies | null = null;
@@ -108,13 +92,13 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
 
   constructor(
     private readonly shared: RealClusterOptions,
-    readonly capabilities: Capabilities,
+    private readonly refusals: Refusals,
   ) {
     this.nodes = shared.nodes;
   }
 
   /**
-   * Starts proxies and nodes, and sets `proxies` and `members`. Returns the details of the boot.
+   * Starts proxies and nodes, and sets `proxies` and `realNodes`. Returns the details of the boot.
    */
   protected abstract launch(signal: AbortSignal): Promise<BootReport["details"]>;
   /** Removes everything, and says what is left. */
@@ -169,120 +153,105 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     return status;
   }
 
-  async start(node: NodeName): Promise<void> {
-    this.#demandRunning();
-    await this.member(node).start();
+  refuses(name: CapabilityName): string | null {
+    return this.refusals[name] ?? null;
   }
 
-  async kill(node: NodeName): Promise<void> {
-    await this.member(node).end("SIGKILL");
-  }
+  abstract readonly processes: Processes;
+  /** What the `processes` of all real clusters have. */
+  protected readonly realProcesses: Processes = {
+    start: async (node) => {
+      this.#demandRunning();
+      await this.member(node).start();
+    },
+    kill: async (node) => this.member(node).end("SIGKILL"),
+    terminate: async (node) => this.member(node).end(this.shared.system.stopSignal),
+    pause: async (node) => this.member(node).pause(),
+    resume: async (node) => this.member(node).resume(),
+    observe: async (node) => this.member(node).observe(),
+  };
 
-  async terminate(node: NodeName): Promise<void> {
-    await this.member(node).end(this.shared.system.stopSignal);
-  }
-
-  async pause(node: NodeName): Promise<void> {
-    await this.member(node).pause();
-  }
-
-  async resume(node: NodeName): Promise<void> {
-    await this.member(node).resume();
-  }
-
-  async observeProcess(node: NodeName): Promise<ProcessObservation> {
-    return this.member(node).observe();
-  }
-
-  async cut(links: readonly DirectedLink[], mode: CutMode): Promise<void> {
-    this.demand(`cut-${mode}`);
-    await this.links().cut(links, mode);
-  }
-
-  async heal(links: readonly DirectedLink[]): Promise<void> {
-    this.#reportRecreated(await this.links().heal(links));
-  }
-
-  async shape(links: readonly DirectedLink[], shape: LinkShape): Promise<void> {
-    for (const name of neededForShape(shape)) this.demand(name);
-    await this.links().shape(links, shape);
-  }
-
-  async observeLinks(): Promise<readonly LinkObservation[]> {
-    return this.links().observeLinks();
-  }
-
-  async attempt(link: DirectedLink): Promise<"accepted" | "refused"> {
-    return this.links().attempt(link);
-  }
-
-  async disableAllLinks(): Promise<void> {
-    await this.links().disableAll();
-  }
+  readonly links: Links = {
+    cut: async (links, mode) => {
+      this.demand(`cut-${mode}`);
+      await this.mesh().cut(links, mode);
+    },
+    shape: async (links, shape) => {
+      this.demand(...neededForShape(shape));
+      await this.mesh().shape(links, shape);
+    },
+    heal: async (links) => this.#reportRecreated(await this.mesh().heal(links)),
+    observe: async () => this.mesh().observeLinks(),
+    attempt: async (link) => this.mesh().attempt(link),
+  };
 
   async healEverything(): Promise<void> {
     this.#demandRunning();
     // Restore the nodes even if the proxies are gone, and throw the first error afterwards.
-    const restored = [...this.members.values()].map(async (member) => {
+    const restored = [...this.realNodes.values()].map(async (member) => {
       await member.clock?.set(null);
       await member.restore();
     });
-    const [healed] = await allOrFirstError([this.links().healEverything(), ...restored]);
+    const [healed] = await allOrFirstError([this.mesh().healEverything(), ...restored]);
     this.#reportRecreated(healed);
   }
 
-  readonly changeMember = (change: MemberChange, through: NodeName, timeoutMs: number) =>
-    askForChange(this.shared.system, this, change, through, timeoutMs);
+  readonly members: Members = { change: (...words) => askForChange(this.shared.system, this, ...words) };
 
-  async wipe(node: NodeName, isReplaced = false): Promise<void> {
-    await (await this.#stopped(node)).wipe();
-    // A node that may not rejoin is allowed to exit when it notices the wipe.
-    if (!isReplaced && !this.shared.system.wipedNodeMayRejoin) this.damaged.set(node, "wiped");
-  }
+  readonly disks: Disks = {
+    wipe: async (node, isReplaced = false) => {
+      await (await this.#stopped(node)).wipe();
+      // A node that may not rejoin is allowed to exit when it notices the wipe.
+      if (!isReplaced && !this.shared.system.wipedNodeMayRejoin) this.damaged.set(node, "wiped");
+    },
+    damage: async (node, how, bits) => {
+      this.demand(how);
+      const { system, runId } = this.shared;
+      const member = await this.#stopped(node);
+      const files = await member.readDisk();
+      const ranges = system.durableRanges?.(files) ?? [];
+      const stream = `${runId} ${node}`;
+      const damage = how === "truncate" ? cutFile(files, ranges, stream) : flipBits(files, ranges, bits, stream);
+      // Mark the node first, because a failed write may leave damage too.
+      this.damaged.set(node, "corrupt");
+      await member.writeDamage(damage);
+    },
+  };
 
-  async damageDisk(node: NodeName, how: "bit-flip" | "truncate" | "latent-error", bits: number): Promise<void> {
-    this.demand(how);
-    const { system, runId } = this.shared;
-    const member = await this.#stopped(node);
-    const files = await member.readDisk();
-    const ranges = system.durableRanges?.(files) ?? [];
-    const stream = `${runId} ${node}`;
-    const damage = how === "truncate" ? cutFile(files, ranges, stream) : flipBits(files, ranges, bits, stream);
-    // Mark the node first, because a failed write may leave damage too.
-    this.damaged.set(node, "corrupt");
-    await member.writeDamage(damage);
-  }
+  readonly backups: Backups = {
+    keep: async (node) => {
+      this.demand("roll-back");
+      const member = this.member(node);
+      if ((await member.observe()).state === "running")
+        throw new ClusterError(
+          `${node} must be paused or stopped, so that its disk does not change while it is copied`,
+        );
+      return contentsOf(await member.keepDisk());
+    },
+    rollBack: async (node) => {
+      this.demand("roll-back");
+      await (await this.#stopped(node)).rollBackDisk();
+    },
+    observeFiles: async (node) => contentsOf(await (await this.#stopped(node)).readDisk()),
+  };
 
-  async observeFiles(node: NodeName): Promise<DiskContents> {
-    return contentsOf(await (await this.#stopped(node)).readDisk());
-  }
+  readonly power: Power = {
+    cut: async (node, how) => {
+      this.demand("power-cut");
+      const disk = this.loopDisks.get(node);
+      if (disk === undefined) throw new ClusterError(`${node} was started without a disk that can lose power`);
+      return disk.cutPower(this.member(node), how);
+    },
+  };
 
-  async keepDisk(node: NodeName): Promise<DiskContents> {
-    this.demand("roll-back");
-    const member = this.member(node);
-    if ((await member.observe()).state === "running")
-      throw new ClusterError(`${node} must be paused or stopped, so that its disk does not change while it is copied`);
-    return contentsOf(await member.keepDisk());
-  }
-
-  async rollBackDisk(node: NodeName): Promise<void> {
-    this.demand("roll-back");
-    await (await this.#stopped(node)).rollBackDisk();
-  }
-
-  async cutPower(node: NodeName, how: PowerCut): Promise<Canary> {
-    this.demand("power-cut");
-    const disk = this.loopDisks.get(node);
-    if (disk === undefined) throw new ClusterError(`${node} was started without a disk that can lose power`);
-    return disk.cutPower(this.member(node), how);
-  }
-
-  async setClock(node: NodeName, trouble: ClockTrouble | null): Promise<void> {
-    this.demand("clock");
-    const { clock } = this.member(node);
-    if (clock === null) throw new ClusterError(`${node} was started without a clock that can be changed`);
-    await clock.set(trouble);
-  }
+  readonly clocks: Clocks = {
+    set: async (node, trouble) => {
+      this.demand("clock");
+      const { clock } = this.member(node);
+      if (clock === null) throw new ClusterError(`${node} was started without a clock that can be changed`);
+      await clock.set(trouble);
+    },
+  };
 
   protected launchOf(node: NodeName, addresses: Addresses, dataDirectory: string): Launch {
     const { system, nodes, replication, runId: clusterId } = this.shared;
@@ -313,7 +282,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   /** The node's clock; null unless it was prepared. `inside`: the paths as the node sees them. */
   protected clockFor(node: NodeName, inside?: { readonly library: string; readonly directory: string }) {
     const { prepare = [], faketime = findFaketime() } = this.shared;
-    if (!prepare.includes("clock") || faketime === null || !this.capabilities.clock.able) return null;
+    if (!prepare.includes("clock") || faketime === null || this.refuses("clock") !== null) return null;
     const directory = join(this.directoryOf(node), "clock");
     mkdirSync(directory, { recursive: true });
     // A container runs as another user.
@@ -330,13 +299,12 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     for (const listener of this.#listeners) listener(reported);
   }
 
-  protected demand(name: CapabilityName): void {
-    const capability = this.capabilities[name];
-    if (!capability.able) throw new ClusterError(`this cluster cannot do ${name}: ${capability.reason}`);
+  protected demand(...names: readonly CapabilityName[]): void {
+    demand(this, this.shared.system, ...names);
   }
 
   protected member(node: NodeName): Node {
-    const found = this.members.get(node);
+    const found = this.realNodes.get(node);
     if (found !== undefined) return found;
     throw new ClusterError(
       this.nodes.includes(node) ? "the cluster has not been booted" : `the cluster has no node ${node}`,
@@ -357,7 +325,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     try {
       await withLimit(signal, this.shared.system.timing.bootTimeoutMs, (limited) => {
         limited.addEventListener("abort", () => stop.abort(), { once: true });
-        return Promise.all([...this.members.values()].map((member) => this.#waitForNode(member, stop.signal)));
+        return Promise.all([...this.realNodes.values()].map((member) => this.#waitForNode(member, stop.signal)));
       });
     } finally {
       // One node's failure ends the wait for the others.
@@ -392,7 +360,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     if (this.stage !== "running") throw new ClusterError("the cluster is not running");
   }
 
-  protected links(): Proxies {
+  protected mesh(): Proxies {
     if (this.proxies === null) throw new ClusterError("the cluster has not been booted");
     return this.proxies;
   }

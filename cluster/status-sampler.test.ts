@@ -20,19 +20,21 @@ function statusOf(node: NodeName, leader: NodeName | null, ballot = "1"): NodeSt
 
 const clusterThat = (status: Cluster["status"]): Cluster =>
   ({
-    kind: "local",
     nodes: members,
     status,
-    observeProcess: async (node) => ({
-      node,
-      state: "running",
-      pid: 1,
-      incarnation: "1",
-      cpuTimeMs: 30,
-      residentBytes: 4096,
-      exitCode: null,
-      exitSignal: null,
-    }),
+    processes: {
+      isCheapToObserve: true,
+      observe: async (node) => ({
+        node,
+        state: "running",
+        pid: 1,
+        incarnation: "1",
+        cpuTimeMs: 30,
+        residentBytes: 4096,
+        exitCode: null,
+        exitSignal: null,
+      }),
+    } as Cluster["processes"],
   }) as Partial<Cluster> as Cluster;
 
 let directory = "";
@@ -76,9 +78,9 @@ test("a sample has the time of its answer, however long it takes to observe the 
   const stop = new AbortController();
   let now = 1;
   const cluster = clusterThat(async (node) => statusOf(node, n1));
-  const observeProcess: Cluster["observeProcess"] = (node) => cluster.observeProcess(node).finally(() => (now += 5e9));
+  const observe = (node: NodeName) => cluster.processes.observe(node).finally(() => (now += 5e9));
   const sampler = sampleStatus({
-    cluster: { ...cluster, nodes: [n1], observeProcess },
+    cluster: { ...cluster, nodes: [n1], processes: { ...cluster.processes, observe } },
     directory,
     signal: stop.signal,
     nowNs: () => now,
@@ -102,7 +104,10 @@ test("a sample names the process that answered only where it ran before and afte
     cluster: {
       ...cluster,
       nodes: [n1],
-      observeProcess: async (node) => ({ ...(await cluster.observeProcess(node)), incarnation: String(starts) }),
+      processes: {
+        ...cluster.processes,
+        observe: async (node) => ({ ...(await cluster.processes.observe(node)), incarnation: String(starts) }),
+      },
     },
     directory,
     everyMs: 1,

@@ -117,8 +117,8 @@ async function takeSample(
   // Observing may be slow. With a later time, the status would show a replica that lags.
   const answeredNs = nowNs();
   // CPU time and memory cost little on a local cluster.
-  const observeProcesses = cluster.kind === "local" || leadsUncounted(answer.status);
-  const process = observeProcesses ? await cluster.observeProcess(node).catch(() => null) : null;
+  const observeProcesses = cluster.processes.isCheapToObserve === true || leadsUncounted(answer.status);
+  const process = observeProcesses ? await cluster.processes.observe(node).catch(() => null) : null;
   return {
     // The clock starts again when the load begins.
     time_ns: Math.min(answeredNs, nowNs()),

@@ -1,7 +1,7 @@
 // Tests clock faults on containers. A changed clock affects one node, survives a kill, and is reset
 // by the heal. A run without clock faults does not load libfaketime.
 import { expect, test } from "vitest";
-import { findFaketime, installFaketime, nodeName, type NodeName } from "../cluster/index.js";
+import { findFaketime, installFaketime, nodeName, partOf, type NodeName } from "../cluster/index.js";
 import { bootTiny, containerOf } from "./testing/boot.js";
 import { describeWithDocker } from "./testing/require-docker.js";
 
@@ -24,12 +24,12 @@ await describeWithDocker("clocks in containers", () => {
         const { clock } = await cluster.status(node, AbortSignal.timeout(5_000));
         return (clock?.wallMs ?? Number.NaN) - Date.now();
       };
-      await cluster.setClock?.(n1, { how: "jump", offsetMs: -dayMs });
+      await partOf(cluster, "clocks").set(n1, { how: "jump", offsetMs: -dayMs });
       await expect.poll(() => aheadMs(n1)).toBeLessThan(-dayMs + 60_000);
       expect(Math.abs(await aheadMs(n2))).toBeLessThan(60_000);
-      await cluster.kill(n1);
-      await expect.poll(async () => (await cluster.observeProcess(n1)).state).toBe("exited");
-      await cluster.start(n1);
+      await cluster.processes.kill(n1);
+      await expect.poll(async () => (await cluster.processes.observe(n1)).state).toBe("exited");
+      await cluster.processes.start(n1);
       await expect.poll(() => aheadMs(n1).catch(() => 0), { timeout: 20_000 }).toBeLessThan(-dayMs + 60_000);
       await cluster.healEverything();
       await expect.poll(async () => Math.abs(await aheadMs(n1))).toBeLessThan(60_000);
@@ -42,6 +42,6 @@ await describeWithDocker("clocks in containers", () => {
     expect(facts.Config.Env.join()).not.toContain("FAKETIME");
     expect(facts.HostConfig.Binds ?? []).toEqual([]);
     const reason = findFaketime() === null ? "libfaketime is not installed" : "without a clock";
-    await expect(cluster.setClock?.(n1, { how: "jump", offsetMs: 1_000 })).rejects.toThrow(reason);
+    await expect(partOf(cluster, "clocks").set(n1, { how: "jump", offsetMs: 1_000 })).rejects.toThrow(reason);
   });
 });

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type Docker from "dockerode";
 import { expect, onTestFinished, test } from "vitest";
-import { ClusterError, nodeName, type System } from "../cluster/index.js";
+import { ClusterError, nodeName, partOf, type System } from "../cluster/index.js";
 import { until } from "../cluster/testing/until.js";
 import { tinySystem } from "../test/tiny-system/description.js";
 import { connectEngine } from "./engine.js";
@@ -71,8 +71,8 @@ await describeWithDocker("the Docker cluster", () => {
     const { cluster, events } = await bootTiny();
     const rounds = 20;
     for (let round = 0; round < rounds; round++) {
-      await cluster.kill(n2);
-      await cluster.start(n2);
+      await cluster.processes.kill(n2);
+      await cluster.processes.start(n2);
     }
     const exits = await until("all ends are reported", () => {
       const found = events.filter((event) => event.type === "exited");
@@ -85,26 +85,26 @@ await describeWithDocker("the Docker cluster", () => {
   test("a node is suspended before the engine pauses it, and resumes when the engine unpauses it", async () => {
     const { cluster, runId } = await bootTiny();
     const isStill = async (): Promise<boolean> => {
-      const { cpuTimeMs: before } = await cluster.observeProcess(n1);
+      const { cpuTimeMs: before } = await cluster.processes.observe(n1);
       const answered = await cluster.status(n1, AbortSignal.timeout(300)).then(
         () => true,
         () => false,
       );
-      return !answered && (await cluster.observeProcess(n1)).cpuTimeMs === before;
+      return !answered && (await cluster.processes.observe(n1)).cpuTimeMs === before;
     };
     expect(await isStill()).toBe(false);
-    expect(await cluster.suspendNow?.(n1)).toBe(true);
+    expect(await cluster.processes.suspendNow?.(n1)).toBe(true);
     expect(await isStill()).toBe(true);
-    expect((await cluster.observeProcess(n1)).state).toBe("running");
-    await cluster.pause(n1);
-    expect(await cluster.suspendNow?.(n1)).toBe(true);
-    expect((await cluster.observeProcess(n1)).state).toBe("paused");
+    expect((await cluster.processes.observe(n1)).state).toBe("running");
+    await cluster.processes.pause(n1);
+    expect(await cluster.processes.suspendNow?.(n1)).toBe(true);
+    expect((await cluster.processes.observe(n1)).state).toBe("paused");
     expect(await isStill()).toBe(true);
     // Unpause without Minos, like a user who inspects the node.
     await (await containerOf(runId, "n1")).container.unpause();
     await until("n1 serves again", async () => (await cluster.status(n1, AbortSignal.timeout(1_000))).ready);
-    await cluster.kill(n1);
-    expect(await cluster.suspendNow?.(n1)).toBe(false);
+    await cluster.processes.kill(n1);
+    expect(await cluster.processes.suspendNow?.(n1)).toBe(false);
   });
 
   test("a link is probed from inside the node, also after a restart; the fallback to Toxiproxy is reported", async () => {
@@ -116,19 +116,19 @@ await describeWithDocker("the Docker cluster", () => {
       return Processes.filter((row: readonly string[]) => row.join(" ").includes("node:net")).length;
     };
     expect(await probers()).toBe(0);
-    expect(await cluster.attempt(there)).toBe("accepted");
-    expect(await cluster.attempt(there)).toBe("accepted");
+    expect(await partOf(cluster, "links").attempt(there)).toBe("accepted");
+    expect(await partOf(cluster, "links").attempt(there)).toBe("accepted");
     expect(await probers()).toBe(1);
-    await cluster.kill(n1);
-    await cluster.start(n1);
-    expect(await cluster.attempt(there)).toBe("accepted");
+    await cluster.processes.kill(n1);
+    await cluster.processes.start(n1);
+    expect(await partOf(cluster, "links").attempt(there)).toBe("accepted");
     expect(await probers()).toBe(1);
     expect(events.filter(({ type }) => type === "notice")).toEqual([]);
-    await cluster.cut([there], "reset");
-    expect(await cluster.attempt(there)).toBe("refused");
-    for (const stop of [() => cluster.pause(n1), () => cluster.kill(n1)]) {
+    await partOf(cluster, "links").cut([there], "reset");
+    expect(await partOf(cluster, "links").attempt(there)).toBe("refused");
+    for (const stop of [() => cluster.processes.pause(n1), () => cluster.processes.kill(n1)]) {
       await stop();
-      expect(await cluster.attempt(there)).toBe("refused");
+      expect(await partOf(cluster, "links").attempt(there)).toBe("refused");
     }
     const note = { type: "notice", detail: expect.stringContaining("made in Toxiproxy's network namespace") };
     expect(events.filter(({ type }) => type === "notice")).toEqual([note, note]);
@@ -137,18 +137,18 @@ await describeWithDocker("the Docker cluster", () => {
   test("a wiped node begins on an empty disk; a running one is not wiped", async () => {
     const { cluster, runId } = await bootTiny();
     const incarnation = async () => (await cluster.status(n2, AbortSignal.timeout(5_000))).incarnation;
-    await cluster.kill(n2);
-    await cluster.start(n2);
+    await cluster.processes.kill(n2);
+    await cluster.processes.start(n2);
     const second = await until("n2 serves", incarnation);
     expect(second).toBe(2);
-    await expect(cluster.wipe?.(n2)).rejects.toThrow("must be stopped");
-    await cluster.kill(n2);
-    await cluster.wipe?.(n2);
-    await cluster.start(n2);
+    await expect(partOf(cluster, "disks").wipe(n2)).rejects.toThrow("must be stopped");
+    await cluster.processes.kill(n2);
+    await partOf(cluster, "disks").wipe(n2);
+    await cluster.processes.start(n2);
     expect(await until("n2 serves", incarnation)).toBe(1);
     // The same holds when the heal starts the node.
-    await cluster.kill(n2);
-    await cluster.wipe?.(n2);
+    await cluster.processes.kill(n2);
+    await partOf(cluster, "disks").wipe(n2);
     await cluster.healEverything();
     expect(await until("n2 serves", incarnation)).toBe(1);
     const file = await evaluate(runId, "n2", 'console.log(require("fs").readFileSync("/data/tiny.conf", "utf8"))');
@@ -168,7 +168,7 @@ await describeWithDocker("the Docker cluster", () => {
     };
     const ready = await bootTiny({ system: image });
     expect(ready.report.details["link_attempts"]).toContain("Toxiproxy's network namespace");
-    expect(await ready.cluster.attempt({ from: n1, to: n2 })).toBe("accepted");
+    expect(await partOf(ready.cluster, "links").attempt({ from: n1, to: n2 })).toBe("accepted");
   });
 
   test("images that a cleanup removes during boot are rebuilt", async () => {

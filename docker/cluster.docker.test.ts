@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { ClusterError, currentOwner, nodeName } from "../cluster/index.js";
+import { ClusterError, currentOwner, nodeName, partOf } from "../cluster/index.js";
 import { until } from "../cluster/testing/until.js";
 import { tinySystem } from "../test/tiny-system/description.js";
 import { connectEngine } from "./engine.js";
@@ -126,7 +126,7 @@ await describeAtNight("the Docker cluster", () => {
     await container.kill();
     const died = await until("it is reported", () => events.find((event) => event.type === "proxy-died"));
     expect(died).toMatchObject({ detail: expect.stringContaining("Toxiproxy ended with code 137") });
-    await expect(cluster.cut([{ from: n1, to: n2 }], "drop")).rejects.toThrow();
+    await expect(partOf(cluster, "links").cut([{ from: n1, to: n2 }], "drop")).rejects.toThrow();
   });
 
   test("the files that a system wants kept are in the run's directory after teardown", async () => {
@@ -136,7 +136,7 @@ await describeAtNight("the Docker cluster", () => {
     const put = { function: "put", key: "k", input: "kept", timeoutMs: 30_000 };
     expect(await client.invoke(put, hooks)).toMatchObject({ outcome: "ok" });
     client.close();
-    await cluster.kill(n1);
+    await cluster.processes.kill(n1);
     expect((await cluster.teardown()).leftBehind).toEqual([]);
     const kept = join(directory, "nodes", "n1", "data", "registers.json");
     expect(JSON.parse(readFileSync(kept, "utf8"))).toEqual({ '"k"': "kept" });

@@ -11,12 +11,12 @@ import {
   type BootReport,
   type Cluster,
   type DirectedLink,
-  type DiskSpace,
   type Inspection,
   type Launch,
   type NodeName,
-  type PacketCounts,
-  type WriteProbe,
+  type Packets,
+  type Processes,
+  type Resources,
 } from "../cluster/index.js";
 import { builtinCounters, kernelCounters, LinkMesh, type ProxyRole } from "../toxiproxy/index.js";
 import { withFilesOfCompanions } from "./companions.js";
@@ -32,7 +32,7 @@ import { LimitedDisks } from "./limited-disks.js";
 import { defaultNodeLimits, describeLimits, type ContainerLimits } from "./limits.js";
 import { createLoopDisks } from "./loop-disks.js";
 import { clockInside, containerOptions } from "./node-plan.js";
-import { capabilitiesOf, proxyChoiceOf, type DockerClusterOptions } from "./options.js";
+import { refusalsOf, proxyChoiceOf, type DockerClusterOptions } from "./options.js";
 import { createNetworks, type Networks } from "./networks.js";
 import { NodeContainer } from "./node-container.js";
 import { chooseImage, type NodeImage } from "./node-image.js";
@@ -58,7 +58,6 @@ export function createDockerCluster(options: DockerClusterOptions): Cluster {
 }
 
 class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
-  readonly kind = "docker";
   /** The first connections to a container may lead nowhere while it starts. */
   protected override readonly readyAnswerMs = 1_000;
   readonly #identity: RunIdentity;
@@ -74,7 +73,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
   #engineStops = false;
 
   constructor(private readonly options: DockerClusterOptions) {
-    super(options, capabilitiesOf(options));
+    super(options, refusalsOf(options));
     this.#identity = newIdentity(options.runId);
     this.#limits = { ...defaultNodeLimits, ...options.nodeLimits };
   }
@@ -138,7 +137,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
       this.#packets = new PacketRules({ ...run, layout: networks.layout, images, proxy: proxy.container() });
       await this.#packets.start();
     }
-    await allOrFirstError([...this.members.values()].map((container) => container.start()));
+    await allOrFirstError([...this.realNodes.values()].map((container) => container.start()));
     const choices = new Set(nodeImages.flatMap(({ choice }) => choice ?? []));
     return {
       engine: `Docker ${engine.version} (API ${engine.apiVersion})`,
@@ -188,7 +187,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
           emit: (event) => this.emit(event),
           isEngineStopping: () => this.#isEngineStopping(),
         });
-        this.members.set(node, container);
+        this.realNodes.set(node, container);
         await unlessImageGone(async (anew) =>
           container.create((anew ? await imageOf(launch, true) : chosen).reference),
         );
@@ -234,16 +233,14 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
   }
 
   clientAddress(node: NodeName): Address {
-    return this.#proxyOrThrow().published(this.links().clientAddress(node).port);
+    return this.#proxyOrThrow().published(this.mesh().clientAddress(node).port);
   }
 
   adminAddress(node: NodeName): Address {
-    return this.#proxyOrThrow().published(this.links().adminAddress(node).port);
+    return this.#proxyOrThrow().published(this.mesh().adminAddress(node).port);
   }
 
-  suspendNow(node: NodeName): Promise<boolean> {
-    return this.member(node).suspendNow();
-  }
+  readonly processes: Processes = { ...this.realProcesses, suspendNow: (node) => this.member(node).suspendNow() };
 
   override async healEverything(): Promise<void> {
     // Links and nodes are healed even when the rules for packets cannot be taken away.
@@ -254,41 +251,28 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     }
   }
 
-  async dropPackets(links: readonly DirectedLink[], percent: number | null): Promise<void> {
-    await this.#packetsOrThrow().drop(links, percent);
-  }
+  readonly packets: Packets = {
+    drop: async (links, percent) => this.#packetsOrThrow().drop(links, percent),
+    observe: () => this.#packetsOrThrow().counts(),
+  };
 
-  observePackets(): Promise<readonly PacketCounts[]> {
-    return this.#packetsOrThrow().counts();
-  }
-
-  async slowDisk(node: NodeName, bytesPerS: number | null): Promise<void> {
-    this.demand("disk-slow");
-    await this.member(node).limits.slowDisk(bytesPerS);
-  }
-
-  async probeWrites(node: NodeName, bytes: number): Promise<WriteProbe> {
-    return probeWrites(this.member(node).options.docker, this.member(node).container(), bytes);
-  }
-
-  async fillDisk(node: NodeName, full: boolean): Promise<void> {
-    // A node may exit on a full disk, because it must not acknowledge what it cannot store.
-    this.damaged.set(node, "full");
-    await this.#disksOrThrow().fill(node, full);
-    if (!full) this.damaged.delete(node);
-  }
-
-  observeDisk(node: NodeName): Promise<DiskSpace> {
-    return this.#disksOrThrow().look(node);
-  }
-
-  limitMemory(node: NodeName, how: "until-killed" | null): Promise<void> {
-    return this.member(node).limitMemory(how);
-  }
-
-  limitCpu(node: NodeName, cores: number | null): Promise<void> {
-    return this.member(node).limits.limitCpu(cores);
-  }
+  readonly resources: Resources = {
+    limitCpu: (node, cores) => this.member(node).limits.limitCpu(cores),
+    limitMemory: (node, how) => this.member(node).limitMemory(how),
+    slowDisk: async (node, bytesPerS) => {
+      this.demand("disk-slow");
+      await this.member(node).limits.slowDisk(bytesPerS);
+    },
+    probeWrites: async (node, bytes) =>
+      probeWrites(this.member(node).options.docker, this.member(node).container(), bytes),
+    fillDisk: async (node, full) => {
+      // A node may exit on a full disk, because it must not acknowledge what it cannot store.
+      this.damaged.set(node, "full");
+      await this.#disksOrThrow().fill(node, full);
+      if (!full) this.damaged.delete(node);
+    },
+    observeDisk: (node) => this.#disksOrThrow().look(node),
+  };
 
   readonly inspection: Inspection = {
     attachLine: (node) => this.member(node).attachLine(),
@@ -299,7 +283,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
   };
 
   protected async remove(wasRunning: boolean): Promise<readonly string[]> {
-    for (const container of this.members.values()) container.expectEnd();
+    for (const container of this.realNodes.values()) container.expectEnd();
     this.#events?.close();
     let leftBehind: readonly string[] = [];
     if (this.#docker !== null) {
@@ -311,14 +295,14 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
       await removed;
     }
     this.#proxy?.close();
-    await Promise.all([...this.members.values()].map((container) => container.close()));
+    await Promise.all([...this.realNodes.values()].map((container) => container.close()));
     return leftBehind;
   }
 
   async #collect(): Promise<void> {
     const { filesToCollect } = this.options.system;
     await Promise.all(
-      [...this.members.values()].map(async (container) => {
+      [...this.realNodes.values()].map(async (container) => {
         const directory = join(this.directoryOf(container.node), "data");
         try {
           await container.collect(filesToCollect, directory);
@@ -342,7 +326,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
       const detail = [`${helper} ended with code ${event.exitCode}`, ...tail.slice(-5)].join("\n");
       this.emit({ type: "proxy-died", detail });
     }
-    for (const container of this.members.values()) if (container.node === event.node) await container.take(event);
+    for (const container of this.realNodes.values()) if (container.node === event.node) await container.take(event);
   }
 
   /** Waits briefly for Toxiproxy's signal, because a node may exit before that arrives. */

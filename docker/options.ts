@@ -1,13 +1,11 @@
-// The options and capabilities of a Docker cluster.
+// The options of a Docker cluster, and what it cannot do.
 import type Docker from "dockerode";
 import {
-  able,
   kernelCountsOnly,
   mixesTraffic,
-  realCapabilities,
-  unable,
+  realRefusals,
   whyNoKeeper,
-  type Capabilities,
+  type Refusals,
   type RealClusterOptions,
 } from "../cluster/index.js";
 import type { ToxiproxyChoice } from "./images.js";
@@ -36,19 +34,15 @@ export function proxyChoiceOf({ system, toxiproxy = { kind: "auto" } }: DockerCl
   return toxiproxy.kind === "auto" && needsBuiltin ? { kind: "builtin" } : toxiproxy;
 }
 
-export function capabilitiesOf(options: DockerClusterOptions): Capabilities {
+export function refusalsOf(options: DockerClusterOptions): Refusals {
   const { baseImage, noSlowDisks = whyNoSlowDisks(), noPowerCuts = whyNoKeeper() } = options;
   return {
-    ...realCapabilities(options, proxyChoiceOf(options).kind === "builtin"),
+    ...realRefusals(options, proxyChoiceOf(options).kind === "builtin"),
     ...(baseImage === undefined
       ? {}
-      : { clock: unable("this machine's libfaketime fits only images that are made of this machine's own programs") }),
+      : { clock: "this machine's libfaketime fits only images that are made of this machine's own programs" }),
     "count-lost-bytes": kernelCountsOnly,
-    "packet-loss": able,
-    "cpu-quota": able,
-    "memory-limit": able,
-    "disk-full": able,
-    "power-cut": noPowerCuts === null ? able : unable(noPowerCuts),
-    "disk-slow": noSlowDisks === null ? able : unable(noSlowDisks),
+    "power-cut": noPowerCuts,
+    "disk-slow": noSlowDisks,
   };
 }

@@ -2,7 +2,7 @@
 // the target link loses packets, until the heal. Only the sidecar may change rules, in one
 // namespace.
 import { expect, test } from "vitest";
-import { linkName, nodeName } from "../cluster/index.js";
+import { linkName, nodeName, partOf } from "../cluster/index.js";
 import { bootTiny, containerOf } from "./testing/boot.js";
 import { describeWithDocker } from "./testing/require-docker.js";
 
@@ -13,32 +13,36 @@ await describeWithDocker("packets of links", () => {
   test("all packets of one link are lost, those between others pass, and after the heal all do", async () => {
     const { cluster, runId } = await bootTiny({ count: 3, prepare: ["packet-loss"] });
     const delivered = async () =>
-      new Map((await cluster.observeLinks()).map((seen) => [linkName(seen.link), seen.deliveredBytes] as const));
+      new Map(
+        (await partOf(cluster, "links").observe()).map((seen) => [linkName(seen.link), seen.deliveredBytes] as const),
+      );
     const grows = async (name: string): Promise<void> => {
       const before = (await delivered()).get(name) ?? 0;
       await expect.poll(async () => (await delivered()).get(name) ?? 0).toBeGreaterThan(before);
     };
-    await cluster.dropPackets?.([cut], 100);
-    await expect.poll(async () => (await cluster.observePackets?.())?.[0]?.droppedPackets ?? 0).toBeGreaterThan(5);
-    const [counts, ...others] = (await cluster.observePackets?.()) ?? [];
+    await partOf(cluster, "packets").drop([cut], 100);
+    await expect
+      .poll(async () => (await partOf(cluster, "packets").observe())?.[0]?.droppedPackets ?? 0)
+      .toBeGreaterThan(5);
+    const [counts, ...others] = (await partOf(cluster, "packets").observe()) ?? [];
     expect(others).toEqual([]);
     expect(counts?.link).toEqual(cut);
     expect(counts?.offeredPackets).toBe(counts?.droppedPackets);
     for (const name of ["n1>n3", "n3>n1", "n2>n3", "n3>n2"]) await grows(name);
     // Toxiproxy counts bytes as delivered before the kernel drops them, so use the rules' counters.
-    const later = (await cluster.observePackets?.())?.[0];
+    const later = (await partOf(cluster, "packets").observe())?.[0];
     expect(later?.offeredPackets).toBe(later?.droppedPackets);
     const { facts } = await containerOf(runId, "packets");
     expect(facts.HostConfig.CapAdd).toEqual(["NET_ADMIN"]);
     expect(facts.HostConfig.NetworkMode).toMatch(/^container:/);
     await cluster.healEverything();
-    expect(await cluster.observePackets?.()).toEqual([]);
+    expect(await partOf(cluster, "packets").observe()).toEqual([]);
     await grows("n1>n2");
   });
 
   test("a cluster without packet faults has no sidecar that could change rules", async () => {
     const { cluster, runId } = await bootTiny({ count: 2 });
-    await expect(cluster.dropPackets?.([cut], 10)).rejects.toThrow("without rules for packets");
+    await expect(partOf(cluster, "packets").drop([cut], 10)).rejects.toThrow("without rules for packets");
     await expect(containerOf(runId, "packets")).rejects.toThrow();
   });
 });

@@ -4,7 +4,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { nodeNames } from "../cluster/index.js";
+import { nodeNames, partOf } from "../cluster/index.js";
 import { tinySystem } from "../test/tiny-system/description.js";
 import { createLocalCluster } from "./cluster.js";
 import { testWithFaketime } from "./testing/require-faketime.js";
@@ -39,12 +39,12 @@ testWithFaketime(
         return (clock?.wallMs ?? Number.NaN) - Date.now();
       };
       cluster.onEvent((event) => void (event.type === "started" && event.pid !== null && pids.push(event.pid)));
-      await cluster.setClock?.(n1, { how: "jump", offsetMs: -86_400_000 });
+      await partOf(cluster, "clocks").set(n1, { how: "jump", offsetMs: -86_400_000 });
       expect(await offsetOf(n1)).toBeLessThan(-86_000_000);
       expect(Math.abs(await offsetOf(n2))).toBeLessThan(10_000);
-      await cluster.kill(n1);
-      await expect.poll(async () => (await cluster.observeProcess(n1)).state).toBe("exited");
-      await cluster.start(n1);
+      await cluster.processes.kill(n1);
+      await expect.poll(async () => (await cluster.processes.observe(n1)).state).toBe("exited");
+      await cluster.processes.start(n1);
       await expect.poll(() => offsetOf(n1).catch(() => 0)).toBeLessThan(-86_000_000);
       await cluster.healEverything();
       expect(Math.abs(await offsetOf(n1))).toBeLessThan(10_000);
@@ -56,9 +56,8 @@ testWithFaketime(
 
 test("without the library the fault is refused with what to install", async () => {
   await withCluster({ prepare: ["clock"], faketime: null }, async (cluster) => {
-    expect(cluster.capabilities.clock).toMatchObject({ able: false });
-    expect(JSON.stringify(cluster.capabilities.clock)).toContain("apt-get install libfaketime");
-    await expect(cluster.setClock?.(n1, { how: "jump", offsetMs: 1_000 })).rejects.toThrow(
+    expect(cluster.refuses?.("clock")).toContain("apt-get install libfaketime");
+    await expect(partOf(cluster, "clocks").set(n1, { how: "jump", offsetMs: 1_000 })).rejects.toThrow(
       "apt-get install libfaketime",
     );
   });
@@ -66,12 +65,14 @@ test("without the library the fault is refused with what to install", async () =
 
 testWithFaketime("a run that did not ask for it has no clock to change", async () => {
   await withCluster({}, async (cluster) => {
-    await expect(cluster.setClock?.(n1, { how: "jump", offsetMs: 1_000 })).rejects.toThrow("without a clock");
+    await expect(partOf(cluster, "clocks").set(n1, { how: "jump", offsetMs: 1_000 })).rejects.toThrow(
+      "without a clock",
+    );
   });
 });
 
 test("faults of clocks are refused for a system whose status could not confirm them", () => {
   const system = { ...tinySystem(), reportsClock: false };
-  const { capabilities } = createLocalCluster({ system, nodes, replication: 2, runId: "none", directory: tmpdir() });
-  expect(capabilities.clock).toEqual({ able: false, reason: expect.stringContaining("reportsClock") });
+  const cluster = createLocalCluster({ system, nodes, replication: 2, runId: "none", directory: tmpdir() });
+  expect(cluster.refuses?.("clock")).toContain("reportsClock");
 });

@@ -24,7 +24,7 @@ import {
   type ProxyRole,
   type RunningProxyServer,
 } from "../toxiproxy/index.js";
-import { capabilitiesOf, type LocalClusterOptions } from "./options.js";
+import { refusalsOf, type LocalClusterOptions } from "./options.js";
 import { planPorts, type PortPlan } from "./addresses.js";
 import { Callers } from "./callers.js";
 import { dropKept } from "./disk.js";
@@ -41,13 +41,13 @@ export function createLocalCluster(options: LocalClusterOptions): Cluster {
 }
 
 class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
-  readonly kind = "local";
+  readonly processes = { ...this.realProcesses, isCheapToObserve: true };
   readonly #killAtExit = (): void => this.#killNow();
   readonly #os: OperatingSystem;
   readonly #callers: Callers;
   readonly #switchboard = new Switchboard({
     identify: (accepted) => this.#callers.identify(accepted),
-    isUntouched: (node) => this.links().isUntouched(node),
+    isUntouched: (node) => this.mesh().isUntouched(node),
     onError: (error) => this.emit({ type: "proxy-died", detail: `callers cannot be identified: ${String(error)}` }),
   });
   #ports: PortPlan | null = null;
@@ -55,10 +55,10 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
   #proxyServer: RunningProxyServer | null = null;
 
   constructor(private readonly options: LocalClusterOptions) {
-    super(options, capabilitiesOf(options));
+    super(options, refusalsOf(options));
     this.#os = options.os ?? operatingSystem;
     this.#callers = new Callers(this.#os, (how) =>
-      Promise.all([...this.members].map(async ([node, one]) => [node, await one.pids(how)] as const)),
+      Promise.all([...this.realNodes].map(async ([node, one]) => [node, await one.pids(how)] as const)),
     );
   }
 
@@ -70,7 +70,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
     await this.#prepare();
     const server = await this.#startProxies();
     await this.#switchboard.open(this.#portsOrThrow().shared);
-    for (const member of this.members.values()) {
+    for (const member of this.realNodes.values()) {
       signal.throwIfAborted();
       if (this.stage === "torn-down") throw new ClusterError("the cluster was torn down while it booted");
       await member.start();
@@ -79,7 +79,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
   }
 
   clientAddress(node: NodeName): Address {
-    return this.links().clientAddress(node);
+    return this.mesh().clientAddress(node);
   }
 
   adminAddress(node: NodeName): Address {
@@ -97,14 +97,14 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
   };
 
   protected async remove(): Promise<readonly string[]> {
-    await Promise.all([...this.members.values()].map((process) => process.destroy()));
+    await Promise.all([...this.realNodes.values()].map((process) => process.destroy()));
     await this.#switchboard.close();
     // The nodes are gone, so the proxies can end with their server.
     const proxyServer = this.#proxyServer;
     this.#proxyServer = null;
     await proxyServer?.stop();
     await this.proxies?.remove();
-    await Promise.all([...this.members.values()].map(({ dataDirectory }) => dropKept(dataDirectory)));
+    await Promise.all([...this.realNodes.values()].map(({ dataDirectory }) => dropKept(dataDirectory)));
     await this.closeLoopDisks();
     const table = await this.#os.processes();
     const leftBehind = this.#registration?.survivors(table).map(({ what, pid }) => `${what}, process ${pid}`) ?? [];
@@ -145,7 +145,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
         stopTimeoutMs: system.timing.stopTimeoutMs ?? defaultStopTimeoutMs,
         emit: (event) => this.emit(event),
       });
-      this.members.set(node, process);
+      this.realNodes.set(node, process);
     }
   }
 

@@ -1,10 +1,8 @@
-// The options and capabilities of a local cluster.
+// The options of a local cluster, and what it cannot do.
 import {
-  able,
   kernelCountsOnly,
-  realCapabilities,
-  unable,
-  type Capabilities,
+  realRefusals,
+  type Refusals,
   type OperatingSystem,
   type RealClusterOptions,
 } from "../cluster/index.js";
@@ -19,19 +17,17 @@ export interface LocalClusterOptions extends RealClusterOptions {
   readonly os?: OperatingSystem;
 }
 
-export function capabilitiesOf(options: LocalClusterOptions): Capabilities {
+export function refusalsOf(options: LocalClusterOptions): Refusals {
   const { proxy = "builtin", noPowerCuts = whyNoPowerCuts() } = options;
-  const withoutGroup = (what: string) => unable(`a process on loopback has no control group of its own, so ${what}`);
+  const withoutGroup = (what: string) => `a process on loopback has no control group of its own, so ${what}`;
   return {
-    ...realCapabilities(options, proxy === "builtin"),
-    "count-lost-bytes": proxy === "builtin" ? able : kernelCountsOnly,
-    "packet-loss": unable("processes on loopback share one network with the whole machine"),
+    ...realRefusals(options, proxy === "builtin"),
+    "count-lost-bytes": proxy === "builtin" ? null : kernelCountsOnly,
+    "packet-loss": "processes on loopback share one network with the whole machine",
     "memory-limit": withoutGroup("its memory cannot be limited"),
     "cpu-quota": withoutGroup("its CPU time cannot be limited"),
-    "disk-full": unable(
-      "processes on loopback share the machine's disk, and only root can mount a limited one for each",
-    ),
-    "power-cut": noPowerCuts === null ? able : unable(noPowerCuts),
+    "disk-full": "processes on loopback share the machine's disk, and only root can mount a limited one for each",
+    "power-cut": noPowerCuts,
     "disk-slow": withoutGroup("its disk cannot be slowed"),
   };
 }

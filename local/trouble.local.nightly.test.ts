@@ -10,6 +10,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import {
   privateFolder,
   ClusterError,
+  partOf,
   type System,
   allTcpSockets,
   readProcess,
@@ -132,7 +133,7 @@ test("every port of a cluster is bound to loopback only", async () => {
 test("nodes connect to each other only through the proxy server", async () => {
   const bench = await bootBench();
   await bench.untilFlowing();
-  const nodes = await Promise.all(bench.cluster.nodes.map((node) => bench.cluster.observeProcess(node)));
+  const nodes = await Promise.all(bench.cluster.nodes.map((node) => bench.cluster.processes.observe(node)));
   const established = () =>
     nodes.flatMap(({ node, pid }) =>
       tcpSockets(pid ?? expect.fail("no pid"))
@@ -152,14 +153,14 @@ test("nodes connect to each other only through the proxy server", async () => {
 
 test("the death of the proxy server is reported, and the cluster can still be torn down", async () => {
   const bench = await bootBench();
-  const nodes = await Promise.all(bench.cluster.nodes.map((node) => bench.cluster.observeProcess(node)));
+  const nodes = await Promise.all(bench.cluster.nodes.map((node) => bench.cluster.processes.observe(node)));
   const [proxyPid] = livingOf(bench.options.runId).filter((pid) => !nodes.some((node) => node.pid === pid));
   if (proxyPid === undefined) throw new Error("no proxy server");
   process.kill(proxyPid, "SIGKILL");
   await until("the death is reported", () => bench.events.some((event) => event.type === "proxy-died"));
   const [from, to] = bench.cluster.nodes;
   if (from === undefined || to === undefined) throw new Error("no nodes");
-  await expect(bench.cluster.cut([{ from, to }], "drop")).rejects.toThrow();
+  await expect(partOf(bench.cluster, "links").cut([{ from, to }], "drop")).rejects.toThrow();
   await expect(bench.cluster.healEverything()).rejects.toThrow();
   expect((await bench.cluster.teardown()).leftBehind).toEqual([]);
   expect(leftoversOf(bench.options.runId)).toEqual([]);
@@ -233,11 +234,11 @@ test("a wiped node starts on an empty disk, and only a stopped node can be wiped
   const [first] = bench.cluster.nodes;
   if (first === undefined) throw new Error("no node");
   await bench.operateUntilOk(first, "put", "k", 1);
-  await expect(bench.cluster.wipe?.(first)).rejects.toThrow(/must be stopped/);
-  await bench.cluster.kill(first);
+  await expect(partOf(bench.cluster, "disks").wipe(first)).rejects.toThrow(/must be stopped/);
+  await bench.cluster.processes.kill(first);
   await bench.untilState(first, "exited");
-  await bench.cluster.wipe?.(first);
-  await bench.cluster.start(first);
+  await partOf(bench.cluster, "disks").wipe(first);
+  await bench.cluster.processes.start(first);
   await bench.untilReady();
   expect(await bench.operateUntilOk(first, "get", "k", null)).toMatchObject({ output: null });
 });

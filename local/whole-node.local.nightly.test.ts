@@ -42,10 +42,10 @@ test.each(scripts)("a node behind %s is paused, killed, restarted and terminated
     const { port } = cluster.adminAddress(node);
     await bench.operateUntilOk(node, "put", "k", 1);
 
-    await cluster.pause(node);
-    expect((await cluster.observeProcess(node)).state).toBe("paused");
+    await cluster.processes.pause(node);
+    expect((await cluster.processes.observe(node)).state).toBe("paused");
     expect(readProcess(serverAt(port))?.state).toBe("paused");
-    await cluster.resume(node);
+    await cluster.processes.resume(node);
     expect(await bench.operateUntilOk(node, "get", "k", null)).toMatchObject({ output: 1 });
 
     const server = serverAt(port);
@@ -54,11 +54,11 @@ test.each(scripts)("a node behind %s is paused, killed, restarted and terminated
       ["terminate", null],
     ] as const) {
       const since = events.length;
-      await cluster[end](node);
+      await cluster.processes[end](node);
       await bench.untilState(node, "exited");
       expect(() => serverAt(port)).toThrow("no process listens");
       expect(await bench.untilExitEvent(node, since)).toMatchObject({ expected: true, ...(signal && { signal }) });
-      await cluster.start(node);
+      await cluster.processes.start(node);
       await bench.untilReady();
       expect(await bench.operateUntilOk(node, "get", "k", null)).toMatchObject({ output: 1 });
     }

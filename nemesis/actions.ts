@@ -21,8 +21,8 @@ export interface Seen {
 
 /** The rules of one action. A call throws if the cluster does not support it. */
 export interface Action<A> {
-  begin(action: A, cluster: Required<Cluster>, control: NodeControl): Promise<unknown>;
-  end(action: A, cluster: Required<Cluster>, control: NodeControl): Promise<unknown>;
+  begin(action: A, cluster: Cluster, control: NodeControl): Promise<unknown>;
+  end(action: A, cluster: Cluster, control: NodeControl): Promise<unknown>;
   /** What to observe beforehand, for comparison. Default: the processes or the links. */
   looksBefore?(action: A): Looks;
   /** Default: once. */

@@ -18,8 +18,8 @@ export async function bringBack(
     await Promise.all(
       nodes.map(async (node) => {
         // Errors can be ignored: the caller confirms that the node runs.
-        const observed = await cluster.observeProcess(node).catch(() => null);
-        if (observed?.state === "exited") await cluster.start(node).catch(() => undefined);
+        const observed = await cluster.processes.observe(node).catch(() => null);
+        if (observed?.state === "exited") await cluster.processes.start(node).catch(() => undefined);
       }),
     );
   }

@@ -18,7 +18,7 @@ import {
   type NemesisOptions,
   type RefusedNode,
 } from "./contract.js";
-import { withAllCapabilities, NodeControl } from "./node-control.js";
+import { NodeControl } from "./node-control.js";
 import { delayWithTimer } from "./delay.js";
 import { rulesOf, type Fault, type FaultAction } from "./faults/index.js";
 import { groupsDisturbed } from "./groups.js";
@@ -47,7 +47,7 @@ interface OpenFault {
 
 class Executor implements Nemesis {
   readonly #options: NemesisOptions;
-  readonly #cluster: Required<Cluster>;
+  readonly #cluster: Cluster;
   readonly #limits: NemesisLimits;
   readonly #nowMs: () => number;
   readonly #delay: (ms: number, signal: AbortSignal) => Promise<void>;
@@ -67,7 +67,7 @@ class Executor implements Nemesis {
 
   constructor(options: NemesisOptions) {
     this.#options = options;
-    this.#cluster = withAllCapabilities(options.cluster);
+    this.#cluster = options.cluster;
     this.#limits = { ...defaultNemesisLimits, ...options.limits };
     this.#nowMs = options.nowMs ?? (() => performance.now());
     this.#delay = options.delay ?? delayWithTimer;

@@ -1,5 +1,12 @@
 // What faults do to nodes in several calls: stop and wait, restart, pause for a moment.
-import type { Canary, Cluster, DiskContents, NodeName, NodeStatus } from "../cluster/index.js";
+import {
+  partOf,
+  type Canary,
+  type Cluster,
+  type DiskContents,
+  type NodeName,
+  type NodeStatus,
+} from "../cluster/index.js";
 import { messageOf } from "../history/index.js";
 import type { ClientControl } from "./client-control.js";
 import type { Patience } from "./confirm.js";
@@ -16,7 +23,7 @@ const statusPollMs = 100;
 const firstWritesMs = 300;
 
 export interface NodeControlOptions extends Patience, Pick<NemesisLimits, "stopMs" | "bootMs" | "resolveMs"> {
-  readonly cluster: Required<Cluster>;
+  readonly cluster: Cluster;
   /** Null: no fault of clients can be carried out. */
   readonly clients: ClientControl | null;
 }
@@ -27,19 +34,9 @@ export interface RolledBack {
   readonly forgotten: DiskContents;
 }
 
-/** Wraps a cluster so that a call of a missing capability throws. */
-export const withAllCapabilities = (cluster: Cluster): Required<Cluster> =>
-  new Proxy(cluster, {
-    get(_, name) {
-      const value: unknown = Reflect.get(cluster, name, cluster);
-      if (value === undefined) throw new Error(`the cluster cannot do "${String(name)}"`);
-      return typeof value === "function" ? value.bind(cluster) : value;
-    },
-  }) as Required<Cluster>;
-
 export class NodeControl {
   readonly #options: NodeControlOptions;
-  readonly #cluster: Required<Cluster>;
+  readonly #cluster: Cluster;
   /** Nodes whose disks were damaged, and how: they may be refused for good. */
   readonly damaged = new Map<NodeName, DiskDamage>();
   /** The two disk states of each node's latest roll-back. */
@@ -48,7 +45,7 @@ export class NodeControl {
   readonly canaries = new Map<NodeName, Canary>();
   readonly members = new MemberChanges({
     statuses: () => statusesOf(this.#cluster),
-    ask: (...words) => this.#cluster.changeMember(...words),
+    ask: (...words) => partOf(this.#cluster, "members").change(...words),
     renew: (node) => this.#renew(node),
     wait: (ms) => this.wait(ms),
   });
@@ -65,24 +62,24 @@ export class NodeControl {
   }
 
   stop(node: NodeName, how: "kill" | "terminate"): Promise<void> {
-    return how === "kill" ? this.#cluster.kill(node) : this.#cluster.terminate(node);
+    return how === "kill" ? this.#cluster.processes.kill(node) : this.#cluster.processes.terminate(node);
   }
 
   async restart(node: NodeName, how: "kill" | "terminate"): Promise<void> {
     await this.stop(node, how);
     if (!(await this.until(node, "exited", how === "terminate" ? this.#options.stopMs : 0)))
       throw new Error(`${node} did not end, so it was not started again`);
-    await this.#cluster.start(node);
+    await this.#cluster.processes.start(node);
   }
 
   async #renew(node: NodeName): Promise<void> {
-    const { state } = await this.#cluster.observeProcess(node);
+    const { state } = await this.#cluster.processes.observe(node);
     if (state === "running" || state === "paused") {
-      await this.#cluster.kill(node);
+      await this.#cluster.processes.kill(node);
       if (!(await this.until(node, "exited"))) throw new Error(`${node} did not end, so its disk was not touched`);
     }
-    await this.#cluster.wipe(node, true);
-    await this.#cluster.start(node);
+    await partOf(this.#cluster, "disks").wipe(node, true);
+    await this.#cluster.processes.start(node);
   }
 
   /** Works on changes of members for most of a call's time. Throws if one stays open. */
@@ -101,8 +98,8 @@ export class NodeControl {
 
   /** An action that was cut short may have left its node running. */
   async startIfDown(node: NodeName): Promise<void> {
-    const { state } = await this.#cluster.observeProcess(node);
-    if (state === "exited" || state === "never-started") await this.#cluster.start(node);
+    const { state } = await this.#cluster.processes.observe(node);
+    if (state === "exited" || state === "never-started") await this.#cluster.processes.start(node);
   }
 
   wait(ms: number): Promise<void> {
@@ -113,7 +110,7 @@ export class NodeControl {
   async until(node: NodeName, state: "exited" | "paused", patienceMs = 0): Promise<boolean> {
     const giveUpMs = this.#options.nowMs() + Math.max(callTimeoutMs / 2, patienceMs);
     for (;;) {
-      if ((await this.#cluster.observeProcess(node)).state === state) return true;
+      if ((await this.#cluster.processes.observe(node)).state === state) return true;
       if (this.#options.nowMs() >= giveUpMs) return false;
       await this.wait(this.#options.pollMs);
     }
@@ -146,12 +143,12 @@ export class NodeControl {
   }
 
   async whilePaused<T>(node: NodeName, act: () => Promise<T>): Promise<T> {
-    await this.#cluster.pause(node);
+    await this.#cluster.processes.pause(node);
     try {
       if (!(await this.until(node, "paused"))) throw new Error(`${node} did not pause`);
       return await act();
     } finally {
-      await this.#cluster.resume(node);
+      await this.#cluster.processes.resume(node);
     }
   }
 }

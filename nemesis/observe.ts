@@ -3,6 +3,7 @@
 import { messageOf } from "../history/index.js";
 import {
   linkName,
+  partOf,
   whyNotReady,
   type Cluster,
   type DirectedLink,
@@ -109,13 +110,9 @@ function shared<T>(read: () => Promise<T>): () => Promise<T> {
   return () => (running === null ? start() : (next ??= running.then(start)));
 }
 
-export function createObserver(
-  cluster: Required<Cluster>,
-  nowMs: () => number,
-  clients: ClientControl | null = null,
-): Observer {
+export function createObserver(cluster: Cluster, nowMs: () => number, clients: ClientControl | null = null): Observer {
   // A late read stays the running one. New reads would queue up behind it, and all be late too.
-  const readLinks = shared(() => cluster.observeLinks());
+  const readLinks = shared(() => partOf(cluster, "links").observe());
 
   return {
     async look(looks) {
@@ -143,7 +140,7 @@ export function createObserver(
       const startedMs = nowMs();
       const [statuses, processes, reasons, clocks, packets, writes, disks, files, links, attempts] = await Promise.all([
         looks.statuses === true ? statusesOf(cluster) : [],
-        read("process", looks.processes, (node) => cluster.observeProcess(node)),
+        read("process", looks.processes, (node) => cluster.processes.observe(node)),
         // A node that does not answer is not ready. That is not a failed read.
         Promise.all((looks.ready ?? []).map(async (node) => [node, await whyNotReady(status(node))] as const)),
         read("clock", looks.clocks, async (node) => {
@@ -151,22 +148,22 @@ export function createObserver(
           if (clock === undefined) throw new Error("its status has no clock");
           return clock;
         }),
-        read("packets", looks.packets === true ? ["links"] : [], () => cluster.observePackets()),
+        read("packets", looks.packets === true ? ["links"] : [], () => partOf(cluster, "packets").observe()),
         read(
           "writes",
           looks.writes?.nodes,
-          (node) => cluster.probeWrites(node, looks.writes?.bytes ?? 0),
+          (node) => partOf(cluster, "resources").probeWrites(node, looks.writes?.bytes ?? 0),
           probeTimeoutMs,
         ),
-        read("disk", looks.disks, (node) => cluster.observeDisk(node)),
-        read("files", looks.files, (node) => cluster.observeFiles(node), probeTimeoutMs),
+        read("disk", looks.disks, (node) => partOf(cluster, "resources").observeDisk(node)),
+        read("files", looks.files, (node) => partOf(cluster, "backups").observeFiles(node), probeTimeoutMs),
         read("bytes", looks.links === true ? ["links"] : [], readLinks, probeTimeoutMs),
         read(
           "attempt",
           [...dialled.keys()],
           (name) => {
             const link = dialled.get(name);
-            return link === undefined ? Promise.reject(new Error("no link")) : cluster.attempt(link);
+            return link === undefined ? Promise.reject(new Error("no link")) : partOf(cluster, "links").attempt(link);
           },
           probeTimeoutMs,
         ),

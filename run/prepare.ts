@@ -1,7 +1,7 @@
 // Completes the plan of a test, and finds every reason to refuse it before anything starts.
 import { randomInt } from "node:crypto";
 import { defaultIsolation, isolationLevels } from "../checker/index.js";
-import { nodesOn, sparesOf, type GroupLayout, type System } from "../cluster/index.js";
+import { capabilitiesOf, nodesOn, sparesOf, type GroupLayout, type System } from "../cluster/index.js";
 import { checkSchedule, type Drawing } from "../nemesis/index.js";
 import { hasTransactions, type Workload, type WorkloadOptions } from "../workloads/index.js";
 import { unknownWord, UsageError } from "./exit-code.js";
@@ -92,14 +92,14 @@ interface SizedTest extends Pick<Test, "system" | "on"> {
 export async function scheduleLimits({ system, on, plan }: SizedTest): Promise<Drawing["limits"]> {
   const { replication } = plan;
   const nodes = nodesOn(on, plan.nodes);
-  const { capabilities } = await on.create({ system, nodes, replication, runId: "capabilities", directory: "." });
+  const cluster = await on.create({ system, nodes, replication, runId: "capabilities", directory: "." });
   return {
     nodes,
     groups: expectedGroups(nodes, replication, sparesOf(system)),
     timeLimitMs: plan.time_limit_ms,
     operationTimeoutMs: plan.operation_timeout_ms,
     electionTimeoutMs: system.timing.electionTimeoutMs,
-    capabilities,
+    capabilities: capabilitiesOf(cluster, system),
     isLeaderless: system.electsLeaders === false,
   };
 }

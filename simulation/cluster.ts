@@ -1,33 +1,28 @@
 // Implements `Cluster` on a world. Methods act at once in virtual time, and observations read the
 // world's actual state.
-import {
-  able,
-  ClusterError,
-  unable,
-  type Address,
-  type BootReport,
-  type Capabilities,
-  type CapabilityName,
-  type ClientReply,
-  type ClockTrouble,
-  type Cluster,
-  type ClusterEvent,
-  type CutMode,
-  type DirectedLink,
-  type LinkObservation,
-  type LinkShape,
-  type MemberChange,
-  type NodeName,
-  type NodeStatus,
-  type ProcessObservation,
-  type System,
-  type TeardownReport,
+import { ClusterError, demand, linkName, neededForShape, refusalsOfSystem, requestFor } from "../cluster/index.js";
+import type {
+  Address,
+  BootReport,
+  CapabilityName,
+  ClientReply,
+  Clocks,
+  Cluster,
+  ClusterEvent,
+  Disks,
+  Links,
+  Members,
+  NodeName,
+  NodeStatus,
+  Processes,
+  ProcessObservation,
+  Refusals,
+  System,
+  TeardownReport,
 } from "../cluster/index.js";
-import { linkName, capabilityNames, clientCapabilities, neededForShape, rollBackCapability } from "../cluster/index.js";
-import { membershipCapabilities, requestFor } from "../cluster/index.js";
 import type { World } from "./world.js";
 
-const refusals: Partial<Record<CapabilityName, string>> = {
+const refusals: Refusals = {
   "shape-slicing": "a simulated connection carries whole messages, never pieces of them",
   "shape-limit-data": "a simulated connection counts no bytes; use a partition by reset to end it",
   "shape-reset": "a simulated connection ends in one way only; use a partition by reset",
@@ -39,20 +34,8 @@ const refusals: Partial<Record<CapabilityName, string>> = {
   "disk-slow": "a schedule cannot ask for it; hunts draw slow disks by themselves",
   "power-cut": "a simulated `kill` already loses what was not synced",
   truncate: "a simulated disk has no files to truncate; it simulates torn tails by itself",
+  "roll-back": "a simulated disk keeps no earlier state of itself; hunts wipe disks and lose what was not durable",
 };
-
-export function simulationCapabilities(system: System): Capabilities {
-  const capability = (name: CapabilityName) => {
-    const reason = refusals[name] ?? null;
-    return reason === null ? able : unable(reason);
-  };
-  const backward = rollBackCapability(system);
-  const noEarlierDisks =
-    "a simulated disk keeps no earlier state of itself; hunts wipe disks and lose what was not durable";
-  const all = Object.fromEntries(capabilityNames.map((name) => [name, capability(name)])) as Capabilities;
-  const rollBack = backward.able ? unable(noEarlierDisks) : backward;
-  return { ...all, "roll-back": rollBack, ...clientCapabilities(system), ...membershipCapabilities(system) };
-}
 
 export interface SimulatedClusterOptions {
   readonly system: System;
@@ -68,16 +51,13 @@ const bootLimitNs = 60e9;
 const nemesisThread = -1;
 
 export class SimulatedCluster implements Cluster {
-  readonly kind = "simulation";
   readonly nodes: readonly NodeName[];
-  readonly capabilities: Capabilities;
   readonly host: string;
   protected readonly system: System;
   protected made: World | null;
 
   constructor({ system, nodes, world, host = "simulation" }: SimulatedClusterOptions) {
     this.nodes = nodes;
-    this.capabilities = simulationCapabilities(system);
     this.host = host;
     this.system = system;
     this.made = world;
@@ -126,97 +106,67 @@ export class SimulatedCluster implements Cluster {
     return { ...node.node.status(), clock: { wallMs, monotonicMs } };
   }
 
-  async setClock(node: NodeName, trouble: ClockTrouble | null): Promise<void> {
-    this.#world.setClock(node, trouble);
+  refuses(name: CapabilityName): string | null {
+    return refusalsOfSystem(this.system)[name] ?? refusals[name] ?? null;
   }
 
-  async start(node: NodeName): Promise<void> {
-    const { state } = this.#world.nodeNamed(node);
-    if (state === "running" || state === "paused") throw new ClusterError(`${node} runs already`);
-    this.#world.start(node);
-  }
+  readonly processes: Processes = {
+    start: async (node) => {
+      const { state } = this.#world.nodeNamed(node);
+      if (state === "running" || state === "paused") throw new ClusterError(`${node} runs already`);
+      this.#world.start(node);
+    },
+    kill: async (node) => this.#with(node, ["running", "paused"], "killed").stop(node, "SIGKILL"),
+    terminate: async (node) => this.#with(node, ["running"], "terminated").stop(node, "SIGTERM"),
+    pause: async (node) => this.#with(node, ["running"], "paused").pause(node),
+    resume: async (node) => this.#with(node, ["paused"], "resumed").resume(node),
+    observe: async (node) => this.#world.observeProcess(node),
+  };
 
-  async kill(node: NodeName): Promise<void> {
-    this.#demand(node, ["running", "paused"], "killed");
-    this.#world.stop(node, "SIGKILL");
-  }
+  readonly links: Links = {
+    cut: async (links, mode) => {
+      const cutAlready = links.filter((link) => this.#world.link(link).cut !== null).map(linkName);
+      if (cutAlready.length > 0) throw new ClusterError(`${cutAlready.join(", ")}: cut already`);
+      for (const link of links) this.#world.cut(link, mode);
+    },
+    shape: async (links, shape) => {
+      demand(this, this.system, ...neededForShape(shape));
+      for (const link of links) this.#world.shape(link, shape);
+    },
+    heal: async (links) => {
+      for (const link of links) this.#world.heal(link);
+    },
+    observe: async () => this.#world.observeLinks(),
+    attempt: async (link) => (this.#world.link(link).cut === "reset" ? "refused" : "accepted"),
+  };
 
-  async terminate(node: NodeName): Promise<void> {
-    this.#demand(node, ["running"], "terminated");
-    this.#world.stop(node, "SIGTERM");
-  }
+  readonly clocks: Clocks = { set: async (node, trouble) => this.#world.setClock(node, trouble) };
 
-  async changeMember(change: MemberChange, through: NodeName, timeoutMs: number): Promise<ClientReply> {
-    const world = this.#world;
-    const client = world.createClient(through, nemesisThread);
-    const request = requestFor(this.system, change, this.nodes);
-    const reply = await new Promise<ClientReply>((resolve) => {
-      // After a delay, the world lets promises continue at once.
-      const done = (one: ClientReply) => void world.delay(0, new AbortController().signal).then(() => resolve(one));
-      client.invoke(request, timeoutMs, { called() {}, returned() {}, done });
-    });
-    client.close();
-    return reply;
-  }
+  readonly disks: Disks = {
+    wipe: async (node, isReplaced = false) => this.#with(node, ["exited"], "wiped").wipeDisk(node, isReplaced),
+    damage: async (node, how, bits) => {
+      const world = this.#with(node, ["exited"], "damaged");
+      demand(this, this.system, how);
+      if (how === "latent-error") world.breakSector(node);
+      else if (world.flipBits(node, bits) === null)
+        throw new ClusterError(`${node}: nothing is on the disk that could change and be found`);
+    },
+  };
 
-  async wipe(node: NodeName, isReplaced = false): Promise<void> {
-    this.#demand(node, ["exited"], "wiped");
-    this.#world.wipeDisk(node, isReplaced);
-  }
-
-  async damageDisk(node: NodeName, how: "bit-flip" | "truncate" | "latent-error", bits: number): Promise<void> {
-    this.#demand(node, ["exited"], "damaged");
-    if (how === "truncate") this.#able(how);
-    if (how === "latent-error") this.#world.breakSector(node);
-    else if (this.#world.flipBits(node, bits) === null)
-      throw new ClusterError(`${node}: nothing is on the disk that could change and be found`);
-  }
-
-  async pause(node: NodeName): Promise<void> {
-    this.#demand(node, ["running"], "paused");
-    this.#world.pause(node);
-  }
-
-  async resume(node: NodeName): Promise<void> {
-    this.#demand(node, ["paused"], "resumed");
-    this.#world.resume(node);
-  }
-
-  async observeProcess(node: NodeName): Promise<ProcessObservation> {
-    return this.#world.observeProcess(node);
-  }
-
-  async cut(links: readonly DirectedLink[], mode: CutMode): Promise<void> {
-    this.#able(`cut-${mode}`);
-    const cutAlready = links.filter((link) => this.#world.link(link).cut !== null).map(linkName);
-    if (cutAlready.length > 0) throw new ClusterError(`${cutAlready.join(", ")}: cut already`);
-    for (const link of links) this.#world.cut(link, mode);
-  }
-
-  async heal(links: readonly DirectedLink[]): Promise<void> {
-    for (const link of links) this.#world.heal(link);
-  }
-
-  async shape(links: readonly DirectedLink[], shape: LinkShape): Promise<void> {
-    for (const name of neededForShape(shape)) this.#able(name);
-    for (const link of links) this.#world.shape(link, shape);
-  }
-
-  async observeLinks(): Promise<readonly LinkObservation[]> {
-    return this.#world.observeLinks();
-  }
-
-  async attempt(link: DirectedLink): Promise<"accepted" | "refused"> {
-    return this.#world.link(link).cut === "reset" ? "refused" : "accepted";
-  }
-
-  async disableAllLinks(): Promise<void> {
-    for (const { from, to } of this.#world.network.links) {
-      const link = { from: this.#world.node(from).name, to: this.#world.node(to).name };
-      if (this.#world.link(link).cut !== null) this.#world.heal(link);
-      this.#world.cut(link, "reset");
-    }
-  }
+  readonly members: Members = {
+    change: async (change, through, timeoutMs) => {
+      const world = this.#world;
+      const client = world.createClient(through, nemesisThread);
+      const request = requestFor(this.system, change, this.nodes);
+      const reply = await new Promise<ClientReply>((resolve) => {
+        // After a delay, the world lets promises continue at once.
+        const done = (one: ClientReply) => void world.delay(0, new AbortController().signal).then(() => resolve(one));
+        client.invoke(request, timeoutMs, { called() {}, returned() {}, done });
+      });
+      client.close();
+      return reply;
+    },
+  };
 
   async healEverything(): Promise<void> {
     for (const { from, to } of this.#world.network.links)
@@ -234,13 +184,10 @@ export class SimulatedCluster implements Cluster {
     return { teardownMs: 0, leftBehind: [] };
   }
 
-  #demand(node: NodeName, states: readonly ProcessObservation["state"][], what: string): void {
+  /** The world, if the node is in one of these states. */
+  #with(node: NodeName, states: readonly ProcessObservation["state"][], what: string): World {
     const { state } = this.#world.nodeNamed(node);
     if (!states.includes(state)) throw new ClusterError(`${node} is ${state} and cannot be ${what}`);
-  }
-
-  #able(name: CapabilityName): void {
-    const capability = this.capabilities[name];
-    if (!capability.able) throw new ClusterError(capability.reason);
+    return this.#world;
   }
 }

@@ -9,6 +9,7 @@ import {
   ClusterError,
   invokeClient,
   nodeName,
+  partOf,
   transactionFunction,
   type Address,
   type ClientReply,
@@ -109,12 +110,12 @@ function describeCluster(system: System): void {
     const { cluster, options } = bench;
     const old = await leaderWithout(null);
     const write = await writerAt(options.system, cluster.clientAddress(old));
-    await cluster.cut(
+    await partOf(cluster, "links").cut(
       bench.links.filter(({ from, to }) => from === old || to === old),
       "reset",
     );
     await writerAt(options.system, cluster.clientAddress(await leaderWithout(old)));
-    await cluster.kill(old);
+    await cluster.processes.kill(old);
     await bench.untilState(old, "exited");
     for (const value of [2, 3]) expect((await write(value, 1_000)).outcome).not.toBe("ok");
   });

@@ -1,10 +1,10 @@
 // The table of faults by cluster. It comes from the same capabilities by which plans are refused.
-import type { Capabilities, Cluster, ClusterOptions } from "../cluster/index.js";
-import { nodeNames } from "../cluster/index.js";
+import type { Capabilities, ClusterOptions } from "../cluster/index.js";
+import { capabilitiesOf, nodeNames } from "../cluster/index.js";
 import { createDockerCluster } from "../docker/index.js";
 import { createLocalCluster } from "../local/index.js";
 import { faultKinds } from "../nemesis/index.js";
-import { simulationCapabilities } from "../simulation/index.js";
+import { SimulatedCluster } from "../simulation/index.js";
 import { tinySystem } from "../test/tiny-system/description.js";
 import { table } from "./table.js";
 
@@ -21,7 +21,7 @@ const system = {
 };
 
 /** The clusters that can run the store. */
-type ClusterKind = Exclude<Cluster["kind"], "stdio">;
+type ClusterKind = "simulation" | "local" | "docker";
 
 export function capabilitiesByCluster(): Readonly<Record<ClusterKind, Capabilities>> {
   const options: ClusterOptions = {
@@ -31,12 +31,12 @@ export function capabilitiesByCluster(): Readonly<Record<ClusterKind, Capabiliti
     runId: "capabilities",
     directory: ".",
   };
+  // The table assumes that all optional tools are installed.
+  const installed = { ...options, faketime: "libfaketimeMT.so.1", noPowerCuts: null };
   return {
-    simulation: simulationCapabilities(system),
-    // The table assumes that all optional tools are installed.
-    local: createLocalCluster({ ...options, faketime: "libfaketimeMT.so.1", noPowerCuts: null }).capabilities,
-    docker: createDockerCluster({ ...options, faketime: "libfaketimeMT.so.1", noSlowDisks: null, noPowerCuts: null })
-      .capabilities,
+    simulation: capabilitiesOf(new SimulatedCluster({ ...options, world: null }), system),
+    local: capabilitiesOf(createLocalCluster(installed), system),
+    docker: capabilitiesOf(createDockerCluster({ ...installed, noSlowDisks: null }), system),
   };
 }
 

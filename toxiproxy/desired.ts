@@ -56,9 +56,9 @@ function cutToxics(cut: CutMode | null, stream: Stream): readonly DesiredToxic[]
 }
 
 /** The state of the proxy a→b, from the links a>b (`forward`) and b>a (`backward`). */
-export function desiredProxy(forward: LinkState, backward: LinkState, disabled: boolean): DesiredProxy {
+export function desiredProxy(forward: LinkState, backward: LinkState): DesiredProxy {
   return {
-    enabled: !disabled && forward.cut !== "reset",
+    enabled: forward.cut !== "reset",
     toxics: [
       ...(forward.shape === null ? [] : shapeToxics(forward.shape, "upstream")),
       ...(backward.shape === null ? [] : shapeToxics(backward.shape, "downstream")),

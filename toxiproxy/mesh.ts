@@ -55,7 +55,6 @@ export class LinkMesh<Node extends string = string> {
   readonly proxies: readonly MeshProxy<Node>[];
   private readonly states = new Map<string, LinkState>();
   private readonly byName = new Map<string, Member<Node>>();
-  private allDisabled = false;
   /** The proxies that are being changed. They do not count as untouched. */
   private readonly changing = new Set<string>();
   private changes: Promise<unknown> = Promise.resolve();
@@ -174,18 +173,9 @@ export class LinkMesh<Node extends string = string> {
     return this.options.attempt === undefined ? attemptTcp(listen) : this.options.attempt(link, listen);
   }
 
-  /** Disables every link proxy (client and admin proxies stay); `healEverything` undoes it. */
-  async disableAll(): Promise<void> {
-    await this.exclusively(async () => {
-      this.allDisabled = true;
-      await this.reconcile([...this.byName.values()].filter(({ proxy }) => proxy.role.kind === "link"));
-    });
-  }
-
   /** Heals every link. It reads the server's actual state first, and recreates lost proxies. */
   healEverything(): Promise<HealReport> {
     return this.exclusively(async () => {
-      this.allDisabled = false;
       this.states.clear();
       const all = [...this.byName.values()];
       const lost = await this.refresh(all);
@@ -258,7 +248,7 @@ export class LinkMesh<Node extends string = string> {
       const { role } = proxy;
       const desired =
         role.kind === "link"
-          ? desiredProxy(this.stateOf(role), this.stateOf({ from: role.to, to: role.from }), this.allDisabled)
+          ? desiredProxy(this.stateOf(role), this.stateOf({ from: role.to, to: role.from }))
           : { enabled: true, toxics: [] };
       const gone = lost.get(proxy.name);
       const reason = gone === undefined ? await remote.become(desired) : await remote.recreate(desired, gone);
@@ -274,7 +264,7 @@ export class LinkMesh<Node extends string = string> {
     if (role.kind !== "link") return true;
     const back = { from: role.to, to: role.from };
     const carried = stream === "upstream" ? role : back;
-    if (this.allDisabled || this.stateOf(role).cut === "reset") return false;
+    if (this.stateOf(role).cut === "reset") return false;
     const { cut, shape } = this.stateOf(carried);
     return cut === null && shape === null && !this.changing.has(proxyName);
   }

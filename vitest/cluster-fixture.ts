@@ -159,10 +159,10 @@ class BootedFixture {
 
   async #kill(node: NodeName): Promise<void> {
     const { cluster } = this.#input;
-    const { incarnation } = await cluster.observeProcess(node);
-    await cluster.kill(node);
+    const { incarnation } = await cluster.processes.observe(node);
+    await cluster.processes.kill(node);
     const isGone = await holdsWithin(confirmWithinMs, async () => {
-      const now = await cluster.observeProcess(node);
+      const now = await cluster.processes.observe(node);
       return now.state === "exited" && (now.incarnation === null || now.incarnation === incarnation);
     });
     if (!isGone) throw new Error(`within ${confirmWithinMs / 1000} s nothing showed that ${node} is gone`);
@@ -170,7 +170,7 @@ class BootedFixture {
 
   async #start(node: NodeName): Promise<void> {
     const { cluster, system } = this.#input;
-    await cluster.start(node);
+    await cluster.processes.start(node);
     const readiness = new Readiness();
     const withinMs = Math.max(confirmWithinMs, system.timing.bootTimeoutMs);
     const ask = () => readiness.isReady(cluster.status(node, AbortSignal.timeout(1_000)));

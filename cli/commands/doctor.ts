@@ -11,7 +11,14 @@ import {
   systemNamed,
 } from "../../campaign/index.js";
 import { judge, linearizable } from "../../checker/index.js";
-import { findFaketime, findProgram, installFaketime, nodeNames, type System } from "../../cluster/index.js";
+import {
+  capabilitiesOf,
+  findFaketime,
+  findProgram,
+  installFaketime,
+  nodeNames,
+  type System,
+} from "../../cluster/index.js";
 import type { HistoryEvent, JsonValue } from "../../history/index.js";
 import type { Finding as ProbeFinding } from "../../docker/index.js";
 import type { Session } from "../cli.js";
@@ -60,14 +67,14 @@ export function registerDoctor(program: Command, session: Session): void {
 
 /** Lists the faults that this kind of cluster refuses for the store. Starts nothing. */
 async function refusals(where: "local" | "docker" | "simulation", system: System): Promise<readonly Finding[]> {
-  const { capabilities } = await backendNamed(where).create({
+  const cluster = await backendNamed(where).create({
     system,
     nodes: nodeNames(3),
     replication: 3,
     runId: "doctor",
     directory: ".",
   });
-  return Object.entries(capabilities).flatMap(([name, capability]) =>
+  return Object.entries(capabilitiesOf(cluster, system)).flatMap(([name, capability]) =>
     capability.able
       ? []
       : [{ what: `${where}: ${name}`, works: false, detail: `refused: ${capability.reason}`, optional: true }],

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import {
   linkName,
   nodeNames,
+  partOf,
   type ClientReply,
   type Cluster,
   type ClusterEvent,
@@ -62,14 +63,18 @@ export class BenchCluster {
   }
 
   async observe(link: DirectedLink): Promise<LinkObservation> {
-    const found = (await this.cluster.observeLinks()).find((seen) => linkName(seen.link) === linkName(link));
+    const found = (await partOf(this.cluster, "links").observe()).find(
+      (seen) => linkName(seen.link) === linkName(link),
+    );
     if (found === undefined) throw new Error(`no observation of ${linkName(link)}`);
     return found;
   }
 
   /** Delivered bytes of every link by name. */
   async delivered(): Promise<ReadonlyMap<string, number>> {
-    return new Map((await this.cluster.observeLinks()).map((seen) => [linkName(seen.link), seen.deliveredBytes]));
+    return new Map(
+      (await partOf(this.cluster, "links").observe()).map((seen) => [linkName(seen.link), seen.deliveredBytes]),
+    );
   }
 
   /** Waits until every link delivers bytes it had not delivered at the call. */
@@ -109,7 +114,7 @@ export class BenchCluster {
 
   untilState(node: NodeName, state: ProcessObservation["state"]): Promise<ProcessObservation> {
     return until(`${node} is ${state}`, async () => {
-      const observation = await this.cluster.observeProcess(node);
+      const observation = await this.cluster.processes.observe(node);
       if (observation.state !== state) throw new Error(`it is ${observation.state}`);
       return observation;
     });

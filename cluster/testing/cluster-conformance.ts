@@ -9,8 +9,10 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { crashTiny, tinyHeard, tinySystem } from "../../test/tiny-system/description.js";
 import { sharingSystem } from "../../test/tiny-system/sharing.js";
 import {
+  capabilitiesOf,
   ClusterError,
   linkName,
+  partOf,
   type Cluster,
   type CutMode,
   type DirectedLink,
@@ -117,12 +119,12 @@ export function clusterConformance(name: string, create: CreateCluster, settings
     test("after boot every node is ready, runs, and every link carries bytes", async () => {
       for (const name of cluster.nodes) {
         expect((await cluster.status(name, AbortSignal.timeout(30_000))).ready).toBe(true);
-        const observation = await cluster.observeProcess(name);
+        const observation = await cluster.processes.observe(name);
         expect(observation).toMatchObject({ node: name, state: "running", exitCode: null, exitSignal: null });
         expect(observation.incarnation).not.toBeNull();
       }
       await bench.untilFlowing();
-      expect((await cluster.observeLinks()).map((seen) => linkName(seen.link)).sort()).toEqual(
+      expect((await partOf(cluster, "links").observe()).map((seen) => linkName(seen.link)).sort()).toEqual(
         bench.links.map(linkName).sort(),
       );
       for (const name of cluster.nodes)
@@ -130,9 +132,9 @@ export function clusterConformance(name: string, create: CreateCluster, settings
     });
 
     test("a kill is observed, is reported as expected, and the next process is another incarnation", async () => {
-      const before = await cluster.observeProcess(node(1));
+      const before = await cluster.processes.observe(node(1));
       const since = bench.events.length;
-      await cluster.kill(node(1));
+      await cluster.processes.kill(node(1));
       const gone = await bench.untilState(node(1), "exited");
       expect(gone.cpuTimeMs).toBeNull();
       const exit = await bench.untilExitEvent(node(1), since);
@@ -140,16 +142,16 @@ export function clusterConformance(name: string, create: CreateCluster, settings
       // A container engine reports the signal as an exit code, as shells do.
       expect([exit.signal, exit.code]).toContain(exit.signal === null ? 137 : "SIGKILL");
       await expect(cluster.status(node(1), AbortSignal.timeout(1_000))).rejects.toThrow();
-      await expect(cluster.kill(node(1))).rejects.toThrow(ClusterError);
-      await cluster.start(node(1));
+      await expect(cluster.processes.kill(node(1))).rejects.toThrow(ClusterError);
+      await cluster.processes.start(node(1));
       const after = await bench.untilState(node(1), "running");
       expect(after.incarnation).not.toBe(before.incarnation);
-      await expect(cluster.start(node(1))).rejects.toThrow(ClusterError);
+      await expect(cluster.processes.start(node(1))).rejects.toThrow(ClusterError);
     });
 
     test("the stop signal ends a node, and that is expected", async () => {
       const since = bench.events.length;
-      await cluster.terminate(node(2));
+      await cluster.processes.terminate(node(2));
       expect(await bench.untilExitEvent(node(2), since)).toMatchObject({ expected: true });
       await bench.untilState(node(2), "exited");
     });
@@ -157,23 +159,23 @@ export function clusterConformance(name: string, create: CreateCluster, settings
     test("data survives the kill and restart of every node", async () => {
       const value = `survivor-${randomUUID()}`;
       await bench.operateUntilOk(node(0), "put", "conformance", value);
-      await Promise.all(cluster.nodes.map((name) => cluster.kill(name)));
+      await Promise.all(cluster.nodes.map((name) => cluster.processes.kill(name)));
       await Promise.all(cluster.nodes.map((name) => bench.untilState(name, "exited")));
-      await Promise.all(cluster.nodes.map((name) => cluster.start(name)));
+      await Promise.all(cluster.nodes.map((name) => cluster.processes.start(name)));
       await bench.untilReady();
       expect(await bench.operateUntilOk(node(0), "get", "conformance", null)).toMatchObject({ output: value });
     });
 
     for (const mode of modes) {
       test(`a one-way cut in mode ${mode} is one-way`, async () => {
-        await cluster.cut([link(0, 1)], mode);
-        if (mode === "reset") expect(await cluster.attempt(link(0, 1))).toBe("refused");
+        await partOf(cluster, "links").cut([link(0, 1)], mode);
+        if (mode === "reset") expect(await partOf(cluster, "links").attempt(link(0, 1))).toBe("refused");
         else {
           const { offeredBytes } = await bench.observe(link(0, 1));
           await until("bytes are offered", async () => (await bench.observe(link(0, 1))).offeredBytes > offeredBytes);
-          expect(await cluster.attempt(link(0, 1))).toBe("accepted");
+          expect(await partOf(cluster, "links").attempt(link(0, 1))).toBe("accepted");
         }
-        expect(await cluster.attempt(link(1, 0))).toBe("accepted");
+        expect(await partOf(cluster, "links").attempt(link(1, 0))).toBe("accepted");
         const heardBefore = await heard(1, 0);
         expect((await bench.flow(link(0, 1), silenceMs)).delivered).toBe(0);
         await bench.untilFlowing(bench.links.filter((other) => linkName(other) !== linkName(link(0, 1))));
@@ -184,20 +186,20 @@ export function clusterConformance(name: string, create: CreateCluster, settings
 
     test("a cut in mode reset ends connections and refuses new ones until it is healed", async () => {
       const both = [link(0, 1), link(1, 0)];
-      await cluster.cut(both, "reset");
+      await partOf(cluster, "links").cut(both, "reset");
       for (const one of both) {
         await until("connections end", async () => (await bench.observe(one)).openConnections === 0);
-        expect(await cluster.attempt(one)).toBe("refused");
+        expect(await partOf(cluster, "links").attempt(one)).toBe("refused");
         expect((await bench.flow(one, silenceMs)).delivered).toBe(0);
       }
-      await cluster.heal(both);
-      for (const one of both) expect(await cluster.attempt(one)).toBe("accepted");
+      await partOf(cluster, "links").heal(both);
+      for (const one of both) expect(await partOf(cluster, "links").attempt(one)).toBe("accepted");
       await bench.untilFlowing();
     });
 
     test("a cut in mode drop discards what is offered, and the connection dies at heal", async () => {
       const both = [link(0, 1), link(1, 0)];
-      await cluster.cut(both, "drop");
+      await partOf(cluster, "links").cut(both, "drop");
       const before = await bench.observe(link(0, 1));
       await until("bytes are offered", async () => {
         return (await bench.observe(link(0, 1))).offeredBytes > before.offeredBytes;
@@ -205,7 +207,7 @@ export function clusterConformance(name: string, create: CreateCluster, settings
       const during = await bench.observe(link(0, 1));
       expect(during.deliveredBytes).toBe(before.deliveredBytes);
       expect(during.openConnections).toBeGreaterThan(0);
-      await cluster.heal(both);
+      await partOf(cluster, "links").heal(both);
       await until("a new connection", async () => {
         return (await bench.observe(link(0, 1))).acceptedConnections > during.acceptedConnections;
       });
@@ -219,7 +221,7 @@ export function clusterConformance(name: string, create: CreateCluster, settings
         return (await bench.observe(link(0, 1))).openConnections >= (of.connectionsPerLink ?? 1);
       });
       const open = await bench.observe(link(0, 1));
-      await cluster.cut(both, "stall");
+      await partOf(cluster, "links").cut(both, "stall");
       const before = await bench.observe(link(0, 1));
       await until("bytes are offered", async () => {
         return (await bench.observe(link(0, 1))).offeredBytes > before.offeredBytes;
@@ -227,7 +229,7 @@ export function clusterConformance(name: string, create: CreateCluster, settings
       const during = await bench.observe(link(0, 1));
       expect(during.deliveredBytes).toBe(before.deliveredBytes);
       const missing = during.offeredBytes - before.offeredBytes;
-      await cluster.heal(both);
+      await partOf(cluster, "links").heal(both);
       await until("what was held is delivered", async () => {
         return (await bench.observe(link(0, 1))).deliveredBytes >= during.deliveredBytes + missing;
       });
@@ -235,38 +237,38 @@ export function clusterConformance(name: string, create: CreateCluster, settings
     });
 
     test("a cut of a cut link is an error and changes nothing", async () => {
-      await cluster.cut([link(0, 1)], "drop");
-      await expect(cluster.cut([link(0, 1), link(1, 2)], "stall")).rejects.toThrow();
+      await partOf(cluster, "links").cut([link(0, 1)], "drop");
+      await expect(partOf(cluster, "links").cut([link(0, 1), link(1, 2)], "stall")).rejects.toThrow();
       await bench.untilFlowing([link(1, 2)]);
       expect((await bench.flow(link(0, 1), silenceMs)).delivered).toBe(0);
     });
 
     test("a pause is observed as a stopped state and unchanged CPU time; the same process goes on after it", async () => {
-      const before = await cluster.observeProcess(node(2));
-      await cluster.pause(node(2));
+      const before = await cluster.processes.observe(node(2));
+      await cluster.processes.pause(node(2));
       const paused = await bench.untilState(node(2), "paused");
       await expect(cluster.status(node(2), AbortSignal.timeout(silenceMs))).rejects.toThrow();
-      const later = await cluster.observeProcess(node(2));
+      const later = await cluster.processes.observe(node(2));
       expect(later.state).toBe("paused");
       expect(later.cpuTimeMs).toBe(paused.cpuTimeMs);
-      await cluster.resume(node(2));
+      await cluster.processes.resume(node(2));
       const after = await bench.untilState(node(2), "running");
       expect([after.pid, after.incarnation]).toEqual([before.pid, before.incarnation]);
       await bench.untilReady([node(2)]);
     });
 
     test("a paused node can be killed", async () => {
-      await cluster.pause(node(2));
+      await cluster.processes.pause(node(2));
       await bench.untilState(node(2), "paused");
-      await cluster.kill(node(2));
+      await cluster.processes.kill(node(2));
       await bench.untilState(node(2), "exited");
     });
 
     test("with all proxies disabled no two nodes exchange a byte", async () => {
-      await cluster.disableAllLinks();
-      for (const one of bench.links) expect(await cluster.attempt(one)).toBe("refused");
+      await partOf(cluster, "links").cut(bench.links, "reset");
+      for (const one of bench.links) expect(await partOf(cluster, "links").attempt(one)).toBe("refused");
       await until("connections end", async () =>
-        (await cluster.observeLinks()).every((seen) => seen.openConnections === 0),
+        (await partOf(cluster, "links").observe()).every((seen) => seen.openConnections === 0),
       );
       const pairs = cluster.nodes.flatMap((_, at) => cluster.nodes.map((_, from) => [at, from] as const));
       const allHeard = () =>
@@ -299,7 +301,7 @@ export function clusterConformance(name: string, create: CreateCluster, settings
       // not shaped must stay below a quarter.
       const expected = ((await bench.flow(there, 1_000)).offered * latencyMs) / 1_000;
       expect(expected).toBeGreaterThan(0);
-      await cluster.shape([there], { latencyMs, jitterMs: 0 });
+      await partOf(cluster, "links").shape([there], { latencyMs, jitterMs: 0 });
       await until("bytes are under way", async () => (await least(there)) - quiet.there >= expected / 2);
       await until("none are under way back", async () => (await least(back)) - quiet.back < expected / 4);
       if (of.forwarding !== null) {
@@ -307,7 +309,7 @@ export function clusterConformance(name: string, create: CreateCluster, settings
         await bench.operateUntilOk(node(of.forwarding.via), "get", "conformance", null);
         expect(performance.now() - began).toBeGreaterThanOrEqual(latencyMs);
       }
-      await cluster.heal([there]);
+      await partOf(cluster, "links").heal([there]);
       await until("nothing is under way", async () => (await least(there)) - quiet.there < expected / 4);
     });
 
@@ -328,10 +330,10 @@ export function clusterConformance(name: string, create: CreateCluster, settings
     });
 
     test("healing everything restores all nodes and links", async () => {
-      await cluster.cut([link(0, 1), link(1, 0)], "stall");
-      await cluster.shape([link(0, 2)], { latencyMs: 200, jitterMs: 0 });
-      await cluster.pause(node(1));
-      await cluster.kill(node(2));
+      await partOf(cluster, "links").cut([link(0, 1), link(1, 0)], "stall");
+      await partOf(cluster, "links").shape([link(0, 2)], { latencyMs: 200, jitterMs: 0 });
+      await cluster.processes.pause(node(1));
+      await cluster.processes.kill(node(2));
       await bench.untilState(node(2), "exited");
       await cluster.healEverything();
       for (const name of cluster.nodes) await bench.untilState(name, "running");
@@ -340,12 +342,13 @@ export function clusterConformance(name: string, create: CreateCluster, settings
     });
 
     test("a rollback is refused unless the system declares that it survives one", async () => {
-      const capability = cluster.capabilities["roll-back"];
+      const capability = capabilitiesOf(cluster, system)["roll-back"];
       if (capability.able) throw new Error(`${system.name} says that it survives a roll-back`);
       expect(capability.reason).toContain("does not say that it survives");
-      if (cluster.keepDisk !== undefined) await expect(cluster.keepDisk(node(0))).rejects.toThrow(capability.reason);
-      if (cluster.rollBackDisk !== undefined)
-        await expect(cluster.rollBackDisk(node(0))).rejects.toThrow(capability.reason);
+      if (cluster.backups !== undefined)
+        await expect(partOf(cluster, "backups").keep(node(0))).rejects.toThrow(capability.reason);
+      if (cluster.backups !== undefined)
+        await expect(partOf(cluster, "backups").rollBack(node(0))).rejects.toThrow(capability.reason);
     });
 
     test("a size that the system refuses is an error in the system's words", async () => {
@@ -369,9 +372,9 @@ export function clusterConformance(name: string, create: CreateCluster, settings
     });
 
     test("teardown leaves nothing, whatever state the nodes are in, and may be repeated", async () => {
-      await cluster.cut([link(0, 1)], "stall");
-      await cluster.pause(node(1));
-      await cluster.kill(node(2));
+      await partOf(cluster, "links").cut([link(0, 1)], "stall");
+      await cluster.processes.pause(node(1));
+      await cluster.processes.kill(node(2));
       const { nodes } = cluster;
       const addresses = nodes.map((name) => [name, cluster.adminAddress(name)] as const);
       tornDown = true;

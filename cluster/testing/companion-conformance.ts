@@ -59,10 +59,10 @@ export function companionConformance(create: CreateCluster): void {
     await untilLogged("files: new new");
     await untilLogged("reached itself");
 
-    await cluster.terminate(node);
+    await cluster.processes.terminate(node);
     expect(await bench.untilExitEvent(node, 0)).toMatchObject({ expected: true, code: 0 });
     const since = bench.events.length;
-    await cluster.start(node);
+    await cluster.processes.start(node);
     await untilLogged("files: changed new");
 
     await bench.untilReady();

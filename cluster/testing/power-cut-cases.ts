@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
-import { namesIn, readText, type System } from "../index.js";
+import { namesIn, partOf, readText, type System } from "../index.js";
 import { BenchCluster, type CreateCluster } from "./bench-cluster.js";
 import { until } from "./until.js";
 
@@ -32,10 +32,10 @@ export async function showPowerCuts(create: CreateCluster, tiny: System): Promis
   const { cluster, options } = bench;
   const [n1 = expect.fail("no node"), n2 = expect.fail("no node")] = cluster.nodes;
   onTestFinished(() => cluster.teardown().then(() => bench.removeDirectory()));
-  const cut = (node = n1, how = {}) => cluster.cutPower?.(node, { hangMs: 0, flush: false, ...how });
+  const cut = (node = n1, how = {}) => partOf(cluster, "power").cut(node, { hangMs: 0, flush: false, ...how });
   const put = (value: number) => bench.operateUntilOk(n1, "put", "k", value);
   const startAndGet = async () => {
-    await cluster.start(n1);
+    await cluster.processes.start(n1);
     return (await bench.operateUntilOk(n1, "get", "k", null)).output;
   };
   await cluster.boot(new AbortController().signal);
@@ -43,7 +43,7 @@ export async function showPowerCuts(create: CreateCluster, tiny: System): Promis
 
   await put(1);
   expect(await Promise.all([cut(), cut(n2)])).toEqual(["lost", "lost"]);
-  await cluster.keepDisk?.(n1);
+  await partOf(cluster, "backups").keep(n1);
   expect(await startAndGet(), "a synced write stays").toBe(1);
 
   // A node that waits for a hanging disk cannot even die.
@@ -55,12 +55,12 @@ export async function showPowerCuts(create: CreateCluster, tiny: System): Promis
 
   await put(0);
   expect(await cut(n1, { flush: true })).toBe("kept");
-  await cluster.rollBackDisk?.(n1);
+  await partOf(cluster, "backups").rollBack(n1);
   expect(await startAndGet(), "a roll-back works").toBe(1);
   await cut();
   expect(await startAndGet(), "a cut does not undo it").toBe(1);
   await cut();
-  await cluster.wipe?.(n1);
+  await partOf(cluster, "disks").wipe(n1);
   expect(await startAndGet(), "a wipe works").toBeNull();
   await put(77);
   await cut();

@@ -17,7 +17,7 @@ const cluster = createLocalCluster({
   proxy: proxy === "builtin" ? "builtin" : { toxiproxyServer: proxy },
 });
 await cluster.boot(AbortSignal.timeout(30_000));
-const observations = await Promise.all(cluster.nodes.map((node) => cluster.observeProcess(node)));
+const observations = await Promise.all(cluster.nodes.map((node) => cluster.processes.observe(node)));
 const ports = cluster.nodes.map((node) => cluster.adminAddress(node).port);
 process.stdout.write(`${JSON.stringify({ pids: observations.map(({ pid }) => pid), ports })}\n`);
 setInterval(() => undefined, 60_000);

@@ -3,18 +3,18 @@
 import { join, resolve } from "node:path";
 import { programChecker, type Checker } from "../../checker/index.js";
 import {
-  able,
   BootInterrupted,
-  capabilityNames,
   ClusterError,
-  unable,
-  type Capabilities,
   type CapabilityName,
   type Client,
   type Cluster,
   type ClusterEvent,
   type ClusterOptions,
+  type Links,
+  type Messages,
   type NodeName,
+  type Packets,
+  type Processes,
   type ProtocolMistake,
 } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
@@ -33,14 +33,6 @@ const abilities: readonly CapabilityName[] = [
   ...(isWindows ? [] : (["terminate", "pause"] as const)),
 ];
 
-const capabilities = Object.fromEntries(
-  capabilityNames.map((name) => {
-    const isSignal = name === "pause" || name === "terminate";
-    const reason = isSignal ? "Windows has no such signal" : "a program has only messages and a process";
-    return [name, abilities.includes(name) ? able : unable(reason)];
-  }),
-) as Capabilities;
-
 const killMs = 5_000;
 const unansweredEveryMs = 1_000;
 
@@ -50,8 +42,6 @@ export function createStdioCluster(options: ClusterOptions): Cluster {
 }
 
 class StdioCluster implements Cluster {
-  readonly kind = "stdio";
-  readonly capabilities = capabilities;
   readonly nodes: readonly NodeName[];
   readonly checker: Checker;
   readonly #programs = new Map<NodeName, NodeProgram>();
@@ -111,16 +101,24 @@ class StdioCluster implements Cluster {
     return { bootMs: performance.now() - beganMs, details: { command: this.program.command.join(" ") } };
   }
 
-  loadBegins(nowNs: () => number): void {
-    this.#router.journal.useClock(nowNs);
-    const held = this.#held ?? [];
-    this.#held = null;
-    for (const event of held) this.#emit(event);
+  refuses(name: CapabilityName): string | null {
+    if (abilities.includes(name)) return null;
+    const isSignal = name === "pause" || name === "terminate";
+    return isSignal ? "Windows has no such signal" : "a program has only messages and a process";
   }
 
-  messageCounts = () => ({ ...this.#router.counts });
+  readonly messages: Messages = {
+    clientOf: (node, thread) => this.#clientOf(node, thread),
+    loadBegins: (nowNs) => {
+      this.#router.journal.useClock(nowNs);
+      const held = this.#held ?? [];
+      this.#held = null;
+      for (const event of held) this.#emit(event);
+    },
+    counts: () => ({ ...this.#router.counts }),
+  };
 
-  clientOf(node: NodeName, thread: number): Client {
+  #clientOf(node: NodeName, thread: number): Client {
     const caller = this.#introducers.get(thread) ?? this.#router.newCaller(thread);
     this.#introducers.delete(thread);
     return {
@@ -144,48 +142,43 @@ class StdioCluster implements Cluster {
     groups: [{ group: 0, members: this.nodes }],
   });
 
-  async start(node: NodeName): Promise<void> {
-    await this.#programOf(node).start();
-    this.#router.restarting.add(node);
-    void this.#introduce([node]);
-  }
+  readonly processes: Processes = {
+    start: async (node) => {
+      await this.#programOf(node).start();
+      this.#router.restarting.add(node);
+      void this.#introduce([node]);
+    },
+    kill: async (node) => this.#stop(node, "SIGKILL"),
+    terminate: async (node) => this.#stop(node, "SIGTERM"),
+    pause: async (node) => {
+      await this.#programOf(node).pause();
+      this.#router.journal.note({ what: "pause", node, text: "paused" });
+    },
+    resume: async (node) => {
+      this.#programOf(node).resume();
+      this.#router.journal.note({ what: "resume", node, text: "resumed" });
+    },
+    observe: (node) => this.#programOf(node).observe(),
+  };
 
-  kill: Cluster["kill"] = async (node) => this.#stop(node, "SIGKILL");
-  terminate: Cluster["terminate"] = async (node) => this.#stop(node, "SIGTERM");
-  observeProcess: Cluster["observeProcess"] = (node) => this.#programOf(node).observe();
+  readonly links: Links = {
+    cut: async (links, mode) => this.#router.network.cut(links, mode),
+    shape: async (links, shape) => this.#router.network.shape(links, shape),
+    heal: async (links) => this.#router.network.heal(links),
+    observe: async () => this.#router.network.observeLinks(),
+    attempt: async () => "accepted",
+  };
 
-  async pause(node: NodeName): Promise<void> {
-    await this.#programOf(node).pause();
-    this.#router.journal.note({ what: "pause", node, text: "paused" });
-  }
-
-  async resume(node: NodeName): Promise<void> {
-    this.#programOf(node).resume();
-    this.#router.journal.note({ what: "resume", node, text: "resumed" });
-  }
-
-  cut: Cluster["cut"] = async (links, mode) => this.#router.network.cut(links, mode);
-  heal: Cluster["heal"] = async (links) => this.#router.network.heal(links);
-  shape: Cluster["shape"] = async (links, shape) => this.#router.network.shape(links, shape);
-  dropPackets: Required<Cluster>["dropPackets"] = async (links, percent) =>
-    this.#router.network.dropPackets(links, percent);
-  observeLinks = async () => this.#router.network.observeLinks();
-  observePackets = async () => this.#router.network.observePackets();
-  attempt = async () => "accepted" as const;
-
-  async disableAllLinks(): Promise<void> {
-    const { network } = this.#router;
-    network.cut(
-      network.observeLinks().map(({ link }) => link),
-      "drop",
-    );
-  }
+  readonly packets: Packets = {
+    drop: async (links, percent) => this.#router.network.dropPackets(links, percent),
+    observe: async () => this.#router.network.observePackets(),
+  };
 
   async healEverything(): Promise<void> {
     this.#router.network.heal();
     for (const [node, program] of this.#programs)
       if (program.isRunning) program.resume();
-      else await this.start(node);
+      else await this.processes.start(node);
   }
 
   async teardown() {

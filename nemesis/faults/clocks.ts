@@ -1,6 +1,6 @@
 // Faults of clocks. The clock inside the node confirms them: how far its time of day has moved
 // against its own monotonic clock, which no fault touches. The runner's clock plays no part.
-import type { ClockTrouble, NodeName } from "../../cluster/index.js";
+import { partOf, type ClockTrouble, type NodeName } from "../../cluster/index.js";
 import type { Action } from "../actions.js";
 import type { Sample } from "../observe.js";
 import { strikeNodes } from "../planning.js";
@@ -88,8 +88,9 @@ export const clockFaults = [
 ] as const;
 
 const setClock: Action<ClockAction> = {
-  begin: ({ nodes, trouble }, cluster) => Promise.all(nodes.map((node) => cluster.setClock(node, trouble))),
-  end: ({ nodes }, cluster) => Promise.all(nodes.map((node) => cluster.setClock(node, null))),
+  begin: ({ nodes, trouble }, cluster) =>
+    Promise.all(nodes.map((node) => partOf(cluster, "clocks").set(node, trouble))),
+  end: ({ nodes }, cluster) => Promise.all(nodes.map((node) => partOf(cluster, "clocks").set(node, null))),
   looksBefore: ({ nodes }) => ({ processes: nodes, clocks: nodes }),
   watchOn: ({ nodes, trouble }, { last }) => watchClock(nodes, trouble, last),
   watchOff: ({ nodes }, { last }) => watchClockRight(nodes, last),

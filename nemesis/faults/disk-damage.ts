@@ -1,5 +1,5 @@
 // Faults that damage a node's disk. They hit at most a minority of each group.
-import type { NodeName } from "../../cluster/index.js";
+import { partOf, type NodeName } from "../../cluster/index.js";
 import type { Action } from "../actions.js";
 import type { Sample } from "../observe.js";
 import { strikeMinority } from "../planning.js";
@@ -92,14 +92,16 @@ const damageDisks: Action<DamageAction> = {
   begin: ({ nodes, how, bits }, cluster, control) =>
     Promise.all(
       nodes.map(async (node) => {
-        await cluster.kill(node);
+        await cluster.processes.kill(node);
         // Only a stopped node's disk may be touched.
         await control.until(node, "exited");
-        await (how === "wipe-disk" ? cluster.wipe(node) : cluster.damageDisk(node, how, bits));
+        await (how === "wipe-disk"
+          ? partOf(cluster, "disks").wipe(node)
+          : partOf(cluster, "disks").damage(node, how, bits));
         control.damaged.set(node, how);
       }),
     ),
-  end: ({ nodes }, cluster) => Promise.all(nodes.map((node) => cluster.start(node))),
+  end: ({ nodes }, cluster) => Promise.all(nodes.map((node) => cluster.processes.start(node))),
   startsNodes: true,
   harmsDisks: true,
   // An exited process does not prove the damage. Only the call reads the disk back.

@@ -1,6 +1,6 @@
 // Disks that are full or slow for a while. The free space of the file system and the time that a
 // write takes confirm them.
-import type { NodeName } from "../../cluster/index.js";
+import { partOf, type NodeName } from "../../cluster/index.js";
 import type { Action } from "../actions.js";
 import type { Looks, Sample } from "../observe.js";
 import { strikeNodes } from "../planning.js";
@@ -61,11 +61,11 @@ export const diskLimitFaults = [
 ] as const;
 
 const fillDisk: Action<FillAction> = {
-  begin: ({ nodes }, cluster) => Promise.all(nodes.map((node) => cluster.fillDisk(node, true))),
+  begin: ({ nodes }, cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").fillDisk(node, true))),
   end: ({ nodes }, cluster, control) =>
     Promise.all(
       nodes.map(async (node) => {
-        await cluster.fillDisk(node, false);
+        await partOf(cluster, "resources").fillDisk(node, false);
         await control.startIfDown(node);
       }),
     ),
@@ -75,8 +75,9 @@ const fillDisk: Action<FillAction> = {
 };
 
 const slowDisk: Action<SlowAction> = {
-  begin: ({ nodes, bytesPerS }, cluster) => Promise.all(nodes.map((node) => cluster.slowDisk(node, bytesPerS))),
-  end: ({ nodes }, cluster) => Promise.all(nodes.map((node) => cluster.slowDisk(node, null))),
+  begin: ({ nodes, bytesPerS }, cluster) =>
+    Promise.all(nodes.map((node) => partOf(cluster, "resources").slowDisk(node, bytesPerS))),
+  end: ({ nodes }, cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").slowDisk(node, null))),
   looksBefore: looksAtWrites,
   watchOn: (action, { last }) => watchWrites(action, last, (isSlow, wasSlow) => isSlow && !wasSlow),
   watchOff: (action, { last }) => watchWrites(action, last, (isSlow) => !isSlow),

@@ -1,6 +1,6 @@
 // Delays every byte on a link. Byte counts at two moments prove how long some byte was under way.
 import * as v from "valibot";
-import { linkName, type DirectedLink } from "../../cluster/index.js";
+import { linkName, partOf, type DirectedLink } from "../../cluster/index.js";
 import type { Action } from "../actions.js";
 import type { Sample } from "../observe.js";
 import { linksAround, strikeLinks } from "../planning.js";
@@ -64,11 +64,11 @@ const delay: Action<DelayAction> = {
   ...shaping,
   begin: async ({ links, shape, also }, cluster) => {
     const more = new Set(also?.links.map(linkName));
-    await cluster.shape(
+    await partOf(cluster, "links").shape(
       links.filter((link) => !more.has(linkName(link))),
       shape,
     );
-    if (also !== undefined) await cluster.shape(also.links, { ...shape, ...also.shape });
+    if (also !== undefined) await partOf(cluster, "links").shape(also.links, { ...shape, ...also.shape });
   },
   watchOn: (action, { before }) => withLimit(action, watchDelayed(action, before), watchChurning),
   watchOff: (action, { before }) => withLimit(action, watchPrompt(action, before), watchSettled),

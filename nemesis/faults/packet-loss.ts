@@ -1,5 +1,5 @@
 // Drops packets below TCP. The kernel's rule counters and the links' byte counts confirm it.
-import type { DirectedLink } from "../../cluster/index.js";
+import { partOf, type DirectedLink } from "../../cluster/index.js";
 import type { Action } from "../actions.js";
 import type { Sample } from "../observe.js";
 import { linksFrom, strikeLinks } from "../planning.js";
@@ -31,8 +31,8 @@ export const packetFaults = [
 ] as const;
 
 const dropPackets: Action<PacketAction> = {
-  begin: ({ links, percent }, cluster) => cluster.dropPackets(links, percent),
-  end: ({ links }, cluster) => cluster.dropPackets(links, null),
+  begin: ({ links, percent }, cluster) => partOf(cluster, "packets").drop(links, percent),
+  end: ({ links }, cluster) => partOf(cluster, "packets").drop(links, null),
   watchOn: ({ links, percent }) => watchPacketsDropped(links, percent),
   watchOff: ({ links }, _, beforeHeal) => watchPacketsPass(links, beforeHeal),
 };

@@ -1,6 +1,6 @@
 // Links that are cut, in a shape and a mode. Byte counts and refused connections confirm it.
 import * as v from "valibot";
-import { linkName, type CutMode, type DirectedLink } from "../../cluster/index.js";
+import { linkName, partOf, type CutMode, type DirectedLink } from "../../cluster/index.js";
 import type { Random } from "../../history/index.js";
 import type { Action } from "../actions.js";
 import type { Sample } from "../observe.js";
@@ -102,8 +102,8 @@ const partition: FaultDefinition<Partition> = {
 export const partitionFaults = [partition] as const;
 
 const cut: Action<CutAction> = {
-  begin: ({ links, mode }, cluster) => cluster.cut(links, mode),
-  end: ({ links }, cluster) => cluster.heal(links),
+  begin: ({ links, mode }, cluster) => partOf(cluster, "links").cut(links, mode),
+  end: ({ links }, cluster) => partOf(cluster, "links").heal(links),
   // A refused connection shows a cut by reset on any link.
   isSeenOnUnusedLinks: ({ mode }, healed) => mode === "reset" && !healed,
   watchOn: ({ links, mode }, { last, observationMs }) =>

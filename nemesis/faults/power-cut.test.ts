@@ -15,10 +15,10 @@ const timing = { electionTimeoutMs: 5_000, bootTimeoutMs: 25_000 };
 async function cut(canary: Canary, fields: { flush?: boolean; behind_ms?: number }, electedAtMs = 0) {
   const fault = { kind: "power-cut", target: { by: "name", nodes: [n2] }, ...timed, ...fields } as const;
   const { cluster, nemesis, time, stages } = setUp([fault], { timing, lies: { bootMs: 20_000 } });
-  const plain = { ...cluster };
+  const plain = { ...cluster, ...cluster.processes };
   const startedAtMs = new Map<NodeName, number>();
-  cluster.cutPower = (node) => plain.kill(node).then(() => canary);
-  cluster.start = (node) => plain.start(node).then(() => void startedAtMs.set(node, time.nowMs()));
+  Object.assign(cluster, { power: { cut: (node: NodeName) => plain.kill(node).then(() => canary) } });
+  cluster.processes.start = (node) => plain.start(node).then(() => void startedAtMs.set(node, time.nowMs()));
   cluster.status = async (node, signal) => ({
     ...(await plain.status(node, signal)),
     groups: [{ group: 0, members, leader: time.nowMs() < electedAtMs ? n1 : n2 }],
@@ -53,7 +53,7 @@ test("a cut waits for the slow election that the one before it caused", async ()
   const leaderOf = (_: number, nowMs: number) => (nowMs < 15_000 ? null : n1);
   const fault = { kind: "power-cut", target: { by: "leader", group: 0 }, ...timed } as const;
   const { cluster, nemesis, time, stages } = setUp([fault], { timing, leaderOf });
-  cluster.cutPower = (node) => cluster.kill(node).then(() => "lost");
+  Object.assign(cluster, { power: { cut: (node: NodeName) => cluster.processes.kill(node).then(() => "lost") } });
   await time.drive(nemesis.run(never));
   expect(stages()).toEqual(fourStages);
 });

@@ -1,6 +1,6 @@
 // Cuts the power of nodes: they lose what they have not synced. A canary file confirms it.
 import * as v from "valibot";
-import { allOrFirstError, type NodeName, type PowerCut } from "../../cluster/index.js";
+import { allOrFirstError, partOf, type NodeName, type PowerCut } from "../../cluster/index.js";
 import type { Random } from "../../history/index.js";
 import type { Action } from "../actions.js";
 import { planProcessFault } from "../planning.js";
@@ -104,12 +104,12 @@ function othersOf(
 const powerCut: Action<PowerCutAction> = {
   async begin({ cut, behind, informed, behindMs, hangMs, flush }, cluster, control) {
     for (const node of cut) control.canaries.delete(node);
-    await allOrFirstError(behind.map((node) => cluster.kill(node)));
+    await allOrFirstError(behind.map((node) => cluster.processes.kill(node)));
     if (behindMs > 0) await control.wait(behindMs);
     await allOrFirstError(
-      cut.map(async (node) => control.canaries.set(node, await cluster.cutPower(node, { hangMs, flush }))),
+      cut.map(async (node) => control.canaries.set(node, await partOf(cluster, "power").cut(node, { hangMs, flush }))),
     );
-    await allOrFirstError(informed.map((node) => cluster.kill(node)));
+    await allOrFirstError(informed.map((node) => cluster.processes.kill(node)));
   },
   async end({ cut, behind, informed }, _, control) {
     const start = (nodes: readonly NodeName[]) => allOrFirstError(nodes.map((node) => control.startIfDown(node)));

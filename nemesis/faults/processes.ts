@@ -122,7 +122,7 @@ export const processFaults = [
 const stop: Action<StopAction> = {
   begin: ({ nodes, how }, _, control) => Promise.all(nodes.map((node) => control.stop(node, how))),
   beginsSlowly: ({ how }) => how === "terminate",
-  end: ({ nodes }, cluster) => Promise.all(nodes.map((node) => cluster.start(node))),
+  end: ({ nodes }, cluster) => Promise.all(nodes.map((node) => cluster.processes.start(node))),
   startsNodes: true,
   watchOn: ({ nodes }, { last }) => watchStopped(nodes, last),
   watchOff: ({ nodes }, { last }) => watchRestarted(nodes, last),
@@ -137,8 +137,8 @@ const restart: Action<RestartAction> = {
 };
 
 const pause: Action<PauseAction> = {
-  begin: ({ nodes }, cluster) => Promise.all(nodes.map((node) => cluster.pause(node))),
-  end: ({ nodes }, cluster) => Promise.all(nodes.map((node) => cluster.resume(node))),
+  begin: ({ nodes }, cluster) => Promise.all(nodes.map((node) => cluster.processes.pause(node))),
+  end: ({ nodes }, cluster) => Promise.all(nodes.map((node) => cluster.processes.resume(node))),
   watchOn: ({ nodes }, { observationMs }) => watchPaused(nodes, observationMs),
   watchOff: ({ nodes }, _, beforeHeal) => watchResumed(nodes, beforeHeal),
 };

@@ -1,5 +1,5 @@
 // Limits a node's memory or CPU time. The kernel's exit reason and CPU counters confirm it.
-import type { NodeName } from "../../cluster/index.js";
+import { partOf, type NodeName } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { Action } from "../actions.js";
 import type { Sample } from "../observe.js";
@@ -52,12 +52,13 @@ export const resourceFaults = [
 ] as const;
 
 const exhaustMemory: Action<MemoryAction> = {
-  begin: ({ nodes }, cluster) => Promise.all(nodes.map((node) => cluster.limitMemory(node, "until-killed"))),
+  begin: ({ nodes }, cluster) =>
+    Promise.all(nodes.map((node) => partOf(cluster, "resources").limitMemory(node, "until-killed"))),
   end: ({ nodes }, cluster) =>
     Promise.all(
       nodes.map(async (node) => {
-        await cluster.limitMemory(node, null);
-        await cluster.start(node);
+        await partOf(cluster, "resources").limitMemory(node, null);
+        await cluster.processes.start(node);
       }),
     ),
   startsNodes: true,
@@ -66,8 +67,9 @@ const exhaustMemory: Action<MemoryAction> = {
 };
 
 const limitCpu: Action<CpuAction> = {
-  begin: ({ nodes, cores }, cluster) => Promise.all(nodes.map((node) => cluster.limitCpu(node, cores))),
-  end: ({ nodes }, cluster) => Promise.all(nodes.map((node) => cluster.limitCpu(node, null))),
+  begin: ({ nodes, cores }, cluster) =>
+    Promise.all(nodes.map((node) => partOf(cluster, "resources").limitCpu(node, cores))),
+  end: ({ nodes }, cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").limitCpu(node, null))),
   watchOn: ({ nodes, cores }) => watchCpuHeld(nodes, cores),
   watchOff: ({ nodes }, { last }) => watchCpuFree(nodes, last),
 };

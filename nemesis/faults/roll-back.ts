@@ -1,6 +1,6 @@
 // Rolls a disk back to an earlier state. The files on the disk confirm it.
 import * as v from "valibot";
-import { sameContents, type DiskContents, type NodeName } from "../../cluster/index.js";
+import { partOf, sameContents, type DiskContents, type NodeName } from "../../cluster/index.js";
 import type { Action } from "../actions.js";
 import type { RolledBack } from "../node-control.js";
 import { strikeMinority } from "../planning.js";
@@ -48,12 +48,12 @@ const rollBack: Action<RollBackAction> = {
     Promise.all(
       nodes.map(async (node) => {
         control.rolledBack.delete(node);
-        const kept = await control.whilePaused(node, () => cluster.keepDisk(node));
+        const kept = await control.whilePaused(node, () => partOf(cluster, "backups").keep(node));
         await control.wait(forgetsMs);
-        await cluster.kill(node);
+        await cluster.processes.kill(node);
         if (!(await control.until(node, "exited"))) throw new Error(`${node} did not end, so its disk was not touched`);
-        const forgotten = await cluster.observeFiles(node);
-        await cluster.rollBackDisk(node);
+        const forgotten = await partOf(cluster, "backups").observeFiles(node);
+        await partOf(cluster, "backups").rollBack(node);
         control.rolledBack.set(node, { kept, forgotten });
       }),
     ),

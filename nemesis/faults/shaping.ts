@@ -1,5 +1,5 @@
 // Shared by faults that shape traffic: their action, and the link readings that confirm them.
-import { linkName, type DirectedLink, type LinkShape } from "../../cluster/index.js";
+import { linkName, partOf, type DirectedLink, type LinkShape } from "../../cluster/index.js";
 import type { Action } from "../actions.js";
 import type { Sample } from "../observe.js";
 
@@ -9,8 +9,8 @@ export interface ShapeAction {
 }
 
 export const shaping: Pick<Action<ShapeAction>, "begin" | "end" | "looksBeforeTimes"> = {
-  begin: ({ links, shape }, cluster) => cluster.shape(links, shape),
-  end: ({ links }, cluster) => cluster.heal(links),
+  begin: ({ links, shape }, cluster) => partOf(cluster, "links").shape(links, shape),
+  end: ({ links }, cluster) => partOf(cluster, "links").heal(links),
   // Several samples distinguish late bytes from lost ones.
   looksBeforeTimes: 3,
 };

@@ -5,7 +5,15 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { capabilityNames, type Cluster, type ClusterOptions, type DirectedLink } from "../../cluster/index.js";
+import {
+  capabilitiesOf,
+  capabilityNames,
+  partOf,
+  type Cluster,
+  type ClusterOptions,
+  type DirectedLink,
+  type Links,
+} from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
 import { isNightly } from "../../test/testing/cases.js";
 import { tinySystem } from "../../test/tiny-system/description.js";
@@ -15,7 +23,7 @@ import type { Fault } from "../faults/index.js";
 import { faultKinds, needsOf } from "../faults/index.js";
 import type { FaultRecord } from "../contract.js";
 import { createNemesis } from "../nemesis.js";
-import { lying } from "./lying-cluster.js";
+import { lying, type LyingParts } from "./lying-cluster.js";
 import { nodes, timed, partition, faults, resourceFaults, resourceFault, oneForEachAction } from "./executor-faults.js";
 
 const groups = [{ group: 0, members: nodes }];
@@ -48,6 +56,7 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
       expect(report.leftBehind).toEqual([]);
     });
 
+    const capabilities = () => capabilitiesOf(cluster, tinySystem());
     const carryOut = (fault: Fault, on: Cluster = cluster) => carryOutAll([fault], on);
 
     /** On a lying cluster the wait for a confirmation is short, because it must be in vain. */
@@ -82,11 +91,11 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
     const stagesOf = (records: readonly FaultRecord[], wanted: string) =>
       records.filter(({ stage }) => stage === wanted);
     const incarnationsOf = async (): Promise<readonly (string | null)[]> =>
-      Promise.all(nodes.map(async (node) => (await cluster.observeProcess(node)).incarnation));
+      Promise.all(nodes.map(async (node) => (await cluster.processes.observe(node)).incarnation));
 
     test.each(resourceFaults)("%s is confirmed on and off, or refused before the run", async (_, fault) => {
       const needed = needsOf(fault);
-      const name = needed.find((capability) => !cluster.capabilities[capability].able);
+      const name = needed.find((capability) => !capabilities()[capability].able);
       if (name === undefined) {
         const { records, stages, heal } = await carryOut(fault);
         expect(stages, JSON.stringify(records, null, 1)).toEqual(allStages);
@@ -99,41 +108,41 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
         timeLimitMs: 60_000,
         operationTimeoutMs: 100,
         electionTimeoutMs: 100,
-        capabilities: cluster.capabilities,
+        capabilities: capabilities(),
       };
-      const refused = cluster.capabilities[name];
+      const refused = capabilities()[name];
       const problem = `the cluster cannot do "${name}": ${refused.able ? "" : refused.reason}`;
       expect(checkSchedule([fault], limits).join()).toContain(problem);
     });
 
     test("a CPU quota that was not set is not confirmed", async () => {
       const fault = resourceFault("a CPU quota");
-      const { stages, heal } = await carryOut(fault, lying(cluster, { limitCpu: nothing }));
+      const { stages, heal } = await carryOut(fault, lying(cluster, { resources: { limitCpu: nothing } }));
       expect(stages.slice(0, 2)).toEqual(["requested", "unconfirmed"]);
       expect(await heal()).toEqual(healed);
     });
 
     test("a skipped start or heal of packet-loss or disk-full is not confirmed", async () => {
       const pairs = [
-        ["all packets lost", "dropPackets"],
-        ["a full disk", "fillDisk"],
+        ["all packets lost", "packets", "drop"],
+        ["a full disk", "resources", "fillDisk"],
       ] as const;
-      for (const [name, method] of pairs) {
+      for (const [name, part, method] of pairs) {
         const fault = resourceFault(name);
-        if (!faultKinds[fault.kind].needs.every((needed) => cluster.capabilities[needed].able)) continue;
-        const { stages, heal } = await carryOut(fault, lying(cluster, { [method]: nothing }));
+        if (!faultKinds[fault.kind].needs.every((needed) => capabilities()[needed].able)) continue;
+        const { stages, heal } = await carryOut(fault, lying(cluster, { [part]: { [method]: nothing } }));
         expect(stages.slice(0, 2), name).toEqual(["requested", "unconfirmed"]);
         expect(await heal(), name).toEqual(healed);
         let calls = 0;
         const once = (...given: readonly unknown[]): Promise<void> => {
           calls += 1;
-          const real: unknown = Reflect.get(cluster, method);
-          return calls > 1 || typeof real !== "function" ? nothing() : (real.apply(cluster, given) as Promise<void>);
+          const real: unknown = Reflect.get(partOf(cluster, part), method);
+          return calls > 1 || typeof real !== "function" ? nothing() : (real(...given) as Promise<void>);
         };
-        const unhealed = await carryOut(fault, lying(cluster, { [method]: once }));
+        const unhealed = await carryOut(fault, lying(cluster, { [part]: { [method]: once } }));
         expect(unhealed.stages, name).toEqual(["requested", expect.any(String), "heal-requested", "unconfirmed"]);
-        await cluster.dropPackets?.([], null);
-        await cluster.fillDisk?.(nodes[0] ?? expect.fail("no node"), false);
+        await partOf(cluster, "packets").drop([], null);
+        await partOf(cluster, "resources").fillDisk(nodes[0] ?? expect.fail("no node"), false);
         await cluster.healEverything();
         expect(await unhealed.heal(), name).toEqual(healed);
       }
@@ -141,9 +150,9 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
 
     test("a memory limit that was not set, and a plain kill in its place, are not confirmed", async () => {
       const fault = resourceFault("a memory limit");
-      const lies: readonly Partial<Cluster>[] = [
-        { limitMemory: nothing },
-        { limitMemory: (node, how) => (how === null ? nothing() : cluster.kill(node)) },
+      const lies: readonly LyingParts[] = [
+        { resources: { limitMemory: nothing } },
+        { resources: { limitMemory: (node, how) => (how === null ? nothing() : cluster.processes.kill(node)) } },
       ];
       for (const lie of lies) {
         const { stages, heal } = await carryOut(fault, lying(cluster, lie));
@@ -155,7 +164,7 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
 
     test("a clock that was not changed is not confirmed", async () => {
       for (const name of ["a clock that jumps ahead", "a clock that drifts", "a clock that strobes"]) {
-        const { stages, heal } = await carryOut(resourceFault(name), lying(cluster, { setClock: nothing }));
+        const { stages, heal } = await carryOut(resourceFault(name), lying(cluster, { clocks: { set: nothing } }));
         expect(stages.slice(0, 2)).toEqual(["requested", "unconfirmed"]);
         expect(await heal()).toEqual(healed);
       }
@@ -180,16 +189,16 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
     });
 
     test("a skipped start or heal of slow-close is not confirmed", async () => {
-      const { stages } = await carryOut(faultOf("slow close"), lying(cluster, { shape: nothing }));
+      const { stages } = await carryOut(faultOf("slow close"), lying(cluster, { links: { shape: nothing } }));
       expect(stages.slice(0, 2)).toEqual(["requested", "unconfirmed"]);
-      const unhealed = await carryOut(faultOf("slow close"), lying(cluster, { heal: nothing }));
+      const unhealed = await carryOut(faultOf("slow close"), lying(cluster, { links: { heal: nothing } }));
       expect(unhealed.stages).toEqual(["requested", expect.any(String), "heal-requested", "unconfirmed"]);
       await cluster.healEverything();
       expect(await unhealed.heal()).toEqual(healed);
     });
 
     test("a restart that leaves its node down is not confirmed, and the final heal starts it", async () => {
-      const { stages, heal } = await carryOut(faultOf("restart"), lying(cluster, { start: nothing }));
+      const { stages, heal } = await carryOut(faultOf("restart"), lying(cluster, { processes: { start: nothing } }));
       expect(stages.slice(0, 2)).toEqual(["requested", "unconfirmed"]);
       await cluster.healEverything();
       expect(await heal()).toEqual(healed);
@@ -250,25 +259,28 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
     });
 
     test("latency without its requested byte limit is not confirmed", async () => {
-      const shape: Cluster["shape"] = (links) => cluster.shape(links, { latencyMs: 150 });
-      const { stages, heal } = await carryOut(resourceFault("latency and limited data"), lying(cluster, { shape }));
+      const shape: Links["shape"] = (links) => partOf(cluster, "links").shape(links, { latencyMs: 150 });
+      const { stages, heal } = await carryOut(
+        resourceFault("latency and limited data"),
+        lying(cluster, { links: { shape } }),
+      );
       expect(stages.slice(0, 2)).toEqual(["requested", "unconfirmed"]);
       await cluster.healEverything();
       expect(await heal()).toEqual(healed);
     });
 
-    const lies: readonly (readonly [string, string, Partial<Cluster>])[] = [
-      ["a kill", "kill", { kill: nothing }],
-      ["a pause", "pause", { pause: nothing }],
-      ["a restart", "restart", { kill: nothing }],
-      ["a cut by reset", "isolate-leader by reset", { cut: nothing }],
-      ["a cut by drop", "isolate-leader by drop", { cut: nothing }],
-      ["a cut by stall", "isolate-leader by stall", { cut: nothing }],
-      ["latency", "latency", { shape: nothing }],
-      ["a narrow link", "bandwidth", { shape: nothing }],
-      ["slicing", "slicing", { shape: nothing }],
-      ["limited data", "limited data", { shape: nothing }],
-      ["a reset", "a reset", { shape: nothing }],
+    const lies: readonly (readonly [string, string, LyingParts])[] = [
+      ["a kill", "kill", { processes: { kill: nothing } }],
+      ["a pause", "pause", { processes: { pause: nothing } }],
+      ["a restart", "restart", { processes: { kill: nothing } }],
+      ["a cut by reset", "isolate-leader by reset", { links: { cut: nothing } }],
+      ["a cut by drop", "isolate-leader by drop", { links: { cut: nothing } }],
+      ["a cut by stall", "isolate-leader by stall", { links: { cut: nothing } }],
+      ["latency", "latency", { links: { shape: nothing } }],
+      ["a narrow link", "bandwidth", { links: { shape: nothing } }],
+      ["slicing", "slicing", { links: { shape: nothing } }],
+      ["limited data", "limited data", { links: { shape: nothing } }],
+      ["a reset", "a reset", { links: { shape: nothing } }],
     ];
     const faultOf = (wanted: string): Fault =>
       faults.find(([kind]) => kind === wanted)?.[1] ?? partition("halves", "drop");
@@ -290,8 +302,10 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
         ).values(),
       ];
       const liar = lying(cluster, {
-        cut: (links, mode) => cluster.cut(wrong(links), mode),
-        heal: (links) => cluster.heal(wrong(links)),
+        links: {
+          cut: (links, mode) => partOf(cluster, "links").cut(wrong(links), mode),
+          heal: (links) => partOf(cluster, "links").heal(wrong(links)),
+        },
       });
       const { stages, heal } = await carryOut(faultOf("isolate-leader by drop"), liar);
       expect(stages.slice(0, 2)).toEqual(["requested", "unconfirmed"]);
@@ -300,7 +314,7 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
     });
 
     test("a heal that was skipped is not confirmed, and the final heal fixes it", async () => {
-      const liar = lying(cluster, { heal: nothing });
+      const liar = lying(cluster, { links: { heal: nothing } });
       const { stages, heal } = await carryOutAll([faultOf("isolate-leader by drop")], liar, 10_000);
       expect(stages).toEqual(["requested", "confirmed-on", "heal-requested", "unconfirmed"]);
       expect(await heal()).toEqual(healed);

@@ -152,9 +152,7 @@ export function createFakeCluster(nodes: readonly NodeName[], nowMs: () => numbe
   const set = (node: NodeName, state: FakeProcess["state"]): void => void (processOf(node).state = state);
 
   return {
-    kind: "local",
     nodes,
-    capabilities: allCapabilities,
     calls,
     crash: (node) => set(node, "exited"),
     whole: () =>
@@ -172,65 +170,71 @@ export function createFakeCluster(nodes: readonly NodeName[], nowMs: () => numbe
       const ready = booted && !(lies.neverReady === true && process.incarnation > 1);
       return Promise.resolve({ node, ready, incarnation: process.incarnation, groups: [], suspected: [] });
     },
-    start: (node) => call("start", node, () => start(node)),
-    kill: (node) => call("kill", node, () => set(node, "exited")),
-    terminate: (node) =>
-      call("terminate", node, () => {
-        processOf(node).endsMs = nowMs() + (lies.stopMs ?? 0);
+    processes: {
+      start: (node) => call("start", node, () => start(node)),
+      kill: (node) => call("kill", node, () => set(node, "exited")),
+      terminate: (node) =>
+        call("terminate", node, () => {
+          processOf(node).endsMs = nowMs() + (lies.stopMs ?? 0);
+          live();
+        }),
+      pause: (node) => call("pause", node, () => set(node, "paused")),
+      resume: (node) => call("resume", node, () => set(node, "running")),
+      observe(node): Promise<ProcessObservation> {
         live();
-      }),
-    pause: (node) => call("pause", node, () => set(node, "paused")),
-    resume: (node) => call("resume", node, () => set(node, "running")),
-    observeProcess(node): Promise<ProcessObservation> {
-      live();
-      const { state, pid, incarnation, cpuTimeMs } = processOf(node);
-      const gone = state === "exited";
-      return Promise.resolve({
-        node,
-        state,
-        pid: gone ? null : pid,
-        incarnation: gone && !refuses(processOf(node)) ? null : `${pid}@${incarnation}`,
-        cpuTimeMs: gone ? null : cpuTimeMs,
-        exitCode: gone && refuses(processOf(node)) ? 1 : null,
-        exitSignal: gone && !refuses(processOf(node)) ? "SIGKILL" : null,
-      });
+        const { state, pid, incarnation, cpuTimeMs } = processOf(node);
+        const gone = state === "exited";
+        return Promise.resolve({
+          node,
+          state,
+          pid: gone ? null : pid,
+          incarnation: gone && !refuses(processOf(node)) ? null : `${pid}@${incarnation}`,
+          cpuTimeMs: gone ? null : cpuTimeMs,
+          exitCode: gone && refuses(processOf(node)) ? 1 : null,
+          exitSignal: gone && !refuses(processOf(node)) ? "SIGKILL" : null,
+        });
+      },
     },
-    cut: (asked, mode) =>
-      call("cut", `${mode} ${asked.map(linkName).join(" ")}`, () => {
-        for (const link of linksOf(asked)) link.mode = mode;
-      }),
-    heal: (asked) => call("heal", asked.map(linkName).join(" "), () => linksOf(asked).forEach(healLink)),
-    shape: (asked, shape) =>
-      call("shape", asked.map(linkName).join(" "), () => {
-        for (const link of linksOf(asked)) link.shape = shape;
-      }),
-    observeLinks() {
-      live();
-      return Promise.resolve(
-        [...links.values()].map((link) => ({
-          link: link.link,
-          offeredBytes: link.offered,
-          deliveredBytes: link.delivered,
-          waitingBytes: link.late.reduce((sum, { bytes }) => sum + bytes, link.held),
-          openConnections: link.mode === "reset" ? 0 : 1,
-          acceptedConnections: 1,
-          refusedConnections: null,
-        })),
-      );
+    links: {
+      cut: (asked, mode) =>
+        call("cut", `${mode} ${asked.map(linkName).join(" ")}`, () => {
+          for (const link of linksOf(asked)) link.mode = mode;
+        }),
+      heal: (asked) => call("heal", asked.map(linkName).join(" "), () => linksOf(asked).forEach(healLink)),
+      shape: (asked, shape) =>
+        call("shape", asked.map(linkName).join(" "), () => {
+          for (const link of linksOf(asked)) link.shape = shape;
+        }),
+      observe() {
+        live();
+        return Promise.resolve(
+          [...links.values()].map((link) => ({
+            link: link.link,
+            offeredBytes: link.offered,
+            deliveredBytes: link.delivered,
+            waitingBytes: link.late.reduce((sum, { bytes }) => sum + bytes, link.held),
+            openConnections: link.mode === "reset" ? 0 : 1,
+            acceptedConnections: 1,
+            refusedConnections: null,
+          })),
+        );
+      },
+      attempt: (link) => Promise.resolve(links.get(linkName(link))?.mode === "reset" ? "refused" : "accepted"),
     },
-    attempt: (link) => Promise.resolve(links.get(linkName(link))?.mode === "reset" ? "refused" : "accepted"),
-    disableAllLinks: () => Promise.resolve(),
     healEverything: () =>
       call("healEverything", "", () => {
         for (const link of links.values()) healLink(link);
         for (const node of nodes) start(node);
         for (const process of processes.values()) if (!refuses(process)) process.state = "running";
       }),
-    async damageDisk(node) {
-      live();
-      await Promise.resolve();
-      if (lies.emptyDisks === true) throw new Error("nothing on the disk was durable before its last batch");
-      processOf(node).damaged = true;
+    disks: {
+      wipe: () => Promise.reject(new Error("the fake wipes no disk")),
+      async damage(node) {
+        live();
+        await Promise.resolve();
+        if (lies.emptyDisks === true) throw new Error("nothing on the disk was durable before its last batch");
+        processOf(node).damaged = true;
+      },
     },
     teardown: () => Promise.resolve({ teardownMs: 0, leftBehind: [] }),
   };

@@ -1,13 +1,15 @@
 // A cluster that ignores requests, to test that a successful call confirms nothing.
-import type { Cluster } from "../../cluster/index.js";
+import type { Cluster, Parts } from "../../cluster/index.js";
 
-/** Replaces some methods of a cluster. */
-export function lying(cluster: Cluster, lies: Partial<Cluster>): Cluster {
+export type LyingParts = { readonly [Name in keyof Parts | "processes"]?: Partial<NonNullable<Cluster[Name]>> };
+
+/** Replaces some methods of a cluster's parts. A missing part stays missing. */
+export function lying(cluster: Cluster, lies: LyingParts): Cluster {
   return new Proxy(cluster, {
     get(target, name) {
-      const source = name in lies ? lies : target;
-      const value: unknown = Reflect.get(source, name);
-      return typeof value === "function" ? value.bind(source) : value;
+      const value: unknown = Reflect.get(target, name);
+      if (typeof value === "function") return value.bind(target);
+      return value && name in lies ? { ...value, ...Reflect.get(lies, name) } : value;
     },
   });
 }

@@ -5,7 +5,14 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { nodeNames, type Cluster, type ClusterOptions, type JsonValue, type NodeName } from "../../cluster/index.js";
+import {
+  nodeNames,
+  partOf,
+  type Cluster,
+  type ClusterOptions,
+  type JsonValue,
+  type NodeName,
+} from "../../cluster/index.js";
 import { askOnce } from "../../cluster/testing/ask-once.js";
 import { createRandom } from "../../history/index.js";
 import { copyingSystem } from "../../test/tiny-system/copying.js";
@@ -106,7 +113,7 @@ export async function showRollBack(create: (options: ClusterOptions) => Cluster)
 /** Ignored calls, an unchanged disk and a running node do not confirm a roll-back. */
 export async function showNoRollBack(create: (options: ClusterOptions) => Cluster): Promise<void> {
   await withCluster(create, async (cluster) => {
-    const idle = lying(cluster, { rollBackDisk: () => Promise.resolve() });
+    const idle = lying(cluster, { backups: { rollBack: () => Promise.resolve() } });
     for (const [on, load] of [
       [idle, true],
       [cluster, false],
@@ -115,8 +122,8 @@ export async function showNoRollBack(create: (options: ClusterOptions) => Cluste
       expect(stages).toEqual(["requested", "unconfirmed", "heal-requested", "confirmed-off"]);
       expect(await heal()).toEqual(healed);
     }
-    await expect(cluster.keepDisk?.(n1)).rejects.toThrow("must be paused or stopped");
-    await expect(cluster.rollBackDisk?.(n1)).rejects.toThrow("must be stopped");
-    await expect(cluster.observeFiles?.(n1)).rejects.toThrow("must be stopped");
+    await expect(partOf(cluster, "backups").keep(n1)).rejects.toThrow("must be paused or stopped");
+    await expect(partOf(cluster, "backups").rollBack(n1)).rejects.toThrow("must be stopped");
+    await expect(partOf(cluster, "backups").observeFiles(n1)).rejects.toThrow("must be stopped");
   });
 }

@@ -1,7 +1,7 @@
 // Tests a slow disk on containers. The cgroup slows only the target node, and the store keeps
 // serving.
 import { expect, test } from "vitest";
-import { nodeNames } from "../../cluster/index.js";
+import { nodeNames, partOf } from "../../cluster/index.js";
 import { createDockerCluster } from "../../docker/index.js";
 import { describeWithDocker } from "../../docker/testing/require-docker.js";
 import type { Fault } from "../../nemesis/index.js";
@@ -36,10 +36,10 @@ await describeWithDocker("slow disks in containers", () => {
 
       // At the slow rate this write takes 31 s, and a probe gives up long before.
       const bytes = 2_000_000;
-      expect(await store.cluster.probeWrites?.(n3, bytes)).toMatchObject({ bytes });
-      await store.cluster.slowDisk?.(n3, 64_000);
-      expect(await store.cluster.probeWrites?.(n2, bytes)).toMatchObject({ bytes });
-      await store.cluster.slowDisk?.(n3, null);
+      expect(await partOf(store.cluster, "resources").probeWrites(n3, bytes)).toMatchObject({ bytes });
+      await partOf(store.cluster, "resources").slowDisk(n3, 64_000);
+      expect(await partOf(store.cluster, "resources").probeWrites(n2, bytes)).toMatchObject({ bytes });
+      await partOf(store.cluster, "resources").slowDisk(n3, null);
     };
     await withStore(createDockerCluster, await systemNamed("store")(null), act, three);
   });

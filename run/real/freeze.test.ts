@@ -23,23 +23,26 @@ interface Made {
 function madeUp(states: Made["states"], stubborn: NodeName | null = null): Made {
   const calls: string[] = [];
   const cluster: Partial<Cluster> = {
-    kind: "local",
     nodes: [n1, n2, n3],
-    async pause(node) {
-      calls.push(`pause ${node}`);
-      if (states.get(node) !== "running") throw new Error(`${node} does not run`);
-      if (node === stubborn) throw new Error("unable to freeze");
-      states.set(node, "paused");
-    },
-    async resume(node) {
-      calls.push(`resume ${node}`);
-      states.set(node, "running");
-    },
-    async kill(node) {
-      calls.push(`kill ${node}`);
-    },
-    async observeProcess(node) {
-      return { state: states.get(node) } as ProcessObservation;
+    processes: {
+      start: () => expect.fail("started"),
+      terminate: () => expect.fail("terminated"),
+      async pause(node) {
+        calls.push(`pause ${node}`);
+        if (states.get(node) !== "running") throw new Error(`${node} does not run`);
+        if (node === stubborn) throw new Error("unable to freeze");
+        states.set(node, "paused");
+      },
+      async resume(node) {
+        calls.push(`resume ${node}`);
+        states.set(node, "running");
+      },
+      async kill(node) {
+        calls.push(`kill ${node}`);
+      },
+      async observe(node) {
+        return { state: states.get(node) } as ProcessObservation;
+      },
     },
     inspection: {
       attachLine: async (node) => `attach ${node}`,
@@ -90,17 +93,18 @@ test("every node is paused, copied, given an attach line, and resumed after the 
 test("if pausing is slow, all nodes are halted first, and that time is reported", async () => {
   const made = madeUp(running());
   const pauseMs = 60;
-  const cluster: Cluster = {
-    ...made.cluster,
+  const processes: Cluster["processes"] = {
+    ...made.cluster.processes,
     async suspendNow(node) {
       made.calls.push(`hold ${node}`);
       return node !== n3;
     },
     async pause(node) {
       await new Promise((resolve) => setTimeout(resolve, pauseMs));
-      await made.cluster.pause(node);
+      await made.cluster.processes.pause(node);
     },
   };
+  const cluster = { ...made.cluster, processes };
   const { nodes } = await inVirtualTime(freezeOf({ ...made, cluster }, 0).begin());
   expect(made.calls.slice(0, 6)).toEqual(["hold n1", "hold n2", "hold n3", "pause n1", "pause n2", "pause n3"]);
   expect(nodes.map(({ state }) => state)).toEqual(["paused", "paused", "paused"]);
@@ -125,7 +129,7 @@ test("a node that was down stays down; one that a fault had paused counts as pau
 
 test("a node that cannot be paused is named, even if it was halted, and there is no total time", async () => {
   const made = madeUp(running(), n2);
-  const cluster: Cluster = { ...made.cluster, suspendNow: async () => true };
+  const cluster: Cluster = { ...made.cluster, processes: { ...made.cluster.processes, suspendNow: async () => true } };
   const { nodes, all_paused_after_ms: ms } = await inVirtualTime(freezeOf({ ...made, cluster }, 0).begin());
   expect(nodes.map(({ state, problem }) => [state, problem])).toEqual([
     ["paused", null],
@@ -140,10 +144,10 @@ test("a freeze blocks changes and stops timers and the clock; Ctrl-C ends it", a
   const asked = new AbortController();
   const freeze = freezeOf(made, 3_600_000, asked.signal);
   const guarded = freeze.guarded(made.cluster);
-  await guarded.kill(n1);
+  await guarded.processes.kill(n1);
   const done = freeze.begin();
-  await expect(guarded.kill(n1)).rejects.toThrow("everything is frozen");
-  await expect(guarded.observeProcess(n1)).resolves.toMatchObject({ state: "paused" });
+  await expect(guarded.processes.kill(n1)).rejects.toThrow("everything is frozen");
+  await expect(guarded.processes.observe(n1)).resolves.toMatchObject({ state: "paused" });
   let over = false;
   const timer = freeze.delay(1, new AbortController().signal).then(() => (over = true));
   const before = freeze.nowMs();
@@ -153,7 +157,7 @@ test("a freeze blocks changes and stops timers and the clock; Ctrl-C ends it", a
   expect(over).toBe(false);
   expect(freeze.nowMs()).toBe(before);
   asked.abort();
-  await guarded.kill(n2);
+  await guarded.processes.kill(n2);
   expect(await done).toMatchObject({ released: "asked to" });
   await inVirtualTime(timer);
   expect(made.calls.filter((call) => call.startsWith("kill"))).toEqual(["kill n1", "kill n2"]);

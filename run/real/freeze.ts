@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { messageOf } from "../../history/index.js";
 import { frozenNote } from "../frozen-note.js";
-import { ClusterError, type Cluster, type NodeName, type StatusSample } from "../../cluster/index.js";
+import { ClusterError, isStruck, type Cluster, type NodeName, type StatusSample } from "../../cluster/index.js";
 import { writeJson } from "../stored-runs/store.js";
 
 export interface FreezeOptions {
@@ -51,27 +51,8 @@ const confirmPollMs = 2;
 const thawPollMs = 50;
 const remindEveryMs = 60_000;
 
-/** Methods that change a cluster. They are refused while it is frozen. */
-const changing: ReadonlySet<string | symbol> = new Set<keyof Cluster>([
-  "start",
-  "changeMember",
-  "kill",
-  "terminate",
-  "pause",
-  "suspendNow",
-  "resume",
-  "cut",
-  "heal",
-  "shape",
-  "healEverything",
-  "disableAllLinks",
-  "wipe",
-  "damageDisk",
-  "cutPower",
-  "limitCpu",
-  "limitMemory",
-  "setClock",
-]);
+/** The methods of a cluster's parts that change nothing. */
+const onlyLooks = /^(observe|attempt|probe)/;
 
 export class Freeze {
   #frozen = false;
@@ -96,16 +77,20 @@ export class Freeze {
 
   /** The cluster as the nemesis sees it: nothing can be changed while it is frozen. */
   guarded(cluster: Cluster): Cluster {
-    return new Proxy(cluster, {
-      get: (target, name) => {
-        const value: unknown = Reflect.get(target, name, target);
-        if (typeof value !== "function") return value;
-        return (...words: readonly unknown[]): unknown =>
-          this.#frozen && changing.has(name)
-            ? Promise.reject(new ClusterError("everything is frozen, as a violation was seen"))
-            : Reflect.apply(value, target, words);
-      },
-    });
+    const guard = <T extends object>(whole: T, changes: (name: string) => boolean): T =>
+      new Proxy(whole, {
+        get: (target, name) => {
+          const value: unknown = Reflect.get(target, name, target);
+          if (typeof value === "object" && value !== null && isStruck(name))
+            return guard(value, (method) => !onlyLooks.test(method));
+          if (typeof value !== "function") return value;
+          return (...words: readonly unknown[]): unknown =>
+            this.#frozen && changes(String(name))
+              ? Promise.reject(new ClusterError("everything is frozen, as a violation was seen"))
+              : Reflect.apply(value, target, words);
+        },
+      });
+    return guard(cluster, (method) => method === "healEverything");
   }
 
   /** Freezes all nodes, at most once. Resolves when they run again. */
@@ -174,7 +159,7 @@ export class Freeze {
 
   /** Halts a node's processes and returns the delay; null if this failed or is not needed. */
   async #halt(name: NodeName, detectedMs: number): Promise<number | null> {
-    const halted = await this.options.cluster.suspendNow?.(name).catch(() => false);
+    const halted = await this.options.cluster.processes.suspendNow?.(name).catch(() => false);
     return halted === true ? sinceMs(detectedMs) : null;
   }
 
@@ -190,11 +175,11 @@ export class Freeze {
       problem: null,
     };
     // Pausing fails if a fault has already stopped the node, so the observed state decides.
-    const problem = await cluster.pause(name).then(() => null, messageOf);
+    const problem = await cluster.processes.pause(name).then(() => null, messageOf);
     const asked_after_ms = problem === null ? (haltedAfterMs ?? sinceMs(detectedMs)) : null;
     const giveUpMs = performance.now() + confirmWithinMs;
     for (;;) {
-      const state = await cluster.observeProcess(name).then(
+      const state = await cluster.processes.observe(name).then(
         (seen) => seen.state,
         () => null,
       );
@@ -241,7 +226,9 @@ export class Freeze {
     await Promise.all(
       nodes.map(async ({ node, state }) => {
         if (state !== "paused") return;
-        await cluster.resume(node).catch((error: unknown) => note(`${node} was not resumed: ${messageOf(error)}`));
+        await cluster.processes
+          .resume(node)
+          .catch((error: unknown) => note(`${node} was not resumed: ${messageOf(error)}`));
       }),
     );
   }

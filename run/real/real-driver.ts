@@ -3,10 +3,10 @@ import {
   invokeClient,
   type Address,
   type Client,
-  type Cluster,
   type Driver,
   type Invocation,
   type InvocationEvents,
+  type Messages,
   type NodeName,
   type System,
 } from "../../cluster/index.js";
@@ -20,7 +20,7 @@ export interface RealDriverOptions {
   readonly system: System;
   readonly clientAddress: (node: NodeName) => Address;
   /** Replaces the system's clients. */
-  readonly connect?: Cluster["clientOf"];
+  readonly connect?: Messages["clientOf"] | undefined;
   readonly now: () => TimeNs;
   readonly signal: AbortSignal;
 }

@@ -170,7 +170,7 @@ class Execution {
       },
     });
     this.#recording.begin(recorder);
-    this.cluster.loadBegins?.(this.#clock);
+    this.cluster.messages?.loadBegins(this.#clock);
     const onInterrupt = (): void => {
       this.#recording.record({ type: "runner", what: "interrupted", detail: "asked to stop" });
       this.#recording.cut({ reason: "interrupted", cause: "interrupted" });
@@ -185,7 +185,7 @@ class Execution {
     } finally {
       this.input.signal.removeEventListener("abort", onInterrupt);
       lag.stop();
-      const messages = this.cluster.messageCounts?.();
+      const messages = this.cluster.messages?.counts();
       if (messages !== undefined) this.#recording.record({ type: "runner", what: "note", detail: { messages } });
       this.#recording.record({ type: "phase", phase: "end" });
       this.#recording.end();
@@ -200,7 +200,7 @@ class Execution {
     const driver = createRealDriver({
       system,
       clientAddress: (node) => this.cluster.clientAddress(node),
-      connect: this.cluster.clientOf?.bind(this.cluster),
+      connect: this.cluster.messages?.clientOf.bind(this.cluster.messages),
       now: this.#clock,
       signal: new AbortController().signal,
     });

@@ -1,5 +1,5 @@
 // A swarm's changes of members. Unlike its other faults they take time, and may wait for a heal.
-import type { NodeName } from "../../cluster/index.js";
+import { partOf, type NodeName } from "../../cluster/index.js";
 import type { FaultStage, JsonValue } from "../../history/index.js";
 import { MemberChanges, type Fault, type FaultAction, type FaultRecord } from "../../nemesis/index.js";
 import type { SimulatedCluster, World } from "../../simulation/index.js";
@@ -28,7 +28,7 @@ export class SwarmMembers {
     const { world, cluster } = options;
     this.#changes = new MemberChanges({
       statuses: async () => world.nodes.flatMap(({ node, state }) => (state === "running" && node?.status()) || []),
-      ask: (...words) => cluster.changeMember(...words),
+      ask: (...words) => partOf(cluster, "members").change(...words),
       renew: async (node: NodeName) => {
         if (world.nodeNamed(node).alive) world.stop(node, "SIGKILL");
         world.wipeDisk(node, true);

@@ -1,10 +1,11 @@
+import { partOf } from "../../cluster/index.js";
 import { elapse, until } from "../../cluster/testing/until.js";
 import { describeErrors, type ErrorScene } from "../testing/errors.js";
 import { entry } from "./index.js";
 
 /** Returns a follower that still passes writes to its leader, but never learns their outcome. */
 async function deafFollower({ cluster, leader, followers: [deaf, other] }: ErrorScene) {
-  await cluster.cut(
+  await partOf(cluster, "links").cut(
     [leader, other].map((from) => ({ from, to: deaf })),
     "stall",
   );
@@ -18,7 +19,7 @@ async function revisionOfLeader({ cluster, leader }: ErrorScene) {
 await describeErrors(entry, {
   "no connection": {
     async provoke({ bench, cluster, followers: [node], write }) {
-      await cluster.kill(node);
+      await cluster.processes.kill(node);
       await bench.untilState(node, "exited");
       // The client needs a moment to notice that its connection has ended.
       await elapse(1_000);
@@ -36,7 +37,7 @@ await describeErrors(entry, {
       const node = await deafFollower(scene);
       const writing = scene.write(node);
       await until("the leader has applied the write", async () => (await revisionOfLeader(scene)) !== before);
-      await scene.cluster.kill(node);
+      await scene.cluster.processes.kill(node);
       await writing;
     },
   },

@@ -1,3 +1,4 @@
+import { partOf } from "../../cluster/index.js";
 import { until } from "../../cluster/testing/until.js";
 import { openSession } from "../common/sql.js";
 import { describeErrors, type ErrorScene } from "../testing/errors.js";
@@ -6,7 +7,7 @@ import { dialect } from "./client.js";
 import { entry } from "./index.js";
 
 const isolate = ({ bench, cluster, leader }: ErrorScene, mode: "reset" | "stall") =>
-  cluster.cut(
+  partOf(cluster, "links").cut(
     bench.links.filter(({ from, to }) => from === leader || to === leader),
     mode,
   );
@@ -40,7 +41,7 @@ await describeErrors(
   {
     "doubted conflict": {
       async provoke({ bench, cluster, leader, followers: [other, killed], write }) {
-        await cluster.kill(killed);
+        await cluster.processes.kill(killed);
         await bench.untilState(killed, "exited");
         await until("a doubted conflict", async () =>
           (await Promise.all([write(leader), write(other)])).some(({ error }) => error === "doubted conflict"),
@@ -63,7 +64,7 @@ await describeErrors(
     "connection lost": {
       provoke: (scene) =>
         stalledCommit(scene, 60_000, async () => {
-          await scene.cluster.kill(scene.leader);
+          await scene.cluster.processes.kill(scene.leader);
           await scene.bench.untilState(scene.leader, "exited");
         }),
     },

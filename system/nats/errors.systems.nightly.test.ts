@@ -1,4 +1,4 @@
-import type { NodeName } from "../../cluster/index.js";
+import { partOf, type NodeName } from "../../cluster/index.js";
 import { elapse, until } from "../../cluster/testing/until.js";
 import { describeErrors, type ErrorScene, type Provocation, type Writes } from "../testing/errors.js";
 import { wrongRevision } from "./errors.js";
@@ -27,7 +27,7 @@ const writes: Writes = {
 /** Lets a replaced leader answer an update before the new one can. Returns the new leader too. */
 async function raceLeaders({ bench, cluster, write }: ErrorScene, old: NodeName) {
   const [one, other] = cluster.nodes.filter((node) => node !== old) as [NodeName, NodeName];
-  await cluster.cut(
+  await partOf(cluster, "links").cut(
     bench.links.filter(({ from, to }) => from === old || to === old),
     "stall",
   );
@@ -39,11 +39,11 @@ async function raceLeaders({ bench, cluster, write }: ErrorScene, old: NodeName)
   await bench.operateUntilOk(leader, "put", swapped, 0);
   await bench.operateUntilOk(leader, "get", swapped, null);
   const follower = leader === one ? other : one;
-  await cluster.heal([{ from: follower, to: old }]);
+  await partOf(cluster, "links").heal([{ from: follower, to: old }]);
   // The get is answered after one delay, and the update after three. The refusal comes between.
-  await cluster.shape([{ from: leader, to: follower }], { latencyMs: underWayMs });
+  await partOf(cluster, "links").shape([{ from: leader, to: follower }], { latencyMs: underWayMs });
   swaps = true;
-  const refusal = elapse(2 * underWayMs).then(() => cluster.heal([{ from: old, to: follower }]));
+  const refusal = elapse(2 * underWayMs).then(() => partOf(cluster, "links").heal([{ from: old, to: follower }]));
   const { error } = await write(follower);
   swaps = false;
   await refusal;
@@ -55,7 +55,7 @@ async function raceLeaders({ bench, cluster, write }: ErrorScene, old: NodeName)
 const provocations: Readonly<Record<string, Provocation>> = {
   "no responders": {
     async provoke({ cluster, leader, followers: [alone, other], write }) {
-      await Promise.all([cluster.kill(leader), cluster.kill(other)]);
+      await Promise.all([cluster.processes.kill(leader), cluster.processes.kill(other)]);
       await until("a write fails", async () => (await write(alone, 1_000)).error === "no responders", patience);
     },
   },
@@ -72,14 +72,14 @@ const provocations: Readonly<Record<string, Provocation>> = {
     takesEffect: true,
     async provoke({ cluster, leader, followers: [follower], write }) {
       // The leader runs on, because a paused one may see the connection end before it reads the write.
-      await cluster.cut([{ from: leader, to: follower }], "stall");
-      await Promise.all([write(follower), elapse(underWayMs).then(() => cluster.kill(follower))]);
+      await partOf(cluster, "links").cut([{ from: leader, to: follower }], "stall");
+      await Promise.all([write(follower), elapse(underWayMs).then(() => cluster.processes.kill(follower))]);
     },
   },
   timeout: {
     takesEffect: true,
     async provoke({ cluster, leader, followers: [follower], write }) {
-      await cluster.pause(leader);
+      await cluster.processes.pause(leader);
       await write(follower, underWayMs);
     },
   },

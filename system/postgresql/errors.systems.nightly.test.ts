@@ -44,7 +44,7 @@ await describeErrors(
       takesEffect: true,
       provoke: (scene) =>
         whileWaiting(scene, async () => {
-          await scene.cluster.kill(scene.leader);
+          await scene.cluster.processes.kill(scene.leader);
           await scene.bench.untilState(scene.leader, "exited");
         }),
     },

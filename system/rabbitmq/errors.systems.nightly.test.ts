@@ -1,6 +1,6 @@
 import { connect, type Channel } from "amqplib";
 import { expect } from "vitest";
-import { invokeClient, type JsonValue } from "../../cluster/index.js";
+import { invokeClient, partOf, type JsonValue } from "../../cluster/index.js";
 import { until } from "../../cluster/testing/until.js";
 import { describeErrors, type ErrorScene, type Writes } from "../testing/errors.js";
 import { declareQueue, queueName, rabbitMqClient } from "./client.js";
@@ -38,7 +38,7 @@ async function atLeader<T>({ cluster, leader }: ErrorScene, use: (channel: Chann
 
 /** Returns a follower that still passes messages to its leader, but never learns their outcome. */
 async function deafFollower({ cluster, leader, followers: [deaf] }: ErrorScene) {
-  await cluster.cut([{ from: leader, to: deaf }], "stall");
+  await partOf(cluster, "links").cut([{ from: leader, to: deaf }], "stall");
   return deaf;
 }
 
@@ -64,13 +64,13 @@ await describeErrors(
         const node = await deafFollower(scene);
         const writing = scene.write(node, patiently.withinMs);
         await until("the leader has the message", async () => (await ready()) > before, patiently);
-        await scene.cluster.kill(node);
+        await scene.cluster.processes.kill(node);
         await writing;
       },
     },
     nacked: {
       async provoke({ cluster, leader, followers: [node, other], write }) {
-        await Promise.all([cluster.kill(leader), cluster.kill(other)]);
+        await Promise.all([cluster.processes.kill(leader), cluster.processes.kill(other)]);
         await until("a new channel gets a nack", async () => (await write(node, 3_000)).error === "nacked", patiently);
       },
     },

@@ -9,7 +9,7 @@ import { entry } from "./index.js";
 
 /** Kills both replicas with their Sentinels, so no failover follows. Connects to the primary. */
 async function primaryAlone({ bench, cluster, leader, followers }: ErrorScene): Promise<Redis> {
-  for (const node of followers) await cluster.kill(node);
+  for (const node of followers) await cluster.processes.kill(node);
   for (const node of followers) await bench.untilState(node, "exited");
   const redis = await openRedis(cluster.clientAddress(leader), AbortSignal.timeout(30_000));
   onTestFinished(() => redis.disconnect());
@@ -39,10 +39,10 @@ await describeErrors(entry, {
       const redis = await primaryAlone(scene);
       // A loading server answers after each 1,024 commands of its file.
       await Promise.all(Array.from({ length: 5_000 }, () => redis.incr("filler")));
-      await cluster.kill(leader);
+      await cluster.processes.kill(leader);
       await bench.untilState(leader, "exited");
       await appendFile(join(bench.options.directory, "nodes", leader, "data/redis.conf"), "key-load-delay 1000\n");
-      await cluster.start(leader);
+      await cluster.processes.start(leader);
       await writeUntil(scene, "LOADING");
       await bench.operateUntilOk(leader, "get", "k", null);
     },

@@ -1,4 +1,5 @@
 import { expect } from "vitest";
+import { partOf } from "../../cluster/index.js";
 import { describeErrors, type ErrorScene, type Provocation } from "../testing/errors.js";
 import { entry } from "./index.js";
 import { syncLimitMs } from "./launch.js";
@@ -6,7 +7,7 @@ import { openSession, type Session } from "./session.js";
 
 /** Writes through a follower that still reaches its leader, but never learns the outcome. */
 async function writeAtDeafFollower({ cluster, leader, followers: [deaf], write }: ErrorScene, timeoutMs?: number) {
-  await cluster.cut([{ from: leader, to: deaf }], "stall");
+  await partOf(cluster, "links").cut([{ from: leader, to: deaf }], "stall");
   await write(deaf, timeoutMs);
 }
 

@@ -23,12 +23,12 @@ await describeInstalled(entry, "the servers of ZooKeeper", () => {
       await cluster.boot(new AbortController().signal);
       // Servers hang up on a peer with a lower number, and call it back.
       const lowest = nodeName("n1");
-      await cluster.kill(lowest);
+      await cluster.processes.kill(lowest);
       await bench.untilState(lowest, "exited");
-      await cluster.start(lowest);
+      await cluster.processes.start(lowest);
       await bench.operateUntilOk(lowest, "put", "key", 1);
 
-      const processes = await Promise.all(cluster.nodes.map((node) => cluster.observeProcess(node)));
+      const processes = await Promise.all(cluster.nodes.map((node) => cluster.processes.observe(node)));
       const inodes = new Set(processes.flatMap(({ pid }) => [...socketInodes(pid ?? 0)]));
       const sockets = allTcpSockets().filter(({ inode }) => inodes.has(inode));
       const listeners = sockets.filter(({ state }) => state === "listening");

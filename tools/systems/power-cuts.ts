@@ -9,7 +9,14 @@ import { setTimeout as elapse } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { systemNamed } from "../../campaign/index.js";
-import { nodeNames, type Cluster, type NodeName, type System } from "../../cluster/index.js";
+import {
+  capabilitiesOf,
+  nodeNames,
+  type Cluster,
+  type NodeName,
+  type System,
+  type Capabilities,
+} from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
 import { createLocalCluster } from "../../local/index.js";
 import { agreedLeader, createNemesis, drawSchedule, limitsOf, type Fault } from "../../nemesis/index.js";
@@ -63,7 +70,7 @@ export async function measurePowerCuts(system: System, options: PowerCutOptions)
     });
     const trial = new Trial(system, cluster, options, row);
     await cluster.boot(never);
-    faults ??= drawCuts(cluster, options);
+    faults ??= drawCuts(capabilitiesOf(cluster, system), options);
     let isClean: boolean;
     try {
       isClean = await trial.perform(faults);
@@ -77,7 +84,7 @@ export async function measurePowerCuts(system: System, options: PowerCutOptions)
 }
 
 /** The sequences of `--nemesis power-cut`. Each starts at once, so the drawn times do not matter. */
-function drawCuts({ capabilities }: Cluster, { cuts, control = false, seed = 1 }: PowerCutOptions): Fault[] {
+function drawCuts(capabilities: Capabilities, { cuts, control = false, seed = 1 }: PowerCutOptions): Fault[] {
   const times = { timeLimitMs: (cuts + 3) * 10_000, operationTimeoutMs: 700, electionTimeoutMs: 0 };
   return drawSchedule({
     nodes,

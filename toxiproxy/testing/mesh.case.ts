@@ -235,7 +235,7 @@ export function meshCases(
     });
 
     test("with all link proxies disabled no two nodes exchange a byte, and clients still reach theirs", async () => {
-      await mesh.disableAll();
+      await mesh.cut(everyLink.map(link), "reset");
       for (const text of everyLink) {
         await wire(text).near.closes();
         expect(await attempt(text)).toBe("refused");

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { expect } from "vitest";
 import {
   nodeNames,
+  partOf,
   sparesOf,
   type Cluster,
   type ClusterEvent,
@@ -126,10 +127,10 @@ function over(cluster: Cluster, system: System, events: readonly ClusterEvent[],
       // A disk stays full until `whileOn` has ended, however long that takes.
       const fillDisk = async (node: NodeName, full: boolean): Promise<void> => {
         if (!full) await Promise.allSettled(during);
-        await cluster.fillDisk?.(node, full);
+        await partOf(cluster, "resources").fillDisk(node, full);
       };
       const nemesis = createNemesis({
-        cluster: lying(cluster, { fillDisk }),
+        cluster: lying(cluster, { resources: { fillDisk } }),
         faults,
         random: createRandom(1, "nemesis"),
         groups: () => expectedGroups(nodes, nodes.length - sparesOf(system), sparesOf(system)),

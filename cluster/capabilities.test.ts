@@ -1,0 +1,34 @@
+import { expect, test } from "vitest";
+import { tinySystem } from "../test/tiny-system/description.js";
+import { capabilitiesOf, demand } from "./capabilities.js";
+import { partOf, type Cluster } from "./cluster.js";
+
+const clusterWith = (more: object = {}) => ({ processes: {}, ...more }) as Cluster;
+const ableOn = (cluster: Cluster, system = tinySystem()) =>
+  Object.entries(capabilitiesOf(cluster, system)).flatMap(([name, { able }]) => (able ? name : []));
+
+test("a cluster with only processes refuses the faults of all other parts, and names the part", () => {
+  const system = { ...tinySystem(), repeatsRequests: false };
+  expect(ableOn(clusterWith(), system)).toEqual(["kill", "terminate", "pause", "client-death"]);
+  expect(() => demand(clusterWith(), system, "kill", "cut-drop")).toThrow('cut-drop: it has no part "links"');
+  expect(() => partOf(clusterWith(), "clocks")).toThrow('the cluster has no part "clocks"');
+});
+
+test("a cluster's own reason limits a part, and explains a missing one", () => {
+  const refuses = (name: string) => (name === "cut-reset" || name === "clock" ? "not here" : null);
+  expect(capabilitiesOf(clusterWith({ links: {}, refuses }), tinySystem())).toMatchObject({
+    "cut-drop": { able: true },
+    "cut-reset": { able: false, reason: "not here" },
+    clock: { able: false, reason: "not here" },
+  });
+});
+
+test("a system that does not say that it survives a roll-back is refused one, with the reason", () => {
+  const reason =
+    "tiny does not say that it survives a disk that forgets what was durable: a node that forgets what it promised or accepted may lie, and cannot notice";
+  const rollBack = (more: object) =>
+    capabilitiesOf(clusterWith({ backups: {} }), { ...tinySystem(), ...more })["roll-back"];
+  expect(rollBack({})).toEqual({ able: false, reason });
+  expect(rollBack({ survivesRollBack: false })).toEqual({ able: false, reason });
+  expect(rollBack({ survivesRollBack: true })).toEqual({ able: true });
+});

@@ -1,0 +1,110 @@
+// What faults can do to a system on a cluster. It follows from the cluster's parts and the system's
+// description.
+import { ClusterError, type Cluster } from "./cluster.js";
+import type { LinkShape } from "./parts.js";
+import type { System } from "./system.js";
+
+/** The abilities that faults need, each with the part of a cluster that gives it. */
+const partFor = {
+  kill: "processes",
+  terminate: "processes",
+  pause: "processes",
+  "cut-reset": "links",
+  "cut-drop": "links",
+  "cut-stall": "links",
+  "shape-latency": "links",
+  "shape-bandwidth": "links",
+  "shape-slicing": "links",
+  "shape-limit-data": "links",
+  "shape-reset": "links",
+  "shape-slow-close": "links",
+  /** Byte counts that distinguish lost bytes from late ones. */
+  "count-lost-bytes": "links",
+  "wipe-disk": "disks",
+  "bit-flip": "disks",
+  truncate: "disks",
+  "latent-error": "disks",
+  clock: "clocks",
+  "disk-full": "resources",
+  "disk-slow": "resources",
+  "roll-back": "backups",
+  "power-cut": "power",
+  "cpu-quota": "resources",
+  "memory-limit": "resources",
+  "packet-loss": "packets",
+  /** The run strikes its own clients. */
+  "client-death": null,
+  "repeat-requests": null,
+  "change-members": "members",
+  "spare-nodes": "members",
+} as const satisfies Record<string, keyof Cluster | null>;
+
+export type CapabilityName = keyof typeof partFor;
+export const capabilityNames = Object.keys(partFor) as readonly CapabilityName[];
+export type Capability = { readonly able: true } | { readonly able: false; readonly reason: string };
+export type Capabilities = Readonly<Record<CapabilityName, Capability>>;
+
+/** Reasons by ability. An ability without one is not refused. */
+export type Refusals = Readonly<Partial<Record<CapabilityName, string | null>>>;
+
+/** Whether this names a part of a cluster that faults strike. */
+export const isStruck = (key: unknown): boolean => Object.values(partFor).some((part) => part === key);
+
+export const needsLinks = (name: CapabilityName): boolean => partFor[name] === "links";
+
+/** What no cluster may do to the system. */
+export function refusalsOfSystem({ name, survivesRollBack, repeatsRequests, membership }: System): Refusals {
+  const unless = (isSaid: boolean | undefined, what: string) =>
+    isSaid === true ? null : `${name} does not say that ${what}`;
+  const fixed = unless(membership !== undefined, "it can change its members (membership)");
+  const noSpare = `${name} has no spare node: give it one more node, and a setting such as --set spares=1`;
+  return {
+    // If a consensus node forgets what it promised or accepted, its group may decide twice without any bug.
+    "roll-back": unless(
+      survivesRollBack,
+      "it survives a disk that forgets what was durable: a node that forgets what it promised or accepted may lie, and cannot notice",
+    ),
+    "repeat-requests": unless(repeatsRequests, "its clients can send a request again, byte for byte"),
+    "change-members": fixed,
+    "spare-nodes": fixed ?? (membership?.spares === 0 ? noSpare : null),
+  };
+}
+
+function whyNot(cluster: Cluster, system: System, name: CapabilityName): string | null {
+  const part = partFor[name];
+  const missing = part !== null && cluster[part] === undefined ? `it has no part "${part}"` : null;
+  return cluster.refuses?.(name) ?? missing ?? refusalsOfSystem(system)[name] ?? null;
+}
+
+/** Each ability, or why faults do not have it. The cluster need not be booted. */
+export function capabilitiesOf(cluster: Cluster, system: System): Capabilities {
+  const entries = capabilityNames.map((name) => {
+    const reason = whyNot(cluster, system, name);
+    return [name, reason === null ? { able: true } : { able: false, reason }];
+  });
+  return Object.fromEntries(entries) as Capabilities;
+}
+
+/** Throws a ClusterError unless faults have all these abilities. */
+export function demand(cluster: Cluster, system: System, ...names: readonly CapabilityName[]): void {
+  for (const name of names) {
+    const reason = whyNot(cluster, system, name);
+    if (reason !== null) throw new ClusterError(`this cluster cannot do ${name}: ${reason}`);
+  }
+}
+
+const shapeCapabilities: Readonly<Record<keyof LinkShape, CapabilityName>> = {
+  latencyMs: "shape-latency",
+  jitterMs: "shape-latency",
+  bandwidthKbPerS: "shape-bandwidth",
+  slicing: "shape-slicing",
+  limitBytes: "shape-limit-data",
+  resetAfterMs: "shape-reset",
+  closeAfterMs: "shape-slow-close",
+};
+
+/** The capabilities that a shape needs. */
+export const neededForShape = (shape: LinkShape): readonly CapabilityName[] =>
+  Object.entries(shapeCapabilities).flatMap(([part, name]) =>
+    shape[part as keyof LinkShape] === undefined ? [] : name,
+  );

@@ -1,0 +1,226 @@
+// The parts of a cluster: what faults can do to it, and how they see the effect.
+//
+// A method that changes something resolves when the underlying API reports success. Only an
+// observation confirms the effect. Every method waits at most ten seconds.
+import type { Client, ClientReply } from "./client.js";
+import type { DiskContents } from "./disk-contents.js";
+import type { MemberChange } from "./membership.js";
+import type { DirectedLink, NodeName } from "./names.js";
+
+export interface Processes {
+  start(node: NodeName): Promise<void>;
+  /** SIGKILL. */
+  kill(node: NodeName): Promise<void>;
+  /** The system's stop signal. */
+  terminate(node: NodeName): Promise<void>;
+  pause(node: NodeName): Promise<void>;
+  /**
+   * Stops the node's processes at once, on clusters where `pause` is slow. Call `pause` next.
+   * `resume` undoes both. Returns whether the kernel confirmed that all processes have stopped.
+   */
+  suspendNow?(node: NodeName): Promise<boolean>;
+  resume(node: NodeName): Promise<void>;
+  observe(node: NodeName): Promise<ProcessObservation>;
+  /** `observe` is cheap enough to go with every status request. */
+  readonly isCheapToObserve?: boolean;
+}
+
+/** The directed links between the nodes. */
+export interface Links {
+  /**
+   * Cutting a link twice is an error.
+   * The cut n1>n2 stops all bytes from n1 to n2, also on connections that n2 opened.
+   */
+  cut(links: readonly DirectedLink[], mode: CutMode): Promise<void>;
+  shape(links: readonly DirectedLink[], shape: LinkShape): Promise<void>;
+  /** Undoes `cut` and `shape` on these links. */
+  heal(links: readonly DirectedLink[]): Promise<void>;
+  /** All n(n-1) links. */
+  observe(): Promise<readonly LinkObservation[]>;
+  /** Tries a new connection on the path from `link.from` to `link.to`. */
+  attempt(link: DirectedLink): Promise<"accepted" | "refused">;
+}
+
+/** The packets of the links, below TCP. */
+export interface Packets {
+  /** Drops a percentage of the links' packets. Null stops that. */
+  drop(links: readonly DirectedLink[], percent: number | null): Promise<void>;
+  /** Reads the counters of the links that drop packets now. */
+  observe(): Promise<readonly PacketCounts[]>;
+}
+
+export interface Clocks {
+  /** Changes the node's wall clock, never the machine's. Null restores it. */
+  set(node: NodeName, trouble: ClockTrouble | null): Promise<void>;
+}
+
+/** The disks of stopped nodes. */
+export interface Disks {
+  /** Makes the next start begin on an empty disk. A replaced node must serve again. */
+  wipe(node: NodeName, isReplaced?: boolean): Promise<void>;
+  /** Damages durable data, but never the last batch. */
+  damage(node: NodeName, how: "bit-flip" | "truncate" | "latent-error", bits: number): Promise<void>;
+}
+
+/** One saved copy of each node's disk. */
+export interface Backups {
+  /**
+   * Replaces the saved copy, and returns a summary of it.
+   * The node must be paused or stopped, so that the copy is a state that a crash could leave.
+   */
+  keep(node: NodeName): Promise<DiskContents>;
+  /** Replaces the disk of a stopped node with the saved copy, which is then used up. */
+  rollBack(node: NodeName): Promise<void>;
+  /** Reads the disk of a stopped node and returns a summary. */
+  observeFiles(node: NodeName): Promise<DiskContents>;
+}
+
+export interface Power {
+  /** Kills the node and drops what it has not synced to its disk. */
+  cut(node: NodeName, how: PowerCut): Promise<Canary>;
+}
+
+/** The limits of a node's processors, memory and disk. */
+export interface Resources {
+  /** Limits the node to this many cores, which may be a fraction. Null restores the limit. */
+  limitCpu(node: NodeName, cores: number | null): Promise<void>;
+  /** Lowers the memory limit until an expected OOM kill. Null restores it. */
+  limitMemory(node: NodeName, how: "until-killed" | null): Promise<void>;
+  /** Limits the rate of the node's disk writes. Null removes the limit. */
+  slowDisk(node: NodeName, bytesPerS: number | null): Promise<void>;
+  /** Measures a disk write under the same limits as the node's processes. */
+  probeWrites(node: NodeName, bytes: number): Promise<WriteProbe>;
+  /** Fills the node's disk completely, or frees that space again. */
+  fillDisk(node: NodeName, full: boolean): Promise<void>;
+  /** Reads the space of the file system that holds the node's data. */
+  observeDisk(node: NodeName): Promise<DiskSpace>;
+}
+
+/** The members of the system's groups. */
+export interface Members {
+  /** Asks once for a change, with a new client of the node `through`. */
+  change(change: MemberChange, through: NodeName, timeoutMs: number): Promise<ClientReply>;
+}
+
+/** For a cluster that carries all messages itself. */
+export interface Messages {
+  /** A client of a node, in place of the system's. */
+  clientOf(node: NodeName, thread: number): Client;
+  /** Takes the run's clock. */
+  loadBegins(nowNs: () => number): void;
+  /** The messages between the nodes. */
+  counts(): { readonly sent: number; readonly dropped: number };
+}
+
+/** Lets a user examine a paused node and its files. */
+export interface Inspection {
+  /** A command, or where to look, on one line. */
+  attachLine(node: NodeName): Promise<string>;
+  /** Copies the data of a running or paused node to a local directory, which need not exist. */
+  copyData(node: NodeName, directory: string): Promise<void>;
+}
+
+/**
+ * How a directed link is cut. ACKs still flow below the proxy.
+ * - `reset`: connections end (FIN), and new ones are refused.
+ * - `drop`: bytes are discarded, and the connection ends when the link heals.
+ * - `stall`: bytes are held, and delivered when the link heals.
+ */
+export type CutMode = "reset" | "drop" | "stall";
+
+/** The state of a node's process, freshly read from the operating system or the engine. */
+export interface ProcessObservation {
+  readonly node: NodeName;
+  readonly state: "running" | "paused" | "exited" | "never-started";
+  readonly pid: number | null;
+  /** Changes at every start, even if the pid is reused. */
+  readonly incarnation: string | null;
+  readonly cpuTimeMs: number | null;
+  /** Memory in use, if it is cheap to read. */
+  readonly residentBytes?: number | null;
+  /** The node is not asked for its status, so it may use no CPU time while it runs. */
+  readonly mayIdle?: boolean;
+  readonly exitCode: number | null;
+  readonly exitSignal: string | null;
+  /** Whether the kernel killed the process for lack of memory. Absent if unknown. */
+  readonly outOfMemory?: boolean;
+  /** Total time for which the CPU quota throttled its control group; null if unknown. */
+  readonly throttledMs?: number | null;
+}
+
+/**
+ * Byte counts of one directed link, over all connections of both sides since boot.
+ * The proxy has read the offered bytes from the sender, and written the delivered bytes to the
+ * receiver.
+ */
+export interface LinkObservation {
+  readonly link: DirectedLink;
+  readonly offeredBytes: number;
+  readonly deliveredBytes: number;
+  /** Offered bytes that were discarded or lost with their connection. Absent if unknown. */
+  readonly lostBytes?: number;
+  /** In place of `lostBytes`: offered bytes that open connections have not delivered yet. */
+  readonly waitingBytes?: number;
+  /** Whether each byte is known to belong to this link (docs/links.md). Default: `exact`. */
+  readonly certainty?: "exact" | "conservation-bound";
+  /** Connections from `link.from` to `link.to` open now, and accepted since boot. */
+  readonly openConnections: number;
+  readonly acceptedConnections: number;
+  /** Connections that are open, or closed on one side only. Absent if that cannot happen. */
+  readonly heldConnections?: number;
+  /** Refused attempts by `link.from` since boot. If this is null, use `attempt`. */
+  readonly refusedConnections: number | null;
+  /**
+   * When the counts were read, by the reader's clock. Only differences are meaningful.
+   * This interval is narrower than one that the caller can measure.
+   */
+  readonly read?: { readonly startedMs: number; readonly endedMs: number };
+}
+
+/** Packet counts of one directed link since its drop rule was added. */
+export interface PacketCounts {
+  readonly link: DirectedLink;
+  readonly offeredPackets: number;
+  readonly droppedPackets: number;
+}
+
+/** How long it took to write and sync some bytes in a node's data directory. */
+export interface WriteProbe {
+  readonly bytes: number;
+  readonly tookMs: number;
+}
+
+export interface DiskSpace {
+  readonly freeBytes: number;
+  readonly totalBytes: number;
+}
+
+export interface PowerCut {
+  /** The disk takes no write for this long before the cut. */
+  readonly hangMs: number;
+  /** A control: the disk does not hang and is flushed first, so that it loses nothing. */
+  readonly flush: boolean;
+}
+
+/** What became of a file that was written just before a power cut, and not synced. */
+export type Canary = "lost" | "kept";
+
+export interface LinkShape {
+  readonly latencyMs?: number;
+  readonly jitterMs?: number;
+  readonly bandwidthKbPerS?: number;
+  /** Forwards bytes in pieces of at most `pieceBytes`, with `pauseMs` between them. */
+  readonly slicing?: { readonly pieceBytes: number; readonly pauseMs: number };
+  /** Each connection ends after this many bytes each way. */
+  readonly limitBytes?: number;
+  /** Resets each connection this long after data arrives. No data gets through. */
+  readonly resetAfterMs?: number;
+  /** Delays the close of each connection by this time. */
+  readonly closeAfterMs?: number;
+}
+
+/** How a node's wall clock is wrong: by a fixed, a growing or an alternating offset. */
+export type ClockTrouble =
+  | { readonly how: "jump"; readonly offsetMs: number }
+  | { readonly how: "drift"; readonly msPerS: number }
+  | { readonly how: "strobe"; readonly offsetMs: number; readonly periodMs: number };
