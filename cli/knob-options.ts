@@ -13,19 +13,9 @@ import {
   type ClusterSettings,
 } from "../campaign/index.js";
 
-const placeholder: Readonly<Record<Knob["kind"], string>> = {
-  integer: "<n>",
-  number: "<n>",
-  duration: "<duration>",
-  choice: "<choice>",
-  text: "<text>",
-};
-
-function describe(knob: Knob): string {
-  const choices = knob.kind === "choice" ? ` [${knob.choices.join(", ")}]` : "";
-  if (knob.default === null) return `${knob.help}${choices}`;
-  const shown = knob.kind === "duration" ? `${knob.default / 1000}s` : String(knob.default);
-  return `${knob.help}${choices} (default: ${shown})`;
+function describe({ help, type, usual }: Knob): string {
+  const choices = type.placeholder === "choice" ? ` [${type.allowed}]` : "";
+  return `${help}${choices}${usual === null ? "" : ` (default: ${type.wordOf(usual)})`}`;
 }
 
 export const withEarlier = (value: string, earlier?: string): string =>
@@ -45,7 +35,7 @@ export interface RunWords {
 export function addRunOptions(command: Command, except: readonly KnobName[] = []): Command {
   for (const knob of knobs) {
     if (except.includes(knob.name)) continue;
-    const flags = `--${knob.flag} ${placeholder[knob.kind]}`;
+    const flags = `--${knob.flag} <${knob.type.placeholder}>`;
     if (knob.name === "settings") command.option(flags, describe(knob), withEarlier);
     else command.option(flags, describe(knob));
   }
@@ -67,12 +57,8 @@ const camel = (flag: string): string => flag.replaceAll(/-([a-z])/g, (_, letter:
 
 /** Throws UsageError naming the flag. */
 export function knobsFrom(words: Readonly<Record<string, unknown>>): KnobValues {
-  const values: KnobValues = {};
-  for (const knob of knobs) {
-    const given = words[camel(knob.flag)];
-    if (given !== undefined) values[knob.name] = parseKnob(knob, given, `--${knob.flag}`);
-  }
-  return values;
+  const given = knobs.filter(({ flag }) => words[camel(flag)] !== undefined);
+  return Object.fromEntries(given.map(({ name, flag }) => [name, parseKnob(name, words[camel(flag)], `--${flag}`)]));
 }
 
 /** Throws UsageError, also if a stored plan names code that the user did not allow. */

@@ -45,7 +45,7 @@ test("the plan that a run stored is a plan file", () => {
 test.each([
   ["nods: 3", "p.yaml: nods: no plan has this field"],
   ["nodes: many", 'p.yaml: nodes: "many" is not a whole number'],
-  ["nodes: [3]", "p.yaml: nodes: expected a whole number, got [3]"],
+  ["nodes: [3]", "p.yaml: nodes: [3] is not a whole number"],
   ["nodes: 99", "p.yaml: nodes: 99 is outside 1 … 30"],
   ["on: moon", 'p.yaml: on: unknown value "moon"; use auto, local, docker, simulation, or stdio'],
   ["floors:\n  speed: 3", "p.yaml: floors.speed: no such floor"],

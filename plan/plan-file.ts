@@ -1,88 +1,93 @@
 // Plan files: YAML or JSON with any fields of a plan; a stored plan.json is one too. Unknown fields
 // are errors, because a misspelt one would silently take its default.
+import * as v from "valibot";
 import { parse } from "yaml";
-import { messageOf } from "../history/index.js";
+import { messageOf, type JsonValue } from "../history/index.js";
 import { checkFaults } from "../nemesis/index.js";
 import { UsageError } from "../run/exit-code.js";
-import { knobByName, knobs as allKnobs, parseKnob, type KnobName, type KnobValues } from "./run-flags.js";
-import { floorNames, type Floors, type Plan } from "../run/plan.js";
+import { knobByName, knobs, schemaOf, type KnobName } from "./run-flags.js";
+import { floorNames, type Floors } from "../run/plan.js";
 import type { PlanFile } from "./resolve-plan.js";
 import { readText } from "../run/stored-runs/store.js";
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Informational fields of a stored plan. A rerun ignores them. */
-const ignored = new Set(["version", "build", "floors_not_asked"]);
+const isFields = (value: unknown): boolean => typeof value === "object" && value !== null && !Array.isArray(value);
+const fields = v.custom<Fields>(isFields, ({ input }) => `expected fields, got ${JSON.stringify(input)}`);
+const only = <E extends v.ObjectEntries>(entries: E, unknown = "no plan has this field") =>
+  v.pipe(fields, v.strictObject(entries, unknown));
 
-export function readPlanFile(path: string): PlanFile {
-  return parsePlanFile(textOf(path), path);
-}
+/** A stored plan writes null where nothing was chosen. */
+const knob = (name: KnobName) => v.nullish(schemaOf(knobByName(name)));
 
-/** Validates a plan file and returns its raw fields. */
+/** `workload: set` is short for `workload: { name: set }`. */
+const named = <E extends v.ObjectEntries>(name: KnobName, entries: E) =>
+  v.nullish(
+    v.pipe(
+      v.unknown(),
+      v.transform((given) => (typeof given === "object" ? given : { name: given })),
+      only({ name: knob(name), options: v.nullish(fields), ...entries }),
+    ),
+  );
+
+const floor = v.optional(v.pipe(v.number("expected a number"), v.minValue(0, "expected a number")));
+
+const planFile = only({
+  ...Object.fromEntries(knobs.map(({ name }) => [name, knob(name)])),
+  workload: named("workload", {}),
+  nemesis: named("nemesis", { faults: v.optional(v.unknown()) }),
+  faults: v.optional(v.unknown()),
+  floors: v.optional(only(v.entriesFromList(floorNames, floor), "no such floor"), {}),
+  checker: v.optional(only({ time_ms: knob("checker_time_ms"), memory_mb: knob("checker_memory_mb") }), {}),
+  // A stored plan has these for its readers. A rerun ignores them.
+  ...v.entriesFromList(["version", "build", "floors_not_asked"], v.optional(v.unknown())),
+});
+
+/** Reads the fields of a plan file, and checks them. Throws UsageError naming the file and the field. */
 export function readPlanFields(path: string): Fields {
-  const text = textOf(path);
-  parsePlanFile(text, path);
-  return parse(text) as Fields;
+  const text = readText(path, `the plan ${path}`);
+  const value = parseYaml(text, path);
+  planFileOf(value, path);
+  return value as Fields;
 }
 
-const textOf = (path: string): string => readText(path, `the plan ${path}`);
+export const readPlanFile = (path: string): PlanFile => planFileOf(readPlanFields(path), path);
 
 /** Throws UsageError naming the file and the field. */
-export function parsePlanFile(text: string, path: string): PlanFile {
-  let value: unknown;
+export const parsePlanFile = (text: string, path: string): PlanFile => planFileOf(parseYaml(text, path), path);
+
+function parseYaml(text: string, path: string): unknown {
   try {
-    value = parse(text);
+    return parse(text);
   } catch (error) {
     throw new UsageError(`${path} is neither YAML nor JSON: ${messageOf(error)}`);
   }
-  return planFileOf(value, path);
 }
 
 /** Like `parsePlanFile`, for a value that is already parsed. */
 export function planFileOf(value: unknown, path: string): PlanFile {
-  const fields = asFields(value, path);
-  const knobs: KnobValues = {};
-  let faults: PlanFile["faults"] = null;
-  let floors: Partial<Floors> = {};
-  let workloadOptions: Plan["workload"]["options"] = {};
-  for (const [name, given] of Object.entries(fields)) {
-    const what = `${path}: ${name}`;
-    if (ignored.has(name)) continue;
-    if (name === "faults") faults = faultsFrom(given, what);
-    else if (name === "floors") floors = floorsFrom(given, what);
-    else if (name === "checker") readChecker(given, what, knobs);
-    else if (name === "workload" && typeof given === "object") {
-      const workload = asFields(given, what);
-      setKnob(knobs, "workload", workload.name, what);
-      workloadOptions = asFields(workload.options ?? {}, `${what}.options`) as typeof workloadOptions;
-    } else if (name === "nemesis" && typeof given === "object") {
-      const nemesis = asFields(given, what);
-      if (nemesis.name !== undefined) setKnob(knobs, "nemesis", nemesis.name, what);
-      if (nemesis.faults !== undefined) faults = faultsFrom(nemesis.faults, what);
-    } else setKnob(knobs, name, given, what);
+  const read = v.safeParse(planFile, value, { abortEarly: true });
+  if (!read.success) {
+    const [issue] = read.issues;
+    const field = v.getDotPath(issue);
+    const hint = issue.expected === "never" ? hintForField(field ?? "") : null;
+    throw new UsageError([path, field ?? [], issue.message].flat().join(": "), hint);
   }
-  return { knobs, faults, floors, workloadOptions };
-}
-
-function asFields(value: unknown, what: string): Fields {
-  if (typeof value !== "object" || value === null || Array.isArray(value)) {
-    throw new UsageError(`${what}: expected fields, got ${JSON.stringify(value)}`);
-  }
-  return value as Fields;
-}
-
-function setKnob(values: KnobValues, name: string, given: unknown, what: string): void {
-  const knob = knobByName(name);
-  if (knob === undefined) throw new UsageError(`${what}: no plan has this field`, hintForField(name));
-  // A stored plan writes null where nothing was chosen.
-  if (given === null) return;
-  values[knob.name as KnobName] = parseKnob(knob, given, what);
+  const { workload, nemesis, faults = nemesis?.faults, floors, checker } = read.output;
+  const inside = { checker_time_ms: checker.time_ms, checker_memory_mb: checker.memory_mb };
+  const sources: readonly Fields[] = [inside, { ...read.output, workload: workload?.name, nemesis: nemesis?.name }];
+  const given = sources.flatMap((source) => knobs.map(({ name }) => [name, source[name]] as const));
+  return {
+    knobs: Object.fromEntries(given.filter(([, one]) => one != null)),
+    faults: faults === undefined ? null : faultsFrom(faults, `${path}: faults`),
+    floors: floors as Partial<Floors>,
+    workloadOptions: (workload?.options ?? {}) as Readonly<Record<string, JsonValue>>,
+  };
 }
 
 /** Users often leave out the unit of a field, or write the name of its option. */
 function hintForField(given: string): string {
-  const flag = given.replaceAll("_", "-");
-  const meant = allKnobs.find((knob) => knob.flag === flag || knob.name === `${given}_ms`);
+  const meant = knobs.find(({ flag }) => flag === given.replaceAll("_", "-"));
   return meant === undefined ? "see docs/plans.md" : `did you mean ${meant.name}? See docs/plans.md`;
 }
 
@@ -92,17 +97,4 @@ function faultsFrom(given: unknown, what: string): PlanFile["faults"] {
   } catch (error) {
     throw new UsageError(`${what}: ${messageOf(error)}`);
   }
-}
-
-function floorsFrom(given: unknown, what: string): Partial<Floors> {
-  const fields = asFields(given, what);
-  for (const [name, value] of Object.entries(fields)) {
-    if (!floorNames.some((known) => known === name)) throw new UsageError(`${what}.${name}: no such floor`);
-    if (typeof value !== "number" || !(value >= 0)) throw new UsageError(`${what}.${name}: expected a number`);
-  }
-  return fields;
-}
-
-function readChecker(given: unknown, what: string, knobs: KnobValues): void {
-  for (const [name, value] of Object.entries(asFields(given, what))) setKnob(knobs, `checker_${name}`, value, what);
 }

@@ -125,11 +125,11 @@ export function rerunLine(plan: Plan, provenance: Provenance | null, planFile: s
     if (plan.program !== undefined && (knob.name === "system" || knob.name === "on")) return [];
     const from = provenance[knob.name]?.from;
     if (from === "system") return [];
-    const usual = knob.name === "concurrency" ? 3 * plan.nodes : knob.default;
+    const usual = knob.name === "concurrency" ? 3 * plan.nodes : knob.usual;
     // The user may have asked for Minos' default to override that of another system.
     const mayOverride = plan.system !== "store" && (from === "flag" || from === "plan");
     if (knob.name !== "on" && value === usual && !mayOverride) return [];
-    const word = knob.kind === "duration" ? durationWord(Number(value)) : String(value);
+    const word = knob.type.wordOf(value);
     return [`--${knob.flag} ${quoted(knob.name === "system" && isPath(word) ? shortPath(word) : word)}`];
   });
   return ["minos run", ...parts].join(" ");
@@ -144,6 +144,3 @@ function shortPath(path: string): string {
   // The slash distinguishes a path from a system's name.
   return short.includes("/") ? short : `./${short}`;
 }
-
-const durationWord = (milliseconds: number): string =>
-  milliseconds % 1000 === 0 ? `${milliseconds / 1000}s` : `${milliseconds}ms`;

@@ -5,7 +5,7 @@ import type { JsonValue } from "../history/index.js";
 import { programWorkloads, workloads, type Workload } from "../workloads/index.js";
 import type { Origin } from "../run/environment.js";
 import { unknownWord } from "../run/exit-code.js";
-import { knobs, ofNodes, type KnobName, type KnobValue, type KnobValues } from "./run-flags.js";
+import { knobs, parseKnob, type KnobName, type KnobValue, type KnobValues } from "./run-flags.js";
 import type { Floors, Plan } from "../run/plan.js";
 
 export interface PlanRequest {
@@ -43,7 +43,7 @@ export function resolveKnobs(request: PlanRequest, defaults?: PlanDefaults): Res
     provenance[name] = { value, from };
   };
   const given = givenKnobs(request);
-  const ofSystem: KnobValues = { ...defaults };
+  const ofSystem = { ...defaults } as KnobValues;
   const isProgram = typeof given.program === "string";
   const prefers = isProgram ? {} : preferencesOf(String(given.workload ?? ofSystem.workload ?? "register"));
   for (const knob of knobs) {
@@ -53,14 +53,17 @@ export function resolveKnobs(request: PlanRequest, defaults?: PlanDefaults): Res
     if (asked !== undefined) set(knob.name, asked, knob.name in request.flags ? "flag" : "plan");
     else if (preferred !== undefined) set(knob.name, preferred, "derived");
     else if (suitable !== undefined) set(knob.name, suitable, "system");
-    else set(knob.name, knob.default, "default");
+    else set(knob.name, knob.usual, "default");
   }
   if (defaults !== undefined && provenance["replication"]?.from === "default")
     set("replication", values.nodes, "system");
   if (values.seed === null) set("seed", randomInt(2 ** 32 - 1), "derived");
   if (values.concurrency === null) set("concurrency", 3 * Number(values.nodes), "derived");
-  const threads = ofNodes("concurrency", values.concurrency, Number(values.nodes));
-  if (threads !== values.concurrency) set("concurrency", threads, provenance["concurrency"]?.from ?? "derived");
+  if (typeof values.concurrency === "string") {
+    const threads = Number.parseInt(values.concurrency, 10) * Number(values.nodes);
+    const from = provenance["concurrency"]?.from ?? "derived";
+    set("concurrency", parseKnob("concurrency", threads, `--concurrency ${values.concurrency}`), from);
+  }
   if (values.name === null) set("name", values.workload, "derived");
   if (values.on === "auto") set("on", isProgram ? "stdio" : "local", "derived");
   return { values, provenance };

@@ -3,9 +3,11 @@ import { UsageError } from "./exit-code.js";
 
 const unitMs = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 } as const;
 
+export const durationPattern = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/;
+
 /** Parses a duration to milliseconds. Refuses a bare number, because its unit is unclear. */
 export function parseDuration(text: string, what: string): number {
-  const match = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(text);
+  const match = durationPattern.exec(text);
   const unit = match?.[2] as keyof typeof unitMs | undefined;
   if (match?.[1] === undefined || unit === undefined) {
     throw new UsageError(`${what}: "${text}" is not a duration`, 'write "60s", "500ms", "2m"');

@@ -28,7 +28,8 @@ export class UsageError extends Error {
 }
 
 /** The first use of `Intl` loads its data, so it must not happen at the start of `minos check`. */
-const either = (words: Iterable<string>): string => new Intl.ListFormat("en", { type: "disjunction" }).format(words);
+export const either = (words: Iterable<string>): string =>
+  new Intl.ListFormat("en", { type: "disjunction" }).format(words);
 
 /** The error for an unknown name. `what` is its kind, `place` a prefix that locates it. */
 export function unknownWord(what: string, word: string, known: Iterable<string>, place = ""): UsageError {

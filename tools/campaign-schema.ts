@@ -1,6 +1,7 @@
 // Builds docs/schemas/campaign.schema.json from the registries that the parser also reads. Only the
 // parser checks the limits of duration strings, the order of seed ranges, and module paths.
-import { floorNames, knobByName, knobs, type Knob } from "../campaign/index.js";
+import { toJsonSchema } from "@valibot/to-json-schema";
+import { floorNames, knobByName, knobs, type Knob, type KnobName } from "../campaign/index.js";
 import { faultKinds, presetNames } from "../nemesis/index.js";
 import { workloads } from "../workloads/index.js";
 
@@ -17,26 +18,8 @@ const nemesis: Schema = { type: "string", pattern: `^(?:${presetNames.join("|")}
 function typeOf(knob: Knob): Schema {
   if (knob.name === "workload") return workload;
   if (knob.name === "nemesis") return nemesis;
-  switch (knob.kind) {
-    case "integer": {
-      const whole = { type: "integer", minimum: knob.minimum, maximum: knob.maximum };
-      return knob.perNode === true ? { anyOf: [whole, { type: "string", pattern: "^[1-9]\\d{0,3}n$" }] } : whole;
-    }
-    case "number":
-      return { type: "number", minimum: knob.minimum, maximum: knob.maximum };
-    case "duration":
-      return { anyOf: [{ type: "number", minimum: knob.minimum, maximum: knob.maximum }, duration] };
-    case "choice":
-      return { enum: knob.choices };
-    case "text":
-      return { type: "string", pattern: knob.pattern.source };
-  }
-}
-
-function knobNamed(name: string): Knob {
-  const knob = knobByName(name);
-  if (knob === undefined) throw new Error(`no knob is called ${name}`);
-  return knob;
+  const { $schema: _, ...schema } = toJsonSchema(knob.type.schema, { target: "draft-2020-12" });
+  return knob.type.placeholder === "duration" ? { anyOf: [schema, duration] } : schema;
 }
 
 const fields = (properties: Schema, more: Schema = {}): Schema => ({
@@ -58,7 +41,7 @@ function planFields(): Schema {
     knobs.map((knob) => [knob.name, { description: knob.help, anyOf: [typeOf(knob), { type: "null" }] }]),
   );
   const checker = Object.fromEntries(
-    ["time_ms", "memory_mb"].map((name) => [name, typeOf(knobNamed(`checker_${name}`))]),
+    (["time_ms", "memory_mb"] as const).map((name) => [name, typeOf(knobByName(`checker_${name}`))]),
   );
   return fields(
     {
@@ -78,7 +61,7 @@ function planFields(): Schema {
 
 function campaignSchema(): Schema {
   const plan = { $ref: "#/$defs/plan" };
-  const word = (name: string): Schema => typeOf(knobNamed(name));
+  const word = (name: KnobName): Schema => typeOf(knobByName(name));
   const matrix = fields(
     {
       workloads: oneOrMore(workload),

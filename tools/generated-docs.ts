@@ -2,7 +2,7 @@
 //   npx tsx tools/generated-docs.ts   writes them; a test compares them.
 import { readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { formatDuration, knobs, type Knob } from "../campaign/index.js";
+import { knobs, type Knob } from "../campaign/index.js";
 import { mutants, type Mutant } from "../system/store/mutants/index.js";
 import { faultsDocument } from "../nemesis/index.js";
 import { catalogue } from "../system/index.js";
@@ -16,24 +16,7 @@ import { cellsOf, describeConditions, scoreboardFile, tableHead, type Scoreboard
 import { readmeOf, systemsPage } from "./systems/pages.js";
 import { table } from "./table.js";
 
-function limitsOf(knob: Knob): string {
-  switch (knob.kind) {
-    case "integer":
-    case "number":
-      return `${knob.minimum} … ${knob.maximum}`;
-    case "duration":
-      return `${formatDuration(knob.minimum)} … ${formatDuration(knob.maximum)}`;
-    case "choice":
-      return knob.choices.join(", ");
-    case "text":
-      return knob.expects;
-  }
-}
-
-function defaultOf(knob: Knob): string {
-  if (knob.default === null) return "";
-  return knob.kind === "duration" ? formatDuration(knob.default) : String(knob.default);
-}
+const defaultOf = ({ usual, type }: Knob): string => (usual === null ? "" : type.wordOf(usual));
 
 function plansDocument(): string {
   return `# Plans
@@ -59,7 +42,7 @@ time_limit_ms: 1m
 
 ${table(
   ["field", "option", "meaning", "allowed", "default"],
-  knobs.map((knob) => [`\`${knob.name}\``, `\`--${knob.flag}\``, knob.help, limitsOf(knob), defaultOf(knob)]),
+  knobs.map((knob) => [`\`${knob.name}\``, `\`--${knob.flag}\``, knob.help, knob.type.allowed, defaultOf(knob)]),
 )}
 
 A plan file can have three more fields:

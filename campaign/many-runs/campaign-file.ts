@@ -7,9 +7,9 @@ import { fields } from "../../nemesis/index.js";
 import { parseDuration } from "../../run/duration.js";
 import { UsageError } from "../../run/exit-code.js";
 import { exportsOf } from "../../plan/load-module.js";
-import { knobByName, parseKnob, type KnobName } from "../../plan/run-flags.js";
+import { parseKnob, type KnobName } from "../../plan/run-flags.js";
 import { matrixOf, parseSeeds, type Cell } from "./matrix.js";
-import { parsePlanFile } from "../../plan/plan-file.js";
+import { planFileOf } from "../../plan/plan-file.js";
 import { parseNemesis } from "../../run/nemesis.js";
 import { workloadNamed } from "../../plan/resolve-plan.js";
 import { readText } from "../../run/stored-runs/store.js";
@@ -132,7 +132,7 @@ export function campaignOf(value: unknown, place: (field: string) => string = ()
     }
   };
   const checkedPlan = (fieldsOfPlan: PlanFields, field: string): PlanFields => {
-    placed(field, () => parsePlanFile(JSON.stringify(fieldsOfPlan), field));
+    placed(field, () => planFileOf(fieldsOfPlan, field));
     return fieldsOfPlan;
   };
   const shared = checkedPlan(plan, "plan");
@@ -148,8 +148,7 @@ export function campaignOf(value: unknown, place: (field: string) => string = ()
       const what = `${where}.${field}`;
       placed(what, () => {
         for (const word of list) {
-          const knob = knobByName(name);
-          if (knob !== undefined) parseKnob(knob, word, what);
+          parseKnob(name, word, what);
           if (name === "workload" && !brings)
             workloadNamed(word, `${what}: `, plans.at(-1)?.["program"] == null ? null : "stdio");
           if (name === "nemesis") parseNemesis(word, `${what}: `);

@@ -19,7 +19,7 @@ const costs = {
 /** About how long a run takes, from its cluster and its time limit. */
 export function estimatedRunMs(plans: Campaign["plans"], cell: Cell, words: Words = {}): number {
   const plan = plans[cell.entry ?? 0] ?? {};
-  const limit = words["timeLimit"] ?? plan["time_limit_ms"] ?? knobByName("time_limit_ms")?.default;
+  const limit = words["timeLimit"] ?? plan["time_limit_ms"] ?? knobByName("time_limit_ms").usual;
   const limitMs = typeof limit === "string" ? parseDuration(limit, "time_limit_ms") : Number(limit);
   const on = cell.on ?? words["on"] ?? plan["on"];
   const { fixedMs, perMs } = on === "simulation" || on === "docker" ? costs[on] : costs.local;

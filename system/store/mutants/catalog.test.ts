@@ -4,7 +4,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { knobs } from "../../../campaign/index.js";
+import { parseKnob } from "../../../campaign/index.js";
 import { applyPatch, mutants, PatchError } from "./index.js";
 
 const all = [...mutants.values()];
@@ -40,10 +40,8 @@ test("every bug of the list is planted", () => {
 });
 
 test("each has an id that --mutant takes, and classes and checkers that verdicts know; a control has none", () => {
-  const knob = knobs.find(({ name }) => name === "mutant");
-  const pattern = knob !== undefined && "pattern" in knob ? knob.pattern : undefined;
   for (const mutant of all) {
-    expect(mutant.id).toMatch(pattern ?? /^$/);
+    expect(parseKnob("mutant", mutant.id, "--mutant")).toBe(mutant.id);
     expect(classes).toEqual(expect.arrayContaining([...mutant.classes]));
     expect(checkers).toEqual(expect.arrayContaining([...mutant.checkers]));
     expect(mutant.classes.length > 0, mutant.id).toBe(mutant.kind !== "control");
