@@ -135,7 +135,6 @@ export function madeUpRun(wanted: number): StreamedReport {
       name: "made-up",
       system: "none",
       build: null,
-      mutant: null,
       on: "local",
       nodes: 6,
       replication: 3,

@@ -63,9 +63,9 @@ const warmUpRuns = 30;
 const warmUpRunsOf = (load: Load): number => (load.faults ? warmUpRuns : 6);
 
 async function measure(load: Load, checked: Checked, runs: number): Promise<Figures> {
-  const system = await systemNamed("store")(null);
+  const system = await systemNamed("store");
   const deterministic = await deterministicOf(system);
-  const base = { system, deterministic, mutant: null };
+  const base = { system, deterministic };
   const sum: Figures = { simulatedMs: 0, processorMs: 0, operations: 0, events: 0, messages: 0 };
   let counted = 0;
   for (let seed = 1; counted < runs; seed += 1) {

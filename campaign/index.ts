@@ -73,7 +73,7 @@ export { parsePlanFile, readPlanFields, readPlanFile } from "../plan/plan-file.j
 export { prepareRun, storedTest, systemOfRequest, rerunLine, type PreparedRun } from "../plan/prepare.js";
 export { progressLine, silentObserver, type RunObserver } from "../run/progress.js";
 export { rebuildReport } from "./rebuild-report.js";
-export type { PlanRequest } from "../plan/resolve-plan.js";
+export { givenKnobs, type PlanRequest } from "../plan/resolve-plan.js";
 export { faultsCarriedOut, realPlan, reproductionOf } from "./hunt/real-replay.js";
 export { trialsOf } from "./regressions/regression-run.js";
 export { performTrials, type Part, type TrialResult } from "./regressions/trial.js";
@@ -128,3 +128,4 @@ export { readFailure } from "./bisect/failure.js";
 export { Repository, short, type Commit } from "./bisect/repository.js";
 export { engineNames, jobOf, textFor, type EngineName, type JobRequest } from "./jobs/engines.js";
 export { replicasUnseen } from "../run/verdict.js";
+export { knownBadOf } from "../plan/planted-bugs.js";

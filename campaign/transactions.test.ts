@@ -5,7 +5,6 @@ import { resolveKnobs } from "../plan/resolve-plan.js";
 import type { KnobValues } from "../plan/run-flags.js";
 import { readRegressions } from "./regressions/regressions.js";
 import { tryPlan } from "./regressions/schedule-regression.js";
-import { systemNamed } from "../plan/systems.js";
 
 const planOf = async (flags: KnobValues) =>
   (await prepareRun({ flags: { on: "simulation", ...flags }, file: null }, { toxiproxy: null, baseImage: null })).plan;
@@ -37,9 +36,9 @@ test.each([
   ["M52", /G-single\. Client \d+ saw client \d+'s append .* but not the same transaction's append/],
   ["M53", /lost update\. Client \d+ and client \d+ both read .* and then wrote to it/],
 ])("the regression of %s explains the bug", async (id, summary) => {
-  const regression = readRegressions("regressions").find(({ name }) => name === id.toLowerCase());
+  const regression = readRegressions("system/store/regressions").find(({ name }) => name === id.toLowerCase());
   if (regression?.kind !== "schedule") throw new Error(`${id} has no schedule`);
-  const { verdict } = (await tryPlan(regression.replay.plan, id, await systemNamed("store")(id))).hunted;
+  const { verdict } = (await tryPlan(regression.replay.plan, id)).hunted;
   expect(verdict.summary).toMatch(summary);
   expect(verdict.violations[0]?.counterexample?.verified).toBe(true);
 });

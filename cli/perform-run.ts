@@ -49,11 +49,14 @@ function observerFor(terminal: Terminal): RunObserver {
 
 /** Says what is about to run. */
 export function announce(plan: Plan, terminal: Terminal): void {
-  const tested = plan.system_version === undefined ? "" : `${systemOfPlan(plan)}, `;
+  const tested =
+    plan.system_version === undefined && (plan.settings === undefined || plan.on === "stdio")
+      ? ""
+      : `${systemOfPlan(plan)}, `;
   const size = plan.on === "stdio" ? `of ${plan.system}` : `in groups of ${plan.replication}`;
   terminal.err(
     `${tested}${plan.workload.name} on ${plan.on}: ${plan.nodes} nodes ${size}, ${plan.time_limit_ms / 1000} s, ` +
-      `${plan.nemesis.faults.length} faults, seed ${plan.seed}${plan.mutant === null ? "" : `, mutant ${plan.mutant}`}`,
+      `${plan.nemesis.faults.length} faults, seed ${plan.seed}`,
   );
 }
 

@@ -45,3 +45,4 @@ export {
   type MicroOperation,
   type Outcome,
 } from "../history/index.js";
+export * from "./usage-error.js";

@@ -233,6 +233,8 @@ export interface DocumentedWeakness {
 export interface System {
   readonly name: string;
   readonly version: string;
+  /** The settings that were chosen for it, as `NAME=VALUE,…`. A stored plan keeps them. */
+  readonly settings?: string;
   /** Content hash of the build, where there is one. */
   readonly buildHash: string | null;
   /** The model it claims, kebab-case, and every key's initial value. */

@@ -8,3 +8,4 @@ export { docker } from "../docker/backend.js";
 export { local } from "../local/backend.js";
 export { simulation } from "../simulation/index.js";
 export { defineWorkload, type Workload, type WorkloadDefinition } from "../workloads/index.js";
+export { store } from "../system/index.js";

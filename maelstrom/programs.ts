@@ -11,10 +11,10 @@ type Words = Readonly<Partial<Record<string, string>>>;
 
 /** Throws UsageError. */
 export function systemOfProgram(program: string, words: Words): System {
-  const { workload: name = "lin-kv", on = "auto", mutant, canary, on_violation: onViolation } = words;
+  const { workload: name = "lin-kv", on = "auto", canary, on_violation: onViolation } = words;
   if (on !== "auto" && on !== "stdio") throw new UsageError(`--program runs on the cluster stdio, not on ${on}`);
-  if (mutant !== undefined || canary !== undefined || onViolation === "freeze")
-    throw new UsageError("--program does not go with --mutant, --canary or --on-violation freeze");
+  if (canary !== undefined || onViolation === "freeze")
+    throw new UsageError("--program does not go with --canary or --on-violation freeze");
   const workload = programWorkloads.get(name);
   if (workload === undefined) throw unknownWord("workload", name, programWorkloads.keys(), "for a program: ");
   const orUsage = <T>(flag: string, read: () => T): T => {

@@ -4,6 +4,7 @@ import * as v from "valibot";
 import { messageOf } from "../history/index.js";
 import { parseFaults } from "../nemesis/index.js";
 import { parseSettings } from "../simulation/index.js";
+import { bugOf } from "../system/index.js";
 import { UsageError } from "../run/exit-code.js";
 import { scenesIn, triggersIn } from "../campaign/hunt/plan-lists.js";
 import { planFileOf } from "./plan-file.js";
@@ -12,10 +13,13 @@ import { listOption, parseOperations } from "../run/listed-load.js";
 import { settingsOption } from "../run/simulated/simulate.js";
 import { isPath } from "./systems.js";
 
-type NamesCode = Partial<Readonly<Record<"system" | "mutant" | "program", unknown>>>;
+type NamesCode = Partial<Readonly<Record<"system" | "settings" | "mutant" | "program", unknown>>>;
 
-const codeOf = ({ system, mutant, program }: NamesCode): readonly string[] =>
-  typeof program === "string" ? [program] : [system, mutant].map(String).filter(isPath);
+function codeOf({ system, settings, mutant, program }: NamesCode): readonly string[] {
+  if (typeof program === "string") return [program];
+  // A flag may choose another system than the file, so a patch counts whatever the system is.
+  return [system, mutant, bugOf(String(settings))].map(String).filter(isPath);
+}
 
 /** Throws UsageError if the plan from the file at `path` names a module, a patch or a program. */
 export function refuseCode(plan: NamesCode, path: string): void {
@@ -44,7 +48,7 @@ const named = { name: v.string(), options: v.looseObject({}) };
 /** A plan file may leave these out, or give them with units. */
 const completePlan = v.looseObject({
   ...v.entriesFromList(["name", "system"], v.string()),
-  ...v.entriesFromList(["build", "mutant"], v.nullable(v.string())),
+  build: v.nullable(v.string()),
   ...v.entriesFromList(["nodes", "replication", "rate_per_s", "concurrency", "keys"], v.number()),
   ...v.entriesFromList(
     ["time_limit_ms", "operation_timeout_ms", "recovery_bound_ms"],

@@ -34,10 +34,10 @@ export function systemOfRequest(request: PlanRequest): Promise<System> {
   const words = Object.fromEntries(given.map(([name, value]) => [name, String(value)]));
   if (words["program"] !== undefined) return Promise.resolve(systemOfProgram(words["program"], words));
   if (words["on"] === "stdio") throw new UsageError("--on stdio needs --program", "see docs/maelstrom.md");
-  return systemNamed(words["system"] ?? "store", words)(words["mutant"] ?? null);
+  return systemNamed(words["system"] ?? "store", words);
 }
 
-/** Throws UsageError, ClusterError or PatchError. */
+/** Throws UsageError or ClusterError. */
 export async function prepareRun(request: PlanRequest, settings: ClusterSettings = {}): Promise<PreparedRun> {
   // Load the system first, because it may add workloads and defaults.
   const system = await systemOfRequest(request);
@@ -55,7 +55,7 @@ export async function prepareRun(request: PlanRequest, settings: ClusterSettings
 }
 
 function testOf(request: PlanRequest, values: ResolvedKnobs["values"], system: System, cluster: ClusterSettings): Test {
-  const { on, program, settings, mutant } = values;
+  const { on, program, settings } = values;
   const workload = workloadNamed(String(values.workload), "", on);
   const canary = lieNames.find((name) => name === values.canary);
   const why = canary === undefined ? null : whyNotApplicable(canary, functionsOf(workload, system));
@@ -91,7 +91,6 @@ function testOf(request: PlanRequest, values: ResolvedKnobs["values"], system: S
       ...(program === null ? {} : { program: String(program) }),
       ...(settings === null ? {} : { settings: String(settings) }),
       ...(canary === undefined ? {} : { canary }),
-      mutant: mutant === null ? null : String(mutant),
     },
   };
 }

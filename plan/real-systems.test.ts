@@ -68,7 +68,7 @@ test.each([
 test("a misspelt setting is refused, and never replaced by the default", async () => {
   await expect(realSystem(entry, { settings: "read=old" })).rejects.toThrow('unknown setting of toy "read"');
   await expect(realSystem(entry, { settings: "reads=olde" })).rejects.toThrow('unknown value "olde"');
-  await expect(systemNamed("store", { settings: "reads=old" })(null)).rejects.toThrow('--set: reads is "old"');
+  await expect(systemNamed("store", { settings: "reads=old" })).rejects.toThrow('--set: reads is "old"');
 });
 
 test("a missing client package is named", async () => {

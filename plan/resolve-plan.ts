@@ -5,6 +5,7 @@ import type { JsonValue } from "../history/index.js";
 import { programWorkloads, workloads, type Workload } from "../workloads/index.js";
 import type { Origin } from "../run/environment.js";
 import { unknownWord } from "../run/exit-code.js";
+import { settingOfMutant } from "./planted-bugs.js";
 import { knobs, parseKnob, type KnobName, type KnobValue, type KnobValues } from "./run-flags.js";
 import type { Floors, Plan } from "../run/plan.js";
 
@@ -30,8 +31,13 @@ export interface ResolvedKnobs {
 
 /** What the flags and the plan file say. Flags win, and `--set` adds to the file's settings. */
 export function givenKnobs({ flags, file }: PlanRequest): KnobValues {
-  const settings = [file?.knobs.settings ?? [], flags.settings ?? []].flat().join(",");
-  return { ...file?.knobs, ...flags, ...(settings === "" ? {} : { settings }) };
+  const given = { ...file?.knobs, ...flags };
+  const system = String(given.program ?? given.system ?? "store");
+  const settings = [file?.knobs ?? {}, flags]
+    .flatMap(({ settings: set, mutant }) => [set ?? [], mutant == null ? [] : settingOfMutant(system, String(mutant))])
+    .flat()
+    .join(",");
+  return { ...given, ...(settings === "" ? {} : { settings }) };
 }
 
 /** `defaults` are those of the system. */

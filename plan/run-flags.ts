@@ -43,7 +43,10 @@ const table = {
     "the version of a system from `minos systems` (default: the first one that it lists)",
   ),
   settings: knob(
-    text(/^[\w-]+=[\w.-]+(?:,[\w-]+=[\w.-]+){0,63}$/, "NAME=VALUE, or several with commas between them"),
+    text(
+      /^(?:(?:[\w-]+=[\w.+-]+|bug=[^\0,=]{1,4096}\.json)(?:,(?!$)|$)){1,64}$/,
+      "NAME=VALUE, or several with commas between them",
+    ),
     null,
     "a setting of the store, of a program's network, or of a system from `minos systems`, as NAME=VALUE; repeat the option or use commas for several",
   ),
@@ -93,7 +96,7 @@ const table = {
       "as in docs/mutants.md, e.g. M14, M30+M31 or C1, or a file with a patch",
     ),
     null,
-    "plant this bug in the store (docs/mutants.md), or the patch at this path",
+    "plant this bug in the store (docs/mutants.md), or the patch at this path; short for --set bug=…",
   ),
   canary: knob(
     choice(lieNames),

@@ -18,7 +18,6 @@ export interface ReportPlan {
   readonly system_version?: string;
   readonly settings?: string;
   readonly build: string | null;
-  readonly mutant: string | null;
   readonly on: string;
   readonly nodes: number;
   readonly replication: number;

@@ -18,7 +18,7 @@ const anything: RunFilter = {
   workload: "",
   nemesis: "",
   on: "",
-  mutant: "",
+  settings: "",
   seed: "",
   campaign: "",
   text: "",
@@ -34,7 +34,7 @@ function run(id: string, more: Partial<ListedRun> = {}): ListedRun {
     nemesis: "standard",
     on: "local",
     system: "store",
-    mutant: null,
+    settings: null,
     canary: null,
     seed: 1,
     nodes: 6,
@@ -48,7 +48,7 @@ function run(id: string, more: Partial<ListedRun> = {}): ListedRun {
 
 const runs = [
   run("a/1"),
-  run("a/2", { valid: false, mutant: "M14", seed: 2, summary: "Violation: stale read." }),
+  run("a/2", { valid: false, settings: "bug=M14", seed: 2, summary: "Violation: stale read." }),
   run("b/3", { valid: "unknown", workload: "set", on: "docker", nemesis: "links" }),
   run("b/4", { valid: null, counts: null, campaign: "campaigns/b/1", summary: "" }),
 ];
@@ -60,8 +60,8 @@ test.each([
   [{ workload: "set" }, ["b/3"]],
   [{ nemesis: "links" }, ["b/3"]],
   [{ on: "local", verdict: "valid" }, ["a/1"]],
-  [{ mutant: "M14" }, ["a/2"]],
-  [{ mutant: "none" }, ["a/1", "b/3", "b/4"]],
+  [{ settings: "bug=M14" }, ["a/2"]],
+  [{ settings: "none" }, ["a/1", "b/3", "b/4"]],
   [{ seed: "2" }, ["a/2"]],
   [{ campaign: "campaigns/b/1" }, ["b/4"]],
   [{ text: "STALE" }, ["a/2"]],
@@ -122,7 +122,7 @@ test("two runs appear side by side, and only differences are marked", () => {
 
 test("no value of a run becomes markup", () => {
   const evil = `"><script>alert('x')</script>&`;
-  const hostile = run(`a/${evil}`, { summary: evil, workload: evil, nemesis: evil, mutant: evil, campaign: evil });
+  const hostile = run(`a/${evil}`, { summary: evil, workload: evil, nemesis: evil, settings: evil, campaign: evil });
   const violation = { fingerprint: evil, subject: evil, state: evil, count: 1, first: evil, last: evil };
   const pages = [
     runsPage([hostile], { ...anything, text: "", seed: "" }, 1),

@@ -20,7 +20,7 @@ export interface ListedRun {
   readonly nemesis: string;
   readonly on: string;
   readonly system: string;
-  readonly mutant: string | null;
+  readonly settings: string | null;
   readonly canary: string | null;
   readonly seed: number | null;
   readonly nodes: number | null;
@@ -31,7 +31,7 @@ export interface ListedRun {
   readonly campaign: string | null;
 }
 
-export const filterNames = ["verdict", "workload", "nemesis", "on", "mutant", "seed", "campaign", "text"] as const;
+export const filterNames = ["verdict", "workload", "nemesis", "on", "settings", "seed", "campaign", "text"] as const;
 /** Filters of the list. An empty string matches every run. */
 export type RunFilter = Readonly<Record<(typeof filterNames)[number], string>>;
 const runsAPage = 100;
@@ -49,7 +49,7 @@ const answers: Readonly<Record<Exclude<keyof RunFilter, "text">, (run: ListedRun
   workload: ({ workload }) => workload,
   nemesis: ({ nemesis }) => nemesis,
   on: ({ on }) => on,
-  mutant: ({ mutant }) => mutant ?? "none",
+  settings: ({ settings }) => settings ?? "none",
   seed: ({ seed }) => String(seed),
   campaign: ({ campaign }) => campaign ?? "none",
 };
@@ -191,7 +191,7 @@ function planFigures({ run }: ComparedRun): Figures {
     nemesis: run.nemesis,
     cluster: run.on,
     system: run.system,
-    "planted bug": run.mutant ?? "none",
+    settings: run.settings ?? "none",
     lie: run.canary ?? "none",
     seed: String(run.seed ?? ""),
     nodes: String(run.nodes ?? ""),
@@ -327,7 +327,7 @@ const titleOf = (run: ListedRun): string =>
     run.workload,
     run.nemesis,
     run.on,
-    run.mutant === null ? "" : `bug ${run.mutant}`,
+    run.settings ?? "",
     run.canary === null ? "" : `lie ${run.canary}`,
     run.seed === null ? run.id : `seed ${run.seed}`,
   ]

@@ -7,6 +7,7 @@ import { ClientFaults } from "./client-faults.js";
 import { huntPlan } from "../campaign/hunt/hunt-plan.js";
 import { simulateAndJudge } from "../plan/simulate-and-judge.js";
 import { deterministicOf, systemNamed } from "../plan/systems.js";
+import { withBug } from "../system/index.js";
 
 const [n1, n2]: readonly (NodeName | undefined)[] = nodeNames(2);
 if (n1 === undefined || n2 === undefined) throw new Error("two nodes");
@@ -68,9 +69,9 @@ async function simulated(
   mutant: string | null,
   { seed = 7, ms = 6_000, ratePerS = 100 } = {},
 ) {
-  const system = await systemNamed("store")(mutant);
+  const system = await systemNamed("store", { settings: withBug("", mutant) });
   const deterministic = await deterministicOf(system);
-  const plan = huntPlan(seed, { system, deterministic, mutant, timeLimitMs: ms, ratePerS });
+  const plan = huntPlan(seed, { system, deterministic, timeLimitMs: ms, ratePerS });
   const nemesis = { ...plan.nemesis, name: "custom", faults };
   return simulateAndJudge({ ...plan, nemesis }, system, deterministic);
 }

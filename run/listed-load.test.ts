@@ -35,9 +35,9 @@ const loads = ["register", "failover", "mixed"];
 test.each(loads)(
   "a run's own operations, listed, give the same history, up to the end of the load: %s",
   async (name) => {
-    const system = await systemNamed("store")(null);
+    const system = await systemNamed("store");
     const deterministic = await deterministicOf(system);
-    const drawn = huntPlan(8, { system, deterministic, mutant: null, timeLimitMs: 3_000, ratePerS: 40 });
+    const drawn = huntPlan(8, { system, deterministic, timeLimitMs: 3_000, ratePerS: 40 });
     const plan = { ...drawn, workload: { name, options: {} } };
     const { run } = await simulateAndJudge(plan, system, deterministic);
     const operations = listOperations(run.events);

@@ -11,7 +11,7 @@ import type { Plan } from "./plan.js";
 async function run(late: Lateness, fault: Fault, loadAfterReturnMs: number, more: Partial<Plan> = {}) {
   const system = lateSystem(late, loadAfterReturnMs);
   const deterministic = await deterministicOf(system);
-  const drawn = huntPlan(1, { system, deterministic, mutant: null, timeLimitMs: 4_000, ratePerS: 100 });
+  const drawn = huntPlan(1, { system, deterministic, timeLimitMs: 4_000, ratePerS: 100 });
   const size = { nodes: 3, replication: 3, concurrency: 9, keys: 3 };
   const plan: Plan = { ...drawn, ...size, nemesis: { name: "schedule", options: {}, faults: [fault] }, ...more };
   const hunted = await simulateAndJudge(plan, system, deterministic);

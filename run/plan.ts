@@ -48,8 +48,6 @@ export interface Plan {
   readonly settings?: string;
   /** Content hash of the system's build. */
   readonly build: string | null;
-  /** A planted bug, e.g. "M14". */
-  readonly mutant: string | null;
   /** A label: the lie that the clients tell, to test the checker. Absent: they are honest. */
   readonly canary?: string;
   /** What the run does when a violation is seen; absent: it ends soon. */

@@ -48,7 +48,7 @@ export async function prepare(test: Test): Promise<PreparedTest> {
     // A release of the catalogue has a version. The store and modules have the hash of their build.
     ...(system.buildHash === null ? { system_version: system.version } : {}),
     build: system.buildHash,
-    mutant: null,
+    ...(system.settings === undefined ? {} : { settings: system.settings }),
     ...labels,
     ...(onViolation === "end" ? {} : { on_violation: onViolation }),
     on: on.name,

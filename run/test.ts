@@ -34,7 +34,7 @@ export interface Test {
   /** The limits of the checker. Beyond them, the verdict is unknown. Default: 60 s and 2,048 MB. */
   readonly budget?: { readonly timeMs?: number; readonly memoryMb?: number };
   /** The words that chose the system, so that the stored plan can choose it again. */
-  readonly labels?: Partial<Pick<Plan, "program" | "settings" | "mutant" | "canary">>;
+  readonly labels?: Partial<Pick<Plan, "program" | "settings" | "canary">>;
 }
 
 export interface Load {

@@ -164,7 +164,7 @@ for (const entry of isNightly ? await catalogue() : [etcd]) {
   const { name } = entry;
   await describeInstalled(entry, name, () => {
     test("`minos run` is valid when a node dies and returns", () => runsValid(name, "local"));
-    if (isNightly) describe("on a cluster", async () => describeCluster(await systemNamed(name)(null)));
+    if (isNightly) describe("on a cluster", async () => describeCluster(await systemNamed(name)));
   });
   if (entry.server.whyOnlyLocal !== undefined) continue;
   await describeAtNight(`${name} in containers`, () => {

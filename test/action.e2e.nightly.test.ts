@@ -8,7 +8,7 @@ import { runAction } from "./testing/run-action.js";
 
 test("its step runs regressions, a hunt and a real run, and says that all hold", () => {
   const cwd = temporaryFolder();
-  cpSync("regressions/m13", join(cwd, "regressions", "m13"), { recursive: true });
+  cpSync("system/store/regressions/m13", join(cwd, "regressions", "m13"), { recursive: true });
   const inputs = {
     budget: "1m",
     hunt: "--runs 4 --seed 1 --time-limit 3s --search-time 5m",

@@ -4,7 +4,8 @@ import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
-import { mutants, type Patch } from "../system/store/mutants/index.js";
+import type { Patch } from "../system/index.js";
+import { mutants } from "../system/store/mutants/index.js";
 import { makeHistory } from "./testing/made-history.js";
 import { documentOf, minos, startMinos, temporaryFolder } from "./testing/minos.js";
 

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { documentOf, minos, patientFloors, startMinos, temporaryFolder } from "./testing/minos.js";
 import { turnsRed } from "./testing/turns-red.js";
 
-const own = resolve("regressions");
+const own = resolve("system/store/regressions");
 
 test("regressions that hold, lies that are found and seeds without a violation are green in every form of output", async () => {
   const cwd = temporaryFolder();

@@ -7,13 +7,13 @@ import { mutants } from "../system/store/mutants/index.js";
 import { isNightly } from "./testing/cases.js";
 import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
 
-const replay = readReplayFile("regressions/m14/replay.json");
+const replay = readReplayFile("system/store/regressions/m14/replay.json");
 const refused = { code: 254, err: expect.stringContaining("add --allow-code") as unknown };
 
 /** A folder whose plan and replay file name a module. The module only says that it was loaded. */
 function foreignRun(): string {
   const cwd = temporaryFolder();
-  const plan = { ...replay.plan, system: "./hello.mjs", mutant: null };
+  const plan = { ...replay.plan, system: "./hello.mjs", settings: undefined };
   writeFileSync(join(cwd, "hello.mjs"), 'console.error("the module ran");');
   writeJson(join(cwd, "replay.json"), { ...replay, plan });
   writeJson(join(cwd, "plan.json"), plan);
@@ -48,7 +48,10 @@ if (isNightly)
     );
     const file = /minos replay (\S+)/.exec(hunted.out)?.[1] ?? "";
     rmSync(join(cwd, "mine.json"));
-    expect(JSON.parse(readFileSync(file, "utf8"))).toMatchObject({ patch, plan: { mutant: "mine.json" } });
+    expect(JSON.parse(readFileSync(file, "utf8"))).toMatchObject({
+      patch,
+      plan: { settings: expect.stringContaining("bug=mine.json") as string },
+    });
     expect(hunted.out).toContain(`${file} --allow-code`);
 
     expect(await run(`replay ${file}`)).toMatchObject(refused);

@@ -15,7 +15,7 @@ const notRun: readonly (readonly [command: RegExp, why: string])[] = [
   [/ merge /, "needs the shards of a campaign: shards and campaign-resume tests"],
   [/ serve\b/, "runs until Ctrl-C: serve test"],
   [/ ci add store\/latest/, "needs a run of the reader's own bug: tests of regressions"],
-  [/ ci --regressions regressions$/, "is a step of .ci/run"],
+  [/ ci --regressions system\/store\/regressions$/, "is a step of .ci/run"],
   [/ replay .* --on local/, "has no certain result, as its page says: simulation test"],
   [/--search-time 60m|--freeze-for 30m/, "takes up to an hour"],
 ];
@@ -82,7 +82,8 @@ afterAll(() => rmSync(template, { recursive: true }));
 beforeAll(async () => {
   mkdirSync(join(template, "node_modules"));
   symlinkSync(resolve("."), join(template, "node_modules/minos-suite"));
-  for (const folder of ["examples", "regressions"]) cpSync(folder, join(template, folder), { recursive: true });
+  for (const folder of ["examples", "system/store/regressions"])
+    cpSync(folder, join(template, folder), { recursive: true });
   cpSync("docs/examples", template, { recursive: true });
   // `minos logs` needs real nodes. This bug needs no fault, and its first violation ends the run.
   const run = await shell(

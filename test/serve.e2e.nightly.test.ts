@@ -15,8 +15,8 @@ test("the runs of a store are served at the address that it prints, and Ctrl-C e
   const { url } = JSON.parse(line) as { readonly url: string };
   expect(url).toMatch(/^http:\/\/127\.0\.0\.1:\d+\/$/);
   const runs = (await (await fetch(`${url}api/runs`)).json()) as readonly Record<string, unknown>[];
-  expect(runs.map(({ mutant, valid }) => [mutant, valid])).toContainEqual([null, true]);
-  expect(runs.map(({ mutant }) => mutant)).toEqual(["M14", null]);
+  expect(runs.map(({ settings, valid }) => [settings, valid])).toContainEqual([null, true]);
+  expect(runs.map(({ settings }) => settings)).toEqual(["bug=M14", null]);
   const report = await fetch(`${url}files/${String(runs[0]?.["id"])}/report.html`);
   expect(await report.text()).toContain("<!doctype html>");
   child.kill("SIGINT");

@@ -57,7 +57,11 @@ test("minos hunt finds a planted bug and shrinks it; minos replay gives its byte
   expect(found.replay.shrunk.operations).toBeLessThan(found.replay.found.operations);
   const first = await minos(["replay", found.replay.file, "--json"], { cwd });
   const second = await minos(["replay", found.replay.file, "--json"], { cwd });
-  expect(documentOf(first)).toMatchObject({ valid: false, identical: true, mutant: "M15" });
+  expect(documentOf(first)).toMatchObject({
+    valid: false,
+    identical: true,
+    settings: expect.stringContaining("bug=M15") as string,
+  });
   expect(second.out).toBe(first.out);
   expect([first.code, second.code]).toEqual([1, 1]);
   expect(readFileSync(join(cwd, "store", "latest", "trace.jsonl"), "utf8")).toMatch(/"what":"send".*"kind":"Prepare"/);

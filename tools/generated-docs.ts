@@ -122,7 +122,7 @@ npx minos run --mutant M14 --seed 1    # exit code 1: a stale read
 
 Each bug changes one place in the store's source. Minos applies it to a copy; the store itself stays
 correct. For each bug, a test plays the schedule below on a small cluster, until a check finds the
-bug. The correct store passes the same schedules. \`regressions/\` keeps a simulated run of each bug.
+bug. The correct store passes the same schedules. \`system/store/regressions/\` keeps a simulated run of each bug.
 
 | column | meaning |
 | --- | --- |

@@ -34,7 +34,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   cluster: { may: { ...value("history"), ...type("checker") } },
   nemesis: { may: value("history", "cluster") },
   workloads: { may: value("history", "checker", "cluster") },
-  system: { may: value("cluster") },
+  system: { may: value("history", "cluster") },
   toxiproxy: { may: value("cluster") },
   simulation: { may: value("history", "cluster") },
   local: { may: value("cluster", "toxiproxy") },

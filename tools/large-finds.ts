@@ -20,6 +20,7 @@ import {
 import type { DeterministicSystem, System } from "../cluster/index.js";
 import { mutants, type Mutant } from "../system/store/mutants/index.js";
 import { sizeOf, sizeText, type Size } from "./scoreboard.js";
+import { withBug } from "../system/index.js";
 
 const large = { operations: 500, faults: 20 };
 const small = { operations: 20, faults: 5 };
@@ -60,12 +61,12 @@ function isSmall({ operations, faults }: Pick<Size, "operations" | "faults">): b
 }
 
 async function shrinkLarge(mutant: Mutant, firstSeed: number, searchMs: number, shrinkMs: number) {
-  const system = await systemNamed("store")(mutant.id);
+  const system = await systemNamed("store", { settings: withBug("", mutant.id) });
   const deterministic = await deterministicOf(system);
   const beganS = processorS();
   for (let tried = 0; tried < seedsMax && processorS() - beganS < searchMs / 1000; tried += 1) {
     const load = loads[tried % loads.length] ?? loads[0];
-    const plan = huntPlan(firstSeed + tried, { system, deterministic, mutant: mutant.id, ...load });
+    const plan = huntPlan(firstSeed + tried, { system, deterministic, settings: withBug("", mutant.id), ...load });
     if (mostFaults(plan) < large.faults) continue;
     // Skip runs that throw before their load, e.g. because the bug prevents any election.
     const hunted = await simulateAndJudge(plan, system, deterministic).catch(() => null);

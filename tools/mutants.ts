@@ -30,6 +30,7 @@ import {
   type Row,
   type Scoreboard,
 } from "./scoreboard.js";
+import { withBug } from "../system/index.js";
 
 /** Enough even on a slow machine. */
 const controlLimitMs = 3_600_000;
@@ -42,7 +43,7 @@ async function score(mutant: Mutant, place: number, conditions: Conditions): Pro
   for (let at = 0; at < (isControl ? 1 : hunts); at += 1) {
     const report = await hunt({
       system: "store",
-      mutant: mutant.id,
+      settings: withBug("", mutant.id),
       timeLimitMs: run_s * 1000,
       ratePerS: rate_per_s,
       firstSeed: firstSeedOf(seed, place, at),
@@ -70,9 +71,15 @@ async function score(mutant: Mutant, place: number, conditions: Conditions): Pro
 async function shrinkFirst(mutant: Mutant, [find]: readonly Find[], conditions: Conditions): Promise<Row["shrunk"]> {
   const { run_s: runS, rate_per_s: ratePerS, shrink_s: shrinkS } = conditions;
   if (find === undefined || shrinkS === 0) return null;
-  const system = await systemNamed("store")(mutant.id);
+  const system = await systemNamed("store", { settings: withBug("", mutant.id) });
   const deterministic = await deterministicOf(system);
-  const plan = huntPlan(find.seed, { system, deterministic, mutant: mutant.id, timeLimitMs: runS * 1000, ratePerS });
+  const plan = huntPlan(find.seed, {
+    system,
+    deterministic,
+    settings: withBug("", mutant.id),
+    timeLimitMs: runS * 1000,
+    ratePerS,
+  });
   let from: { readonly operations: number; readonly faults: number } | null = null;
   const began = process.cpuUsage();
   const shrunk = await shrink({
@@ -127,7 +134,7 @@ function readWords() {
 
 async function conditionsOf(values: ReturnType<typeof readWords>): Promise<Conditions> {
   const threads = wholeNumber(values.threads, "--threads", cpus().length);
-  const system = await systemNamed("store")(null);
+  const system = await systemNamed("store");
   return {
     seed: wholeNumber(values.seed, "--seed", Math.floor(Math.random() * 2 ** 31)),
     hunts: wholeNumber(values.hunts, "--hunts", 5),

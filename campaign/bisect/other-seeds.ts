@@ -6,6 +6,7 @@ import { swarmName } from "../../run/simulated/swarm.js";
 import { noFloors, type Plan } from "../../run/plan.js";
 import type { System } from "../../cluster/index.js";
 import { backendNamed } from "../../plan/clusters.js";
+import { withKnownBad } from "../../plan/planted-bugs.js";
 import { parseNemesis } from "../../run/nemesis.js";
 import { scheduleLimits } from "../../run/prepare.js";
 import { deterministicOf } from "../../plan/systems.js";
@@ -15,8 +16,8 @@ const floors: Plan["floors"] = { ...noFloors, max_runner_lag_ms: 600_000 };
 
 /** The recorded plan for the given system, without a planted bug. */
 export function sameSeed(plan: Plan, system: System): Plan {
-  const { floors_not_asked: _, ...rest } = plan;
-  return { ...rest, system: system.name, build: system.buildHash, mutant: null, floors };
+  const { floors_not_asked: _, ...rest } = withKnownBad(plan, null);
+  return { ...rest, system: system.name, build: system.buildHash, floors };
 }
 
 export async function otherSeed(plan: Plan, seed: number, system: System): Promise<Plan> {
@@ -29,7 +30,6 @@ export async function otherSeed(plan: Plan, seed: number, system: System): Promi
   return huntPlan(seed, {
     system,
     deterministic,
-    mutant: null,
     timeLimitMs,
     ratePerS: plan.rate_per_s,
     ...loadOf(plan),

@@ -6,7 +6,9 @@ import { messageOf } from "../../history/index.js";
 import { projectFolder, scratchFolder, type System } from "../../cluster/index.js";
 import { UsageError } from "../../run/exit-code.js";
 import type { Plan } from "../../run/plan.js";
-import { buildStoreFrom, isPath, storeBuiltIn, systemNamed } from "../../plan/systems.js";
+import { withKnownBad } from "../../plan/planted-bugs.js";
+import { buildSystem, storeBuiltIn } from "../../system/index.js";
+import { isPath, systemNamed } from "../../plan/systems.js";
 import type { Commit, Repository } from "./repository.js";
 
 /** What a thread needs to load a system. */
@@ -35,10 +37,11 @@ const storeSources = "system";
 const prepareTimeoutMs = 15 * 60_000;
 const tailLength = 2_000;
 
-export function loadSystem(reference: SystemReference, { on, settings }: Plan): Promise<System> {
+export function loadSystem(reference: SystemReference, plan: Plan): Promise<System> {
+  const { on, settings } = withKnownBad(plan, null);
   return reference.kind === "build"
-    ? storeBuiltIn(reference.directory, settings)
-    : systemNamed(reference.name, { on, settings })(null);
+    ? storeBuiltIn(reference.directory, { settings })
+    : systemNamed(reference.name, { on, settings });
 }
 
 /**
@@ -66,7 +69,7 @@ async function make(input: SystemAtCommitInput, folder: string): Promise<SystemA
       await repository.checkOut(commit, tree, storeSources);
       const directory = join(folder, "build");
       const moved = join(tree, "store");
-      await buildStoreFrom(existsSync(moved) ? moved : tree, directory);
+      await buildSystem({ sourceDirectory: existsSync(moved) ? moved : tree, outDirectory: directory });
       return { kind: "system", reference: { kind: "build", directory } };
     }
     const path = pathWithin(repository, system);

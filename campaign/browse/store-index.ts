@@ -191,7 +191,7 @@ function runOf(id: string, { plan, verdict, damage }: RunFiles): StoredRun {
     nemesis: plan?.nemesis.name ?? "",
     on: plan?.on ?? "",
     system: plan?.system ?? "",
-    mutant: plan?.mutant ?? null,
+    settings: plan?.settings ?? null,
     canary: plan?.canary ?? null,
     seed: plan?.seed ?? null,
     nodes: plan?.nodes ?? null,

@@ -22,7 +22,6 @@ function plan(more: object = {}): string {
     name: "register",
     system: "store",
     build: "b1",
-    mutant: null,
     on: "local",
     nodes: 3,
     replication: 3,
@@ -69,7 +68,7 @@ beforeAll(async () => {
     "nodes/n1/empty.txt": "",
     ".hidden": "hidden",
   });
-  addRun(bad, { "plan.json": plan({ mutant: "M14" }), "verdict.json": verdict(false, "Violation: stale read.") });
+  addRun(bad, { "plan.json": plan({ settings: "bug=M14" }), "verdict.json": verdict(false, "Violation: stale read.") });
   addRun("register/20260103T000000.000Z", { "plan.json": plan({ seed: 6 }) });
   writeFileSync(
     join(store, "campaigns/nightly/20260102T000000.000Z/campaign.json"),
@@ -131,7 +130,7 @@ test("runs are listed newest first, each once, whatever links lead to them", asy
 
 test("the query filters both pages and JSON", async () => {
   expect(await idsOf("?verdict=violation")).toEqual([bad]);
-  expect(await idsOf("?mutant=none&seed=6")).toEqual(["register/20260103T000000.000Z"]);
+  expect(await idsOf("?settings=none&seed=6")).toEqual(["register/20260103T000000.000Z"]);
   expect(await textOf("/?verdict=violation")).toContain("1 of 3 runs");
 });
 

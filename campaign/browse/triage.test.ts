@@ -67,7 +67,7 @@ test("runs are found at any place of a store, once each, without those of the ca
     mkdirSync(join(store, path), { recursive: true });
     const plan = {
       system,
-      mutant: "M14",
+      settings: "bug=M14",
       build: "b",
       on: "local",
       workload: { name: "set" },
@@ -103,7 +103,7 @@ test("runs are found at any place of a store, once each, without those of the ca
   const { runs } = await new StoreIndex(store).forTriage();
   expect(runs.map(({ stamp }) => stamp).toSorted()).toEqual([1, 3, 6, 7].map((at) => `20261123T${at}`));
   const own = runs.filter(({ stamp }) => stamp > "20261123T5").map(({ subject }) => subject);
-  expect(own).toEqual(["own-system/system.js with M14", "own-system/system.js with M14"]);
+  expect(own).toEqual(["own-system/system.js", "own-system/system.js"]);
   expect(runs.find(({ stamp }) => stamp === "20261123T1")).toMatchObject({
     subject: "store with M14",
     kind: "set none local",

@@ -1,11 +1,11 @@
 // Groups all violations of a store by fingerprint, with their state: new, ongoing, rare or
 // resolved. Only runs of the same system and planted bug are compared; "now" is the build of the
 // newest run.
-import { basename, dirname, join } from "node:path";
+import { basename } from "node:path";
 import type { Verdict } from "../../checker/index.js";
 import type { Shown } from "../bisect/rates.js";
 import type { Plan } from "../../run/plan.js";
-import { isPath } from "../../plan/systems.js";
+import { subjectOf } from "../../plan/planted-bugs.js";
 
 export interface TriagedRun {
   readonly path: string;
@@ -104,11 +104,4 @@ export function triagedRun(path: string, plan: Plan, { violations, counts }: Ver
     operations: counts.operations,
     violations: violations.map(({ fingerprint, sentence }) => ({ fingerprint, sentence })),
   };
-}
-
-/** Names the system and its bug without absolute paths, which differ between machines. */
-function subjectOf({ system, mutant }: Pick<Plan, "system" | "mutant">): string {
-  const name = isPath(system) ? join(basename(dirname(system)), basename(system)) : system;
-  if (mutant === null) return name;
-  return `${name} with ${isPath(mutant) ? basename(mutant) : mutant}`;
 }

@@ -4,7 +4,7 @@ import { systemNamed } from "../../plan/systems.js";
 import { trialOf } from "./trial.js";
 
 async function planOf(flags: Parameters<typeof trialOf>[2]) {
-  const request = trialOf("store", await systemNamed("store")(null), { on: "simulation", ...flags });
+  const request = trialOf("store", await systemNamed("store"), { on: "simulation", ...flags });
   return (await prepareRun(request, { toxiproxy: null, baseImage: null })).plan;
 }
 

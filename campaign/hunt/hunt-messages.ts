@@ -4,7 +4,6 @@ import type { HuntLoad } from "./hunt-plan.js";
 
 export interface HuntThreadData extends HuntLoad {
   readonly system: string;
-  readonly mutant: string | null;
   readonly timeLimitMs: number;
   readonly ratePerS: number;
 }

@@ -6,10 +6,11 @@ import { UsageError } from "../../run/exit-code.js";
 import type { Plan } from "../../run/plan.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
 import { huntPlan, usualLoad } from "./hunt-plan.js";
+import { withBug } from "../../system/index.js";
 
 async function plans(count: number, settings?: string): Promise<readonly Plan[]> {
-  const system = await systemNamed("store")(null);
-  const base = { system, deterministic: await deterministicOf(system), mutant: null, settings, ...usualLoad };
+  const system = await systemNamed("store");
+  const base = { system, deterministic: await deterministicOf(system), settings, ...usualLoad };
   return Array.from({ length: count }, (_, seed) => huntPlan(seed, base));
 }
 
@@ -42,7 +43,7 @@ test("a patch that changes nothing in the simulated code is not simulated", asyn
     path,
     JSON.stringify({ file: "runtime/admin-server.ts", find: "response, 404", replace: "response, 410" }),
   );
-  const refused = deterministicOf(await systemNamed("store")(path));
+  const refused = deterministicOf(await systemNamed("store", { settings: withBug("", path) }));
   await expect(refused).rejects.toThrow(UsageError);
   await expect(refused).rejects.toThrow("changes nothing in the simulated code");
 });

@@ -31,7 +31,6 @@ export const loadOf = ({ workload, isolation }: Plan): HuntLoad => ({ workload: 
 export interface HuntBase extends HuntLoad {
   readonly system: System;
   readonly deterministic: DeterministicSystem;
-  readonly mutant: string | null;
   /** How long clients load the system, in simulated time. */
   readonly timeLimitMs: number;
   readonly ratePerS: number;
@@ -57,7 +56,7 @@ function withSpares(settings: Readonly<Record<string, string>>, wanted: number |
 
 /** The plan of a seed: size, load, schedule and directed faults. Throws UsageError for the load. */
 export function huntPlan(seed: number, base: HuntBase): Plan {
-  const { system, deterministic, mutant, timeLimitMs, ratePerS } = base;
+  const { system, deterministic, timeLimitMs, ratePerS } = base;
   const load = workloadOf(base);
   const random = createRandom(seed, "hunt");
   const { settings, boundMs, directed, size, ...clients } = drawShape(seed, random, base);
@@ -98,7 +97,6 @@ export function huntPlan(seed: number, base: HuntBase): Plan {
     system: system.name,
     ...(pairs.length === 0 ? {} : { settings: pairs.join(",") }),
     build: system.buildHash,
-    mutant,
     on: "simulation",
     nodes,
     replication,

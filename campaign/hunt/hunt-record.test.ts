@@ -13,7 +13,7 @@ import { HuntTally } from "./tally.js";
 const header: HuntHeader = {
   ...usualLoad,
   system: "store",
-  mutant: "M31",
+  settings: "bug=M31",
   firstSeed: 10,
   seeds: 9,
   shard: null,
@@ -75,7 +75,7 @@ test("a missing seed is a gap, which neither a repeated nor a foreign seed close
 test("a seed that one worker found valid and another wrong is a violation", () => {
   const { work } = newJob();
   const { found } = merged(work(1, even, null), work(1, [resultOf(12, false)], null));
-  expect(found).toMatchObject([{ seed: 12, again: "minos hunt --seed 12 --runs 1 --mutant M31" }]);
+  expect(found).toMatchObject([{ seed: 12, again: "minos hunt --seed 12 --runs 1 --set bug=M31" }]);
 });
 
 test("shards of another build are refused", () => {

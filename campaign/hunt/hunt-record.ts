@@ -32,7 +32,6 @@ const whole = (least: number) => v.pipe(number, v.integer(), v.minValue(least), 
 
 const headerSchema = v.object({
   system: text,
-  mutant: v.nullable(text),
   timeLimitMs: number,
   ratePerS: number,
   workload: v.optional(text),

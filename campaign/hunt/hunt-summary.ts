@@ -72,11 +72,10 @@ function exitCodeOfHunt(report: HuntReport, hasGap: boolean): ExitCode {
 
 /** The command that finds one seed's violation again, and shrinks it. */
 function huntOfSeed(header: HuntHeader, seed: number): string {
-  const { system, mutant, workload, isolation, settings, ratePerS, timeLimitMs } = header;
+  const { system, workload, isolation, settings, ratePerS, timeLimitMs } = header;
   const isUsualTime = timeLimitMs === usualLoad.timeLimitMs;
   const options = {
     system: system === "store" ? null : system,
-    mutant,
     workload,
     isolation,
     set: settings,

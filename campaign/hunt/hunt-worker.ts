@@ -15,7 +15,7 @@ const leftByModule = keepModuleErrors();
 const preparing = prepare();
 
 async function prepare() {
-  const system = await systemNamed(data.system, { on: "simulation", settings: data.settings })(data.mutant);
+  const system = await systemNamed(data.system, { on: "simulation", settings: data.settings });
   return { system, deterministic: await deterministicOf(system) };
 }
 

@@ -51,9 +51,8 @@ class Hunt {
   }
 
   async perform(): Promise<HuntReport> {
-    const { system, mutant, timeLimitMs, ratePerS, workload, isolation, settings, threads, limitMs, signal } =
-      this.options;
-    const workerData: HuntThreadData = { system, mutant, timeLimitMs, ratePerS, workload, isolation, settings };
+    const { system, timeLimitMs, ratePerS, workload, isolation, settings, threads, limitMs, signal } = this.options;
+    const workerData: HuntThreadData = { system, timeLimitMs, ratePerS, workload, isolation, settings };
     let timer: NodeJS.Timeout | undefined;
     try {
       await new Promise<void>((resolve, reject) => {

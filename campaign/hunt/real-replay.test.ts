@@ -39,10 +39,10 @@ test("faults keep their simulated start times, and those without a target are dr
 });
 
 test("the plan keeps size, mutant and load, and names its cluster and a seed of its own", async () => {
-  const system = await systemNamed("store")(null);
+  const system = await systemNamed("store");
   const deterministic = await system.deterministic?.();
   if (deterministic === undefined) throw new Error("the store can be simulated");
-  const plan = huntPlan(1, { system, deterministic, mutant: null, timeLimitMs: 5_000, ratePerS: 50 });
+  const plan = huntPlan(1, { system, deterministic, timeLimitMs: 5_000, ratePerS: 50 });
   const real = realPlan(plan, faultsCarriedOut(events), { on: "local", seed: 7, ratePerS: null });
   expect(real).toMatchObject({ on: "local", seed: 7, nodes: plan.nodes, rate_per_s: 50, time_limit_ms: 5_000 });
   expect(real.nemesis.faults).toHaveLength(2);

@@ -2,12 +2,12 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { buildMutant } from "../../system/store/mutants/index.js";
+import { buildPatched } from "../../system/store/patch.js";
 import { temporaryFolder } from "../../test/testing/minos.js";
 import { UsageError } from "../../run/exit-code.js";
 import { readReplayFile } from "./replay-file.js";
 
-const good = readReplayFile("regressions/m14/replay.json");
+const good = readReplayFile("system/store/regressions/m14/replay.json");
 
 function readWith(fields: object) {
   const path = join(temporaryFolder(), "replay.json");
@@ -36,10 +36,7 @@ test("the short runs and large seeds of a hunt are accepted", () => {
 test("a patch changes no file outside of the sources", async () => {
   const folder = temporaryFolder();
   writeFileSync(join(folder, "beside"), "old");
-  const mutant = { patch: { file: "../beside", find: "old", replace: "new" } };
-  const places = { sourceDirectory: temporaryFolder(), outDirectory: join(folder, "out") };
-  await expect(buildMutant({ mutant, ...places, build: () => Promise.resolve() })).rejects.toThrow(
-    "not among the sources",
-  );
+  const patch = { file: "../beside", find: "old", replace: "new" };
+  await expect(buildPatched(patch, join(folder, "out"))).rejects.toThrow("not among the sources");
   expect(readFileSync(join(folder, "beside"), "utf8")).toBe("old");
 });

@@ -2,21 +2,21 @@
 import { createHash } from "node:crypto";
 import { basename, join } from "node:path";
 import * as v from "valibot";
-import type { Patch } from "../../system/store/mutants/index.js";
+import { patchSchema, plantedBug, type Patch } from "../../system/index.js";
 import { quoted } from "../../run/command-line.js";
 import { UsageError } from "../../run/exit-code.js";
 import { allowingCode, checkedPlan, parseContent } from "../../plan/foreign-plan.js";
 import { historyText, type JudgedSimulation } from "../../plan/simulate-and-judge.js";
 import type { Plan } from "../../run/plan.js";
 import { makeFolder, readJson, writeJson } from "../../run/stored-runs/store.js";
-import { isPath, patchSchema, readPatch } from "../../plan/systems.js";
+import { patchFileOf, withKnownBad } from "../../plan/planted-bugs.js";
 
 export interface ReplayFile {
   readonly format: "minos-replay";
   readonly version: 1;
   /** The whole plan: seed, size, load, schedule of faults, build. */
   readonly plan: Plan;
-  /** The user's own patch, which `plan.mutant` names. Older files have only its path there. */
+  /** The user's own patch, which the plan's settings name. */
   readonly patch?: Patch;
   readonly summary: string;
   readonly valid: boolean | "unknown";
@@ -44,27 +44,27 @@ export function readReplayFile(path: string): ReplayFile {
   const plan = checkedPlan(file.plan, path);
   if (plan.on !== "simulation") throw new UsageError(`${path} is damaged: its plan is not one of a simulated run`);
   const rest = parseContent(besidePlan, file, path);
-  if (rest.patch !== undefined && !isPath(plan.mutant ?? ""))
+  if (rest.patch !== undefined && patchFileOf(plan) === null)
     throw new UsageError(`${path} is damaged: it contains a patch that its plan does not name`);
   return { format: file.format, version: file.version, plan, ...rest };
 }
 
 /** Writes the file's patch, if it has one, below `parent`. Returns the plan with that path. */
 export function unpackPlan({ plan, patch }: ReplayFile, parent: string): Plan {
-  if (patch === undefined || plan.mutant === null) return plan;
+  const named = patchFileOf(plan);
+  if (patch === undefined || named === null) return plan;
   const hash = createHash("sha256").update(JSON.stringify(patch)).digest("hex");
   const folder = join(parent, `patch-${hash.slice(0, 16)}`);
   makeFolder(folder);
-  const mutant = join(folder, basename(plan.mutant));
-  writeJson(mutant, patch);
-  return { ...plan, mutant };
+  const path = join(folder, basename(named));
+  writeJson(path, patch);
+  return withKnownBad(plan, path);
 }
 
 /** The path of a patch would work on one machine only, and only until the patch changes. */
 function packPlan(plan: Plan): Pick<ReplayFile, "plan" | "patch"> {
-  const { mutant } = plan;
-  if (mutant === null || !isPath(mutant)) return { plan };
-  return { plan: { ...plan, mutant: `${basename(mutant, ".json")}.json` }, patch: readPatch(mutant) };
+  const path = patchFileOf(plan);
+  return path === null ? { plan } : { plan: withKnownBad(plan, basename(path)), patch: plantedBug(path).patch };
 }
 
 /** The replay file of a run in memory. */

@@ -5,9 +5,10 @@ import { huntPlan } from "./hunt-plan.js";
 import { shrink } from "./shrink.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
 import { isNightly } from "../../test/testing/cases.js";
+import { withBug } from "../../system/index.js";
 
 async function prepare(mutant: string | null) {
-  const system = await systemNamed("store")(mutant);
+  const system = await systemNamed("store", { settings: withBug("", mutant) });
   const deterministic = await deterministicOf(system);
   return { system, deterministic };
 }
@@ -20,7 +21,7 @@ function withinLooks(looks: number) {
 
 test("shrinking a stale read removes operations and keeps the fault that deposed the leader", async () => {
   const { system, deterministic } = await prepare("M14");
-  const plan = huntPlan(3001, { system, deterministic, mutant: "M14", timeLimitMs: 10_000, ratePerS: 50 });
+  const plan = huntPlan(3001, { system, deterministic, settings: "bug=M14", timeLimitMs: 10_000, ratePerS: 50 });
   const seen: number[] = [];
   const shrunk = await shrink({
     plan,
@@ -42,7 +43,6 @@ if (isNightly)
     const plan = huntPlan(4021, {
       system,
       deterministic,
-      mutant: "M14",
       settings: "spares=0",
       timeLimitMs: 10_000,
       ratePerS: 50,
@@ -63,7 +63,7 @@ if (isNightly)
 
 test("a plan that does not fail cannot be shrunk", async () => {
   const { system, deterministic } = await prepare(null);
-  const plan = huntPlan(3, { system, deterministic, mutant: null, timeLimitMs: 2_000, ratePerS: 20 });
+  const plan = huntPlan(3, { system, deterministic, timeLimitMs: 2_000, ratePerS: 20 });
   const options = { plan, system, deterministic, classes: ["stale read"], limitMs: 5_000, onProgress: () => undefined };
   expect(await shrink(options)).toBeNull();
 });

@@ -1,13 +1,13 @@
 // Turns what `minos jobs` was asked into a job, and refuses what could not work on the engine.
-import { mutants } from "../../system/store/mutants/index.js";
-import { unknownWord, UsageError } from "../../run/exit-code.js";
+import { patchFileOf, refuseUnknownBug } from "../../plan/planted-bugs.js";
+import { UsageError } from "../../run/exit-code.js";
 import type { Campaign } from "../many-runs/campaign-file.js";
 import { parsePlanFile } from "../../plan/plan-file.js";
 import { parseNemesis } from "../../run/nemesis.js";
 import { givenKnobs, workloadNamed } from "../../plan/resolve-plan.js";
 import type { KnobValues } from "../../plan/run-flags.js";
 import { readText } from "../../run/stored-runs/store.js";
-import { isModule, isPath } from "../../plan/systems.js";
+import { isModule } from "../../plan/systems.js";
 import { githubLimits, githubWorkflow } from "./github.js";
 import { defaultImage, durationWord, type Job } from "./job.js";
 import { kubernetesManifest } from "./kubernetes.js";
@@ -93,7 +93,7 @@ function fileOf(path: string): Job["file"] {
 
 /** The knobs of each run, without its seed. */
 function kindsOfRuns({ work, flags }: JobRequest): readonly KnobValues[] {
-  if ("seeds" in work) return [{ ...flags, on: "simulation" }];
+  if ("seeds" in work) return [givenKnobs({ flags: { ...flags, on: "simulation" }, file: null })];
   const { plans, cells } = work.campaign;
   const kinds = new Map(cells.map((cell) => [JSON.stringify({ ...cell, seed: null }), cell]));
   return [...kinds.values()].map(({ entry = 0, workload, nemesis, mutant, on }) => {
@@ -104,12 +104,16 @@ function kindsOfRuns({ work, flags }: JobRequest): readonly KnobValues[] {
 }
 
 /** Checks only what no machine changes, because the workers may have what this machine lacks. */
-function refuseUnknownNames({ system, workload, nemesis, mutant }: KnobValues): void {
+function refuseUnknownNames({ system, workload, nemesis, settings }: KnobValues): void {
   if (typeof workload === "string" && !isModule(String(system))) workloadNamed(workload);
   if (typeof nemesis === "string") parseNemesis(nemesis);
-  if (typeof mutant === "string" && !isPath(mutant) && !mutants.has(mutant))
-    throw unknownWord("planted bug", mutant, mutants.keys());
+  refuseUnknownBug(buildOf({ system, settings }));
 }
+
+const buildOf = ({ system, settings }: Partial<Record<"system" | "settings", unknown>>) => ({
+  system: typeof system === "string" ? system : "store",
+  settings: typeof settings === "string" ? settings : "",
+});
 
 function refuseOddWords({ engine, work, words, image, volume }: JobRequest): void {
   const odd = [...words, "path" in work ? work.path : ""].find((word) => /[\p{Cc}\u2028\u2029]/u.test(word));
@@ -139,7 +143,7 @@ function refuseWhatImageLacks({ engine, work, words, image }: JobRequest, kinds:
   const [lacking] = [
     ...("path" in work && isCode(work.path) ? [`the module ${work.path}`] : []),
     ...kinds.flatMap(({ system }) => (typeof system === "string" && system !== "store" ? `the system ${system}` : [])),
-    ...kinds.flatMap(({ mutant }) => (typeof mutant === "string" && isPath(mutant) ? `the patch ${mutant}` : [])),
+    ...kinds.flatMap((kind) => patchFileOf(buildOf(kind)) ?? []).map((path) => `the patch ${path}`),
     ...(words.some((word) => word.startsWith("--toxiproxy")) ? ["Toxiproxy"] : []),
   ];
   if (lacking !== undefined)

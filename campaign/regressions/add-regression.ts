@@ -3,7 +3,7 @@ import { existsSync, rmSync, statSync } from "node:fs";
 import { basename, join, relative } from "node:path";
 import { fieldOf, maxBytesOf, messageOf, readBounded, type JsonValue } from "../../history/index.js";
 import { processFolder, scratchFolder } from "../../cluster/index.js";
-import { mutants } from "../../system/store/mutants/index.js";
+import { knownBadOf, storyOf, withKnownBad } from "../../plan/planted-bugs.js";
 import { UsageError } from "../../run/exit-code.js";
 import { checkedPlan, refuseCode } from "../../plan/foreign-plan.js";
 import { readReplayFile, unpackPlan } from "../hunt/replay-file.js";
@@ -52,21 +52,15 @@ export async function addRegression(
   const source = sourceOf(input.from);
   if (source.kind === "plan" && input.allowCode !== true)
     refuseCode(input.knownBad === null ? source.plan : { system: source.plan.system }, input.from);
-  const knownBad = input.knownBad ?? (source.kind === "plan" ? source.plan.mutant : null);
+  const knownBad = input.knownBad ?? (source.kind === "plan" ? knownBadOf(source.plan) : null);
   const folder = regressionFolder(input.root, input.name ?? nameOf(source, knownBad));
   const { file, beside } =
     source.kind === "history"
       ? makeHistory(source.file, input.reading)
       : await makeOfPlan(source.plan, knownBad, folder, input);
-  const regression = { ...file, title: input.title ?? storyOf(knownBad) ?? file.title };
+  const regression = { ...file, title: input.title ?? (knownBad === null ? null : storyOf(knownBad)) ?? file.title };
   writeRegression(folder, { file: regression, beside });
   return { folder, regression };
-}
-
-/** The first sentence about a planted bug. It is a clearer title than a checker's finding. */
-function storyOf(knownBad: string | null): string | null {
-  const story = knownBad === null ? undefined : mutants.get(knownBad)?.story;
-  return story === undefined ? null : (/^[^]*?[.:](?= |$)/.exec(story)?.[0].replace(/:$/, ".") ?? story);
 }
 
 async function makeOfPlan(
@@ -85,7 +79,7 @@ async function makeOfPlan(
   const isPatch = isPath(knownBad) && !isModule(knownBad);
   const stored = isPatch ? basename(knownBad) : isPath(knownBad) ? relative(folder, knownBad) : knownBad;
   const patches = isPatch ? [{ name: stored, from: knownBad }] : [];
-  const plan: Plan = { ...source, mutant: null, build: null };
+  const plan: Plan = { ...withKnownBad(source, null), build: null };
   const { on, seed } = plan;
   if (on === "stdio") throw new UsageError("a run of a program cannot be a regression");
   if (measure === null && on === "simulation") {

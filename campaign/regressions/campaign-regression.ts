@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { UsageError } from "../../run/exit-code.js";
 import { runOnCluster, type ClusterRun } from "./cluster-runs.js";
 import type { CiSurroundings } from "./regression-run.js";
-import { knownBadOf, type CampaignRegression, type RegressionFile } from "./regressions.js";
+import { knownBadIn, type CampaignRegression, type RegressionFile } from "./regressions.js";
 import { reasonOf, type Outcome } from "./trial.js";
 
 export async function performCampaignRegression(
@@ -20,7 +20,7 @@ export async function performCampaignRegression(
   if (current !== null) return current;
   const bad: Outcome[] = [];
   for (const seed of seeds) {
-    const ended = await runOnCluster({ planFile, on, seed, knownBad: knownBadOf(regression) }, surroundings);
+    const ended = await runOnCluster({ planFile, on, seed, knownBad: knownBadIn(regression) }, surroundings);
     bad.push(ended.outcome);
     if (ended.classes.some((one) => classes.includes(one)))
       return { kind: "held", why: `${name} is still convicted, in run ${bad.length}`, runs: now.length };

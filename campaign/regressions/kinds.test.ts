@@ -11,7 +11,6 @@ import { performRegression } from "./regression-run.js";
 import { readRegressions, type Regression } from "./regressions.js";
 import { historyText } from "../../plan/simulate-and-judge.js";
 import { readReplayFile } from "../hunt/replay-file.js";
-import { systemNamed } from "../../plan/systems.js";
 import { tryPlan } from "./schedule-regression.js";
 
 const surroundings = { program: "", storeRoot: "store", signal: new AbortController().signal };
@@ -37,7 +36,7 @@ function only(root: string): Regression {
 /** Takes the history of a simulated run, with or without the bug. */
 async function historyFile(name: string, mutant: string | null): Promise<string> {
   const { plan } = readReplayFile(`regressions/${name}/replay.json`);
-  const { hunted } = await tryPlan(plan, mutant, await systemNamed("store")(mutant));
+  const { hunted } = await tryPlan(plan, mutant);
   const path = join(folder(), `${name}.jsonl`);
   writeFileSync(path, historyText(hunted.run));
   return path;
@@ -95,8 +94,8 @@ function cluster(ends: (seed: number, isBad: boolean) => "valid" | "violated" | 
   const root = folder();
   const from = join(root, "run");
   mkdirSync(from);
-  const { plan } = readReplayFile("regressions/m14/replay.json");
-  writeFileSync(join(from, "plan.json"), JSON.stringify({ ...plan, on: "local", seed: 5, mutant: "M14" }));
+  const { plan } = readReplayFile("system/store/regressions/m14/replay.json");
+  writeFileSync(join(from, "plan.json"), JSON.stringify({ ...plan, on: "local", seed: 5, settings: "bug=M14" }));
   const answers = Object.fromEntries(
     [5, 6, 7].flatMap((seed) => [false, true].map((isBad) => [`${seed} ${isBad}`, ends(seed, isBad)])),
   );
@@ -168,7 +167,7 @@ test.each([
 
 if (isNightly)
   test("the baseline decides whether a cost holds, is slower, or is undecided", async () => {
-    const found = readRegressions("regressions").find(({ name }) => name === "accept-after-own-fsync");
+    const found = readRegressions("system/store/regressions").find(({ name }) => name === "accept-after-own-fsync");
     if (found?.kind !== "performance") throw new Error("the regression is gone");
     const regression = { ...found, seeds: found.seeds.slice(-1) };
     const kindAt = async (baseline: number) => performPerformance({ ...regression, baseline }, surroundings);

@@ -3,18 +3,17 @@
 // so that other load on the machine affects both.
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import type { DeterministicSystem } from "../../cluster/index.js";
 import { operationsOf, readHistory } from "../../history/index.js";
 import { UsageError } from "../../run/exit-code.js";
 import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 import type { Plan } from "../../run/plan.js";
-import { deterministicOf } from "../../plan/systems.js";
+import { withKnownBad } from "../../plan/planted-bugs.js";
+import { deterministicOf, systemNamed } from "../../plan/systems.js";
 import { outcomeOfCurrent } from "./campaign-regression.js";
 import { runOnCluster, type ClusterRun } from "./cluster-runs.js";
 import { figureOf, measures, type MeasuredRun, type MeasureName } from "./measures.js";
 import type { CiSurroundings } from "./regression-run.js";
-import { knownBadOf, processorMsSince, type PerformanceRegression, type RegressionFile } from "./regressions.js";
-import { buildNamed, type SystemBuild } from "./schedule-regression.js";
+import { knownBadIn, processorMsSince, type PerformanceRegression, type RegressionFile } from "./regressions.js";
 import { reasonOf, type Outcome } from "./trial.js";
 import { readJson } from "../../run/stored-runs/store.js";
 
@@ -72,28 +71,19 @@ function ofKnownBad(outcome: Outcome, knownBad: string): Outcome {
   return { kind, why: `the known-bad build ${knownBad}: ${reasonOf(outcome)}` };
 }
 
-interface SimulatedBuild extends SystemBuild {
-  readonly deterministic: DeterministicSystem;
-}
-
 type Runner = (seed: number, knownBad: string | null) => Promise<MeasuredRun | Outcome>;
 
 async function runnerOf(comparison: Comparison, surroundings: CiSurroundings): Promise<Runner> {
-  const { on, plan, planFile, knownBad } = comparison;
+  const { on, plan, planFile } = comparison;
   if (on === "stdio") throw new UsageError("a run of a program cannot be a regression");
   if (on !== "simulation")
     return (seed, build) => real({ planFile, on: on as "local" | "docker", seed, knownBad: build }, surroundings);
-  const make = async (name: string | null): Promise<SimulatedBuild> => {
-    const build = await buildNamed(plan.system, name);
-    return { ...build, deterministic: await deterministicOf(build.system) };
-  };
-  const [now, bad] = [await make(null), await make(knownBad)];
-  return (seed, build) => simulated({ ...plan, seed }, build === null ? now : bad);
+  return (seed, build) => simulated(withKnownBad({ ...plan, seed }, build));
 }
 
-async function simulated(plan: Plan, build: SimulatedBuild): Promise<MeasuredRun | Outcome> {
-  const { system, mutant, deterministic } = build;
-  const hunted = await simulateAndJudge({ ...plan, mutant, build: system.buildHash }, system, deterministic);
+async function simulated(plan: Plan): Promise<MeasuredRun | Outcome> {
+  const system = await systemNamed(plan.system, plan);
+  const hunted = await simulateAndJudge({ ...plan, build: system.buildHash }, system, await deterministicOf(system));
   const [violation] = hunted.verdict.violations;
   if (violation !== undefined) return { kind: "violated", violation, good: hunted };
   return { operations: operationsOf(hunted.run.events), counts: hunted.run.counts };
@@ -116,7 +106,7 @@ export async function performPerformance(
   const { folder, on, measure, seeds, baseline, band } = regression;
   const planFile = join(folder, "plan.json");
   const plan = readJson(planFile) as Plan;
-  const compared = { on, measure, seeds, plan, planFile, knownBad: knownBadOf(regression) };
+  const compared = { on, measure, seeds, plan, planFile, knownBad: knownBadIn(regression) };
   const figures = await figuresOf(compared, surroundings);
   if ("kind" in figures) return figures;
   const { now, bad } = figures;

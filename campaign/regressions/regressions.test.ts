@@ -10,9 +10,8 @@ import { junitOf, sarifOf } from "./ci-files.js";
 import { annotationsOf } from "./ci-github.js";
 import { ciLines, exitCodeOfCi, type CiResult } from "./ci-report.js";
 import { regressionTrial } from "./regression-run.js";
-import { knownBadOf, readRegressions, type Regression, type ScheduleRegression } from "./regressions.js";
+import { knownBadIn, readRegressions, type Regression, type ScheduleRegression } from "./regressions.js";
 import { tryPlan } from "./schedule-regression.js";
-import { systemNamed } from "../../plan/systems.js";
 
 const surroundings = { program: "", storeRoot: "store", signal: new AbortController().signal };
 const adding = { ...surroundings, name: null, title: null, knownBad: null, measure: null, reading: {} };
@@ -24,8 +23,8 @@ function folder(): string {
 }
 
 function m13(): ScheduleRegression {
-  const found = readRegressions("regressions").find(({ name }) => name === "m13");
-  if (found?.kind !== "schedule") throw new Error("regressions/m13 is gone");
+  const found = readRegressions("system/store/regressions").find(({ name }) => name === "m13");
+  if (found?.kind !== "schedule") throw new Error("system/store/regressions/m13 is gone");
   return found;
 }
 
@@ -34,8 +33,8 @@ function m13(): ScheduleRegression {
  * good one's.
  */
 async function violated(regression: ScheduleRegression): Promise<CiResult> {
-  const mutant = knownBadOf(regression);
-  const { hunted } = await tryPlan(regression.replay.plan, mutant, await systemNamed("store")(mutant));
+  const mutant = knownBadIn(regression);
+  const { hunted } = await tryPlan(regression.replay.plan, mutant);
   const [violation] = hunted.verdict.violations;
   if (violation === undefined) throw new Error("no violation");
   return {
@@ -55,7 +54,7 @@ const same = (path: string): string => path;
 
 test("there is a regression for each planted bug", () => {
   const bugs = [...mutants.values()].filter(({ kind }) => kind !== "control").map(({ id }) => id);
-  const guarded = readRegressions("regressions").map((one) => ("known_bad" in one ? one.known_bad : null));
+  const guarded = readRegressions("system/store/regressions").map((one) => ("known_bad" in one ? one.known_bad : null));
   expect(bugs.length).toBeGreaterThanOrEqual(23);
   expect(guarded).toEqual(expect.arrayContaining(bugs));
 });
@@ -109,7 +108,7 @@ test("every format shows a violation's class, sentence, faults and replay line, 
 
 test("a replay file becomes a regression, unless its known-bad build passes or the system fails", async () => {
   const root = folder();
-  const add = { ...adding, root, from: "regressions/m13/replay.json", name: "again" };
+  const add = { ...adding, root, from: "system/store/regressions/m13/replay.json", name: "again" };
   const made = await addRegression(add);
   expect(made.regression).toMatchObject({
     kind: "schedule",
@@ -129,7 +128,7 @@ test("a replay file becomes a regression, unless its known-bad build passes or t
 test("a regression that asks for no event, or is of no known kind, is refused as damaged: it would pass by doing nothing", () => {
   for (const change of [{ events: {} }, { kind: "prayer" }, { known_bad: "" }]) {
     const root = folder();
-    cpSync("regressions/m13", join(root, "m13"), { recursive: true });
+    cpSync("system/store/regressions/m13", join(root, "m13"), { recursive: true });
     const path = join(root, "m13", "regression.json");
     const file = JSON.parse(readFileSync(path, "utf8")) as object;
     writeFileSync(path, JSON.stringify({ ...file, ...change }));
@@ -141,7 +140,7 @@ test("a regression that asks for no event, or is of no known kind, is refused as
 
 test("an older file without a kind holds a schedule", () => {
   const root = folder();
-  cpSync("regressions/m13", join(root, "m13"), { recursive: true });
+  cpSync("system/store/regressions/m13", join(root, "m13"), { recursive: true });
   const path = join(root, "m13", "regression.json");
   const { kind: _, ...file } = JSON.parse(readFileSync(path, "utf8")) as { readonly kind: string };
   writeFileSync(path, JSON.stringify(file));

@@ -162,7 +162,7 @@ function readRegression(root: string, name: string): Regression {
 }
 
 /** The known-bad build as a value of `--mutant`. */
-export function knownBadOf({ known_bad: bad, folder }: Pick<CampaignRegression, "known_bad" | "folder">): string {
+export function knownBadIn({ known_bad: bad, folder }: Pick<CampaignRegression, "known_bad" | "folder">): string {
   return isPath(bad) ? join(folder, bad) : bad;
 }
 

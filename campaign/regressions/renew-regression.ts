@@ -4,9 +4,10 @@ import { UsageError } from "../../run/exit-code.js";
 import { hunt } from "../hunt/hunt.js";
 import { huntPlan, loadOf, usualLoad } from "../hunt/hunt-plan.js";
 import { shrink } from "../hunt/shrink.js";
-import { deterministicOf } from "../../plan/systems.js";
-import { knownBadOf, writeRegression, type RegressionFile, type ScheduleRegression } from "./regressions.js";
-import { buildNamed, makeSchedule, performSchedule } from "./schedule-regression.js";
+import { withKnownBad, type BuildChoice } from "../../plan/planted-bugs.js";
+import { deterministicOf, systemNamed } from "../../plan/systems.js";
+import { knownBadIn, writeRegression, type RegressionFile, type ScheduleRegression } from "./regressions.js";
+import { makeSchedule, performSchedule } from "./schedule-regression.js";
 
 interface RenewOptions {
   readonly huntMs: number;
@@ -25,12 +26,12 @@ export async function whyRenew(regression: ScheduleRegression): Promise<string |
 export async function renewRegression(regression: ScheduleRegression, options: RenewOptions): Promise<RegressionFile> {
   const { name, folder, replay, known_bad: stored, title } = regression;
   const { huntMs, shrinkMs, signal, onProgress } = options;
-  const knownBad = knownBadOf(regression);
-  const { system, mutant } = await buildNamed(replay.plan.system, knownBad);
-  const load = { ...usualLoad, ...loadOf(replay.plan) };
+  const knownBad = knownBadIn(regression);
+  const bad = withKnownBad<BuildChoice>({ system: replay.plan.system }, knownBad);
+  const system = await systemNamed(bad.system, bad);
+  const load = { ...usualLoad, ...loadOf(replay.plan), settings: bad.settings };
   const report = await hunt({
-    system: mutant === null ? knownBad : replay.plan.system,
-    mutant,
+    system: bad.system,
     ...load,
     firstSeed: replay.plan.seed + 1,
     seeds: null,
@@ -47,7 +48,7 @@ export async function renewRegression(regression: ScheduleRegression, options: R
       "give it more --search-time",
     );
   const deterministic = await deterministicOf(system);
-  const plan = huntPlan(found.seed, { system, deterministic, mutant, ...load });
+  const plan = huntPlan(found.seed, { system, deterministic, ...load });
   const { classes } = found;
   const shrunk = await shrink({
     plan,
@@ -57,7 +58,7 @@ export async function renewRegression(regression: ScheduleRegression, options: R
     limitMs: shrinkMs,
     onProgress: ({ tried }) => onProgress(`${name}: seed ${found.seed} shows it; made smaller in ${tried} tries`),
   });
-  const small = { ...(shrunk?.hunted.plan ?? plan), system: replay.plan.system, mutant: null };
+  const small = { ...(shrunk?.hunted.plan ?? plan), system: replay.plan.system };
   const made = await makeSchedule(`seed ${found.seed}`, small, { knownBad, stored });
   const file = { ...made.file, title };
   writeRegression(folder, { ...made, file });

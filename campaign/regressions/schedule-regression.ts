@@ -2,7 +2,7 @@
 // and both must reach the same events.
 import { relative } from "node:path";
 import { messageOf } from "../../history/index.js";
-import type { System, TraceEvent } from "../../cluster/index.js";
+import type { TraceEvent } from "../../cluster/index.js";
 import type { UnknownReason, Verdict } from "../../checker/index.js";
 import { Trace } from "../../simulation/index.js";
 import { UsageError } from "../../run/exit-code.js";
@@ -11,8 +11,9 @@ import { scenesIn, triggersIn, withWorkload } from "../hunt/plan-lists.js";
 import { replayOf } from "../hunt/replay-file.js";
 import type { Plan } from "../../run/plan.js";
 import { finalReadsOption, listOption } from "../../run/listed-load.js";
-import { deterministicOf, isModule, isPath, systemNamed } from "../../plan/systems.js";
-import { knownBadOf, processorMsSince, type MadeRegression, type ScheduleRegression } from "./regressions.js";
+import { withKnownBad } from "../../plan/planted-bugs.js";
+import { deterministicOf, isPath, systemNamed } from "../../plan/systems.js";
+import { knownBadIn, processorMsSince, type MadeRegression, type ScheduleRegression } from "./regressions.js";
 import type { Outcome } from "./trial.js";
 
 export interface TriedPlan {
@@ -30,11 +31,13 @@ interface CountedEvent {
   readonly isLoss?: boolean;
 }
 
-/** Runs a plan on a build and counts the trace events. */
-export async function tryPlan(plan: Plan, mutant: string | null, system: System): Promise<TriedPlan> {
+/** Runs a plan on a known-bad build, or on the current one for null, and counts the trace events. */
+export async function tryPlan(given: Plan, knownBad: string | null): Promise<TriedPlan> {
+  const plan = withKnownBad(given, knownBad);
+  const system = await systemNamed(plan.system, plan);
   const deterministic = await deterministicOf(system);
   const trace = new Trace(deterministic);
-  const built: Plan = { ...plan, mutant, build: system.buildHash };
+  const built: Plan = { ...plan, build: system.buildHash };
   const hunted = await simulateAndJudge(built, system, deterministic, trace);
   const events = new Map<string, CountedEvent>();
   for (const event of trace.events()) {
@@ -45,20 +48,6 @@ export async function tryPlan(plan: Plan, mutant: string | null, system: System)
 }
 
 const countIn = (events: Events, name: string): number => events.get(name)?.count ?? 0;
-
-/** The current build or a known-bad one. */
-export interface SystemBuild {
-  readonly system: System;
-  /** Null for a module, which is a separate system. */
-  readonly mutant: string | null;
-}
-
-/** Loads the known-bad build, or the current one for null. */
-export async function buildNamed(system: string, knownBad: string | null): Promise<SystemBuild> {
-  return knownBad !== null && isModule(knownBad)
-    ? { system: await systemNamed(knownBad)(null), mutant: null }
-    : { system: await systemNamed(system)(knownBad), mutant: knownBad };
-}
 
 function describe(event: TraceEvent): Omit<CountedEvent, "count"> & { readonly name: string | null } {
   switch (event.what) {
@@ -95,7 +84,7 @@ function isOnlySmall({ valid, unknown }: Pick<Verdict, "valid" | "unknown">): bo
 
 export async function performSchedule(regression: ScheduleRegression): Promise<Outcome> {
   const { plan } = regression.replay;
-  const good = await tryPlan(plan, null, await systemNamed(plan.system)(null));
+  const good = await tryPlan(plan, null);
   const { verdict } = good.hunted;
   const [violation] = verdict.violations;
   if (verdict.valid === false) {
@@ -112,14 +101,13 @@ export async function performSchedule(regression: ScheduleRegression): Promise<O
 
 async function whyNotRed(regression: ScheduleRegression): Promise<string | null> {
   const { known_bad: name, replay, classes, events } = regression;
-  let build: SystemBuild;
+  let bad: TriedPlan;
   try {
-    build = await buildNamed(replay.plan.system, knownBadOf(regression));
+    bad = await tryPlan(replay.plan, knownBadIn(regression));
   } catch (error) {
     const reason = messageOf(error);
     return `its known-bad build ${name} cannot be made: ${reason}`;
   }
-  const bad = await tryPlan(replay.plan, build.mutant, build.system);
   const { valid, violations, summary } = bad.hunted.verdict;
   if (valid !== false) return `its known-bad build ${name} is not convicted any more: ${summary}`;
   if (!violations.some((violation) => classes.includes(violation.class)))
@@ -172,8 +160,7 @@ export async function makeSchedule(
   { knownBad, stored }: { readonly knownBad: string; readonly stored: string },
 ): Promise<MadeRegression> {
   const cpu = process.cpuUsage();
-  const now = await systemNamed(plan.system)(null);
-  const good = await tryPlan(plan, null, now);
+  const good = await tryPlan(plan, null);
   const { verdict } = good.hunted;
   if (verdict.valid !== true && !isOnlySmall(verdict))
     throw new UsageError(
@@ -182,19 +169,17 @@ export async function makeSchedule(
         ? "fix it first: a regression shows that a bug has not come back"
         : "a schedule that leaves the system without a verdict shows nothing; take another seed",
     );
-  const build = await buildNamed(plan.system, knownBad);
-  const bad = await tryPlan(plan, build.mutant, build.system);
+  const bad = await tryPlan(plan, knownBad);
   const { valid, violations, summary } = bad.hunted.verdict;
   if (valid !== false) throw new UsageError(`${knownBad} is not convicted by ${from}: ${summary}`);
   const tookMs = processorMsSince(cpu);
-  const calm = await tryPlan(calmed(plan), null, now);
+  const calm = await tryPlan(calmed(plan), null);
   const events = eventsToReach(good.events, bad.events, calm.events);
   if (Object.keys(events).length === 0)
     throw new UsageError(`${from} reaches no event that both builds have in common`);
   const replay = replayOf(bad.hunted);
   // An absolute path would work on one machine only.
   const system = isPath(plan.system) ? relative(process.cwd(), plan.system) : plan.system;
-  const mutant = build.mutant === null ? null : stored;
   return {
     file: {
       format: "minos-regression",
@@ -207,6 +192,6 @@ export async function makeSchedule(
       events,
       took_ms: tookMs,
     },
-    beside: [{ name: "replay.json", json: { ...replay, plan: { ...replay.plan, system, mutant } } }],
+    beside: [{ name: "replay.json", json: { ...replay, plan: { ...replay.plan, system } } }],
   };
 }

@@ -26,7 +26,7 @@ export interface SimulatedSystem {
 export async function simulatedSystems(names: readonly string[]): Promise<readonly SimulatedSystem[]> {
   const all: SimulatedSystem[] = [];
   for (const name of names) {
-    const system = await systemNamed(name)(null);
+    const system = await systemNamed(name);
     const deterministic = await system.deterministic?.();
     if (deterministic !== undefined)
       all.push({ name, system, deterministic, suffix: names.length === 1 ? "" : ` of ${name}` });
@@ -40,7 +40,7 @@ export function seedPlan(
   load: Pick<HuntBase, "timeLimitMs" | "ratePerS"> = usualLoad,
 ): Plan {
   const { system, deterministic } = simulated;
-  return huntPlan(seed, { system, deterministic, mutant: null, ...load });
+  return huntPlan(seed, { system, deterministic, ...load });
 }
 
 const fixedSeeds = { first: 1, count: 50 };
@@ -109,7 +109,6 @@ async function runSeeds(
   };
   const report = await hunt({
     system: simulated.name,
-    mutant: null,
     ...usualLoad,
     firstSeed: first,
     seeds: count,

@@ -4,6 +4,7 @@ import type { Command } from "commander";
 import {
   bisect,
   exitCodes,
+  knownBadOf,
   lookAtCommits,
   readFailure,
   refuseCode,
@@ -62,8 +63,8 @@ async function performBisect(path: string, words: BisectWords, terminal: Termina
     try {
       const repository = await Repository.at(words.repository, signal);
       const [good, bad] = [await repository.commit(words.good, "--good"), await repository.commit(words.bad, "--bad")];
-      if (plan.mutant !== null)
-        terminal.err(`the planted bug ${plan.mutant} is left out: commits are tested as they are`);
+      const bug = knownBadOf(plan);
+      if (bug !== null) terminal.err(`the planted bug ${bug} is left out: commits are tested as they are`);
       terminal.err(`recorded: ${recorded.summary}`);
       const system = words.system === undefined ? plan.system : resolve(words.system);
       return await bisect({

@@ -144,7 +144,7 @@ async function keepViolation(result: TrialResult, store: string, terminal: Termi
   const { plan } = good;
   writeJson(replayFile, replayOf(good));
   try {
-    const system = await systemNamed(plan.system)(plan.mutant);
+    const system = await systemNamed(plan.system, plan);
     const { directory } = await runReplay(replayFile, { plan, system, storeRoot: store, observer: silentObserver });
     return { ...result, replayFile, reportFile: relative(process.cwd(), directory.reportFile) };
   } catch (error) {

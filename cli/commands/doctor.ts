@@ -45,7 +45,7 @@ export function registerDoctor(program: Command, session: Session): void {
       const { terminal } = session;
       const { colors } = terminal;
       const startedMs = performance.now();
-      const system = await systemNamed("store")(null);
+      const system = await systemNamed("store");
       const findings = [
         ...(await localFindings(system)),
         ...(await simulationFindings(system)),
@@ -104,7 +104,7 @@ async function simulationFindings(system: System): Promise<readonly Finding[]> {
   const deterministic = await system.deterministic?.();
   if (deterministic === undefined)
     return [{ what: "simulation", works: false, detail: "the store cannot be simulated", optional: false }];
-  const plan = huntPlan(1, { system, deterministic, mutant: null, timeLimitMs: 2_000, ratePerS: 50 });
+  const plan = huntPlan(1, { system, deterministic, timeLimitMs: 2_000, ratePerS: 50 });
   const first = await simulateAndJudge(plan, system, deterministic);
   const second = await simulateAndJudge(plan, system, deterministic);
   const same = historyText(first.run) === historyText(second.run);

@@ -5,9 +5,11 @@ import { Option, type Command } from "commander";
 import {
   deterministicOf,
   exitCodes,
+  givenKnobs,
   hunt,
   huntPlan,
   HuntRecord,
+  knownBadOf,
   makeStoreFolder,
   parseDuration,
   parseShard,
@@ -135,11 +137,11 @@ const quietEveryMs = 30_000;
 async function performHunt(words: HuntWords, terminal: Terminal): Promise<ExitCode> {
   const { record, base, limitMs } = await (words.resume === undefined ? begin(words) : resume(words, words.resume));
   const { header, tally, directory } = record;
-  const { firstSeed, mutant, shard, seeds, keepGoing } = header;
+  const { firstSeed, settings, shard, seeds, keepGoing } = header;
   const part = shard === null ? "" : `, shard ${shard.index}/${shard.of}`;
   const { runs: before } = tally.progress();
   terminal.err(
-    `hunting from seed ${firstSeed} on ${words.threads} threads${mutant === null ? "" : `, mutant ${mutant}`}${part}` +
+    `hunting from seed ${firstSeed} on ${words.threads} threads${settings === undefined ? "" : `, with ${settings}`}${part}` +
       (before === 0 ? "" : `, after ${before} earlier runs`),
   );
   let lastLineMs = performance.now();
@@ -178,7 +180,7 @@ async function performHunt(words: HuntWords, terminal: Terminal): Promise<ExitCo
 
 /** Builds the system and one plan, so that a wrong name is reported before any thread starts. */
 async function baseOf(asked: Omit<HuntHeader, "build">): Promise<HuntBase> {
-  const system = await systemNamed(asked.system, { on: "simulation", settings: asked.settings })(asked.mutant);
+  const system = await systemNamed(asked.system, { on: "simulation", settings: asked.settings });
   const base = { ...asked, system, deterministic: await deterministicOf(system) };
   huntPlan(asked.firstSeed, base);
   return base;
@@ -191,10 +193,10 @@ async function begin(words: HuntWords) {
   if (job !== undefined && words.shard === undefined)
     throw new UsageError("--job goes with --shard", "see docs/many-machines.md");
   const shard = parseShard(words.shard, runs ?? 0);
-  const { mutant, settings } = knobsFrom({ mutant: words.mutant, set: words.set });
+  const flags = { ...knobsFrom({ mutant: words.mutant, set: words.set }), system: words.system };
+  const { settings } = givenKnobs({ flags, file: null });
   const asked = {
     system: words.system,
-    mutant: mutant?.toString() ?? null,
     timeLimitMs: parseDuration(words.timeLimit ?? "10s", "--time-limit"),
     ratePerS: words.rate,
     workload: words.workload,
@@ -255,8 +257,8 @@ async function keepReplay(found: HuntReport["violated"][number], base: HuntBase,
   const folder = join(resolve(words.store), "hunt");
   makeStoreFolder(folder);
   // A user's own patch is named by its path.
-  const bug = base.mutant === null ? "" : `-${basename(base.mutant, ".json")}`;
-  const file = join(folder, `seed-${found.seed}${bug}.replay.json`);
+  const bug = knownBadOf(plan);
+  const file = join(folder, `seed-${found.seed}${bug === null ? "" : `-${basename(bug, ".json")}`}.replay.json`);
   writeJson(file, replayOf(hunted));
   terminal.out(hunted.verdict.summary);
   terminal.out(`again    ${rerunOfReplay(file, hunted.plan)}`);

@@ -65,7 +65,7 @@ export function registerReplay(program: Command, session: Session): void {
     const changed = knobsFrom({ set: words.set }).settings;
     const plan =
       changed === undefined ? recorded : { ...recorded, settings: [recorded.settings ?? [], changed].flat().join(",") };
-    const system = await systemNamed(plan.system, { on: words.on, settings: plan.settings })(plan.mutant);
+    const system = await systemNamed(plan.system, { on: words.on, settings: plan.settings });
     const refusal = system.refuses(plan.nodes, plan.replication);
     if (refusal !== null) throw new UsageError(`${path}: ${refusal}`);
     if (system.buildHash !== plan.build && words.anyBuild !== true) {
@@ -102,7 +102,7 @@ export function registerReplay(program: Command, session: Session): void {
       valid: verdict.valid,
       summary: verdict.summary,
       seed: plan.seed,
-      mutant: file.plan.mutant,
+      settings: file.plan.settings ?? null,
       build: system.buildHash,
       identical,
       history_sha256: sha256,

@@ -42,7 +42,7 @@ test("a violation is drawn with its class, its sentence, its operations, the fau
   expect(svg.match(/<circle [^>]*r="11"/g)).toHaveLength(3);
   expect(said).toContain("8 of 8 faults confirmed");
   expect(said).toContain(run.rerun);
-  expect(said).toContain("planted bug M14");
+  expect(said).toContain("(bug=M14)");
 });
 
 test("a valid run has no counterexample, and an unknown one gives its reasons", () => {

@@ -48,7 +48,6 @@ function planOf({ plan }: ReportInput): string {
     plural(plan.nodes, "node"),
     `nemesis ${plan.nemesis.name}`,
     `seed ${plan.seed}`,
-    ...(plan.mutant === null ? [] : [`planted bug ${plan.mutant}`]),
   ].join(" · ");
 }
 

@@ -102,7 +102,7 @@ export function sampleRun(options: SampleOptions): ReportInput {
     name: "register-default",
     system: "minos-kv",
     build: "9c41f0b2a7e35d18",
-    mutant: options.outcome === "stale read" ? "M14" : null,
+    ...(options.outcome === "stale read" ? { settings: "bug=M14" } : {}),
     on: "local",
     nodes: 6,
     replication: 3,
@@ -155,6 +155,6 @@ export function sampleRun(options: SampleOptions): ReportInput {
             },
           ]
         : [],
-    rerun: `npx minos run --on local --workload register --nemesis default --seed ${plan.seed}${plan.mutant === null ? "" : ` --mutant ${plan.mutant}`}`,
+    rerun: `npx minos run --on local --workload register --nemesis default --seed ${plan.seed}${plan.settings === undefined ? "" : ` --set ${plan.settings}`}`,
   };
 }

@@ -8,6 +8,6 @@ import { showClientFaults } from "./testing/client-cases.js";
 
 await describeWithDocker("faults of clients in containers", () => {
   test("each is confirmed on and off, and the store answers as if each request had come once", async () => {
-    await showClientFaults(createDockerCluster, await systemNamed("store")(null));
+    await showClientFaults(createDockerCluster, await systemNamed("store"));
   });
 });

@@ -6,9 +6,9 @@ import { systemNamed } from "../../plan/systems.js";
 import { showClientFaults, showUnfaithfulClients } from "./testing/client-cases.js";
 
 test("each fault of clients is confirmed on and off, and the store answers as if each request had come once", async () => {
-  await showClientFaults(createLocalCluster, await systemNamed("store")(null));
+  await showClientFaults(createLocalCluster, await systemNamed("store"));
 });
 
 test("a fault of clients that was not carried out is not confirmed", async () => {
-  await showUnfaithfulClients(createLocalCluster, await systemNamed("store")(null));
+  await showUnfaithfulClients(createLocalCluster, await systemNamed("store"));
 });

@@ -7,10 +7,10 @@ import { showDiskDamage, showTruncation } from "./testing/disk-cases.js";
 
 await describeWithDocker("damage to disks in containers", () => {
   test("a flipped bit and a wiped disk are each refused permanently, and the others serve", async () => {
-    await showDiskDamage(createDockerCluster, await systemNamed("store")(null));
+    await showDiskDamage(createDockerCluster, await systemNamed("store"));
   });
 
   test("a truncated log is refused, and the others serve", async () => {
-    await showTruncation(createDockerCluster, await systemNamed("store")(null));
+    await showTruncation(createDockerCluster, await systemNamed("store"));
   });
 });

@@ -24,7 +24,7 @@ await describeWithDocker("full disks in containers", () => {
     };
     await withStore(
       limited,
-      await systemNamed("store")(null),
+      await systemNamed("store"),
       async (store) => {
         const { records, healed } = await store.damage(
           [{ kind: "disk-full", target: { by: "name", nodes: [n3] }, at_ms: 0, for_ms: 300 }],
@@ -50,7 +50,7 @@ await describeWithDocker("full disks in containers", () => {
   test("a size-limited disk is not wiped, because its volume would be reused", async () => {
     await withStore(
       limited,
-      await systemNamed("store")(null),
+      await systemNamed("store"),
       async (store) => {
         const { records } = await store.damage([
           { kind: "wipe-disk", target: { by: "name", nodes: [n3] }, at_ms: 0, for_ms: 300 },

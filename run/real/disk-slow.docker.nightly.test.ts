@@ -41,6 +41,6 @@ await describeWithDocker("slow disks in containers", () => {
       expect(await partOf(store.cluster, "resources").probeWrites(n2, bytes)).toMatchObject({ bytes });
       await partOf(store.cluster, "resources").slowDisk(n3, null);
     };
-    await withStore(createDockerCluster, await systemNamed("store")(null), act, three);
+    await withStore(createDockerCluster, await systemNamed("store"), act, three);
   });
 });

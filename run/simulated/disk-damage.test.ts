@@ -10,15 +10,16 @@ import { simulateAndJudge, historyText, type JudgedSimulation } from "../../plan
 import type { Plan } from "../plan.js";
 import { drawDamage } from "../../campaign/hunt/draw-swarm.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
+import { withBug } from "../../system/index.js";
 
 const kinds = ["bit-flip", "latent-error", "wipe-disk"] as const;
 type Kind = (typeof kinds)[number];
 const names: readonly string[] = kinds;
 
 async function store(mutant: string | null = null) {
-  const system = await systemNamed("store")(mutant);
+  const system = await systemNamed("store", { settings: withBug("", mutant) });
   const deterministic = await deterministicOf(system);
-  return { system, deterministic, mutant };
+  return { system, deterministic };
 }
 
 const faultOf = (kind: Kind, node: string, at_ms = 1_500): Fault => {
@@ -102,7 +103,7 @@ test("seeds draw damage from a stream of its own, with every kind, and most draw
   const base = await store();
   const lasting = { ...base.deterministic, survivesLostDisks: false };
   for (let seed = 1; seed <= 40; seed += 1) {
-    const drawn = { mutant: null, timeLimitMs: 10_000, ratePerS: 20 };
+    const drawn = { timeLimitMs: 10_000, ratePerS: 20 };
     const damaged = huntPlan(seed, { ...base, ...drawn });
     const whole = huntPlan(seed, { ...base, deterministic: lasting, ...drawn });
     const others = damaged.nemesis.faults.filter(({ kind }) => !names.includes(kind));

@@ -6,8 +6,8 @@ import type { Plan } from "../plan.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
 import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 
-const system = await systemNamed("store")(null);
-const base = { system, deterministic: await deterministicOf(system), mutant: null, ...usualLoad };
+const system = await systemNamed("store");
+const base = { system, deterministic: await deterministicOf(system), ...usualLoad };
 
 /** Three members and the spare n4. `stages` are those of the changes, with the heals between them. */
 async function runWith(faults: readonly Fault[], name: string, claimed = system) {

@@ -9,7 +9,7 @@ import { simulate } from "./simulate.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
 
 async function leaderless() {
-  const system = await systemNamed("store")(null);
+  const system = await systemNamed("store");
   const deterministic = await deterministicOf(system);
   const silent: DeterministicSystem = {
     ...deterministic,
@@ -23,7 +23,7 @@ async function leaderless() {
       return node;
     },
   };
-  const plan = huntPlan(1, { system, deterministic: silent, mutant: null, timeLimitMs: 1_000, ratePerS: 20 });
+  const plan = huntPlan(1, { system, deterministic: silent, timeLimitMs: 1_000, ratePerS: 20 });
   return { system, silent, plan };
 }
 

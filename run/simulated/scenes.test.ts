@@ -10,17 +10,17 @@ import { drawScenes } from "../../campaign/hunt/draw-scenes.js";
 import { parseScenes, type Scene } from "./scenes.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
 import { isNightly } from "../../test/testing/cases.js";
+import { withBug } from "../../system/index.js";
 
 const draw = (seed: number): readonly Scene[] =>
   drawScenes(createRandom(seed, "test"), { groups: 2, timeLimitMs: 10_000, electionTimeoutMs: 500 });
 
 async function play(mutant: string | null, nodes: number, seed: number, scenes: readonly Scene[]) {
-  const system = await systemNamed("store")(mutant);
+  const system = await systemNamed("store", { settings: withBug("", mutant) });
   const deterministic = await deterministicOf(system);
   const drawn = huntPlan(seed, {
     system,
     deterministic,
-    mutant,
     settings: "spares=0",
     timeLimitMs: 10_000,
     ratePerS: 50,
@@ -102,9 +102,9 @@ test("service is demanded only of nodes connected to every possible leader", () 
 test.each([1_003_143, ...(isNightly ? [1_000_279, 1_001_714] : [])])(
   "seed %i of the store has no violation",
   async (seed) => {
-    const system = await systemNamed("store")(null);
+    const system = await systemNamed("store");
     const deterministic = await deterministicOf(system);
-    const plan = huntPlan(seed, { system, deterministic, mutant: null, timeLimitMs: 60_000, ratePerS: 20 });
+    const plan = huntPlan(seed, { system, deterministic, timeLimitMs: 60_000, ratePerS: 20 });
     const { verdict } = await simulateAndJudge(plan, system, deterministic);
     expect(verdict.violations.map(({ sentence }) => sentence)).toEqual([]);
     expect(verdict.valid).toBe(true);

@@ -5,6 +5,7 @@ import { huntPlan } from "../../campaign/hunt/hunt-plan.js";
 import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
 import { cases } from "../../test/testing/cases.js";
+import { withBug } from "../../system/index.js";
 
 // The controls look like planted bugs but are harmless.
 test.each([
@@ -12,12 +13,12 @@ test.each([
   ["control C1", "C1", cases(20)],
   ["control C2", "C2", cases(20)],
 ])("%s breaks no rule and recovers under the swarm, and some faults took hold", async (_, mutant, seeds) => {
-  const system = await systemNamed("store")(mutant);
+  const system = await systemNamed("store", { settings: withBug("", mutant) });
   const deterministic = await deterministicOf(system);
   let faults = 0;
   let valid = 0;
   for (let seed = 1; seed <= seeds; seed += 1) {
-    const plan = huntPlan(seed, { system, deterministic, mutant, timeLimitMs: 6_000, ratePerS: 40 });
+    const plan = huntPlan(seed, { system, deterministic, timeLimitMs: 6_000, ratePerS: 40 });
     const { verdict, run } = await simulateAndJudge(plan, system, deterministic);
     expect(`seed ${seed}: ${verdict.violations.map(({ sentence }) => sentence).join("; ")}`).toBe(`seed ${seed}: `);
     faults += run.faults;
@@ -28,9 +29,9 @@ test.each([
 });
 
 test("a planted bug is found, and its invariant names it before the history does", async () => {
-  const system = await systemNamed("store")("M19");
+  const system = await systemNamed("store", { settings: "bug=M19" });
   const deterministic = await deterministicOf(system);
-  const plan = huntPlan(1, { system, deterministic, mutant: "M19", timeLimitMs: 6_000, ratePerS: 40 });
+  const plan = huntPlan(1, { system, deterministic, timeLimitMs: 6_000, ratePerS: 40 });
   const { verdict, run } = await simulateAndJudge(plan, system, deterministic);
   expect(verdict.valid).toBe(false);
   expect(run.violations[0]?.invariant).toBe("claims are durable");
@@ -40,9 +41,9 @@ test("a planted bug is found, and its invariant names it before the history does
 });
 
 test("a stale read is seen live, ends the load at once, and the check of the whole history says so too", async () => {
-  const system = await systemNamed("store")("M15");
+  const system = await systemNamed("store", { settings: "bug=M15" });
   const deterministic = await deterministicOf(system);
-  const plan = huntPlan(1000, { system, deterministic, mutant: "M15", timeLimitMs: 10_000, ratePerS: 50 });
+  const plan = huntPlan(1000, { system, deterministic, timeLimitMs: 10_000, ratePerS: 50 });
   const { verdict, run } = await simulateAndJudge(plan, system, deterministic);
   expect(run.seenLive).toMatch(/returned|read/);
   expect(run.endedByViolation).toBe(true);

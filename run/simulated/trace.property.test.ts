@@ -10,15 +10,16 @@ import { huntPlan } from "../../campaign/hunt/hunt-plan.js";
 import { simulateAndJudge, type JudgedSimulation } from "../../plan/simulate-and-judge.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
 import { cases, isNightly } from "../../test/testing/cases.js";
+import { withBug } from "../../system/index.js";
 
 interface Traced extends JudgedSimulation {
   readonly trace: Trace;
 }
 
 async function traced(mutant: string | null, seed: number, recording = true): Promise<Traced> {
-  const system = await systemNamed("store")(mutant);
+  const system = await systemNamed("store", { settings: withBug("", mutant) });
   const deterministic = await deterministicOf(system);
-  const plan = huntPlan(seed, { system, deterministic, mutant, timeLimitMs: 4_000, ratePerS: 50 });
+  const plan = huntPlan(seed, { system, deterministic, timeLimitMs: 4_000, ratePerS: 50 });
   const trace = new Trace(deterministic);
   return { ...(await simulateAndJudge(plan, system, deterministic, recording ? trace : undefined)), trace };
 }

@@ -24,9 +24,9 @@ test("triggers come back from a plan as they were, and what is wrong is named", 
 });
 
 test("an acceptor is killed the moment that its promise leaves, and the run goes on to be valid", async () => {
-  const system = await systemNamed("store")(null);
+  const system = await systemNamed("store");
   const deterministic = await deterministicOf(system);
-  const drawn = huntPlan(4, { system, deterministic, mutant: null, timeLimitMs: 5_000, ratePerS: 40 });
+  const drawn = huntPlan(4, { system, deterministic, timeLimitMs: 5_000, ratePerS: 40 });
   const strike = { on: "Promise", what: "sent", strikes: "sender", from_ms: 0, skips: 0, delay_ms: 0 } as const;
   const trigger = { ...strike, do: "kill", mode: "drop", for_ms: 300, times: 2 } as const;
   const kill = { kind: "kill", target: { by: "leader", group: 0 }, at_ms: 500, for_ms: 1_500, glitch: true } as const;
@@ -43,9 +43,9 @@ test("an acceptor is killed the moment that its promise leaves, and the run goes
 test.each(["fail-fsync", "fill-disk", "slow-disk"] as const)(
   "%s at a follower that has just heard an Accept: it stops or waits, comes back, and the run is valid",
   async (how) => {
-    const system = await systemNamed("store")(null);
+    const system = await systemNamed("store");
     const deterministic = await deterministicOf(system);
-    const drawn = huntPlan(4, { system, deterministic, mutant: null, timeLimitMs: 5_000, ratePerS: 40 });
+    const drawn = huntPlan(4, { system, deterministic, timeLimitMs: 5_000, ratePerS: 40 });
     const strike = {
       on: "Accept",
       what: "received",

@@ -21,7 +21,6 @@ const planSchema = v.object({
   settings: v.optional(text),
   isolation: v.optional(text),
   build: v.nullish(text),
-  mutant: v.nullable(text),
   canary: v.nullish(text),
   on: text,
   nodes: v.pipe(number, v.integer(), v.minValue(1), v.maxValue(nodesAtMost)),

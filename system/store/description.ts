@@ -14,6 +14,7 @@ import type {
   NodeStatus,
   System,
 } from "../../cluster/index.js";
+import { withBug } from "./bug-setting.js";
 import type { SystemBuild } from "./build.js";
 import { drawSettings, leaseOf } from "./draw-settings.js";
 import { durableRanges } from "./runtime/durable-ranges.js";
@@ -35,9 +36,14 @@ export async function loadClient(build: SystemBuild): Promise<ClientModule> {
  * Describes a build as a system under test, with the build's own client.
  * `settings` is `NAME=VALUE,…` (`runtime/settings.ts`). Rejects if one is wrong.
  */
-export async function storeSystem(build: SystemBuild, settings = ""): Promise<System> {
+export async function storeSystem(
+  build: SystemBuild,
+  settings = "",
+): Promise<System & Required<Pick<System, "deterministic">>> {
   const { spares } = parseSettings(settings);
   const client = await loadClient(build);
+  // A simulation adds the settings of its plan.
+  const all = (more = ""): string => withBug(`${settings},${more}`, null);
   return {
     name: build.name,
     version: build.version,
@@ -65,7 +71,8 @@ export async function storeSystem(build: SystemBuild, settings = ""): Promise<Sy
       spares,
       request: ({ how, node }, nodes) => ({ function: `member-${how}`, key: null, input: nodes.indexOf(node) + 1 }),
     },
-    refuses: (nodes, replication, chosen = settings) => refuseSize(nodes, replication, parseSettings(chosen).spares),
+    refuses: (nodes, replication, chosen = settings) =>
+      refuseSize(nodes, replication, parseSettings(withBug(chosen, null)).spares),
     launch: (context) => ({
       program: { kind: "node", directory: build.directory, entry: build.node },
       args: [...nodeArguments(context), ...(settings === "" ? [] : ["--set", settings])],
@@ -81,8 +88,8 @@ export async function storeSystem(build: SystemBuild, settings = ""): Promise<Sy
       const module: unknown = await import(pathToFileURL(join(build.directory, build.simulation)).href);
       const system = (module as { readonly deterministicSystem: DeterministicSystem }).deterministicSystem;
       const createNode: DeterministicSystem["createNode"] = (options, disk) =>
-        system.createNode({ ...options, settings: `${settings},${options.settings ?? ""}` }, disk);
-      return { ...system, createNode, drawSettings, leaseOf: (more) => leaseOf(`${settings},${more}`) };
+        system.createNode({ ...options, settings: all(options.settings) }, disk);
+      return { ...system, createNode, drawSettings, leaseOf: (more) => leaseOf(all(more)) };
     },
   };
 }

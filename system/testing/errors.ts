@@ -59,7 +59,7 @@ export function describeErrors(
     test.for(entry.errors)("$name has the outcome $outcome", async ({ name, outcome }, { onTestFinished }) => {
       const provocation = provocations[name];
       if (provocation === undefined) throw new Error(`no test provokes "${name}"`);
-      const system = await systemNamed(entry.name, { settings: provocation.settings ?? "" })(null);
+      const system = await systemNamed(entry.name, { settings: provocation.settings ?? "" });
       const nodes = system.defaults?.nodes ?? 3;
       const bench = await BenchCluster.create(createLocalCluster, asRegisters(system), { nodes, replication: nodes });
       const { cluster } = bench;

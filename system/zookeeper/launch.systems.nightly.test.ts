@@ -13,7 +13,7 @@ await describeInstalled(entry, "the servers of ZooKeeper", () => {
   test.for(releases)(
     "$version listen on loopback, and call each other back through the proxies",
     async ({ version }, { onTestFinished }) => {
-      const system = await systemNamed(entry.name, { system_version: version })(null);
+      const system = await systemNamed(entry.name, { system_version: version });
       const bench = await BenchCluster.create(createLocalCluster, system, { nodes: 3, replication: 3 });
       const { cluster } = bench;
       onTestFinished(async () => {

@@ -3,7 +3,7 @@
 import { execFileSync } from "node:child_process";
 import { appendFileSync, cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import type { Patch } from "../../system/store/mutants/index.js";
+import type { Patch } from "../../system/index.js";
 
 export interface MadeHistory {
   /** The hash of each commit. The first commit changes nothing. */

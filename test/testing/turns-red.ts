@@ -10,8 +10,7 @@ import { minos, temporaryFolder } from "./minos.js";
 /** A copy of the package with a bug planted in its system. */
 async function packageWithBug(id: string): Promise<string> {
   const root = temporaryFolder();
-  for (const name of ["package.json", "dist", "system", "regressions"])
-    cpSync(resolve(name), join(root, name), { recursive: true });
+  for (const name of ["package.json", "dist", "system"]) cpSync(resolve(name), join(root, name), { recursive: true });
   symlinkSync(resolve("node_modules"), join(root, "node_modules"));
   const mutant = mutants.get(id);
   if (mutant === undefined) throw new Error(`there is no mutant ${id}`);
@@ -35,7 +34,17 @@ export function turnsRed(bugs: readonly (readonly [id: string, violationClass: s
       const cwd = await packageWithBug(id);
       const name = id.toLowerCase();
       const program = join(cwd, "dist", "cli", "main.js");
-      const words = ["ci", "--only", name, "--junit", "j.xml", "--sarif", "s.json"];
+      const words = [
+        "ci",
+        "--regressions",
+        "system/store/regressions",
+        "--only",
+        name,
+        "--junit",
+        "j.xml",
+        "--sarif",
+        "s.json",
+      ];
       const environment = { GITHUB_ACTIONS: "true", GITHUB_STEP_SUMMARY: join(cwd, "summary.md") };
       const ended = await minos(words, { cwd, environment, program });
       expect(ended.code, ended.err).toBe(1);
@@ -45,7 +54,7 @@ export function turnsRed(bugs: readonly (readonly [id: string, violationClass: s
       expect(fault).toMatch(/^fault {4}.+; the schedule: \d+ operations on \d nodes/);
       expect(replay).toBe(`replay   minos replay store/ci/${name}.replay.json`);
       expect(existsSync(join(cwd, report?.replace("report   ", "") ?? ""))).toBe(true);
-      const annotation = `^::error file=regressions/${name}/regression.json,title=${name}%3A ${violationClass}::.*%0Aminos replay store`;
+      const annotation = `^::error file=system/store/regressions/${name}/regression.json,title=${name}%3A ${violationClass}::.*%0Aminos replay store`;
       expect(ended.err).toMatch(new RegExp(annotation, "m"));
       expect(readFileSync(join(cwd, "j.xml"), "utf8")).toMatch(/failures="1" errors="0" skipped="0"/);
       expect(readFileSync(join(cwd, "summary.md"), "utf8")).toMatch(/VIOLATION[^]*What to do/);

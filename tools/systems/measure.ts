@@ -105,7 +105,7 @@ const program = new Command("npm run systems --")
 const options = program.opts<{ list?: true; seeds?: string; resume?: true; parallel: string }>();
 if (!/^[1-9]\d?$/.test(options.parallel)) program.error("--parallel: expected a number from 1 to 99");
 
-const { version } = await systemNamed("store")(null);
+const { version } = await systemNamed("store");
 const store: Subject = { table: "power", system: "store", version, settings: "", claim: "durable", flags: [] };
 const all = [store, ...(await Promise.all((await catalogue()).map(subjectsOf))).flat()];
 const subjects = all.filter((one) => new RegExp(program.args[0] ?? "").test(nameOf(one)));

@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
+import { asRegisters, withBug } from "../../system/index.js";
 import { systemNamed } from "../../campaign/index.js";
 import {
   capabilitiesOf,
@@ -20,7 +21,6 @@ import {
 import { createRandom } from "../../history/index.js";
 import { createLocalCluster } from "../../local/index.js";
 import { agreedLeader, createNemesis, drawSchedule, limitsOf, type Fault } from "../../nemesis/index.js";
-import { asRegisters } from "../../system/index.js";
 import { Ledger } from "./ledger.js";
 
 export interface PowerCutOptions {
@@ -212,8 +212,8 @@ if (process.argv[1] === fileURLToPath(import.meta.url)) {
   const { "system-version": version, set: settings, mutant = null, cuts = 50, seed = 1, control = false } = values;
   const system = await systemNamed(values.system ?? "store", {
     ...(version === undefined ? {} : { system_version: version }),
-    ...(settings === undefined ? {} : { settings }),
-  })(mutant);
+    ...(settings === undefined && mutant === null ? {} : { settings: withBug(settings, mutant) }),
+  });
   // The cluster kills its nodes at an exit, but not at a signal.
   for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.exit(130));
   const row = await measurePowerCuts(system, { cuts: Number(cuts), seed: Number(seed), control, log: console.error });

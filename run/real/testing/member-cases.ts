@@ -14,7 +14,7 @@ const faults: readonly Fault[] = [
 
 /** Each kind is confirmed by two new epochs, and the replaced node then serves the old data. */
 export async function showMemberChanges(create: (options: ClusterOptions) => Cluster): Promise<void> {
-  const system = await systemNamed("store", { settings: "spares=1" })(null);
+  const system = await systemNamed("store", { settings: "spares=1" });
   await withStore(
     create,
     system,

@@ -14,11 +14,11 @@ export interface SeedBytes {
 }
 
 export async function bytesOfSeeds(seeds: readonly number[], timeLimitMs: number): Promise<readonly SeedBytes[]> {
-  const system = await systemNamed("store")(null);
+  const system = await systemNamed("store");
   const deterministic = await deterministicOf(system);
   const all: SeedBytes[] = [];
   for (const seed of seeds) {
-    const plan = huntPlan(seed, { system, deterministic, mutant: null, timeLimitMs, ratePerS: 40 });
+    const plan = huntPlan(seed, { system, deterministic, timeLimitMs, ratePerS: 40 });
     const trace = new Trace(deterministic);
     const { run, verdict } = await simulateAndJudge(plan, system, deterministic, trace);
     const history = historyText(run);

@@ -5,7 +5,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parseKnob } from "../../../campaign/index.js";
-import { applyPatch, mutants, PatchError } from "./index.js";
+import { UsageError } from "../../../cluster/index.js";
+import { applyPatch } from "../patch.js";
+import { mutants } from "./index.js";
 
 const all = [...mutants.values()];
 const idsOf = (kind: string): string[] => all.filter((mutant) => mutant.kind === kind).map(({ id }) => id);
@@ -60,6 +62,6 @@ test.each([
   [{ file: "a.ts", find: "two", replace: "x" }, "more than once"],
   [{ file: "a.ts", find: "one", replace: "one" }, "changes nothing"],
 ])("a patch that does not fit is an error: %j", (patch, message) => {
-  expect(() => applyPatch("one two two", patch)).toThrow(PatchError);
+  expect(() => applyPatch("one two two", patch)).toThrow(UsageError);
   expect(() => applyPatch("one two two", patch)).toThrow(message);
 });

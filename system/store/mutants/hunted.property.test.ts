@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import { deterministicOf, huntPlan, replayOf, simulateAndJudge, systemNamed } from "../../../campaign/index.js";
 import { isNightly } from "../../../test/testing/cases.js";
 import { mutantNamed } from "./testing/build-all.js";
+import { withBug } from "../../index.js";
 
 const few = "reads=log,snapshot-every=4,sessions=4";
 
@@ -38,9 +39,9 @@ const sample = new Set(["M18", "M60", "M82"]);
 test.each(bugs.filter(([id]) => isNightly || sample.has(id)))(
   "a hunt convicts %s with %s, and the run can be repeated",
   async (mutant, settings, seed) => {
-    const system = await systemNamed("store")(mutant);
+    const system = await systemNamed("store", { settings: withBug("", mutant) });
     const deterministic = await deterministicOf(system);
-    const plan = huntPlan(seed, { system, deterministic, mutant, settings, timeLimitMs: 10_000, ratePerS: 50 });
+    const plan = huntPlan(seed, { system, deterministic, settings, timeLimitMs: 10_000, ratePerS: 50 });
     const judged = await simulateAndJudge(plan, system, deterministic);
     const renew = `find another seed: minos hunt --mutant ${mutant} --set ${settings} --seed 1 --time-limit 10s --rate 50`;
     expect(mutantNamed(mutant).classes, renew).toContain(judged.verdict.violations[0]?.class);

@@ -1,12 +1,5 @@
 // A planted bug, as data.
-
-/** A one-place patch: `find` occurs exactly once in `file`, and is replaced by `replace`. */
-export interface Patch {
-  /** Relative to the system's source directory, with `/`. */
-  readonly file: string;
-  readonly find: string;
-  readonly replace: string;
-}
+import type { Patch } from "../patch.js";
 
 /** `must` and `should` say how important it is to find a bug. A `control` is harmless. */
 export type MutantKind = "must" | "should" | "control";
@@ -35,20 +28,4 @@ export interface Mutant {
   readonly classes: readonly string[];
   readonly realCluster: RealCluster;
   readonly patch: Patch;
-}
-
-/** Raised when a patch no longer fits the sources. */
-export class PatchError extends Error {
-  override readonly name = "PatchError";
-}
-
-/** Applies a patch. Throws PatchError unless `find` occurs exactly once and the text changes. */
-export function applyPatch(source: string, patch: Patch): string {
-  const first = source.indexOf(patch.find);
-  if (first === -1) throw new PatchError(`${patch.file} does not hold the text that the patch replaces`);
-  if (source.indexOf(patch.find, first + 1) !== -1) {
-    throw new PatchError(`${patch.file} holds the text that the patch replaces more than once`);
-  }
-  if (patch.find === patch.replace) throw new PatchError(`the patch of ${patch.file} changes nothing`);
-  return source.slice(0, first) + patch.replace + source.slice(first + patch.find.length);
 }

@@ -15,7 +15,7 @@ import { encodeOperations } from "../runtime/replay.js";
 import * as shipped from "../runtime/storage.js";
 import { batchBytes, encodeBatch, segmentHeaderBytes } from "../runtime/wal-format.js";
 import { LoneCore, ballot, openSession, tableOf } from "../testing/lone-core.js";
-import { buildMutant } from "./index.js";
+import { withPatchedSources } from "../patch.js";
 import { mutantNamed } from "./testing/build-all.js";
 import { sceneHeader } from "./testing/play.js";
 
@@ -33,24 +33,19 @@ beforeAll(() => {
 afterAll(() => fs.rmSync(folder, { recursive: true }));
 
 async function patchedStorage(): Promise<Storage> {
-  const file = await buildMutant({
-    mutant: mutantNamed("M22"),
-    sourceDirectory: "system/store",
-    outDirectory: join(folder, "M22"),
-    build: async (tree, out) => {
-      const contents = `export { Storage } from "./runtime/storage.js";`;
-      const outfile = join(out, "storage.mjs");
-      const resolve = { "msgpackr/pack": join(process.cwd(), "node_modules/msgpackr/index.js") };
-      await esbuild.build({
-        stdin: { contents, resolveDir: tree },
-        alias: resolve,
-        outfile,
-        bundle: true,
-        platform: "node",
-        format: "esm",
-      });
-      return outfile;
-    },
+  const file = await withPatchedSources(mutantNamed("M22").patch, folder, async (tree) => {
+    const contents = `export { Storage } from "./runtime/storage.js";`;
+    const outfile = join(folder, "storage.mjs");
+    const resolve = { "msgpackr/pack": join(process.cwd(), "node_modules/msgpackr/index.js") };
+    await esbuild.build({
+      stdin: { contents, resolveDir: tree },
+      alias: resolve,
+      outfile,
+      bundle: true,
+      platform: "node",
+      format: "esm",
+    });
+    return outfile;
   });
   return (await import(pathToFileURL(file).href)) as Storage;
 }

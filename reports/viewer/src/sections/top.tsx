@@ -294,10 +294,7 @@ export function Top({ run, store }: Viewed) {
           </ul>
         </details>
       )}
-      <p class="plan">
-        {planLine(run).join(" · ")}
-        {!isRecorded(plan) && plan.mutant !== null && <strong> · planted bug {plan.mutant}</strong>}
-      </p>
+      <p class="plan">{planLine(run).join(" · ")}</p>
       <p class="rerun">
         <span class="muted">again:</span> <code>{rerun}</code> <Copy text={rerun} />
       </p>

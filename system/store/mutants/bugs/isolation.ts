@@ -1,6 +1,7 @@
 // Bugs of isolation. The store runs one transaction after another, so each patch adds a shortcut
 // that lets them overlap.
-import type { Mutant, Patch } from "../mutant.js";
+import type { Patch } from "../../patch.js";
+import type { Mutant } from "../mutant.js";
 
 /**
  * Commands that are decided together share a snapshot. A key enters it at the first step for which

@@ -2,17 +2,13 @@
 // value.
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { buildSystem, type SystemBuild } from "../../../index.js";
+import type { SystemBuild } from "../../build.js";
+import { buildPatched } from "../../patch.js";
 import type { MakeCore } from "../../testing/stage.js";
-import { buildMutant, mutants, type Mutant } from "../index.js";
+import { mutants, type Mutant } from "../index.js";
 
 export async function buildOf(mutant: Mutant, folder: string): Promise<SystemBuild> {
-  return buildMutant({
-    mutant,
-    sourceDirectory: "system/store",
-    outDirectory: join(folder, mutant.id),
-    build: (from, to) => buildSystem({ sourceDirectory: from, outDirectory: to }),
-  });
+  return buildPatched(mutant.patch, join(folder, mutant.id));
 }
 
 export async function coreOf(build: SystemBuild): Promise<MakeCore> {

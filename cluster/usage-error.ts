@@ -1,0 +1,21 @@
+// The error for a user's mistake. It lies this low because a system, too, may refuse its settings.
+
+/** A mistake on the command line or in a plan: exit code 254. */
+export class UsageError extends Error {
+  constructor(
+    message: string,
+    readonly hint: string | null = null,
+  ) {
+    super(message);
+    this.name = "UsageError";
+  }
+}
+
+/** The first use of `Intl` loads its data, so it must not happen at the start of `minos check`. */
+export const either = (words: Iterable<string>): string =>
+  new Intl.ListFormat("en", { type: "disjunction" }).format(words);
+
+/** The error for an unknown name. `what` is its kind, `place` a prefix that locates it. */
+export function unknownWord(what: string, word: string, known: Iterable<string>, place = ""): UsageError {
+  return new UsageError(`${place}unknown ${what} "${word}"; use ${either(known)}`);
+}

@@ -1,0 +1,115 @@
+// The store as a system under test: its settings choose the build, and tune the nodes.
+import { createHash } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import * as v from "valibot";
+import { processFolder, unknownWord, UsageError, type System } from "../../cluster/index.js";
+import { maxBytesOf, messageOf, readBounded } from "../../history/index.js";
+import { bugOf, withBug } from "./bug-setting.js";
+import { readBuild, shippedBuild, type SystemBuild } from "./build.js";
+import { storeSystem } from "./description.js";
+import { mutants } from "./mutants/index.js";
+import { buildPatched, patchSchema, type Patch } from "./patch.js";
+import { parseSettings, settingsHelp } from "./runtime/settings.js";
+
+export interface StoreOptions {
+  /**
+   * `NAME=VALUE,NAME=VALUE`, as in docs/store.md. `bug=M14` plants a bug of docs/mutants.md, and
+   * `bug=FILE.json` applies a patch to the store's sources.
+   */
+  readonly settings?: string | undefined;
+}
+
+/**
+ * The replicated key-value store that comes with Minos. It runs on every backend.
+ * Rejects with UsageError for an unknown setting or bug, or for a patch that does not fit.
+ */
+export async function store({ settings }: StoreOptions = {}): Promise<System> {
+  const ofNodes = settingsOfNodes(settings);
+  const name = bugOf(settings);
+  const chosen = settings === undefined || settings === "" ? {} : { settings };
+  if (name === null) return { ...(await storeSystem(await buildOf(null), ofNodes)), ...chosen };
+  const { patch, workload } = plantedBug(name);
+  const built = await buildOf(patch).catch((error: unknown) => {
+    throw error instanceof UsageError ? new UsageError(`the bug ${name}: ${error.message}`) : error;
+  });
+  const patched = await storeSystem(built, ofNodes);
+  return {
+    ...patched,
+    ...chosen,
+    // A system with defaults is one group, unless it says otherwise.
+    ...(workload === undefined ? {} : { defaults: { workload, replication: 3 } }),
+    // A simulation of the unchanged code would call the bug harmless.
+    deterministic: async () => {
+      if ((await simulatedCode(built)) !== (await simulatedCode(await buildOf(null)))) return patched.deterministic();
+      throw new UsageError(
+        `the bug ${name}: the patch of ${patch.file} changes nothing in the simulated code`,
+        "try it on real nodes, with: minos run --on local",
+      );
+    },
+  };
+}
+
+/** The store as it was built from other sources, such as those of an old commit. It plants no bug. */
+export async function storeBuiltIn(directory: string, { settings }: StoreOptions): Promise<System> {
+  const build = await readBuild(directory);
+  // The nodes of old commits refuse every setting.
+  const hasSettings = (await readFile(join(directory, build.node), "utf8")).includes("snapshot-every");
+  return storeSystem(build, hasSettings ? settingsOfNodes(settings) : withBug(settings, null));
+}
+
+/** A run is too short for a node's default, and should test snapshots all the same. */
+const usualSettings = "snapshot-every=500";
+
+function settingsOfNodes(chosen = ""): string {
+  const settings = withBug(`${usualSettings},${chosen}`, null);
+  try {
+    parseSettings(settings);
+  } catch (error) {
+    const usual = settingsHelp.map((setting) => `${setting.name}=${setting.usual}`).join(",");
+    throw new UsageError(`--set: ${messageOf(error)}`, `a node's defaults are ${usual} (docs/store.md)`);
+  }
+  return settings;
+}
+
+export interface PlantedBug {
+  readonly patch: Patch;
+  /** The workload that exposes it, which runs and hunts then default to. Default: `register`. */
+  readonly workload?: string;
+  /** Explains the bug and how a client sees it, or why a control is harmless. */
+  readonly story?: string;
+}
+
+/** Whether the name of a bug is the path of a patch file, which is the user's code. */
+export const isPatchFile = (name: string): boolean => name.endsWith(".json");
+
+/** Finds a planted bug by its id, or reads it from a patch file. Throws UsageError. */
+export function plantedBug(name: string): PlantedBug {
+  const bug = isPatchFile(name) ? { patch: readPatch(name) } : mutants.get(name);
+  if (bug === undefined) throw unknownWord("planted bug", name, mutants.keys());
+  return bug;
+}
+
+function readPatch(path: string): Patch {
+  try {
+    return v.parse(patchSchema, JSON.parse(readBounded(path, maxBytesOf.document).toString()));
+  } catch (error) {
+    const why = v.isValiError(error) ? 'expected {"file": …, "find": …, "replace": …}' : messageOf(error);
+    throw new UsageError(`the patch ${path} cannot be read: ${why}`, "docs/simulation.md shows one");
+  }
+}
+
+/** Each seed of a hunt has other settings, and asks for the same build again. */
+const builds = new Map<string, Promise<SystemBuild>>();
+
+function buildOf(patch: Patch | null): Promise<SystemBuild> {
+  // Node.js caches modules by their path, so each patch needs its own.
+  const hash = createHash("sha256").update(JSON.stringify(patch)).digest("hex").slice(0, 16);
+  const build =
+    builds.get(hash) ?? (patch === null ? shippedBuild() : buildPatched(patch, join(processFolder(), `build-${hash}`)));
+  builds.set(hash, build);
+  return build;
+}
+
+const simulatedCode = ({ directory, simulation }: SystemBuild): Promise<string> =>
+  readFile(join(directory, simulation), "utf8");
