@@ -90,7 +90,6 @@ export { readReplayFile, replayOf, rerunOfReplay, unpackPlan, type ReplayFile } 
 export type { RunAddresses } from "../run/real/real-run.js";
 export { historyHeader } from "../run/cluster-records.js";
 export { run, runIdOf, type Run, type RunOptions, type RunResult } from "../run/run.js";
-export { nemesis, type Nemesis } from "../run/nemesis.js";
 export { prepare } from "../run/prepare.js";
 export type { Load, PreparedTest, Test } from "../run/test.js";
 export { parseDocument, runCells, type CellResult, type RunDocument } from "./many-runs/runs.js";

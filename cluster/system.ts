@@ -1,6 +1,7 @@
 // The contract of a system under test: what Minos must know, as data and pure functions.
 import type { Checker } from "../checker/index.js";
 import type { JsonValue } from "../history/index.js";
+import type { FaultDefinition } from "../nemesis/index.js";
 import type { Client } from "./client.js";
 import type { DeterministicSystem } from "./deterministic.js";
 import type { Driver } from "./driver.js";
@@ -247,6 +248,8 @@ export interface System {
   readonly stopSignal: "SIGTERM" | "SIGINT";
   readonly timing: SystemTiming;
   readonly defaults?: PlanDefaults;
+  /** Kinds of faults from `defineFault`. `--nemesis` and plan files can name them. */
+  readonly faults?: readonly FaultDefinition[];
   readonly documentedWeaknesses?: readonly DocumentedWeakness[];
   /** A log line that matches means a crash, even when the process lives on. */
   readonly crashPatterns: readonly RegExp[];

@@ -1,6 +1,6 @@
 // Rules for all schedules. Minos refuses a plan that breaks one before anything starts.
 import type { Capabilities, GroupLayout, NodeName } from "../cluster/index.js";
-import { faultKinds, needsOf, type Fault, type Target } from "./faults/index.js";
+import { definitionOf, needsOf, type Fault, type FaultKinds, type Target } from "./faults/index.js";
 import { customLinks, shapeNamed } from "./faults/partition-shapes.js";
 import type { ShapedPartition } from "./faults/partitions.js";
 import { groupsDisturbed } from "./groups.js";
@@ -9,6 +9,8 @@ import { isMember } from "./roles.js";
 
 /** What the rules for a schedule depend on. */
 export interface ScheduleLimits {
+  /** The kinds of faults that are loaded. */
+  readonly kinds: FaultKinds;
   readonly nodes: readonly NodeName[];
   readonly groups: readonly GroupLayout[];
   readonly timeLimitMs: number;
@@ -52,8 +54,8 @@ function checkTarget(target: Target, limits: ScheduleLimits): readonly string[] 
 }
 
 /** The planned end in ms. Some faults begin a while after their request. */
-export const endOf = (fault: Fault): number =>
-  fault.at_ms + (faultKinds[fault.kind].beginsAfterMs?.(fault) ?? 0) + fault.for_ms;
+export const endOf = (fault: Fault, kinds: FaultKinds): number =>
+  fault.at_ms + (definitionOf(fault, kinds).beginsAfterMs?.(fault) ?? 0) + fault.for_ms;
 
 function checkGroup(group: number | "random", limits: ScheduleLimits): string[] {
   const known = group === "random" || limits.groups.some((layout) => layout.group === group);
@@ -69,9 +71,9 @@ function checkFault(fault: Fault, limits: ScheduleLimits): readonly string[] {
     problems.push(
       `lasts ${fault.for_ms} ms, less than three operation timeouts (${shortest} ms), and is not marked as a glitch`,
     );
-  const endMs = endOf(fault);
+  const endMs = endOf(fault, limits.kinds);
   if (endMs > limits.timeLimitMs) problems.push(`ends at ${endMs} ms, after the load (${limits.timeLimitMs} ms)`);
-  for (const name of needsOf(fault)) {
+  for (const name of needsOf(fault, limits.kinds)) {
     const capability = limits.capabilities[name];
     if (!capability.able) problems.push(`the cluster cannot do "${name}": ${capability.reason}`);
   }
@@ -82,7 +84,7 @@ function checkFault(fault: Fault, limits: ScheduleLimits): readonly string[] {
   }
   if ("links" in fault) problems.push(...checkLinks(fault.links, limits));
   else problems.push(...("scope" in fault ? checkShape(fault, limits) : checkTarget(fault.target, limits)));
-  return [...problems, ...(faultKinds[fault.kind].problems?.(fault) ?? [])];
+  return [...problems, ...(definitionOf(fault, limits.kinds).problems?.(fault) ?? [])];
 }
 
 function checkShape(fault: ShapedPartition, limits: ScheduleLimits): readonly string[] {
@@ -139,10 +141,10 @@ function checkGaps(faults: readonly Fault[], limits: ScheduleLimits): readonly s
   return [...problems.values()];
 }
 
-function checkExclusions(faults: readonly Fault[]): readonly string[] {
-  const reasons = Object.assign({}, ...faults.map(({ kind }) => faultKinds[kind].excludes)) as Record<string, string>;
+function checkExclusions(faults: readonly Fault[], { kinds }: ScheduleLimits): readonly string[] {
+  const reasons = new Map(faults.flatMap((fault) => Object.entries(definitionOf(fault, kinds).excludes ?? {})));
   return faults.flatMap(({ kind }, index) => {
-    const reason = reasons[kind];
+    const reason = reasons.get(kind);
     return reason === undefined ? [] : [`faults[${index}] (${kind}): ${reason}`];
   });
 }
@@ -152,5 +154,5 @@ export function checkSchedule(faults: readonly Fault[], limits: ScheduleLimits):
   const single = faults.flatMap((fault, index) =>
     checkFault(fault, limits).map((problem) => `faults[${index}] (${fault.kind}): ${problem}`),
   );
-  return [...single, ...checkExclusions(faults), ...checkGaps(faults, limits)];
+  return [...single, ...checkExclusions(faults, limits), ...checkGaps(faults, limits)];
 }

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { linkName, nodeNames, type NodeName } from "../cluster/index.js";
 import { createRandom } from "../history/index.js";
-import { planFault } from "./compile.js";
+import { planFault } from "./testing/schedule-limits.js";
 import { provedDelayMs, watchDelayed } from "./faults/latency.js";
 import type { Fault, PartitionShape, Target } from "./faults/index.js";
 import type { Sample } from "./observe.js";

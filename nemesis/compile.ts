@@ -1,57 +1,48 @@
 // Turns a fault into an action on concrete targets, given the cluster's current state. Pure.
 import type { Random } from "../history/index.js";
-import { faultKinds, rulesOf, type Fault, type FaultAction } from "./faults/index.js";
-import { planMembers } from "./faults/members.js";
-import { planDamage, planLinkFault, planProcessFault, type PlannedFault } from "./planning.js";
+import { definitionOf, type Fault, type FaultKinds } from "./faults/index.js";
+import type { Planned, PlannedFault } from "./planning.js";
 import { castRoles, groupOfRoles, played, type Cast } from "./roles.js";
 import { resolveGroup, resolveLeader } from "./targets.js";
 import type { ClusterView } from "./view.js";
 
-const namesItsTargets = (fault: Fault): boolean =>
-  "target" in fault ? fault.target.by === "name" : fault.shape === "custom";
-
-/** The same action at the same targets, where that can be done now. */
-function planAgain(action: FaultAction, view: ClusterView): PlannedFault {
-  if ("links" in action) return planLinkFault(action.links, view, () => action);
-  if (action.type === "members") return planMembers(action.how, action.nodes, view);
-  const plan = rulesOf(action).harmsDisks === true ? planDamage : planProcessFault;
-  return plan({ type: "found", value: action.nodes }, view, () => action);
-}
-
-/**
- * Resolves a fault's targets against the view. Returns `void` with a reason if the fault cannot
- * start now. `first` is the action of the first fault in the same series.
- */
-export function planFault(
-  fault: Fault,
-  view: ClusterView,
-  random: Random,
-  first: FaultAction | null = null,
-): PlannedFault {
-  if (first !== null && !namesItsTargets(fault)) return planAgain(first, view);
-  return faultKinds[fault.kind].plan(fault, view, random);
+/** Aims a fault at the targets of an earlier one of its series, unless it names its own. */
+function aimedLike(fault: Fault, { action, targets, aimedAt }: Planned): Fault {
+  if ("scope" in fault) {
+    const { group: _group, scope: _scope, ...rest } = fault;
+    return "links" in action ? { ...rest, shape: "custom", links: targets } : fault;
+  }
+  if ("links" in fault || fault.target.by === "name" || aimedAt === undefined) return fault;
+  return { ...fault, target: { by: "name", nodes: aimedAt } };
 }
 
 /** Plans the faults of a schedule, and remembers what those of one series have in common. */
 export class Planner {
+  readonly #kinds: FaultKinds;
   readonly #random: Random;
   /** The nodes behind the roles of each series. */
   readonly #casts = new Map<string, Cast>();
   /** What the first fault of each series did. */
-  readonly #first = new Map<string, FaultAction>();
+  readonly #first = new Map<string, Planned>();
 
-  constructor(random: Random) {
+  constructor(kinds: FaultKinds, random: Random) {
+    this.#kinds = kinds;
     this.#random = random;
   }
 
-  /** Plans one fault. Its random choices depend only on its index, not on when it is planned. */
-  plan(fault: Fault, index: number, view: ClusterView): PlannedFault {
+  /**
+   * Resolves a fault's targets against the view, or says why it cannot start now. Its random choices
+   * depend only on `label`, not on when it is planned.
+   */
+  plan(fault: Fault, label: string, view: ClusterView): PlannedFault {
     const cast = this.#castOf(fault, view);
     if ("type" in cast) return cast;
     const { series = null } = fault;
     const first = series === null ? undefined : this.#first.get(series);
-    const planned = planFault(played(fault, cast), view, this.#random.fork(`fault ${index}`), first);
-    if (planned.type === "planned" && series !== null) this.#first.set(series, planned.action);
+    const named = played(fault, cast);
+    const aimed = first === undefined ? named : aimedLike(named, first);
+    const planned = definitionOf(fault, this.#kinds).plan(aimed, view, this.#random.fork(label));
+    if (planned.type === "planned" && series !== null) this.#first.set(series, planned);
     return planned;
   }
 

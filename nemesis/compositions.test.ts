@@ -2,20 +2,12 @@
 import { readFileSync } from "node:fs";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { describe, expect, test } from "vitest";
-import { capabilityNames, nodeNames, type Capabilities } from "../cluster/index.js";
 import { checkSchedule } from "./check-schedule.js";
 import { compositions } from "./compositions.js";
 import type { Fault } from "./faults/index.js";
-import { parseFaults } from "./parse.js";
+import { limitsOf, parseBuiltIn } from "./testing/schedule-limits.js";
 
-const limits = {
-  nodes: nodeNames(3),
-  groups: [{ group: 0, members: nodeNames(3) }],
-  timeLimitMs: 30_000,
-  operationTimeoutMs: 500,
-  electionTimeoutMs: 500,
-  capabilities: Object.fromEntries(capabilityNames.map((name) => [name, { able: true }])) as unknown as Capabilities,
-};
+const limits = limitsOf(3, 3, 30_000);
 const exampleOf = (name: string) => {
   const entry = compositions.find(({ composition }) => composition === name);
   if (entry === undefined) throw new Error(`no composition ${name}`);
@@ -25,7 +17,7 @@ const times = (faults: readonly Fault[]) => faults.map(({ at_ms, for_ms }) => [a
 const seriesOf = (faults: readonly Fault[]) => new Set(faults.map(({ series }) => series));
 
 test.each(compositions)("the documented $composition is a schedule that may run", ({ example }) => {
-  const faults = parseFaults([example], { seed: 1, limits });
+  const faults = parseBuiltIn([example], { seed: 1, limits });
   // A black hole is one fault, and `any` may draw one. All others expand to several.
   const isOne = ["black-hole", "any"].includes(String(example["composition"]));
   expect(faults.length).toBeGreaterThanOrEqual(isOne ? 1 : 2);
@@ -52,7 +44,7 @@ test("the published schema knows each composition with its fields, and no others
 
 describe("a composition becomes single faults", () => {
   test("flapping: one series, at the same targets, on and off in turn", () => {
-    const faults = parseFaults([exampleOf("flapping")]);
+    const faults = parseBuiltIn([exampleOf("flapping")]);
     expect(times(faults)).toEqual([
       [3000, 400],
       [3700, 400],
@@ -65,18 +57,18 @@ describe("a composition becomes single faults", () => {
   });
 
   test("an interval has no series, so each fault finds its own target", () => {
-    expect(seriesOf(parseFaults([exampleOf("interval")]))).toEqual(new Set([undefined]));
+    expect(seriesOf(parseBuiltIn([exampleOf("interval")]))).toEqual(new Set([undefined]));
   });
 
   test("two crash loops of one schedule do not share a series", () => {
     const loop = exampleOf("crash-loop");
-    const faults = parseFaults([loop, { ...loop, at_ms: 12_000 }]);
+    const faults = parseBuiltIn([loop, { ...loop, at_ms: 12_000 }]);
     expect(faults).toHaveLength(10);
     expect(seriesOf(faults).size).toBe(2);
   });
 
   test("a rolling restart names each node in turn", () => {
-    const faults = parseFaults([exampleOf("rolling-restart")]);
+    const faults = parseBuiltIn([exampleOf("rolling-restart")]);
     expect(
       faults.map((fault) => fault.kind === "terminate" && fault.target.by === "name" && fault.target.nodes),
     ).toEqual([["n1"], ["n2"], ["n3"]]);
@@ -84,7 +76,7 @@ describe("a composition becomes single faults", () => {
 
   test("a swizzle cuts every link of its nodes once, and heals them in the order of release", () => {
     const example = { ...exampleOf("swizzle"), nodes: ["n1", "n2"], release: ["n2", "n1"] };
-    const faults = parseFaults([example], { seed: 1, limits });
+    const faults = parseBuiltIn([example], { seed: 1, limits });
     expect(faults.map((fault) => fault.kind === "partition" && fault.shape === "custom" && fault.links)).toEqual([
       ["n1>n2", "n2>n1", "n1>n3", "n3>n1"],
       ["n2>n3", "n3>n2"],
@@ -111,10 +103,10 @@ const wrong: readonly (readonly [string, object, string])[] = [
   ["a node twice", { ...exampleOf("swizzle"), nodes: ["n1", "n1"] }, "faults[0].nodes: a node is named twice"],
 ];
 test.each(wrong)("refuses %s", (_, composition, message) => {
-  expect(() => parseFaults([composition as never])).toThrow(message);
+  expect(() => parseBuiltIn([composition as never])).toThrow(message);
 });
 
 test("a schedule of compositions has a bound", () => {
   const loop = { ...exampleOf("crash-loop"), times: 1_000 };
-  expect(() => parseFaults(Array.from({ length: 11 }, () => loop))).toThrow("faults: more than 10000");
+  expect(() => parseBuiltIn(Array.from({ length: 11 }, () => loop))).toThrow("faults: more than 10000");
 });

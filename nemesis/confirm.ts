@@ -23,7 +23,7 @@ export async function confirm(
   for (;;) {
     const sample = await observer.look(watcher.looks());
     const sight = watcher.see(sample);
-    if (sight.confirmed) return sight;
+    if (sight.confirmed || sight.isFinal === true) return sight;
     for (const [node, why] of sample.notReady ?? []) {
       const tally = reasons.get(node) ?? new ReasonTally();
       reasons.set(node, tally);

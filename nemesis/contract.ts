@@ -1,13 +1,13 @@
-// The interface of a nemesis: its options, limits, events and final report.
+// The interface of an executor, which carries a schedule out: its options, limits, events and final report.
 import type { Cluster, GroupLayout, NodeName, SystemTiming } from "../cluster/index.js";
 import type { FaultEvent, Random } from "../history/index.js";
 import type { ClientControl } from "./client-control.js";
-import type { Fault } from "./faults/index.js";
+import type { Fault, FaultKinds } from "./faults/index.js";
 
-/** A fault event without its time. The nemesis records it as soon as the stage is reached. */
+/** A fault event without its time. The executor records it as soon as the stage is reached. */
 export type FaultRecord = Omit<FaultEvent, "time">;
 
-export interface NemesisLimits {
+export interface ExecutorLimits {
   /** Longest wait for a confirmation, on or off. */
   readonly confirmMs: number;
   /** Longest wait for a started node to get ready, if longer than `confirmMs`. */
@@ -32,7 +32,7 @@ export interface NemesisLimits {
   readonly settleMs: number;
 }
 
-export const defaultNemesisLimits: NemesisLimits = {
+export const defaultExecutorLimits: ExecutorLimits = {
   confirmMs: 10_000,
   bootMs: 0,
   stopMs: 0,
@@ -51,15 +51,17 @@ export function limitsOf({
   electionTimeoutMs,
   bootTimeoutMs,
   stopTimeoutMs = 0,
-}: SystemTiming): Partial<NemesisLimits> {
-  const settleMs = Math.max(defaultNemesisLimits.settleMs, bootTimeoutMs);
-  const resolveMs = Math.max(defaultNemesisLimits.resolveMs, 4 * electionTimeoutMs);
+}: SystemTiming): Partial<ExecutorLimits> {
+  const settleMs = Math.max(defaultExecutorLimits.settleMs, bootTimeoutMs);
+  const resolveMs = Math.max(defaultExecutorLimits.resolveMs, 4 * electionTimeoutMs);
   return { bootMs: bootTimeoutMs, stopMs: stopTimeoutMs, settleMs, resolveMs };
 }
 
-export interface NemesisOptions {
+export interface ExecutorOptions {
   readonly cluster: Cluster;
   readonly faults: readonly Fault[];
+  /** The definitions of their kinds. */
+  readonly kinds: FaultKinds;
   readonly random: Random;
   /** The groups as the nodes report them. */
   readonly groups: () => readonly GroupLayout[];
@@ -74,7 +76,7 @@ export interface NemesisOptions {
   readonly nowMs?: () => number;
   /** Resolves after `ms`, or early when `signal` aborts; default `setTimeout`. */
   readonly delay?: (ms: number, signal: AbortSignal) => Promise<void>;
-  readonly limits?: Partial<NemesisLimits>;
+  readonly limits?: Partial<ExecutorLimits>;
 }
 
 export interface LoadWatch {
@@ -87,7 +89,6 @@ export interface LoadWatch {
 
 export interface ActiveFault {
   readonly fault: number;
-  /** A `FaultKind`, or one that only a simulation knows. */
   readonly kind: string;
   readonly targets: readonly string[];
   readonly stage: "requested" | "confirmed-on" | "heal-requested";
@@ -110,7 +111,7 @@ export interface RefusedNode {
   readonly reason: string;
 }
 
-export interface Nemesis {
+export interface Executor {
   /**
    * Executes the schedule and resolves when every fault is over. Times count from this call.
    * When `signal` aborts, pending faults are recorded as void, running confirmations finish, and

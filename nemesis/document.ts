@@ -1,8 +1,8 @@
 // docs/faults.md, made from the definitions of faults.
 import { compositions } from "./compositions.js";
-import { defaultNemesisLimits } from "./contract.js";
+import { defaultExecutorLimits } from "./contract.js";
 import { groupTargets } from "./faults/fields.js";
-import { faultKinds } from "./faults/index.js";
+import { builtInKinds } from "./faults/index.js";
 import { partitionShapes, shapeNamed } from "./faults/partition-shapes.js";
 import { modes } from "./faults/partitions.js";
 import { presets } from "./presets.js";
@@ -14,8 +14,8 @@ const code = (text: string): string => `\`${text}\``;
 
 /** Builds the page. `clusters` is the section on which cluster supports which fault. */
 export function faultsDocument(clusters: string): string {
-  const { confirmMs, observationMs, resolveMs, unusedMs } = defaultNemesisLimits;
-  const kinds = Object.values(faultKinds);
+  const { confirmMs, observationMs, resolveMs, unusedMs } = defaultExecutorLimits;
+  const kinds = [...builtInKinds.values()];
   const asking = kinds.filter(({ needsOfSystem }) => needsOfSystem !== undefined);
   return `# Faults
 
@@ -39,7 +39,7 @@ faults:
 ## Presets
 
 ${Object.entries(presets)
-  .map(([name, description]) => `- ${code(name)}: ${description}`)
+  .map(([name, { description }]) => `- ${code(name)}: ${description}`)
   .join("\n")}
 
 Each replication group gets faults of its own. Minos refuses kinds that the cluster does not support.

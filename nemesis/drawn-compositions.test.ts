@@ -5,13 +5,15 @@ import { nodeNames } from "../cluster/index.js";
 import type { JsonValue } from "../history/index.js";
 import { checkSchedule, type ScheduleLimits } from "./check-schedule.js";
 import { any, mix } from "./drawn-compositions.js";
-import type { Fault } from "./faults/index.js";
-import { checkFaults, parseFaults } from "./parse.js";
+import { builtInKinds, type Fault } from "./faults/index.js";
+import { checkFaults } from "./parse.js";
 import { allCapabilities } from "./testing/fake-cluster.js";
+import { parseBuiltIn } from "./testing/schedule-limits.js";
 
 function limitsOf(groups: number, members: number, timeLimitMs = 30_000): ScheduleLimits {
   const nodes = nodeNames(groups * members);
   return {
+    kinds: builtInKinds,
     nodes,
     groups: Array.from({ length: groups }, (_, group) => ({
       group,
@@ -26,7 +28,7 @@ function limitsOf(groups: number, members: number, timeLimitMs = 30_000): Schedu
 const two = limitsOf(2, 3);
 const seeds = Array.from({ length: 60 }, (_, seed) => seed);
 const draw = (composition: object, seed: number, limits = two): readonly Fault[] =>
-  parseFaults([composition as JsonValue], { seed, limits });
+  parseBuiltIn([composition as JsonValue], { seed, limits });
 
 const leader = { by: "leader", group: "random" };
 const halves = { kind: "partition", shape: "halves", mode: "stall", group: "random", scope: "group" };
@@ -78,7 +80,7 @@ describe("a drawn composition", () => {
       expect(new Set(seeds.map((seed) => JSON.stringify(draw(composition, seed)))).size).toBeGreaterThan(2);
     }
     const twice = { ...mix.example, until_ms: 12_000 };
-    const faults = parseFaults([twice, { ...twice, at_ms: 16_000, until_ms: 27_000 }] as JsonValue, {
+    const faults = parseBuiltIn([twice, { ...twice, at_ms: 16_000, until_ms: 27_000 }] as JsonValue, {
       seed: 1,
       limits: two,
     });
@@ -88,7 +90,7 @@ describe("a drawn composition", () => {
 
   test("is a list of plain faults, which is read back without a seed", () => {
     const faults = draw({ composition: "mix", of: everyWay, at_ms: 0 }, 5);
-    expect(parseFaults(JSON.parse(JSON.stringify(faults)) as JsonValue)).toEqual(faults);
+    expect(parseBuiltIn(JSON.parse(JSON.stringify(faults)) as JsonValue)).toEqual(faults);
   });
 });
 
@@ -239,7 +241,7 @@ test("refuses what the cluster cannot do, even if the seed does not draw it", ()
 });
 
 test("drawing needs a seed, and nesting is limited", () => {
-  expect(() => parseFaults([any.example])).toThrow("faults[0]: is drawn from a seed, and there is none");
+  expect(() => parseBuiltIn([any.example])).toThrow("faults[0]: is drawn from a seed, and there is none");
   let deep: object = { ...kill, at_ms: 0, for_ms: 1_500 };
   for (let depth = 0; depth < 7; depth += 1) deep = { composition: "any", of: [deep] };
   expect(() => checkFaults([deep as JsonValue])).toThrow("more than 5 nested compositions");

@@ -13,7 +13,7 @@ import {
 import { choices, defineComposition, length, start, type Item, type Surroundings } from "./composition.js";
 import type { Layer } from "./faults/definition.js";
 import { number, object, oneOf, read, whole } from "./faults/fields.js";
-import { faultKinds, needsOf, type Fault } from "./faults/index.js";
+import { definitionOf, needsOf, type Fault } from "./faults/index.js";
 import { groupsDisturbed } from "./groups.js";
 
 type Around = Omit<Surroundings, "series">;
@@ -50,12 +50,11 @@ const timed = (item: Item, atMs: number | null, forMs: number | null): Item => (
  */
 function singleFaults(item: Item, where: string, label: string, { drawing, inside }: Around): readonly Fault[] {
   const faults = inside(item, where, label);
-  for (const fault of drawing === null ? [] : faults)
-    for (const name of needsOf(fault)) {
-      const capability = drawing?.limits.capabilities[name];
-      if (capability?.able === false)
-        throw new Error(`${where}: the cluster cannot do "${name}": ${capability.reason}`);
-    }
+  if (drawing === null) return faults;
+  for (const name of faults.flatMap((fault) => needsOf(fault, drawing.limits.kinds))) {
+    const capability = drawing.limits.capabilities[name];
+    if (!capability.able) throw new Error(`${where}: the cluster cannot do "${name}": ${capability.reason}`);
+  }
   return faults;
 }
 
@@ -112,7 +111,6 @@ const followsAfterMs = 300;
 /** The mix ends when this many draws in a row do not fit. */
 const mostMisses = 20;
 
-const layerOf = ({ kind }: Fault): Layer => faultKinds[kind].layer;
 /** The layers that may overlap a fault in the same group without hiding its evidence. */
 const followers: Readonly<Record<Layer, readonly Layer[]>> = {
   links: ["processes", "clocks"],
@@ -187,7 +185,7 @@ class Mix {
   #draw(forMs: number, group: number): Drawn {
     const { item, where } = pickOf(this.#choices, this.#random);
     this.#drawn += 1;
-    const { groups: layouts } = this.#limits;
+    const { groups: layouts, kinds } = this.#limits;
     const faults = this.#inside(timed(item, 0, forMs), where, String(this.#drawn)).map((fault) =>
       settled(fault, group),
     );
@@ -196,7 +194,7 @@ class Mix {
       const disturbed = groupsDisturbed(fault, layouts);
       for (const one of disturbed === "all" ? layouts.map((layout) => layout.group) : disturbed) groups.add(one);
     }
-    return { faults, groups, lengthMs: Math.max(0, ...faults.map(endOf)) };
+    return { faults, groups, lengthMs: Math.max(0, ...faults.map((fault) => endOf(fault, kinds))) };
   }
 
   #running(atMs: number): number {
@@ -219,6 +217,7 @@ class Mix {
     const [group = 0] = first.groups;
     const second = this.#draw(roomMs, group);
     const [fault, ...others] = second.faults;
+    const layerOf = (one: Fault): Layer => definitionOf(one, this.#limits.kinds).layer;
     const isFit =
       fault !== undefined &&
       others.length === 0 &&

@@ -2,20 +2,18 @@ import { expect, test } from "vitest";
 import { cases } from "../test/testing/cases.js";
 import { checkSchedule } from "./check-schedule.js";
 import type { Fault } from "./faults/index.js";
-import { parseFaults } from "./parse.js";
 import { presetNames } from "./presets.js";
-import { drawSchedule } from "./schedule.js";
-import { limitsOf } from "./testing/schedule-limits.js";
+import { drawn, limitsOf, parseBuiltIn } from "./testing/schedule-limits.js";
 
 const limits = { ...limitsOf(6, 3, 60_000), isLeaderless: true };
 const outline = (faults: readonly Fault[]) => faults.map(({ kind, at_ms, for_ms }) => [kind, at_ms, for_ms]);
 
 test.for(presetNames)("without a leader, the preset %s keeps its faults and aims them elsewhere", (preset) => {
   for (let seed = 0; seed < cases(10); seed += 1) {
-    const faults = drawSchedule({ ...limits, seed, preset });
+    const faults = drawn({ ...limits, seed, nemesis: preset });
     expect(JSON.stringify(faults)).not.toMatch(/leader|follower|role-/);
-    expect(checkSchedule(parseFaults(faults), limits)).toEqual([]);
-    expect(outline(faults)).toEqual(outline(drawSchedule({ ...limits, seed, preset, isLeaderless: false })));
+    expect(checkSchedule(parseBuiltIn(faults), limits)).toEqual([]);
+    expect(outline(faults)).toEqual(outline(drawn({ ...limits, seed, nemesis: preset, isLeaderless: false })));
   }
 });
 

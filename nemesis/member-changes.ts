@@ -5,7 +5,6 @@
 // the final heal works off.
 import type { ClientReply, MemberChange, NodeName, NodeStatus } from "../cluster/index.js";
 import { messageOf } from "../history/index.js";
-import type { MemberAction } from "./faults/members.js";
 import type { Changing } from "./view.js";
 import { sightOfAll, type Sight } from "./watcher.js";
 
@@ -21,7 +20,7 @@ export interface MemberChangesOptions {
 type Step = MemberChange["how"] | "renew";
 
 /** The last step ends the fault. */
-const stepsOf: Readonly<Record<MemberAction["how"], readonly Step[]>> = {
+const stepsOf: Readonly<Record<Changing["how"], readonly Step[]>> = {
   add: ["add", "remove"],
   remove: ["remove", "add"],
   replace: ["remove", "renew", "add"],
@@ -51,7 +50,7 @@ export class MemberChanges {
   }
 
   /** Makes the change, or goes on with it. If that is not confirmed, the evidence says which step is open, and why. */
-  begin({ how, group, nodes }: MemberAction, isLate: IsLate): Promise<Sight> {
+  begin({ how, group, nodes }: Changing & { readonly nodes: readonly NodeName[] }, isLate: IsLate): Promise<Sight> {
     for (const node of nodes) if (!this.#owed.has(node)) this.#owed.set(node, { how, group, steps: [...stepsOf[how]] });
     return this.#workOff(nodes, 1, isLate);
   }

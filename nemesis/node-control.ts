@@ -1,16 +1,9 @@
 // What faults do to nodes in several calls: stop and wait, restart, pause for a moment.
-import {
-  partOf,
-  type Canary,
-  type Cluster,
-  type DiskContents,
-  type NodeName,
-  type NodeStatus,
-} from "../cluster/index.js";
+import { partOf, type Cluster, type NodeName, type NodeStatus } from "../cluster/index.js";
 import { messageOf } from "../history/index.js";
 import type { ClientControl } from "./client-control.js";
 import type { Patience } from "./confirm.js";
-import type { NemesisLimits } from "./contract.js";
+import type { ExecutorLimits } from "./contract.js";
 import type { DiskDamage } from "./faults/disk-damage.js";
 import { MemberChanges, type IsLate } from "./member-changes.js";
 import { statusesOf } from "./observe.js";
@@ -22,16 +15,10 @@ const statusTimeoutMs = 2_000;
 const statusPollMs = 100;
 const firstWritesMs = 300;
 
-export interface NodeControlOptions extends Patience, Pick<NemesisLimits, "stopMs" | "bootMs" | "resolveMs"> {
+export interface NodeControlOptions extends Patience, Pick<ExecutorLimits, "stopMs" | "bootMs" | "resolveMs"> {
   readonly cluster: Cluster;
   /** Null: no fault of clients can be carried out. */
   readonly clients: ClientControl | null;
-}
-
-/** Two states of a disk: the one that it was set back to, and the last one before. */
-export interface RolledBack {
-  readonly kept: DiskContents;
-  readonly forgotten: DiskContents;
 }
 
 export class NodeControl {
@@ -39,10 +26,6 @@ export class NodeControl {
   readonly #cluster: Cluster;
   /** Nodes whose disks were damaged, and how: they may be refused for good. */
   readonly damaged = new Map<NodeName, DiskDamage>();
-  /** The two disk states of each node's latest roll-back. */
-  readonly rolledBack = new Map<NodeName, RolledBack>();
-  /** What each disk showed after its latest power cut. */
-  readonly canaries = new Map<NodeName, Canary>();
   readonly members = new MemberChanges({
     statuses: () => statusesOf(this.#cluster),
     ask: (...words) => partOf(this.#cluster, "members").change(...words),
@@ -104,6 +87,21 @@ export class NodeControl {
 
   wait(ms: number): Promise<void> {
     return this.#options.delay(ms, new AbortController().signal);
+  }
+
+  /** Calls a user's code. Rejects if it fails or hangs; the limit is on the cluster's clock. */
+  async within<T>(what: string, call: () => T): Promise<Awaited<T>> {
+    const done = new AbortController();
+    const late = this.#options.delay(callTimeoutMs, done.signal).then(() => {
+      throw new Error(`it took longer than ${callTimeoutMs} ms`);
+    });
+    try {
+      return await Promise.race([Promise.resolve().then(call), late]);
+    } catch (error) {
+      throw new Error(`${what} failed: ${messageOf(error)}`, { cause: error });
+    } finally {
+      done.abort();
+    }
   }
 
   /** Waits for a process state after a signal. Returns false on timeout. */

@@ -17,6 +17,7 @@ import {
   type ProcessObservation,
 } from "../cluster/index.js";
 import type { ClientControl, ClientCounts } from "./client-control.js";
+import type { Sight } from "./watcher.js";
 
 /** What a watcher wants to see next. */
 export interface Looks {
@@ -37,6 +38,8 @@ export interface Looks {
   readonly files?: readonly NodeName[];
   /** Nodes whose client counters are read. */
   readonly clients?: readonly NodeName[];
+  /** A look that a user's fault brings. It is bounded, and never rejects. */
+  readonly own?: () => Promise<Sight>;
   /** Fresh connection attempts: they cost the most, so they are asked for last. */
   readonly attempts?: readonly DirectedLink[];
 }
@@ -60,6 +63,7 @@ export interface Sample {
   readonly writes?: ReadonlyMap<NodeName, WriteProbe>;
   /** By link name. Absent if not requested or unreadable. */
   readonly packets?: ReadonlyMap<string, PacketCounts>;
+  readonly own?: Sight | undefined;
   /** One sentence for each failed read. */
   readonly failures: readonly string[];
 }
@@ -168,6 +172,7 @@ export function createObserver(cluster: Cluster, nowMs: () => number, clients: C
           probeTimeoutMs,
         ),
       ]);
+      const own = looks.own === undefined ? undefined : await looks.own();
       const counts = packets.get("links");
       return {
         startedMs,
@@ -183,6 +188,7 @@ export function createObserver(cluster: Cluster, nowMs: () => number, clients: C
         disks,
         files,
         writes,
+        own,
         failures,
         ...(counts === undefined ? {} : { packets: new Map(counts.map((one) => [linkName(one.link), one])) }),
       };

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { describe, expect, test } from "vitest";
-import { parseFaults } from "./parse.js";
+import { parseBuiltIn } from "./testing/schedule-limits.js";
 
 const schema = readFileSync(new URL("../docs/schemas/fault.schema.json", import.meta.url), "utf8");
 const validate = new Ajv2020({ strict: true }).compile(JSON.parse(schema) as object);
@@ -143,17 +143,17 @@ const bad: readonly (readonly [object, string])[] = [
 
 describe("parser and schema", () => {
   test.each(good)("take $kind", (fault) => {
-    expect(parseFaults([fault])).toEqual([fault]);
+    expect(parseBuiltIn([fault])).toEqual([fault]);
     expect(validate(fault)).toBe(true);
   });
 
   test.each(bad)("refuse %j", (fault, message) => {
-    expect(() => parseFaults([fault as never])).toThrow(message);
+    expect(() => parseBuiltIn([fault as never])).toThrow(message);
     expect(validate(fault)).toBe(false);
   });
 
   test("refuse what is not a list", () => {
-    expect(() => parseFaults({})).toThrow("faults: expected a list");
-    expect(() => parseFaults([null])).toThrow("faults[0]: expected an object");
+    expect(() => parseBuiltIn({})).toThrow("faults: expected a list");
+    expect(() => parseBuiltIn([null])).toThrow("faults[0]: expected an object");
   });
 });

@@ -1,50 +1,27 @@
 // Plans a fault's action in the cluster's current state, or gives the reason why it cannot. Pure.
 import { linkName, type DirectedLink, type NodeName } from "../cluster/index.js";
-import type { Random } from "../history/index.js";
-import type { FaultAction, Target } from "./faults/index.js";
-import { resolveTarget, type Resolved } from "./targets.js";
+import type { Action, FaultAction } from "./actions.js";
 import { linksBetween, uniqueLinks, whyNoMajority, type ClusterView } from "./view.js";
 
-export type PlannedFault =
-  | { readonly type: "planned"; readonly targets: readonly string[]; readonly action: FaultAction }
-  | { readonly type: "void"; readonly reason: string; readonly transient: boolean };
-
-const planned = (action: FaultAction): PlannedFault => ({
-  type: "planned",
-  targets: "nodes" in action ? action.nodes : action.links.map(linkName),
-  action,
-});
+export interface Planned {
+  readonly type: "planned";
+  /** The nodes or links that the action strikes. */
+  readonly targets: readonly string[];
+  readonly action: FaultAction;
+  /** The nodes that the fault's `target` meant. */
+  readonly aimedAt?: readonly NodeName[];
+}
+export type PlannedFault = Planned | { readonly type: "void"; readonly reason: string; readonly transient: boolean };
 
 /** Plans a fault on running processes. A target that is down makes the fault void. */
-export function planProcessFault(
-  nodes: Resolved<readonly NodeName[]>,
-  view: ClusterView,
-  action: (nodes: readonly NodeName[]) => FaultAction,
-): PlannedFault {
-  if (nodes.type === "void") return nodes;
-  if (nodes.value.length === 0) return { type: "void", reason: "the target names no node", transient: false };
-  const down = nodes.value.filter((node) => view.processes.get(node) !== "running");
+export function planProcessFault(nodes: readonly NodeName[], view: ClusterView, action: Action): PlannedFault {
+  if (nodes.length === 0) return { type: "void", reason: "the target names no node", transient: false };
+  const down = nodes.filter((node) => view.processes.get(node) !== "running");
   if (down.length > 0) {
     const states = down.map((node) => `${node} is ${view.processes.get(node) ?? "unknown"}`);
     return { type: "void", reason: `${states.join(", ")}: not running`, transient: true };
   }
-  return planned(action(nodes.value));
-}
-
-/**
- * Plans disk damage, and keeps the harmed nodes a minority of each group. No system has to serve
- * after losing more, so such a run would show nothing.
- */
-export function planDamage(
-  nodes: Resolved<readonly NodeName[]>,
-  view: ClusterView,
-  action: (nodes: readonly NodeName[]) => FaultAction,
-): PlannedFault {
-  if (nodes.type === "void") return nodes;
-  const plan = planProcessFault(nodes, view, action);
-  if (plan.type === "void") return plan;
-  const reason = whyNotHarmed(nodes.value, view);
-  return reason === null ? plan : { type: "void", reason, transient: (view.changing?.size ?? 0) > 0 };
+  return { type: "planned", targets: nodes, action: { ...action, nodes } };
 }
 
 /** Why the disks of these nodes must not be harmed now; null if they may. */
@@ -62,47 +39,42 @@ export function whyNotHarmed(
 /**
  * Plans a link fault. It is void if a link has another fault, or is idle because an end is down.
  */
-export function planLinkFault(
-  links: readonly DirectedLink[],
-  view: ClusterView,
-  action: (links: readonly DirectedLink[]) => FaultAction,
-): PlannedFault {
+export function planLinkFault(links: readonly DirectedLink[], view: ClusterView, action: Action): PlannedFault {
   if (links.length === 0) return { type: "void", reason: "the fault touches no link", transient: false };
   const ends = new Set(links.flatMap((link) => [link.from, link.to]));
   const down = [...ends].filter((node) => view.processes.get(node) !== "running");
   if (down.length > 0)
     return { type: "void", reason: `${down.join(", ")}: not running, so the links are idle`, transient: true };
-  const busy = links.map(linkName).filter((name) => view.busyLinks.has(name));
+  const targets = links.map(linkName);
+  const busy = targets.filter((name) => view.busyLinks.has(name));
   if (busy.length > 0)
     return { type: "void", reason: `${busy.join(", ")}: another fault is on there`, transient: true };
-  return planned(action(links));
+  return { type: "planned", targets, action: { ...action, links } };
 }
 
-type Aimed = { readonly target: Target };
-
-/** Builds a definition's `plan`, as do the next two. `actionOf` gives the action. */
+/**
+ * Builds the `plan` of a kind that strikes nodes. Harm to disks stays with a minority of each group.
+ * No system has to serve after losing more, so such a run would show nothing.
+ */
 export const strikeNodes =
-  <F extends Aimed>(actionOf: (fault: F) => (nodes: readonly NodeName[]) => FaultAction) =>
-  (fault: F, view: ClusterView, random: Random): PlannedFault =>
-    planProcessFault(resolveTarget(fault.target, view, random), view, actionOf(fault));
+  <F>(actionOf: (nodes: readonly NodeName[], fault: F) => Action) =>
+  (fault: F, nodes: readonly NodeName[], view: ClusterView): PlannedFault => {
+    const plan = planProcessFault(nodes, view, actionOf(nodes, fault));
+    const reason = plan.type === "planned" && plan.action.harmsDisks === true ? whyNotHarmed(nodes, view) : null;
+    return reason === null ? plan : { type: "void", reason, transient: (view.changing?.size ?? 0) > 0 };
+  };
 
-export const strikeMinority =
-  <F extends Aimed>(actionOf: (fault: F) => (nodes: readonly NodeName[]) => FaultAction) =>
-  (fault: F, view: ClusterView, random: Random): PlannedFault =>
-    planDamage(resolveTarget(fault.target, view, random), view, actionOf(fault));
-
+/** Builds the `plan` of a kind that strikes links of its target. */
 export const strikeLinks =
-  <F extends Aimed>(
+  <F>(
     linksOf: (node: NodeName, members: readonly NodeName[]) => readonly DirectedLink[],
-    actionOf: (fault: F) => (links: readonly DirectedLink[], nodes: readonly NodeName[]) => FaultAction,
+    actionOf: (links: readonly DirectedLink[], fault: F, nodes: readonly NodeName[]) => Action,
   ) =>
-  (fault: F, view: ClusterView, random: Random): PlannedFault => {
-    const nodes = resolveTarget(fault.target, view, random);
-    if (nodes.type === "void") return nodes;
-    const links = nodes.value.flatMap((node) =>
-      linksOf(node, view.groups.find((group) => group.members.includes(node))?.members ?? []),
+  (fault: F, nodes: readonly NodeName[], view: ClusterView): PlannedFault => {
+    const links = uniqueLinks(
+      nodes.flatMap((node) => linksOf(node, view.groups.find((group) => group.members.includes(node))?.members ?? [])),
     );
-    return planLinkFault(uniqueLinks(links), view, (links) => actionOf(fault)(links, nodes.value));
+    return planLinkFault(links, view, actionOf(links, fault, nodes));
   };
 
 /** The links between a node and its group's other members, both ways. */

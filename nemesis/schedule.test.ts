@@ -2,19 +2,16 @@
 import { describe, expect, test } from "vitest";
 import { nodeName } from "../cluster/index.js";
 import { checkSchedule } from "./check-schedule.js";
-import type { Fault } from "./faults/index.js";
+import { builtInKinds, type BuiltInFault, type Fault } from "./faults/index.js";
 import { groupsDisturbed } from "./groups.js";
-import { parseFaults } from "./parse.js";
-import { faultKinds } from "./faults/index.js";
 import { presetNames } from "./presets.js";
 import { unseatsLeader } from "./preset-floors.js";
-import { drawSchedule, whyNotDrawn, type ScheduleInput } from "./schedule.js";
-import { limitsOf, unable } from "./testing/schedule-limits.js";
+import { drawn, limitsOf, parseBuiltIn, unable, type Asked } from "./testing/schedule-limits.js";
 import { cases } from "../test/testing/cases.js";
 
 const seeds = Array.from({ length: 200 }, (_, seed) => seed);
-const draw = (seed: number, more: Partial<ScheduleInput> = {}): readonly Fault[] =>
-  drawSchedule({ ...limitsOf(), seed, preset: "standard", ...more });
+const draw = (seed: number, more: Partial<Asked> = {}): readonly BuiltInFault[] =>
+  drawn({ ...limitsOf(), seed, nemesis: "standard", ...more });
 
 describe("a drawn schedule", () => {
   test("passes the check, in order of time, for every seed, size and length", () => {
@@ -28,7 +25,7 @@ describe("a drawn schedule", () => {
       for (const timeLimitMs of [10_000, 20_000, 30_000, 60_000])
         for (const seed of seeds.slice(0, cases(40))) {
           const limits = limitsOf(nodes, replication, timeLimitMs);
-          const faults = drawSchedule({ ...limits, seed, preset: "standard" });
+          const faults = drawn({ ...limits, seed, nemesis: "standard" });
           expect(checkSchedule(faults, limits)).toEqual([]);
           expect(faults.map(({ at_ms }) => at_ms)).toEqual(faults.map(({ at_ms }) => at_ms).sort((a, b) => a - b));
         }
@@ -36,13 +33,13 @@ describe("a drawn schedule", () => {
 
   test("cuts a leader off for two election timeouts, however long these are", () => {
     for (const seed of seeds.slice(0, 20))
-      for (const fault of draw(seed, { timeLimitMs: 120_000, electionTimeoutMs: 5_000, preset: "partitions" }))
+      for (const fault of draw(seed, { timeLimitMs: 120_000, electionTimeoutMs: 5_000, nemesis: "partitions" }))
         if (fault.glitch !== true) expect(fault.for_ms).toBeGreaterThanOrEqual(10_000);
   });
 
   test("deposes a leader even if slow elections leave room for only two cards", () => {
     const slow = { ...limitsOf(3, 3, 50_000), electionTimeoutMs: 5_000 };
-    expect(seeds.filter((seed) => !draw(seed, slow).some(unseatsLeader))).toEqual([]);
+    expect(seeds.filter((seed) => !draw(seed, slow).some((fault) => unseatsLeader(fault, builtInKinds)))).toEqual([]);
   });
 
   test.each(presetNames)("of preset %s passes the check, in order of time", (preset) => {
@@ -53,7 +50,7 @@ describe("a drawn schedule", () => {
     ] as const)
       for (const seed of seeds.slice(0, cases(60))) {
         const limits = limitsOf(nodes, replication);
-        const faults = drawSchedule({ ...limits, seed, preset });
+        const faults = drawn({ ...limits, seed, nemesis: preset });
         expect(checkSchedule(faults, limits), `seed ${seed}`).toEqual([]);
         expect(faults.map(({ at_ms }) => at_ms)).toEqual(faults.map(({ at_ms }) => at_ms).sort((a, b) => a - b));
         expect(faults.length > 0).toBe(preset !== "none");
@@ -68,13 +65,13 @@ describe("a drawn schedule", () => {
     ] as const)
       for (const seed of seeds.slice(0, cases(40))) {
         const limits = { ...limitsOf(3, 3, 600_000), operationTimeoutMs, electionTimeoutMs };
-        expect(checkSchedule(drawSchedule({ ...limits, seed, preset }), limits), `seed ${seed}`).toEqual([]);
+        expect(checkSchedule(drawn({ ...limits, seed, nemesis: preset }), limits), `seed ${seed}`).toEqual([]);
       }
   });
 
   test("of preset gentle touches one follower at a time", () => {
     for (const seed of seeds)
-      for (const fault of draw(seed, { preset: "gentle" }))
+      for (const fault of draw(seed, { nemesis: "gentle" }))
         expect("target" in fault && fault.target.by, JSON.stringify(fault)).toBe("follower");
   });
 
@@ -83,7 +80,7 @@ describe("a drawn schedule", () => {
     const repeats: number[] = [];
     for (const seed of seeds) {
       const bySeries = new Map<string, number>();
-      for (const fault of draw(seed, { preset: "brutal" })) {
+      for (const fault of draw(seed, { nemesis: "brutal" })) {
         if (fault.series !== undefined) bySeries.set(fault.series, (bySeries.get(fault.series) ?? 0) + 1);
         const what = fault.kind === "partition" ? fault.shape : fault.target.by;
         seen.add(`${fault.series === undefined ? "" : "series of "}${fault.kind} ${what}`);
@@ -110,7 +107,7 @@ describe("a drawn schedule", () => {
   test("of preset links has every link fault and no other", () => {
     const seen = new Set<string>();
     for (const seed of seeds)
-      for (const fault of draw(seed, { preset: "links" }))
+      for (const fault of draw(seed, { nemesis: "links" }))
         seen.add(fault.kind === "partition" ? fault.shape : fault.kind);
     expect([...seen].toSorted()).toEqual(
       "bandwidth custom latency limit-data one-way-in one-way-out reset slicing".split(" "),
@@ -118,7 +115,7 @@ describe("a drawn schedule", () => {
   });
 
   test("of preset links cuts two nodes off one by one, and both are cut off at once for a while", () => {
-    const faults = draw(2, { preset: "links" }).filter(
+    const faults = draw(2, { nemesis: "links" }).filter(
       (fault) => fault.kind === "partition" && fault.shape === "custom",
     );
     const [first, second] = faults;
@@ -132,7 +129,7 @@ describe("a drawn schedule", () => {
 
   test("of kinds asked for by name never takes a majority of a group", () => {
     for (const seed of seeds)
-      for (const fault of draw(seed, { kinds: ["kill", "pause", "bandwidth"] }))
+      for (const fault of draw(seed, { nemesis: "kill,pause,bandwidth" }))
         expect(["leader", "follower", "minority"]).toContain("target" in fault && fault.target.by);
   });
 
@@ -207,7 +204,7 @@ describe("a drawn schedule", () => {
   });
 
   test("with five places per group ends with a stalled leader in one and short connections in the other", () => {
-    const ends = (seed: number, more: Partial<ScheduleInput>) =>
+    const ends = (seed: number, more: Partial<Asked>) =>
       [0, 1].map((group) => {
         const lane = draw(seed, { timeLimitMs: 30_000, ...more }).filter((fault) => {
           const disturbed = groupsDisturbed(fault, limitsOf().groups);
@@ -249,11 +246,11 @@ describe("a drawn schedule", () => {
   });
 
   test("holds only the kinds that were named, also for groups too small for the preset", () => {
-    expect(new Set(draw(1, { kinds: ["terminate"] }).map(({ kind }) => kind))).toEqual(new Set(["terminate"]));
-    expect(draw(1, { preset: "none" })).toEqual([]);
+    expect(new Set(draw(1, { nemesis: "terminate" }).map(({ kind }) => kind))).toEqual(new Set(["terminate"]));
+    expect(draw(1, { nemesis: "none" })).toEqual([]);
     const single = limitsOf(1, 1);
-    expect(drawSchedule({ ...single, seed: 1, preset: "standard" })).toEqual([]);
-    const killed = drawSchedule({ ...single, seed: 1, preset: "standard", kinds: ["kill"] });
+    expect(drawn({ ...single, seed: 1, nemesis: "standard" })).toEqual([]);
+    const killed = drawn({ ...single, seed: 1, nemesis: "kill" });
     expect(killed.length).toBeGreaterThan(0);
     expect(checkSchedule(killed, single)).toEqual([]);
   });
@@ -263,27 +260,24 @@ describe("a drawn schedule", () => {
     const spares = [nodeName("spare")];
     const limits = { ...usual, groups: usual.groups.map((one) => (one.group === 0 ? { ...one, spares } : one)) };
     const inPlansOnly = ["bit-flip", "truncate", "latent-error", "wipe-disk", "roll-back"];
-    for (const { kind } of Object.values(faultKinds)) {
-      const faults = drawSchedule({ ...limits, seed: 3, preset: "standard", kinds: [kind] });
-      const why = whyNotDrawn([kind], limits);
-      expect(checkSchedule(faults, limits)).toEqual([]);
+    for (const kind of builtInKinds.keys()) {
+      const ask = () => drawn({ ...limits, seed: 3, nemesis: kind });
       if (inPlansOnly.includes(kind)) {
-        expect(faults).toEqual([]);
-        expect(why).toEqual([`${kind}: this kind is never drawn; list it under faults in a plan file`]);
-      } else {
-        expect(new Set(faults.map((fault) => fault.kind))).toEqual(new Set([kind]));
-        expect(why).toEqual([]);
+        expect(ask).toThrow(`${kind}: this kind is never drawn; list it under faults in a plan file`);
+        continue;
       }
+      expect(checkSchedule(ask(), limits)).toEqual([]);
+      expect(new Set(ask().map((fault) => fault.kind))).toEqual(new Set([kind]));
     }
-    expect(whyNotDrawn(["kill", "pause"], { ...limits, capabilities: unable("pause") })).toEqual([
-      "pause: the cluster cannot do it: no such thing here",
-    ]);
+    expect(() => draw(1, { nemesis: "kill,pause", capabilities: unable("pause") })).toThrow(
+      /^--nemesis: pause: the cluster cannot do it: no such thing here$/,
+    );
   });
 
   test("is read back from JSON as it was", () => {
     for (const seed of seeds.slice(0, 50)) {
       const faults = draw(seed);
-      expect(parseFaults(JSON.parse(JSON.stringify(faults)))).toEqual(faults);
+      expect(parseBuiltIn(JSON.parse(JSON.stringify(faults)))).toEqual(faults);
     }
   });
 });

@@ -1,5 +1,6 @@
-// Draws a schedule. All choices come from one random stream, so the seed determines the schedule.
-import { createRandom, type Random } from "../history/index.js";
+// Deals cards into a schedule. All choices come from one random stream, so the seed determines the schedule.
+import type { Random } from "../history/index.js";
+import type { Card, Place } from "./cards.js";
 import {
   confirmationMs,
   lastFaultBeforeEndMs,
@@ -7,73 +8,19 @@ import {
   shortestGapMs,
   type ScheduleLimits,
 } from "./check-schedule.js";
-import { faultKinds, touchesLinks, type Fault, type FaultKind } from "./faults/index.js";
+import type { Fault } from "./faults/index.js";
 import { withoutLeader } from "./leaderless.js";
-import { unseatsLeader } from "./preset-floors.js";
-import { cards, kindsOf, ofKind, ofPreset, type Card, type PresetName } from "./presets.js";
-import { drawFeatures, namedFeatures, variedCards, variedKinds } from "./varied.js";
-
-export interface ScheduleInput extends ScheduleLimits {
-  readonly seed: number;
-  readonly preset: PresetName;
-  /** Only these kinds, out of those that the preset and the cluster allow. */
-  readonly kinds?: readonly FaultKind[];
-}
-
-/** Why the cluster cannot run some mode of the kind; null if it can run all. */
-function whyUnable(kind: FaultKind, { capabilities }: ScheduleLimits): string | null {
-  const reasons = faultKinds[kind].needs.flatMap((name) => {
-    const capability = capabilities[name];
-    return capability.able ? [] : [capability.reason];
-  });
-  return reasons.length === 0 ? null : `the cluster cannot do it: ${[...new Set(reasons)].join("; ")}`;
-}
-
-const isAble = (kind: FaultKind, limits: ScheduleLimits): boolean => whyUnable(kind, limits) === null;
-
-const hasCard = (kind: FaultKind): boolean => cards.some((card) => ofKind(card, [kind]));
-
-/** Returns one sentence for each requested kind that no schedule would contain. */
-export function whyNotDrawn(kinds: readonly FaultKind[], limits: ScheduleLimits): readonly string[] {
-  return kinds.flatMap((kind) => {
-    const unable = whyUnable(kind, limits);
-    if (unable !== null) return [`${kind}: ${unable}`];
-    return hasCard(kind) || variedKinds.includes(kind)
-      ? []
-      : [`${kind}: this kind is never drawn; list it under faults in a plan file`];
-  });
-}
-
-/**
- * Builds the deck. A requested kind (`--nemesis terminate`) takes its cards from other presets, or
- * from `varied` if no preset has one.
- */
-function deckOf(input: ScheduleInput, random: Random): readonly Card[] {
-  const { kinds, preset } = input;
-  if (preset === "varied" && kinds === undefined) {
-    const able = variedKinds.filter((kind) => isAble(kind, input));
-    return able.length === 0 ? [] : variedCards(drawFeatures(random, able));
-  }
-  const played = cards.filter(
-    (card) =>
-      kindsOf(card).every((kind) => isAble(kind, input)) &&
-      (card.needs ?? []).every((name) => input.capabilities[name].able) &&
-      (kinds === undefined ? ofPreset(card, preset) : ofKind(card, kinds)),
-  );
-  const others = (kinds ?? []).filter((kind) => isAble(kind, input) && !hasCard(kind));
-  return [...played, ...variedCards(namedFeatures(random, others))];
-}
 
 /** Deals `count` cards. Each hand has the essential cards and some others, shuffled. */
 function deal(deck: readonly Card[], count: number, random: Random): Card[] {
   const played: Card[] = [];
-  const essential = deck.filter((card) => card.essential);
+  const essential = deck.filter((card) => card.essential === true);
   let others: readonly Card[] = [];
   while (deck.length > 0 && played.length < count) {
     const size = Math.min(count - played.length, Math.max(essential.length * 2, 1));
     const hand = random.shuffle(essential).slice(0, size);
     while (hand.length < size) {
-      if (others.length === 0) others = random.shuffle(deck.filter((card) => !card.essential));
+      if (others.length === 0) others = random.shuffle(deck.filter((card) => card.essential !== true));
       if (others.length === 0) others = random.shuffle(deck);
       const [card, ...rest] = others;
       if (card !== undefined) hand.push(card);
@@ -102,7 +49,7 @@ interface Slot {
  * Draws as many places as fit into one lane. Spare time goes at random to its start, the lengths
  * and the gaps. Lanes are staggered, so that groups are not disturbed in step.
  */
-function drawPlaces(input: ScheduleInput, lane: number, lanes: number, random: Random): readonly Slot[] {
+function drawPlaces(input: ScheduleLimits, lane: number, lanes: number, random: Random): readonly Slot[] {
   // A leader that is back before another one leads was never deposed.
   const faultMs = Math.max(shortestFaultMs(input), 2 * input.electionTimeoutMs);
   const gapMs = shortestGapMs(input);
@@ -132,32 +79,16 @@ function drawPlaces(input: ScheduleInput, lane: number, lanes: number, random: R
   return places;
 }
 
-/**
- * Draws a schedule that `checkSchedule` accepts, ordered by `at_ms`. It depends only on the input.
- * Each group is a lane: disturbances overlap only across groups. A group of fewer than three gets
- * faults only if their kinds are requested by name.
- */
-export function drawSchedule(input: ScheduleInput): readonly Fault[] {
-  if (input.preset === "none") return [];
-  const first = drawFaults(input, createRandom(input.seed, "nemesis"));
-  if (input.preset !== "standard" || input.kinds !== undefined || !fitsFewElections(input)) return first;
-  // A few cards may all leave the leader in its place, and such a run is too weak to be valid.
-  for (let draw = 0; draw < mostDraws; draw += 1) {
-    const faults = draw === 0 ? first : drawFaults(input, createRandom(input.seed, `nemesis ${draw}`));
-    if (faults.some(unseatsLeader)) return faults;
-  }
-  return first;
-}
-
-const mostDraws = 20;
-
 /** Whether elections are so slow that a group gets only some of the essential cards. */
 export const fitsFewElections = (limits: Pick<ScheduleLimits, "timeLimitMs" | "electionTimeoutMs">): boolean =>
   limits.electionTimeoutMs >= 1_000 && limits.timeLimitMs < 40 * limits.electionTimeoutMs;
 
-function drawFaults(input: ScheduleInput, random: Random): readonly Fault[] {
-  const lanes = input.groups.filter(({ members }) => members.length >= 3 || input.kinds !== undefined);
-  const deck = deckOf(input, random.fork("features"));
+/**
+ * Draws a schedule that `checkSchedule` accepts, ordered by `at_ms`. Each group is a lane:
+ * disturbances overlap only across groups.
+ */
+export function dealSchedule(deck: readonly Card[], input: ScheduleLimits, random: Random): readonly Fault[] {
+  const { groups: lanes, kinds } = input;
   const places = lanes
     .flatMap(({ group, members, spares }, lane) =>
       drawPlaces(input, lane, lanes.length, random.fork(`places ${group}`)).map((place) => ({
@@ -165,14 +96,15 @@ function drawFaults(input: ScheduleInput, random: Random): readonly Fault[] {
         group,
         members,
         spares,
+        kinds,
         shortestMs: shortestFaultMs(input),
       })),
     )
     .sort((one, other) => one.atMs - other.atMs || one.group - other.group);
   const faults = cardsOf(deck, places, random).flatMap((card, index) => {
     const place = places[index];
-    if (card === undefined || place === undefined || !fits(card, place.members.length)) return [];
-    const drawn = card.draw({ ...place, random: random.fork(`draw ${index}`), series: `series ${index}` });
+    if (card === undefined || place === undefined || !fits(card, place)) return [];
+    const drawn = card.play({ ...place, random: random.fork(`draw ${index}`), series: `series ${index}` });
     const able = drawn.filter(({ kind }) => kind !== "member-add" || place.spares !== undefined);
     return input.isLeaderless === true ? withoutLeader(able, place, random.fork(`stand-in ${index}`)) : able;
   });
@@ -222,7 +154,6 @@ function lastPlaces(places: readonly { readonly group: number }[]): readonly num
 }
 
 /** Groups of one or two get only essential cards, and link faults need a second node. */
-function fits(card: Card, members: number): boolean {
-  if (members >= 3) return true;
-  return touchesLinks(card.kind) ? members === 2 && card.essential : card.essential;
+function fits({ kind, essential }: Card, { members, kinds }: Pick<Place, "members" | "kinds">): boolean {
+  return members.length >= 3 || (essential === true && (members.length === 2 || kinds.get(kind)?.layer !== "links"));
 }

@@ -2,8 +2,8 @@
 import { describe, expect, test } from "vitest";
 import { nodeNames } from "../cluster/index.js";
 import { createRandom } from "../history/index.js";
-import type { Fault } from "./faults/index.js";
-import type { Place } from "./presets.js";
+import { builtInKinds, type Fault } from "./faults/index.js";
+import type { Place } from "./cards.js";
 import {
   leaderDiesAmidWrites,
   leftBehind,
@@ -16,6 +16,7 @@ import {
 
 const places: readonly Place[] = [3, 5].flatMap((count) =>
   Array.from({ length: 50 }, (_, seed) => ({
+    kinds: builtInKinds,
     group: 0,
     members: nodeNames(count),
     atMs: 1_000,
@@ -50,7 +51,7 @@ test("the lagging node returns while enough others are down that a majority need
   for (const place of places) {
     const [cut, away, back] = leftBehind(place);
     if (cut === undefined || away === undefined || back === undefined) throw new Error("it has three faults");
-    const links = cut.kind === "partition" && cut.shape === "custom" ? cut.links : [];
+    const links = "links" in cut ? cut.links : [];
     const others = place.members.length - 1;
     expect(links).toHaveLength(2 * others);
     const behind = place.members.filter((node) => ![...namesOf(away), ...namesOf(back)].includes(node));
@@ -69,7 +70,7 @@ test("the leader stays cut off while the others pause and elect twice", () => {
   for (const place of places) {
     const [cut, held, lost] = twoElections(place);
     if (cut === undefined || held === undefined || lost === undefined) throw new Error("it has three faults");
-    expect(cut.kind === "partition" && cut.shape).toBe("isolate-leader");
+    expect("shape" in cut && cut.shape).toBe("isolate-leader");
     expect([held.kind, lost.kind]).toEqual(["pause", "kill"]);
     // Late enough to confirm the cut, and before the leader is missed.
     expect(held.at_ms - cut.at_ms).toBeLessThan(500);

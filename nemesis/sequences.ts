@@ -1,7 +1,9 @@
 // Cards that play several faults in a fixed order on one group. Independent draws would hardly ever
-// produce these combinations. The group briefly loses its majority.
+// produce these combinations. In most of them the group briefly loses its majority.
+import { one, type Place, type Play } from "./cards.js";
+import { moments, swizzled } from "./compositions.js";
 import type { Fault } from "./faults/index.js";
-import type { Place } from "./presets.js";
+import { cutModes } from "./faults/partitions.js";
 import { roleName } from "./roles.js";
 
 /** Much shorter than an election timeout, so that the restart matters and the downtime does not. */
@@ -14,6 +16,9 @@ const electionsMs = 600;
 
 /** After this time a cut is confirmed on every link, but the leader is not missed yet. */
 const heldAfterMs = 250;
+
+const isolation = (group: number, mode: "drop" | "reset") =>
+  ({ kind: "partition", shape: "isolate-leader", mode, group, scope: "group" }) as const;
 
 const minorityOf = (members: number): number => Math.ceil(members / 2) - 1;
 
@@ -43,9 +48,8 @@ export function leftBehind({ members, atMs, forMs, random }: Place): readonly Fa
 export function twoElections({ group, atMs, forMs }: Place): readonly Fault[] {
   const heldMs = Math.round(forMs * 0.5);
   const strikes = { at_ms: atMs + heldAfterMs + heldMs + electionsMs, for_ms: briefMs, glitch: true } as const;
-  const isolation = { kind: "partition", shape: "isolate-leader", mode: "drop", group, scope: "group" } as const;
   return [
-    { ...isolation, at_ms: atMs, for_ms: forMs + tailMs, glitch: true },
+    { ...isolation(group, "drop"), at_ms: atMs, for_ms: forMs + tailMs, glitch: true },
     { kind: "pause", target: { by: "followers", group }, at_ms: atMs + heldAfterMs, for_ms: heldMs, glitch: true },
     { kind: "kill", target: { by: "leader", group }, ...strikes },
   ];
@@ -203,3 +207,66 @@ export function restartsBetweenTwoLeaders(place: Place): readonly Fault[] {
     kill(place, between, 450),
   ];
 }
+
+/**
+ * Resets a leader's links too briefly for an election. Messages in flight are lost, and followers
+ * must notice that by themselves. No fault follows, because an election could hide that they did
+ * not.
+ */
+export const briefResets: Play = ({ group, random, atMs, series }) =>
+  moments(atMs, random.integer(5, 20), random.integer(400, 700), 3).map((timed) => ({
+    ...isolation(group, "reset"),
+    ...timed,
+    glitch: true,
+    series,
+  }));
+
+/** Loses messages like `briefResets`: a connection ends after at most a second of traffic. */
+export const shortLives: Play = ({ group, random, atMs: at_ms, forMs: for_ms }) => [
+  { kind: "limit-data", target: { by: "leader", group }, limit_bytes: random.integer(1_500, 2_500), at_ms, for_ms },
+];
+
+/** Restarts every member in turn, in random order. */
+export const rollingRestart: Play = ({ members, random, atMs, series }) => {
+  const kind = random.pick(["kill", "terminate"] as const);
+  const [onMs, offMs] = [random.integer(100, 300), random.integer(100, 300)];
+  const at = moments(atMs, onMs, offMs, members.length);
+  return random.shuffle(members).flatMap((node, index) => {
+    const timed = at[index];
+    return timed === undefined ? [] : [{ kind, target: { by: "name", nodes: [node] }, ...timed, glitch: true, series }];
+  });
+};
+
+/**
+ * Cuts off two members one after the other, and reconnects them in random order. A group of three
+ * has no majority while both are cut off.
+ */
+export const swizzle: Play = ({ members, random, atMs, forMs }) => {
+  const nodes = random.shuffle(members).slice(0, 2);
+  const stepMs = Math.floor(forMs / 5);
+  return swizzled({
+    mode: random.pick(cutModes),
+    among: members,
+    nodes,
+    release: random.shuffle(nodes),
+    atMs,
+    stepMs,
+    holdMs: 2 * stepMs,
+  });
+};
+
+/** Long enough for a cut to be confirmed, and for most groups to elect another leader. */
+const changeAfterMs = 600;
+
+/** Changes the members during a partition. The change is undone before or after the heal. */
+export const changeWhileCut =
+  (kind: string): Play =>
+  (place) => {
+    const { random, atMs, forMs } = place;
+    const shapes = ["isolate-leader", "isolate-leader", "isolate-one", "halves", "one-way-out"] as const;
+    const partition = one("partition", { shapes }).play(place);
+    const change = one(kind, { roles: ["leader", "follower", "minority"] }).play(place);
+    const afterMs = Math.min(changeAfterMs, Math.floor(forMs / 2));
+    const timed = partOf({ atMs }, afterMs, random.integer(1, forMs - afterMs));
+    return [...partition, ...change.map((fault) => ({ ...fault, ...timed }))];
+  };

@@ -1,8 +1,10 @@
 // Real systems are silent for seconds, and open connections as they like. That must neither keep a
 // fault from being confirmed, nor hide one that failed.
 import { expect, test } from "vitest";
-import { linkName, nodeName, type LinkObservation } from "../cluster/index.js";
-import { rulesOf, type FaultAction } from "./faults/index.js";
+import { linkName, nodeName, nodeNames, type LinkObservation } from "../cluster/index.js";
+import { createRandom } from "../history/index.js";
+import type { Action } from "./actions.js";
+import { planFault } from "./testing/schedule-limits.js";
 import type { Sample } from "./observe.js";
 import { watchUsed } from "./unused-links.js";
 import { watchFlowing, type Sight } from "./watcher.js";
@@ -11,10 +13,20 @@ import { watchFlowing, type Sight } from "./watcher.js";
 type Traffic = (atMs: number) => Partial<LinkObservation>;
 
 const links = ["n2", "n3"].map((to) => ({ from: nodeName("n1"), to: nodeName(to) }));
-const cut = { type: "cut", mode: "stall", links } as const;
-const delay = { type: "delay", shape: { latencyMs: 150, jitterMs: 0 }, links } as const;
-const limit = { type: "shorten-connections", shape: { limitBytes: 1_000 }, limitBytes: 1_000, links } as const;
-const narrow = { type: "narrow", shape: { bandwidthKbPerS: 1 }, rateKbPerS: 1, links } as const;
+const nodes = nodeNames(3);
+
+/** The action of a fault around n1. Its watchers also judge the links towards n1, which `watchUsed` leaves out. */
+function actionOf(fields: object): Action {
+  const fault = { kind: "", target: { by: "name", nodes: ["n1"] }, at_ms: 0, for_ms: 1, ...fields } as const;
+  const processes = new Map(nodes.map((node) => [node, "running" as const]));
+  const view = { nodes, groups: [{ group: 0, members: nodes }], leaders: new Map(), processes, busyLinks: new Set([]) };
+  const planned = planFault(fault, view, createRandom(1));
+  return planned.type === "planned" ? planned.action : expect.fail(planned.reason);
+}
+const cut = actionOf({ kind: "partition", shape: "custom", mode: "stall", links: links.map(linkName) });
+const delay = actionOf({ kind: "latency", latency_ms: 150, jitter_ms: 0 });
+const limit = actionOf({ kind: "limit-data", limit_bytes: 1_000 });
+const narrow = actionOf({ kind: "bandwidth", rate_kb_per_s: 1 });
 
 function sampleOf(traffic: readonly Traffic[], atMs: number): Sample {
   const idle = { offeredBytes: 0, deliveredBytes: 0, lostBytes: 0, openConnections: 1, acceptedConnections: 1 };
@@ -30,11 +42,11 @@ function sampleOf(traffic: readonly Traffic[], atMs: number): Sample {
   };
 }
 
-function watch(action: FaultAction, stage: "on" | "off", ...traffic: readonly Traffic[]): Sight {
+function watch(action: Action, stage: "on" | "off", ...traffic: readonly Traffic[]): Sight {
   const last = sampleOf([], 0);
-  const seen = { before: [last], last, observationMs: 150, rolledBack: new Map(), canaries: new Map() };
+  const seen = { before: [last], last, observationMs: 150 };
   const healed = stage === "off";
-  const inner = healed ? rulesOf(action).watchOff(action, seen, last) : rulesOf(action).watchOn(action, seen);
+  const inner = healed ? action.watchOff(seen, last) : action.watchOn(seen);
   const watcher = watchUsed(links, inner, { unusedMs: 2_000, healed });
   for (let atMs = 0; ; atMs += 25) {
     const sight = watcher.see(sampleOf(traffic, atMs));

@@ -3,18 +3,20 @@
 import { expect, test } from "vitest";
 import { nodeNames, type Capabilities } from "../cluster/index.js";
 import { createRandom } from "../history/index.js";
-import type { Fault } from "./faults/index.js";
-import { faultKinds } from "./faults/index.js";
-import { drawSchedule } from "./schedule.js";
+import { builtInKinds, type Fault } from "./faults/index.js";
+import { drawn } from "./testing/schedule-limits.js";
 import { allCapabilities } from "./testing/fake-cluster.js";
-import { drawFeatures, variedCards, variedKinds } from "./varied.js";
+import { drawEnabled, isVaried, variedCards } from "./varied.js";
 
+const varied = [...builtInKinds.values()].filter(isVaried);
+const variedKinds = varied.map(({ kind }) => kind);
 const members = nodeNames(3);
 const seeds = Array.from({ length: 400 }, (_, seed) => seed);
 const draw = (seed: number, capabilities: Capabilities = allCapabilities): readonly Fault[] =>
-  drawSchedule({
+  drawn({
+    kinds: builtInKinds,
     seed,
-    preset: "varied",
+    nemesis: "varied",
     nodes: members,
     groups: [{ group: 0, members }],
     timeLimitMs: 60_000,
@@ -43,7 +45,7 @@ test("a seed has some kinds and lacks most, and over many seeds each kind meets 
 
 test("nothing harms a disk for good, whatever the cluster can do", () => {
   const forGood = ["wipe-disk", "bit-flip", "truncate", "latent-error", "roll-back"];
-  expect(variedKinds.filter((kind) => faultKinds[kind].needs.some((name) => forGood.includes(name)))).toEqual([]);
+  expect(varied.filter(({ needs }) => needs.some((name) => forGood.includes(name)))).toEqual([]);
 });
 
 test("kinds that the cluster cannot do are never on, and others take their place", () => {
@@ -59,13 +61,22 @@ test("kinds that the cluster cannot do are never on, and others take their place
 
 test("a seed never draws modes, shapes or kinds that it disabled", () => {
   for (const seed of seeds.slice(0, 100)) {
-    const features = drawFeatures(createRandom(seed, "features"), ["partition", "kill", "pause"]);
+    const able = varied.filter(({ kind }) => ["partition", "kill", "pause"].includes(kind));
+    const features = drawEnabled(createRandom(seed, "features"), able);
     for (const [index, card] of variedCards(features).entries())
       for (let play = 0; play < 10; play += 1) {
         const random = createRandom(seed, `${index} ${play}`);
-        for (const fault of card.draw({ group: 0, members, atMs: 0, forMs: 2_000, random, series: "s" })) {
-          expect(features.kinds).toContain(fault.kind);
-          if (fault.kind !== "partition") continue;
+        for (const fault of card.play({
+          kinds: builtInKinds,
+          group: 0,
+          members,
+          atMs: 0,
+          forMs: 2_000,
+          random,
+          series: "s",
+        })) {
+          expect(features.kinds.map(({ kind }) => kind)).toContain(fault.kind);
+          if (!("shape" in fault)) continue;
           expect(features.modes).toContain(fault.mode);
           expect(features.shapes).toContain(fault.shape);
         }

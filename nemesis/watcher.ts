@@ -8,6 +8,8 @@ export interface Sight {
   readonly confirmed: boolean;
   /** What was seen, or what is still missing. */
   readonly evidence: JsonValue;
+  /** No later sample can confirm. */
+  readonly isFinal?: boolean;
   /** What each link shows, by its name. */
   readonly byLink?: ReadonlyMap<string, LinkSight>;
 }

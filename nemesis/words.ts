@@ -1,9 +1,9 @@
 // Describes faults for reports, using their definitions.
 import * as v from "valibot";
 import type { BlindSpot } from "./faults/definition.js";
-import { faultKinds, type Fault } from "./faults/index.js";
+import { builtInKinds, type Fault } from "./faults/index.js";
 
-const definitions = Object.values(faultKinds);
+const definitions = [...builtInKinds.values()];
 
 /** Parses a stored fault; null if its kind or fields no longer exist. */
 function storedFault(kind: string, spec: unknown): Fault | null {
@@ -15,7 +15,7 @@ function storedFault(kind: string, spec: unknown): Fault | null {
 /** A few words for a table. */
 export function faultTitle(kind: string, spec: unknown): string {
   const fault = storedFault(kind, spec);
-  return (fault && faultKinds[fault.kind].title?.(fault)) ?? kind;
+  return (fault && builtInKinds.get(kind)?.title?.(fault)) ?? kind;
 }
 
 /** Describes the start and end of a fault for the story of a violation. */
@@ -26,8 +26,8 @@ export function faultStory(
 ): { readonly begins: string; readonly ends: string } {
   const fault = storedFault(kind, spec);
   return {
-    begins: (fault && faultKinds[fault.kind].begins?.(fault, targets)) ?? `${kind} ${targets.slice(0, 4).join(", ")}`,
-    ends: (fault && faultKinds[fault.kind].ends?.(fault, targets)) ?? `The ${kind} ends`,
+    begins: (fault && builtInKinds.get(kind)?.begins?.(fault, targets)) ?? `${kind} ${targets.slice(0, 4).join(", ")}`,
+    ends: (fault && builtInKinds.get(kind)?.ends?.(fault, targets)) ?? `The ${kind} ends`,
   };
 }
 

@@ -79,7 +79,7 @@ export function checkedPlan(value: unknown, path: string): Plan {
     triggersIn.of(plan);
     parseSettings(nemesis.options[settingsOption]);
     parseOperations(workload.options[listOption]);
-    return { ...plan, nemesis: { ...nemesis, faults: parseFaults(nemesis.faults) } };
+    return { ...plan, nemesis: { ...nemesis, faults: parseFaults(nemesis.faults, null) } };
   } catch (error) {
     throw new UsageError(`${path} is damaged: ${messageOf(error)}`);
   }

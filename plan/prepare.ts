@@ -11,9 +11,10 @@ import type { Provenance } from "../run/environment.js";
 import { unknownWord, UsageError } from "../run/exit-code.js";
 import { allowingCode } from "./foreign-plan.js";
 import { knobs } from "./run-flags.js";
-import { givenFaults, nemesis, parseNemesis, type Nemesis } from "../run/nemesis.js";
+import { kindsWith, parseFaults, schedule, type Nemesis } from "../nemesis/index.js";
+import { nemesisNamed } from "./nemeses.js";
 import type { Plan } from "../run/plan.js";
-import { functionsOf, prepare } from "../run/prepare.js";
+import { functionsOf, orRefusal, prepare } from "../run/prepare.js";
 import type { PreparedTest, Test } from "../run/test.js";
 import { faultsOfProgram, systemOfProgram } from "../maelstrom/programs.js";
 import { givenKnobs, resolveKnobs, workloadNamed, type PlanRequest, type ResolvedKnobs } from "./resolve-plan.js";
@@ -25,6 +26,7 @@ export interface PreparedRun extends PreparedTest {
 
 /** A stored plan with the values that it names. Throws UsageError for an unknown name. */
 export function storedTest(plan: Plan, system: System): PreparedTest {
+  orRefusal(() => parseFaults(plan.nemesis.faults, kindsWith(system.faults)));
   return { plan, system, on: backendNamed(plan.on), workload: workloadNamed(plan.workload.name, "", plan.on) };
 }
 
@@ -98,12 +100,11 @@ function testOf(request: PlanRequest, values: ResolvedKnobs["values"], system: S
 /** Undefined if the user chose none, so that a workload's own schedule applies. */
 function nemesisOf(request: PlanRequest, values: ResolvedKnobs["values"], system: System): Nemesis | undefined {
   const name = String(values.nemesis);
-  const mix = parseNemesis(name);
   const written = request.file?.faults ?? null;
-  if (written !== null) return { name, draw: (drawing) => givenFaults(written, drawing) };
-  if (values.on !== "stdio") return givenKnobs(request).nemesis === undefined ? undefined : nemesis(name);
+  if (written !== null) return { ...schedule(written), name };
+  if (values.on !== "stdio") return givenKnobs(request).nemesis === undefined ? undefined : nemesisNamed(name, system);
   const size = { nodes: Number(values.nodes), time_limit_ms: Number(values.time_limit_ms), seed: Number(values.seed) };
-  return { name, mix, draw: (drawing) => givenFaults(faultsOfProgram(system, name, size), drawing) };
+  return { ...schedule(faultsOfProgram(system, name, size)), name };
 }
 
 /** The shortest command that repeats this plan: with flags if possible, else with the file. */

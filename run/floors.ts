@@ -1,5 +1,5 @@
 // The floors of a test: how much a run must do and see before it may be valid.
-import { unseatsLeader, type Fault } from "../nemesis/index.js";
+import { kindsWith, unseatsLeader, type Fault } from "../nemesis/index.js";
 import { hasTransactions, type WorkloadOptions } from "../workloads/index.js";
 import { noFloors, type Floors } from "./plan.js";
 import { floorsOfPreset } from "./preset-floors.js";
@@ -12,13 +12,14 @@ export function floorsOf(test: Test, options: WorkloadOptions, replication: numb
   const { system, on, workload, nemesis } = test;
   const isVirtual = on.isVirtual === true;
   const electsLeaders = system.electsLeaders === true;
-  const deposingFaults = faults.filter(unseatsLeader).length;
+  const kinds = kindsWith(system.faults);
+  const deposingFaults = faults.filter((fault) => unseatsLeader(fault, kinds)).length;
   // A scripted load has its own floors.
   const own = workload.floors?.(options);
   const further =
-    nemesis?.mix !== undefined && workload.ownFaults == null && own === undefined
+    nemesis?.floorsBeyond !== undefined && workload.ownFaults == null && own === undefined
       ? floorsOfPreset({
-          ...nemesis.mix,
+          beyondFaults: nemesis.floorsBeyond,
           cutsLinks: faults.some(({ kind }) => kind === "partition"),
           faults: faults.length,
           deposingFaults,

@@ -1,7 +1,7 @@
 // The phases of every run: load with faults, final heal, settling, and final reads.
 import type { GroupLayout, GroupStatus, NodeName, System } from "../cluster/index.js";
 import type { Recorder } from "../history/index.js";
-import type { HealReport, Nemesis } from "../nemesis/index.js";
+import type { HealReport, Executor } from "../nemesis/index.js";
 import type { WorkloadRun } from "../workloads/index.js";
 import type { Plan } from "./plan.js";
 import { waitForCatchUp } from "./catch-up.js";
@@ -20,7 +20,7 @@ export interface PhasesOptions {
   readonly run: WorkloadRun;
   /** Runs additional clients until the signal aborts. */
   readonly beside?: (signal: AbortSignal) => Promise<void>;
-  readonly nemesis: Nemesis;
+  readonly nemesis: Executor;
   /** The clock that stamps events. */
   readonly nowNs: () => number;
   readonly pause: (ms: number) => Promise<void>;

@@ -2,11 +2,11 @@
 import { randomInt } from "node:crypto";
 import { defaultIsolation, isolationLevels } from "../checker/index.js";
 import { capabilitiesOf, nodesOn, sparesOf, type GroupLayout, type System } from "../cluster/index.js";
-import { checkSchedule, type Drawing } from "../nemesis/index.js";
+import { messageOf } from "../history/index.js";
+import { drawSchedule, faults, kindsWith, schedule, type Nemesis, type ScheduleLimits } from "../nemesis/index.js";
 import { hasTransactions, type Workload, type WorkloadOptions } from "../workloads/index.js";
 import { unknownWord, UsageError } from "./exit-code.js";
 import { floorsOf } from "./floors.js";
-import { givenFaults, nemesis as nemesisNamed } from "./nemesis.js";
 import type { Plan } from "./plan.js";
 import { checkTest, ranges, type PreparedTest, type Test } from "./test.js";
 
@@ -16,7 +16,8 @@ import { checkTest, ranges, type PreparedTest, type Test } from "./test.js";
  */
 export async function prepare(test: Test): Promise<PreparedTest> {
   checkTest(test);
-  const { system, on, workload, labels = {} } = test;
+  const { on, workload, labels = {} } = test;
+  const system = withKindsOf(test);
   const numbers = numbersOf(test);
   const { nodes, replication, concurrency, seed } = numbers;
   const refusal = system.refuses(nodes, replication);
@@ -34,12 +35,9 @@ export async function prepare(test: Test): Promise<PreparedTest> {
   const options = workloadOptionsOf({ system, on, plan: sized }, limits.groups);
   const problems = workload.problems(options);
   if (problems.length > 0) throw new UsageError(problems.join("; "));
-  const nemesis = test.nemesis ?? nemesisNamed(system.defaults?.nemesis ?? "standard");
-  const own = test.nemesis === undefined ? workload.ownFaults?.(options) : undefined;
-  const faults = own === undefined ? nemesis.draw({ seed, limits }) : givenFaults(own, { seed, limits });
-  const broken = checkSchedule(faults, limits);
-  if (broken.length > 0) throw new UsageError(`the schedule of faults cannot run: ${broken.join("; ")}`);
-  const { needsBursts, ...floors } = floorsOf({ ...test, nemesis }, options, replication, faults);
+  const nemesis = test.nemesis ?? usualNemesis(system, workload.ownFaults?.(options));
+  const drawn = orRefusal(() => drawSchedule(nemesis, seed, limits));
+  const { needsBursts, ...floors } = floorsOf({ ...test, system, nemesis }, options, replication, drawn);
   const onViolation = test.onViolation ?? system.defaults?.on_violation ?? "end";
   const plan: Plan = {
     version: 1,
@@ -55,7 +53,7 @@ export async function prepare(test: Test): Promise<PreparedTest> {
     ...numbers,
     workload: { name: workload.name, options: { ...(needsBursts ? { burst: 2 } : {}), ...options.own } },
     ...isolationOf(workload, system, test.isolation),
-    nemesis: { name: nemesis.name, options: {}, faults },
+    nemesis: { name: nemesis.name, options: {}, faults: drawn },
     ...floors,
     checker: {
       time_ms: test.budget?.timeMs ?? ranges.checker_time_ms.default,
@@ -63,6 +61,26 @@ export async function prepare(test: Test): Promise<PreparedTest> {
     },
   };
   return { system, on, workload, plan };
+}
+
+/** From here on, the system has all kinds of faults that are not built in. */
+function withKindsOf({ system, nemesis }: Test): System {
+  const { kinds = [] } = nemesis ?? {};
+  return kinds.length === 0 ? system : { ...system, faults: [...(system.faults ?? []), ...kinds] };
+}
+
+function usualNemesis({ defaults }: System, own: Parameters<typeof schedule>[0] | undefined): Nemesis {
+  const name = defaults?.nemesis ?? "standard";
+  return own === undefined ? orRefusal(() => faults(...name.split(","))) : { ...schedule(own), name };
+}
+
+/** Turns an error about faults into a UsageError. */
+export function orRefusal<T>(read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    throw error instanceof UsageError ? error : new UsageError(messageOf(error), "see docs/faults.md");
+  }
 }
 
 /** The size and the load of a test, with all defaults. */
@@ -89,11 +107,12 @@ interface SizedTest extends Pick<Test, "system" | "on"> {
 }
 
 /** What a schedule of faults must respect. */
-export async function scheduleLimits({ system, on, plan }: SizedTest): Promise<Drawing["limits"]> {
+export async function scheduleLimits({ system, on, plan }: SizedTest): Promise<ScheduleLimits> {
   const { replication } = plan;
   const nodes = nodesOn(on, plan.nodes);
   const cluster = await on.create({ system, nodes, replication, runId: "capabilities", directory: "." });
   return {
+    kinds: orRefusal(() => kindsWith(system.faults)),
     nodes,
     groups: expectedGroups(nodes, replication, sparesOf(system)),
     timeLimitMs: plan.time_limit_ms,

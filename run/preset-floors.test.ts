@@ -1,12 +1,12 @@
 // Tests which additional floors apply, and that each omitted one has a reason.
 import { expect, test } from "vitest";
-import { presetFloors, presetNames } from "../nemesis/index.js";
+import { faults, presetFloors, presetNames } from "../nemesis/index.js";
 import { workloads } from "../workloads/index.js";
 import { floorsOfPreset, type PresetRun } from "./preset-floors.js";
 
+const under = (...words: readonly string[]) => ({ beyondFaults: faults(...words).floorsBeyond ?? {} });
 const usual: PresetRun = {
-  preset: "standard",
-  kinds: null,
+  ...under("standard"),
   cutsLinks: true,
   faults: 9,
   deposingFaults: 2,
@@ -22,7 +22,7 @@ const every = Object.keys(presetFloors).toSorted();
 test.each(["standard", "brutal"] as const)(
   "%s is asked for all but the lag of a runner with a machine to itself",
   (preset) => {
-    const { asked, notAsked } = floorsOfPreset({ ...usual, preset });
+    const { asked, notAsked } = floorsOfPreset({ ...usual, ...under(preset) });
     const { max_runner_lag_share: _, ...others } = presetFloors;
     expect(asked).toEqual({ ...others, max_runner_lag_p99_ms: 250 });
     expect(Object.keys(notAsked)).toEqual(["max_runner_lag_share"]);
@@ -56,14 +56,14 @@ test.each([
 });
 
 test.each(presetNames)("%s asks for each floor or says why not", (preset) => {
-  const floors = floorsOfPreset({ ...usual, preset });
+  const floors = floorsOfPreset({ ...usual, ...under(preset) });
   const names = [...Object.keys(floors.asked), ...Object.keys(floors.notAsked)];
   expect(names.toSorted()).toEqual([...every, "max_runner_lag_p99_ms"].toSorted());
   expect(Object.values(floors.notAsked).every((why) => why.length > 10)).toBe(true);
 });
 
 test("a seed that cuts no link is not asked to prove a cut, and one that does is", () => {
-  const floorsOf = (cutsLinks: boolean) => floorsOfPreset({ ...usual, preset: "varied", cutsLinks });
+  const floorsOf = (cutsLinks: boolean) => floorsOfPreset({ ...usual, ...under("varied"), cutsLinks });
   expect(floorsOf(false).notAsked.cut_links_proved).toBe("the seed drew no fault that cuts links");
   expect(floorsOf(true).asked.cut_links_proved).toBe(1);
 });
@@ -83,8 +83,8 @@ test("a system without leaders, and kinds of faults asked for by name, are not a
   expect(Object.keys(reasons({ electsLeaders: false }))).toEqual(leaders);
   const only = Object.fromEntries(leaders.map((name) => [name, "only faults of kind pause, kill were asked for"]));
   const none = { cut_links_proved: "no fault that cuts links was asked for" };
-  expect(reasons({ kinds: ["pause", "kill"] })).toEqual({ ...only, ...none });
-  expect(reasons({ kinds: ["partition"] })).not.toHaveProperty("cut_links_proved");
+  expect(reasons(under("pause", "kill"))).toEqual({ ...only, ...none });
+  expect(reasons(under("partition"))).not.toHaveProperty("cut_links_proved");
 });
 
 test.each([

@@ -1,13 +1,12 @@
 // Chooses the additional floors of a preset, and explains those that do not apply.
 import type { FurtherFloors } from "../checker/index.js";
-import { fitsFewElections, floorsBeyond, presetFloors, type PresetFloor, type PresetName } from "../nemesis/index.js";
+import { fitsFewElections, presetFloors, type FloorsBeyond, type PresetFloor } from "../nemesis/index.js";
 import type { Workload } from "../workloads/index.js";
 import type { Floors } from "./plan.js";
 
 export interface PresetRun {
-  readonly preset: PresetName;
-  /** The kinds of faults that the user chose; null: all of the preset. */
-  readonly kinds: readonly string[] | null;
+  /** Floors that the nemesis cannot promise, and why. */
+  readonly beyondFaults: FloorsBeyond;
   /** Whether the schedule cuts any link. In some presets this depends on the seed. */
   readonly cutsLinks: boolean;
   /** Number of scheduled faults. Slow elections leave room for only a few. */
@@ -46,13 +45,11 @@ const sharedMachine =
 const shareOfElectionTimeout = 0.5;
 /** The store's limit. Systems with shorter timeouts get it too. */
 const leastLagLimitMs = 250;
-const noneCut = "no fault that cuts links was asked for";
 const noneDrawn = "the seed drew no fault that cuts links";
 
 /** Returns each floor of the preset, or the reason why it does not apply. */
 export function floorsOfPreset({
-  preset,
-  kinds,
+  beyondFaults,
   cutsLinks,
   faults,
   deposingFaults,
@@ -68,14 +65,10 @@ export function floorsOfPreset({
   if (ratePerS < leastRatePerS) return noneOf(`there are fewer than ${leastRatePerS} operations/s`);
   const why: Partial<Record<PresetFloor, string>> = {
     ...beyondLoad,
-    ...floorsBeyond[preset],
+    ...beyondFaults,
     max_runner_lag_share: sharedMachine,
   };
-  for (const floor of leaderFloors) {
-    if (!electsLeaders) why[floor] ??= "the system does not say that it elects leaders";
-    if (kinds !== null) why[floor] ??= `only faults of kind ${kinds.join(", ")} were asked for`;
-  }
-  if (kinds !== null && !kinds.includes("partition")) why.cut_links_proved ??= noneCut;
+  if (!electsLeaders) for (const floor of leaderFloors) why[floor] ??= "the system does not say that it elects leaders";
   if (!cutsLinks) why.cut_links_proved ??= noneDrawn;
   const asked = Object.entries(presetFloors).filter(([name]) => why[name as PresetFloor] === undefined);
   const reachable = fitsFewElections({ timeLimitMs, electionTimeoutMs }) ? Math.max(1, deposingFaults) : faults;

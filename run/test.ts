@@ -2,9 +2,9 @@
 import * as v from "valibot";
 import { isolationLevels, type IsolationLevel } from "../checker/index.js";
 import type { Backend, System } from "../cluster/index.js";
+import type { Nemesis } from "../nemesis/index.js";
 import type { Workload } from "../workloads/index.js";
 import { UsageError } from "./exit-code.js";
-import type { Nemesis } from "./nemesis.js";
 import { floorNames, type Floors, type Plan } from "./plan.js";
 
 /** A missing field takes what the workload prefers, else the system's `defaults`, else that of Minos. */
@@ -99,7 +99,7 @@ const testSchema = fields({
   system: part("refuses", "a system, such as await store()"),
   on: part("create", "a backend, such as local()"),
   workload: part("create", "a workload, such as workloads.register"),
-  nemesis: v.optional(part("draw", 'a nemesis, such as nemesis("standard")')),
+  nemesis: v.optional(part("draw", 'a nemesis, such as faults("standard")')),
   seed: within("seed"),
   name: v.optional(v.pipe(v.string(), v.regex(/^[a-z][a-z0-9-]{0,63}$/, "expected lower-case letters, digits and -"))),
   nodes: within("nodes"),

@@ -2,7 +2,7 @@
 // parser checks the limits of duration strings, the order of seed ranges, and module paths.
 import { toJsonSchema } from "@valibot/to-json-schema";
 import { floorNames, knobByName, knobs, type Knob, type KnobName } from "../campaign/index.js";
-import { faultKinds, presetNames } from "../nemesis/index.js";
+import { builtInKinds, presetNames } from "../nemesis/index.js";
 import { workloads } from "../workloads/index.js";
 
 type Schema = Readonly<Record<string, unknown>>;
@@ -12,7 +12,7 @@ const seedWords: Schema = { type: "string", pattern: "^\\s*\\d+(\\.\\.\\d+)?\\s*
 const seed: Schema = { type: "integer", minimum: 0, maximum: 2 ** 32 - 1 };
 const workload: Schema = { enum: [...workloads.keys()] };
 
-const kinds = `(?:${Object.keys(faultKinds).join("|")})`;
+const kinds = `(?:${[...builtInKinds.keys()].join("|")})`;
 const nemesis: Schema = { type: "string", pattern: `^(?:${presetNames.join("|")}|${kinds}(?:,${kinds})*)$` };
 
 function typeOf(knob: Knob): Schema {

@@ -1,7 +1,7 @@
 // The JSON Schemas of faults and of compositions, made from the fields that the parser reads.
 import { toJsonSchema } from "@valibot/to-json-schema";
 import * as v from "valibot";
-import { choices, compositions, faultKinds, group, target } from "../nemesis/index.js";
+import { choices, compositions, builtInKinds, group, target } from "../nemesis/index.js";
 
 type Described = { readonly schema: v.GenericSchema; readonly description: string };
 
@@ -29,7 +29,7 @@ export const faultSchemaText = (): string =>
     "fault.schema.json",
     "Fault",
     "One fault of a plan's schedule. Times are milliseconds since load began; docs/faults.md says how each kind is confirmed.",
-    Object.values(faultKinds),
+    [...builtInKinds.values()],
     { group, target },
   );
 

@@ -1,13 +1,13 @@
 // The table of faults and clusters agrees with what `checkSchedule` accepts and refuses.
 import { describe, expect, test } from "vitest";
 import { nodeNames } from "../cluster/index.js";
-import { checkSchedule, faultKinds, parseFaults, type FaultKind } from "../nemesis/index.js";
+import { checkSchedule, builtInKinds, parseFaults } from "../nemesis/index.js";
 import type { JsonValue } from "../history/index.js";
 import { capabilitiesByCluster, faultTable } from "./fault-table.js";
 
 const nodes = nodeNames(3);
 /** What the parser demands of a kind beyond a target. */
-const parameters: Partial<Record<FaultKind, { readonly [name: string]: JsonValue }>> = {
+const parameters: Partial<Record<string, { readonly [name: string]: JsonValue }>> = {
   partition: { shape: "halves", mode: "stall", group: 0, scope: "group" },
   restart: { how: "kill" },
   bandwidth: { rate_kb_per_s: 4 },
@@ -33,10 +33,11 @@ const clusters = capabilitiesByCluster();
 
 describe.each(faultTable())("$kind", ({ kind, cells }) => {
   test.each(["simulation", "local", "docker"] as const)("on %s is accepted or refused as the table says", (cluster) => {
-    const entry = Object.values(faultKinds).find((one) => one.kind === kind) ?? expect.fail(kind);
+    const entry = [...builtInKinds.values()].find((one) => one.kind === kind) ?? expect.fail(kind);
     const target = kind === "partition" ? {} : { target: { by: "leader", group: 0 } };
     const fault = { kind, at_ms: 0, for_ms: 1_500, ...target, ...parameters[entry.kind] };
-    const problems = checkSchedule(parseFaults([fault]), {
+    const problems = checkSchedule(parseFaults([fault], builtInKinds), {
+      kinds: builtInKinds,
       nodes,
       groups: [{ group: 0, members: nodes }],
       timeLimitMs: 10_000,

@@ -3,7 +3,7 @@ import type { Capabilities, ClusterOptions } from "../cluster/index.js";
 import { capabilitiesOf, nodeNames } from "../cluster/index.js";
 import { createDockerCluster } from "../docker/index.js";
 import { createLocalCluster } from "../local/index.js";
-import { faultKinds } from "../nemesis/index.js";
+import { builtInKinds } from "../nemesis/index.js";
 import { SimulatedCluster } from "../simulation/index.js";
 import { tinySystem } from "../test/tiny-system/description.js";
 import { table } from "./table.js";
@@ -46,7 +46,7 @@ export function faultTable(): readonly {
   readonly cells: Readonly<Record<ClusterKind, string>>;
 }[] {
   const clusters = capabilitiesByCluster();
-  return Object.values(faultKinds).map(({ kind, needs }) => {
+  return [...builtInKinds.values()].map(({ kind, needs }) => {
     const cell = (cluster: ClusterKind): string => {
       const refused = needs.flatMap((name) => {
         const capability = clusters[cluster][name];

@@ -31,7 +31,7 @@ const allButCliAndBench = [
 export const rooms: Readonly<Record<string, Room>> = {
   history: { may: {} },
   checker: { may: value("history") },
-  cluster: { may: { ...value("history"), ...type("checker") } },
+  cluster: { may: { ...value("history"), ...type("checker", "nemesis") } },
   nemesis: { may: value("history", "cluster") },
   workloads: { may: value("history", "checker", "cluster") },
   system: { may: value("history", "cluster") },

@@ -1,13 +1,12 @@
 // Varies a recorded run: redraws what its seed decided, and keeps what the user specified.
 import { isDeepStrictEqual } from "node:util";
-import { drawSchedule } from "../../nemesis/index.js";
 import { huntPlan, loadOf, usualLoad } from "../hunt/hunt-plan.js";
 import { swarmName } from "../../run/simulated/swarm.js";
 import { noFloors, type Plan } from "../../run/plan.js";
 import type { System } from "../../cluster/index.js";
 import { backendNamed } from "../../plan/clusters.js";
 import { withKnownBad } from "../../plan/planted-bugs.js";
-import { parseNemesis } from "../../run/nemesis.js";
+import { nemesisNamed } from "../../plan/nemeses.js";
 import { scheduleLimits } from "../../run/prepare.js";
 import { deterministicOf } from "../../plan/systems.js";
 
@@ -39,23 +38,16 @@ export async function otherSeed(plan: Plan, seed: number, system: System): Promi
 /** Redraws the schedule if the old seed generated it. Keeps a schedule that the user wrote. */
 async function scheduleOf(plan: Plan, seed: number, system: System): Promise<Plan["nemesis"]["faults"]> {
   const { faults, name } = plan.nemesis;
-  let drawn: ReturnType<typeof parseNemesis>;
+  const limits = await scheduleLimits({ plan, system, on: backendNamed(plan.on) });
   try {
-    drawn = parseNemesis(name);
+    const nemesis = nemesisNamed(name, system);
+    return isDeepStrictEqual(plain(nemesis.draw(plan.seed, limits)), plain(faults))
+      ? nemesis.draw(seed, limits)
+      : faults;
   } catch {
-    // Not a preset: the schedule was given explicitly.
+    // The name draws nothing here, so the schedule was written.
     return faults;
   }
-  const { preset, kinds } = drawn;
-  const limits = await scheduleLimits({ plan, system, on: backendNamed(plan.on) });
-  const draw = (from: number): Plan["nemesis"]["faults"] =>
-    drawSchedule({
-      ...limits,
-      seed: from,
-      preset,
-      ...(kinds === null ? {} : { kinds }),
-    });
-  return isDeepStrictEqual(plain(draw(plan.seed)), plain(faults)) ? draw(seed) : faults;
 }
 
 const plain = (value: unknown): unknown => JSON.parse(JSON.stringify(value));

@@ -1,6 +1,6 @@
 // Draws the clock faults of a seed. A system with leases gets only those that it claims to survive.
 import { createRandom, type Random } from "../../history/index.js";
-import type { Fault, Target } from "../../nemesis/index.js";
+import type { BuiltInFault, Target } from "../../nemesis/index.js";
 import type { SwarmInput } from "./draw-swarm.js";
 
 /** The least offset and drift that a fault may have. */
@@ -8,13 +8,17 @@ const leastOffsetMs = 100;
 const leastMsPerS = 20;
 const dayMs = 86_400_000;
 
-type Timed = Pick<Fault, "at_ms" | "for_ms" | "glitch"> & { readonly target: Target };
+type Timed = Pick<BuiltInFault, "at_ms" | "for_ms" | "glitch"> & { readonly target: Target };
 
 /**
  * Draws faults at random times, and faults that begin just after one of `others` has hit a leader:
  * a lease matters most when its holder is cut off. `boundMs`: how wrong a clock may be; null: any.
  */
-export function drawClocks(input: SwarmInput, others: readonly Fault[], boundMs: number | null): readonly Fault[] {
+export function drawClocks(
+  input: SwarmInput,
+  others: readonly BuiltInFault[],
+  boundMs: number | null,
+): readonly BuiltInFault[] {
   const { seed, groups, timeLimitMs, electionTimeoutMs } = input;
   const random = createRandom(seed, "clocks");
   const endMs = timeLimitMs - electionTimeoutMs;
@@ -30,7 +34,7 @@ export function drawClocks(input: SwarmInput, others: readonly Fault[], boundMs:
       return group !== null && atMs < endMs && random.chance(chance) ? [{ atMs, group }] : [];
     });
   // A lease must also outlast the processes that granted it.
-  const restarts = afterLeaders(boundMs === null ? 0 : 0.4).map(({ atMs, group }): Fault => {
+  const restarts = afterLeaders(boundMs === null ? 0 : 0.4).map(({ atMs, group }): BuiltInFault => {
     const target = { by: "followers", group } as const;
     return { at_ms: Math.round(atMs), for_ms: 1, glitch: true, kind: "restart", how: "kill", target };
   });
@@ -47,13 +51,13 @@ export function drawClocks(input: SwarmInput, others: readonly Fault[], boundMs:
   return [...clocks, ...restarts];
 }
 
-function leaderHitBy(fault: Fault): number | "random" | null {
+function leaderHitBy(fault: BuiltInFault): number | "random" | null {
   if (fault.kind === "partition") return fault.shape === "isolate-leader" ? (fault.group ?? 0) : null;
   return fault.kind === "pause" && fault.target.by === "leader" ? (fault.target.group ?? 0) : null;
 }
 
 /** A fault that makes a clock wrong by up to `mostMs`; none if each fault would exceed that. */
-function drawKind(random: Random, timed: Timed, mostMs: number): readonly Fault[] {
+function drawKind(random: Random, timed: Timed, mostMs: number): readonly BuiltInFault[] {
   // A lease seems too long if its holder's clock goes back, or if the others' go forward.
   const sign = (timed.target.by === "leader" ? -1 : 1) * random.pick([1, 1, 1, -1]);
   const kind = mostMs < leastOffsetMs ? "drift" : random.pick(["jump", "jump", "strobe", "drift"] as const);
@@ -65,7 +69,10 @@ function drawKind(random: Random, timed: Timed, mostMs: number): readonly Fault[
 }
 
 /** Cuts off one leader after another, each for longer than its lease can seem to last. */
-export function drawDuels({ seed, timeLimitMs, electionTimeoutMs }: SwarmInput, boundMs: number): readonly Fault[] {
+export function drawDuels(
+  { seed, timeLimitMs, electionTimeoutMs }: SwarmInput,
+  boundMs: number,
+): readonly BuiltInFault[] {
   const random = createRandom(seed, "duels");
   const forMs = Math.round(1.5 * electionTimeoutMs + boundMs);
   const everyMs = forMs + electionTimeoutMs + 2 * boundMs;

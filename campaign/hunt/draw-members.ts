@@ -1,7 +1,7 @@
 // Draws the changes of members of a seed, with partitions and triggers around them. A separate
 // random stream keeps the rest of the seed unchanged.
 import { createRandom, type Random } from "../../history/index.js";
-import type { Fault } from "../../nemesis/index.js";
+import type { BuiltInFault, Fault } from "../../nemesis/index.js";
 import { modes, type Trigger } from "../../run/simulated/triggers.js";
 import type { SwarmInput } from "./draw-swarm.js";
 
@@ -16,7 +16,7 @@ export function drawSpares(seed: number): number | null {
 const logUniform = (random: Random, low: number, high: number): number => low * (high / low) ** random.unit();
 
 /** Draws one to four moments for each 10 s. Each has one change or two, and often a partition. */
-export function drawChanges(input: SwarmInput, spares: number): readonly Fault[] {
+export function drawChanges(input: SwarmInput, spares: number): readonly BuiltInFault[] {
   const { seed, groups, timeLimitMs, electionTimeoutMs } = input;
   const random = createRandom(seed, "members");
   const endMs = timeLimitMs - electionTimeoutMs;
@@ -26,7 +26,7 @@ export function drawChanges(input: SwarmInput, spares: number): readonly Fault[]
     const lastsMs = logUniform(random, 0.05, 10) * electionTimeoutMs;
     return { at_ms, for_ms: Math.max(1, Math.round(Math.min(lastsMs, endMs - at_ms))), glitch: true };
   };
-  const change = (group: number, atMs: number): Fault => {
+  const change = (group: number, atMs: number): BuiltInFault => {
     // Spares join the groups in turn.
     const kind = random.pickWeighted([
       ["member-add", group < spares ? 3 : 0],
@@ -36,7 +36,7 @@ export function drawChanges(input: SwarmInput, spares: number): readonly Fault[]
     const by = kind === "member-add" ? "spare" : random.pick(["leader", "follower", "minority"] as const);
     return { kind, target: { by, group }, ...timed(atMs) };
   };
-  const partition = (group: number, atMs: number): Fault => ({
+  const partition = (group: number, atMs: number): BuiltInFault => ({
     kind: "partition",
     shape: random.pick(["isolate-leader", "isolate-leader", "isolate-one", "halves", "one-way-in", "one-way-out"]),
     mode: random.pick(modes),

@@ -1,6 +1,6 @@
 // Draws a swarm: many overlapping faults, which only a simulation can inject and confirm.
 import { createRandom, type Random } from "../../history/index.js";
-import type { Fault, PartitionShape, Target } from "../../nemesis/index.js";
+import type { BuiltInFault, PartitionShape, Target } from "../../nemesis/index.js";
 
 export interface SwarmInput {
   readonly seed: number;
@@ -29,7 +29,7 @@ export function leastFaultsOf(timeLimitMs: number): number {
 }
 
 /** Draws the schedule. A fault lasts from 0.1 to 20 election timeouts, log-uniformly. */
-export function drawSwarm(input: SwarmInput): readonly Fault[] {
+export function drawSwarm(input: SwarmInput): readonly BuiltInFault[] {
   const { seed, groups, timeLimitMs, electionTimeoutMs } = input;
   const random = createRandom(seed, "swarm");
   const meanGapMs = electionTimeoutMs * 0.4 * 40 ** random.unit();
@@ -42,8 +42,8 @@ export function drawSwarm(input: SwarmInput): readonly Fault[] {
   // Some seeds use few targets and modes: a constant mix deposes leaders before they can do harm.
   const leaderBias = random.pick([0.2, 0.5, 0.8]);
   const modes = random.pick([["reset", "drop", "stall"], ["stall"], ["drop"], ["reset"]] as const);
-  const faults: Fault[] = [];
-  const drawSpec = (): Timeless<Fault> => {
+  const faults: BuiltInFault[] = [];
+  const drawSpec = (): Timeless<BuiltInFault> => {
     const group = random.integer(0, groups - 1);
     return drawKind(random, random.pickWeighted(weights), group, leaderBias, modes);
   };
@@ -72,7 +72,7 @@ export function drawSwarm(input: SwarmInput): readonly Fault[] {
 }
 
 /** One follower misses nearly the whole load, so that it has the most to catch up with. */
-export function longAbsence({ timeLimitMs }: SwarmInput): readonly Fault[] {
+export function longAbsence({ timeLimitMs }: SwarmInput): readonly BuiltInFault[] {
   const timed = { at_ms: Math.round(0.02 * timeLimitMs), for_ms: Math.ceil(0.9 * timeLimitMs), glitch: true };
   return [{ ...timed, kind: "kill", target: { by: "follower", group: 0 } }];
 }
@@ -84,11 +84,11 @@ const damageChance = 0.3;
  * Draws a few disk faults; each can cost a node permanently. A separate random stream keeps the
  * rest of the seed unchanged.
  */
-export function drawDamage({ seed, groups, timeLimitMs, electionTimeoutMs }: SwarmInput): readonly Fault[] {
+export function drawDamage({ seed, groups, timeLimitMs, electionTimeoutMs }: SwarmInput): readonly BuiltInFault[] {
   const random = createRandom(seed, "disk damage");
   const endMs = timeLimitMs - electionTimeoutMs;
   if (!random.chance(damageChance) || endMs < 2 * electionTimeoutMs) return [];
-  return Array.from({ length: random.integer(1, 2) }, (): Fault => {
+  return Array.from({ length: random.integer(1, 2) }, (): BuiltInFault => {
     const group = random.integer(0, groups - 1);
     const target: Target = random.pick([
       { by: "leader", group },
@@ -116,7 +116,7 @@ function drawKind(
   group: number,
   leaderBias: number,
   modes: readonly ("reset" | "drop" | "stall")[],
-): Timeless<Fault> {
+): Timeless<BuiltInFault> {
   const others: readonly Target[] = [
     { by: "random", count: 1 },
     { by: "follower", group },

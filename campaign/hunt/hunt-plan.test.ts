@@ -29,7 +29,7 @@ test("a pinned setting is in every plan, and with leases no clock leaves its bou
   const drawn = await plans(100, "reads=lease,clock-bound-ms=150");
   const errorsMs = drawn.flatMap(({ nemesis }) =>
     nemesis.faults.flatMap((fault) => {
-      if (fault.kind === "clock-drift") return [Math.abs(fault.ms_per_s * fault.for_ms) / 1000];
+      if ("ms_per_s" in fault) return [Math.abs(fault.ms_per_s * fault.for_ms) / 1000];
       return "offset_ms" in fault ? [Math.abs(fault.offset_ms)] : [];
     }),
   );

@@ -1,7 +1,7 @@
 // The plan of a seed: size, load, faults. The seed alone decides.
 import { sparesOf, type DeterministicSystem, type System } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
-import { parseFaults } from "../../nemesis/index.js";
+import { builtInKinds, parseFaults } from "../../nemesis/index.js";
 import { UsageError } from "../../run/exit-code.js";
 import { noFloors, type Plan } from "../../run/plan.js";
 import { demandFunctions, isolationOf } from "../../run/prepare.js";
@@ -83,7 +83,7 @@ export function huntPlan(seed: number, base: HuntBase): Plan {
   const drawn = putRests([...swarm, ...damaged, ...clocks, ...changes], rests).toSorted(
     (one, other) => one.at_ms - other.at_ms,
   );
-  const faults = parseFaults(drawn);
+  const faults = parseFaults(drawn, builtInKinds);
   const names = deterministic.nameOf === undefined ? [] : (deterministic.messageNames ?? []);
   const triggers = isSpared ? [] : drawTriggers(createRandom(seed, "triggers"), names, timeLimitMs, electionTimeoutMs);
   const sparesFiles = alone || deterministic.storage === undefined;

@@ -1,7 +1,7 @@
 // Turns a simulated run into a plan for real clusters. Faults of triggers get the times at which
 // they struck. Messages interleave differently there, so a violation may show in some tries only.
 import type { FaultEvent, HistoryEvent, JsonValue } from "../../history/index.js";
-import { parseFaults, type Fault } from "../../nemesis/index.js";
+import { builtInKinds, parseFaults, type Fault } from "../../nemesis/index.js";
 import type { Verdict } from "../../checker/index.js";
 import type { Plan } from "../../run/plan.js";
 import type { ReplayFile } from "./replay-file.js";
@@ -18,7 +18,7 @@ export function faultsCarriedOut(events: readonly HistoryEvent[]): readonly Faul
     at_ms: Math.max(0, Math.round((time - originNs) / 1e6)),
     glitch: true,
   }));
-  return parseFaults(specs);
+  return parseFaults(specs, builtInKinds);
 }
 
 /** The plan for a real cluster. `seed` varies operations and targets; a null rate is kept. */

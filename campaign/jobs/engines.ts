@@ -3,7 +3,7 @@ import { patchFileOf, refuseUnknownBug } from "../../plan/planted-bugs.js";
 import { UsageError } from "../../run/exit-code.js";
 import type { Campaign } from "../many-runs/campaign-file.js";
 import { parsePlanFile } from "../../plan/plan-file.js";
-import { parseNemesis } from "../../run/nemesis.js";
+import { nemesisNamed } from "../../plan/nemeses.js";
 import { givenKnobs, workloadNamed } from "../../plan/resolve-plan.js";
 import type { KnobValues } from "../../plan/run-flags.js";
 import { readText } from "../../run/stored-runs/store.js";
@@ -106,7 +106,7 @@ function kindsOfRuns({ work, flags }: JobRequest): readonly KnobValues[] {
 /** Checks only what no machine changes, because the workers may have what this machine lacks. */
 function refuseUnknownNames({ system, workload, nemesis, settings }: KnobValues): void {
   if (typeof workload === "string" && !isModule(String(system))) workloadNamed(workload);
-  if (typeof nemesis === "string") parseNemesis(nemesis);
+  if (typeof nemesis === "string" && !isModule(String(system))) nemesisNamed(nemesis);
   refuseUnknownBug(buildOf({ system, settings }));
 }
 

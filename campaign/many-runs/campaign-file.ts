@@ -10,7 +10,7 @@ import { exportsOf } from "../../plan/load-module.js";
 import { parseKnob, type KnobName } from "../../plan/run-flags.js";
 import { matrixOf, parseSeeds, type Cell } from "./matrix.js";
 import { planFileOf } from "../../plan/plan-file.js";
-import { parseNemesis } from "../../run/nemesis.js";
+import { nemesisNamed } from "../../plan/nemeses.js";
 import { workloadNamed } from "../../plan/resolve-plan.js";
 import { readText } from "../../run/stored-runs/store.js";
 import { isPath } from "../../plan/systems.js";
@@ -151,7 +151,7 @@ export function campaignOf(value: unknown, place: (field: string) => string = ()
           parseKnob(name, word, what);
           if (name === "workload" && !brings)
             workloadNamed(word, `${what}: `, plans.at(-1)?.["program"] == null ? null : "stdio");
-          if (name === "nemesis") parseNemesis(word, `${what}: `);
+          if (name === "nemesis" && !brings) nemesisNamed(word, undefined, `${what}: `);
         }
       });
       return list;

@@ -5,18 +5,8 @@ import type { ClientCounts, ClientTrouble } from "../client-control.js";
 import type { Sample } from "../observe.js";
 import { strikeNodes } from "../planning.js";
 import { watchNodes, type Watcher } from "../watcher.js";
-import { defineFault, oneNode } from "./definition.js";
+import { defineKind, oneNode } from "./definition.js";
 import { whole } from "./fields.js";
-
-export interface ClientAction {
-  readonly type: "clients";
-  readonly trouble: ClientTrouble;
-  readonly nodes: readonly NodeName[];
-}
-
-const clients =
-  (trouble: ClientTrouble) =>
-  (nodes: readonly NodeName[]): ClientAction => ({ type: "clients", trouble, nodes });
 
 /** More copies of one request only fill buffers. */
 const mostCopies = 20;
@@ -27,13 +17,12 @@ const repeating = {
   confirmedOn: "the clients of each target sent copies, and the system answered a request again",
   confirmedOff: "for a while operations were called, and no copy was sent",
   layer: "clients",
-  presets: ["brutal"],
   needs: ["repeat-requests"],
   needsOfSystem: "`repeatsRequests`",
 } as const;
 
 export const clientFaults = [
-  defineFault(
+  defineKind(
     "client-death",
     {},
     {
@@ -42,61 +31,53 @@ export const clientFaults = [
       confirmedOn: "at least one client of each target died during an operation",
       confirmedOff: "each new client has got an answer",
       layer: "clients",
-      presets: ["brutal"],
       needs: ["client-death"],
-      plan: strikeNodes(() => clients({ how: "die" })),
-      typical: (group, random) => ({ target: { by: random.pick(oneNode), group } }),
+      plan: strikeNodes((nodes) => troubleClients(nodes, { how: "die" })),
       draw: ({ target }) => ({ target: target(oneNode) }),
     },
   ),
-  defineFault(
+  defineKind(
     "duplicate-requests",
     { copies: whole(1, mostCopies), every_ms: whole(1) },
     {
       ...repeating,
       description:
         "The clients that are connected to the target send several identical copies of each request, some of them after its answer.",
-      plan: strikeNodes(({ copies, every_ms }) =>
-        clients({ how: "repeat", repeat: { copies, everyMs: every_ms, untilAnswered: false } }),
+      plan: strikeNodes((nodes, { copies, every_ms }) =>
+        troubleClients(nodes, { how: "repeat", repeat: { copies, everyMs: every_ms, untilAnswered: false } }),
       ),
       // The last copy comes long after most requests were answered, and after the client's next
       // one.
-      typical: (group, random) => ({
-        target: { by: random.pick(oneNode), group },
-        copies: random.integer(1, 4),
-        every_ms: random.integer(5, 40),
-      }),
       draw: ({ target, between }) => ({ target: target(oneNode), copies: between(1, 4), every_ms: between(40, 5) }),
     },
   ),
-  defineFault(
+  defineKind(
     "retry-storm",
     { every_ms: whole(1) },
     {
       ...repeating,
       description:
         "The clients that are connected to the target repeat each request until it is answered, without backing off.",
-      plan: strikeNodes(({ every_ms }) =>
-        clients({ how: "repeat", repeat: { copies: mostRetries, everyMs: every_ms, untilAnswered: true } }),
+      plan: strikeNodes((nodes, { every_ms }) =>
+        troubleClients(nodes, {
+          how: "repeat",
+          repeat: { copies: mostRetries, everyMs: every_ms, untilAnswered: true },
+        }),
       ),
-      typical: (group, random) => ({ target: { by: random.pick(oneNode), group }, every_ms: random.integer(2, 5) }),
       // Operations take about 2 ms, so a longer interval would cause no retries.
       draw: ({ target, between }) => ({ target: target(oneNode), every_ms: between(2, 1) }),
     },
   ),
 ] as const;
 
-const troubleClients: Action<ClientAction> = {
-  begin: async ({ nodes, trouble }, _, control) => control.clients().trouble(nodes, trouble),
-  end: async ({ nodes }, _, control) => control.clients().trouble(nodes, null),
+const troubleClients = (nodes: readonly NodeName[], trouble: ClientTrouble): Action => ({
+  begin: async (_, control) => control.clients().trouble(nodes, trouble),
+  end: async (_, control) => control.clients().trouble(nodes, null),
   endsWithLoad: true,
-  looksBefore: ({ nodes }) => ({ clients: nodes }),
-  watchOn: ({ nodes, trouble }, { last }) => watchClientTrouble(trouble, nodes, last),
-  watchOff: ({ nodes, trouble }, { observationMs }, beforeHeal) =>
-    watchClientsWell(trouble, nodes, beforeHeal, observationMs),
-};
-
-export const clientActions = { clients: troubleClients };
+  looksBefore: { clients: nodes },
+  watchOn: ({ last }) => watchClientTrouble(trouble, nodes, last),
+  watchOff: ({ observationMs }, beforeHeal) => watchClientsWell(trouble, nodes, beforeHeal, observationMs),
+});
 
 const growth = (node: NodeName, name: keyof ClientCounts, before: Sample, sample: Sample): number =>
   (sample.clients?.get(node)?.[name] ?? 0) - (before.clients?.get(node)?.[name] ?? 0);

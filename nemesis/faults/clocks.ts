@@ -5,14 +5,8 @@ import type { Action } from "../actions.js";
 import type { Sample } from "../observe.js";
 import { strikeNodes } from "../planning.js";
 import { notYet, once, watchNodes, type Sight, type Watcher } from "../watcher.js";
-import { defineFault } from "./definition.js";
+import { defineKind } from "./definition.js";
 import { eitherWay, whole } from "./fields.js";
-
-export interface ClockAction {
-  readonly type: "clock";
-  readonly trouble: ClockTrouble;
-  readonly nodes: readonly NodeName[];
-}
 
 /** Ten years, which exceeds any certificate, lease or file time worth testing. */
 const longestOffsetMs = 315_360_000_000;
@@ -28,12 +22,8 @@ const common = {
   },
 } as const;
 
-const clock =
-  (trouble: ClockTrouble) =>
-  (nodes: readonly NodeName[]): ClockAction => ({ type: "clock", trouble, nodes });
-
 export const clockFaults = [
-  defineFault(
+  defineKind(
     "clock-jump",
     { offset_ms: eitherWay(100, longestOffsetMs) },
     {
@@ -42,7 +32,7 @@ export const clockFaults = [
         "Moves the target's time of day by `offset_ms`, and back afterwards. Its monotonic clock stays right.",
       confirmedOn:
         "inside the node, the time of day has moved against the monotonic clock by the offset, to within 20 ms",
-      plan: strikeNodes(({ offset_ms }) => clock({ how: "jump", offsetMs: offset_ms })),
+      plan: strikeNodes((nodes, { offset_ms }) => setClock(nodes, { how: "jump", offsetMs: offset_ms })),
       draw: ({ target, random, between }) => ({
         target: target(),
         // From half a second to a day.
@@ -50,7 +40,7 @@ export const clockFaults = [
       }),
     },
   ),
-  defineFault(
+  defineKind(
     "clock-drift",
     { ms_per_s: eitherWay(20, 900) },
     {
@@ -59,14 +49,14 @@ export const clockFaults = [
         "Lets the target's time of day gain or lose `ms_per_s` milliseconds a second, in steps 50 ms apart. Its monotonic clock stays right.",
       confirmedOn:
         "inside the node, the time of day moved against the monotonic clock at this rate for at least 500 ms, to within a quarter and 5 ms",
-      plan: strikeNodes(({ ms_per_s }) => clock({ how: "drift", msPerS: ms_per_s })),
+      plan: strikeNodes((nodes, { ms_per_s }) => setClock(nodes, { how: "drift", msPerS: ms_per_s })),
       draw: ({ target, random, between }) => ({
         target: target(),
         ms_per_s: random.pick([-1, 1]) * between(100, 500),
       }),
     },
   ),
-  defineFault(
+  defineKind(
     "clock-strobe",
     { offset_ms: eitherWay(100, longestOffsetMs), period_ms: whole(100) },
     {
@@ -75,8 +65,8 @@ export const clockFaults = [
         "Moves the target's time of day forward and back, once every period. Its monotonic clock stays right.",
       confirmedOn:
         "inside the node, the time of day was ahead of the monotonic clock by the offset, then right, then ahead again, to within 20 ms",
-      plan: strikeNodes(({ offset_ms, period_ms }) =>
-        clock({ how: "strobe", offsetMs: offset_ms, periodMs: period_ms }),
+      plan: strikeNodes((nodes, { offset_ms, period_ms }) =>
+        setClock(nodes, { how: "strobe", offsetMs: offset_ms, periodMs: period_ms }),
       ),
       draw: ({ target, random, between }) => ({
         target: target(),
@@ -87,16 +77,13 @@ export const clockFaults = [
   ),
 ] as const;
 
-const setClock: Action<ClockAction> = {
-  begin: ({ nodes, trouble }, cluster) =>
-    Promise.all(nodes.map((node) => partOf(cluster, "clocks").set(node, trouble))),
-  end: ({ nodes }, cluster) => Promise.all(nodes.map((node) => partOf(cluster, "clocks").set(node, null))),
-  looksBefore: ({ nodes }) => ({ processes: nodes, clocks: nodes }),
-  watchOn: ({ nodes, trouble }, { last }) => watchClock(nodes, trouble, last),
-  watchOff: ({ nodes }, { last }) => watchClockRight(nodes, last),
-};
-
-export const clockActions = { clock: setClock };
+const setClock = (nodes: readonly NodeName[], trouble: ClockTrouble): Action => ({
+  begin: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "clocks").set(node, trouble))),
+  end: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "clocks").set(node, null))),
+  looksBefore: { processes: nodes, clocks: nodes },
+  watchOn: ({ last }) => watchClock(nodes, trouble, last),
+  watchOff: ({ last }) => watchClockRight(nodes, last),
+});
 
 /** The two clocks are read one after the other, and the machine's time may be slewed. */
 const toleranceMs = 20;

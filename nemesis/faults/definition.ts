@@ -1,9 +1,10 @@
 // What defines a kind of fault. Its type, parser, JSON Schema, documentation, drawn schedules and
 // title in the report follow from this.
 import * as v from "valibot";
-import type { CapabilityName, CutMode } from "../../cluster/index.js";
+import type { CapabilityName, CutMode, NodeName } from "../../cluster/index.js";
 import type { Random } from "../../history/index.js";
 import type { PlannedFault } from "../planning.js";
+import { resolveTarget } from "../targets.js";
 import type { ClusterView } from "../view.js";
 import type { PartitionShape } from "./partition-shapes.js";
 import { name, number, object, target, type Frozen, type Target } from "./fields.js";
@@ -78,12 +79,10 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
   /** Whether the fault should depose the leader if it lasts. */
   unseatsLeader?(fault: F): boolean;
 
-  /** Draws one fault for presets with a fixed mix. `by`: the target, where a preset chooses it. */
-  typical?(group: number, random: Random, by: "leader" | "follower"): FieldsOf<F>;
-  /** Presets that deal a typical one now and then. */
-  readonly presets?: readonly ("links" | "brutal")[];
-  /** Draws one fault for `varied` and `--nemesis KIND`. Absent: plans must list such faults. */
+  /** Draws one fault, for presets and `--nemesis KIND`. Absent: plans must list such faults. */
   draw?(from: Draw): FieldsOf<F>;
+  /** It is drawn only where it is named, and so never for the preset `varied`. */
+  readonly onlyByName?: true;
   /** It is confirmed quickly enough to flap. */
   readonly comesAndGoes?: true;
 }
@@ -95,28 +94,40 @@ export const oneNode = ["leader", "follower"] as const satisfies readonly Role[]
 /** The inputs for drawing one fault. */
 export interface Draw {
   readonly group: number;
+  readonly members: readonly NodeName[];
   readonly random: Random;
-  /** The modes and shapes that the seed enabled. */
-  readonly modes: readonly CutMode[];
-  readonly shapes: readonly PartitionShape[];
-  /** A whole number between the two, near the seed's roughness. Either may be greater. */
+  /** These two draw one of the enabled modes and shapes. */
+  readonly mode: () => CutMode;
+  readonly shape: () => PartitionShape;
+  /** A whole number between the two, near the seed's roughness if it has one. Either may be greater. */
   readonly between: (mild: number, rough: number) => number;
   /** Draws an enabled role from `possible`, or any of them if none is enabled. */
   readonly target: (possible?: readonly Role[]) => Target;
 }
 
-type FaultOf<K extends string, E extends v.ObjectEntries> = Timed & {
-  readonly kind: K;
-  readonly target: Target;
-} & Frozen<v.InferOutput<v.StrictObjectSchema<E, undefined>>>;
+/** What each fault with a `target` has. */
+export type AimedFault<K extends string = string> = Timed & { readonly kind: K; readonly target: Target };
+type FaultOf<K extends string, E extends v.ObjectEntries> = AimedFault<K> &
+  Frozen<v.InferOutput<v.StrictObjectSchema<E, undefined>>>;
+
+interface AimedDefinition<F extends AimedFault> extends Omit<FaultDefinition<F>, "kind" | "schema" | "plan"> {
+  /** Gives the action against `nodes`, which the fault's target means now. */
+  readonly plan: (fault: F, nodes: readonly NodeName[], view: ClusterView, random: Random) => PlannedFault;
+}
 
 /** Defines a kind of fault that has a `target` and these extra fields. */
-export function defineFault<const K extends string, E extends v.ObjectEntries>(
+export function defineKind<const K extends string, E extends v.ObjectEntries>(
   kind: K,
   fields: E,
-  definition: Omit<FaultDefinition<FaultOf<K, E>>, "kind" | "schema">,
+  definition: AimedDefinition<FaultOf<K, E>>,
 ): FaultDefinition<FaultOf<K, E>> {
   const schema = object({ kind: v.literal(kind), ...timed, target, ...fields });
+  const plan = (fault: FaultOf<K, E>, view: ClusterView, random: Random): PlannedFault => {
+    const nodes = resolveTarget(fault.target, view, random);
+    if (nodes.type === "void") return nodes;
+    const planned = definition.plan(fault, nodes.value, view, random);
+    return planned.type === "void" ? planned : { ...planned, aimedAt: nodes.value };
+  };
   // The compiler cannot infer the output of a schema with generic entries.
-  return { kind, schema, ...definition } as unknown as FaultDefinition<FaultOf<K, E>>;
+  return { ...definition, kind, schema, plan } as unknown as FaultDefinition<FaultOf<K, E>>;
 }

@@ -2,25 +2,13 @@
 import { partOf, type NodeName } from "../../cluster/index.js";
 import type { Action } from "../actions.js";
 import type { Sample } from "../observe.js";
-import { strikeMinority } from "../planning.js";
+import { strikeNodes } from "../planning.js";
 import { watchNodes, type Watcher } from "../watcher.js";
-import { defineFault } from "./definition.js";
+import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
 import { isRenewed, watchStopped } from "./processes.js";
 
 export type DiskDamage = "bit-flip" | "truncate" | "latent-error" | "wipe-disk";
-
-/** Kill the nodes, and damage their disks before they start again. */
-export interface DamageAction {
-  readonly type: "damage";
-  readonly how: DiskDamage;
-  readonly bits: number;
-  readonly nodes: readonly NodeName[];
-}
-
-const damage =
-  (how: DiskDamage, bits = 0) =>
-  (nodes: readonly NodeName[]): DamageAction => ({ type: "damage", how, bits, nodes });
 
 const corrupting = {
   layer: "processes",
@@ -31,7 +19,7 @@ const corrupting = {
 } as const;
 
 export const diskDamageFaults = [
-  defineFault(
+  defineKind(
     "bit-flip",
     { bits: whole(1) },
     {
@@ -42,10 +30,10 @@ export const diskDamageFaults = [
       confirmedOff: "the node was started again, and either refused or runs",
       needs: ["bit-flip"],
       needsOfSystem: "`durableRanges`: which bytes on a disk were durable",
-      plan: strikeMinority(({ bits }) => damage("bit-flip", bits)),
+      plan: strikeNodes((nodes, { bits }) => damage(nodes, "bit-flip", bits)),
     },
   ),
-  defineFault(
+  defineKind(
     "truncate",
     {},
     {
@@ -56,10 +44,10 @@ export const diskDamageFaults = [
       confirmedOff: "the node was started again, and either refused or runs",
       needs: ["truncate"],
       needsOfSystem: "also `noticesTruncation`",
-      plan: strikeMinority(() => damage("truncate")),
+      plan: strikeNodes((nodes) => damage(nodes, "truncate")),
     },
   ),
-  defineFault(
+  defineKind(
     "latent-error",
     {},
     {
@@ -69,10 +57,10 @@ export const diskDamageFaults = [
       confirmedOn: "the old process has exited, and the sector cannot be read",
       confirmedOff: "the node was started again and refused",
       needs: ["latent-error"],
-      plan: strikeMinority(() => damage("latent-error")),
+      plan: strikeNodes((nodes) => damage(nodes, "latent-error")),
     },
   ),
-  defineFault(
+  defineKind(
     "wipe-disk",
     {},
     {
@@ -83,13 +71,14 @@ export const diskDamageFaults = [
       layer: "processes",
       needs: ["wipe-disk"],
       needsOfSystem: "`wipedNodeMayRejoin`, or `refusesWipedNodes` as the store has",
-      plan: strikeMinority(() => damage("wipe-disk")),
+      plan: strikeNodes((nodes) => damage(nodes, "wipe-disk")),
     },
   ),
 ] as const;
 
-const damageDisks: Action<DamageAction> = {
-  begin: ({ nodes, how, bits }, cluster, control) =>
+/** Kills the nodes, and damages their disks before they start again. */
+const damage = (nodes: readonly NodeName[], how: DiskDamage, bits = 0): Action => ({
+  begin: (cluster, control) =>
     Promise.all(
       nodes.map(async (node) => {
         await cluster.processes.kill(node);
@@ -101,16 +90,14 @@ const damageDisks: Action<DamageAction> = {
         control.damaged.set(node, how);
       }),
     ),
-  end: ({ nodes }, cluster) => Promise.all(nodes.map((node) => cluster.processes.start(node))),
+  end: (cluster) => Promise.all(nodes.map((node) => cluster.processes.start(node))),
   startsNodes: true,
   harmsDisks: true,
   // An exited process does not prove the damage. Only the call reads the disk back.
   callMustSucceed: true,
-  watchOn: ({ nodes, how }, { last }) => watchStopped(nodes, last, how === "wipe-disk"),
-  watchOff: ({ nodes }, { last }) => watchRefused(nodes, last),
-};
-
-export const diskDamageActions = { damage: damageDisks };
+  watchOn: ({ last }) => watchStopped(nodes, last, how === "wipe-disk"),
+  watchOff: ({ last }) => watchRefused(nodes, last),
+});
 
 /** A new process has started on the damaged disk. It runs, or has ended by itself. */
 const watchRefused = (nodes: readonly NodeName[], before: Sample): Watcher =>

@@ -2,24 +2,14 @@
 // write takes confirm them.
 import { partOf, type NodeName } from "../../cluster/index.js";
 import type { Action } from "../actions.js";
-import type { Looks, Sample } from "../observe.js";
+import type { Sample } from "../observe.js";
 import { strikeNodes } from "../planning.js";
 import { watchNodes, type Watcher } from "../watcher.js";
-import { defineFault, oneNode } from "./definition.js";
+import { defineKind, oneNode } from "./definition.js";
 import { whole } from "./fields.js";
 
-export interface FillAction {
-  readonly type: "fill-disk";
-  readonly nodes: readonly NodeName[];
-}
-export interface SlowAction {
-  readonly type: "slow-disk";
-  readonly bytesPerS: number;
-  readonly nodes: readonly NodeName[];
-}
-
 export const diskLimitFaults = [
-  defineFault(
+  defineKind(
     "disk-full",
     {},
     {
@@ -36,11 +26,11 @@ export const diskLimitFaults = [
         "wipe-disk": "a run with disk-full cannot wipe disks",
         "roll-back": "a run with disk-full cannot roll disks back",
       },
-      plan: strikeNodes(() => (nodes) => ({ type: "fill-disk", nodes })),
+      plan: strikeNodes((nodes) => fillDisk(nodes)),
       draw: ({ target }) => ({ target: target(oneNode) }),
     },
   ),
-  defineFault(
+  defineKind(
     "disk-slow",
     { rate_kb_per_s: whole(1) },
     {
@@ -50,19 +40,15 @@ export const diskLimitFaults = [
       confirmedOff: "the same write takes less than that",
       layer: "processes",
       needs: ["disk-slow"],
-      plan: strikeNodes(({ rate_kb_per_s }) => (nodes) => ({
-        type: "slow-disk",
-        bytesPerS: rate_kb_per_s * 1_000,
-        nodes,
-      })),
+      plan: strikeNodes((nodes, { rate_kb_per_s }) => slowDisk(nodes, rate_kb_per_s * 1_000)),
       draw: ({ target, between }) => ({ target: target(oneNode), rate_kb_per_s: between(200, 30) }),
     },
   ),
 ] as const;
 
-const fillDisk: Action<FillAction> = {
-  begin: ({ nodes }, cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").fillDisk(node, true))),
-  end: ({ nodes }, cluster, control) =>
+const fillDisk = (nodes: readonly NodeName[]): Action => ({
+  begin: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").fillDisk(node, true))),
+  end: (cluster, control) =>
     Promise.all(
       nodes.map(async (node) => {
         await partOf(cluster, "resources").fillDisk(node, false);
@@ -70,20 +56,9 @@ const fillDisk: Action<FillAction> = {
       }),
     ),
   startsNodes: true,
-  watchOn: ({ nodes }) => watchDiskFull(nodes),
-  watchOff: ({ nodes }) => watchDiskRoom(nodes),
-};
-
-const slowDisk: Action<SlowAction> = {
-  begin: ({ nodes, bytesPerS }, cluster) =>
-    Promise.all(nodes.map((node) => partOf(cluster, "resources").slowDisk(node, bytesPerS))),
-  end: ({ nodes }, cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").slowDisk(node, null))),
-  looksBefore: looksAtWrites,
-  watchOn: (action, { last }) => watchWrites(action, last, (isSlow, wasSlow) => isSlow && !wasSlow),
-  watchOff: (action, { last }) => watchWrites(action, last, (isSlow) => !isSlow),
-};
-
-export const diskLimitActions = { "fill-disk": fillDisk, "slow-disk": slowDisk };
+  watchOn: () => watchDiskFull(nodes),
+  watchOff: () => watchDiskRoom(nodes),
+});
 
 /** The allocation unit of a file system. */
 const pageBytes = 4096;
@@ -106,26 +81,29 @@ const watchDiskRoom = (nodes: readonly NodeName[]): Watcher =>
     return { confirmed, evidence: { free_bytes: freeBytes, state, ready } };
   });
 
-/** Half a second's worth, and never less than a page. */
-const probeBytes = ({ bytesPerS }: SlowAction): number => Math.max(pageBytes, Math.round(bytesPerS / 2));
-
-function looksAtWrites(action: SlowAction): Looks {
-  return { writes: { nodes: action.nodes, bytes: probeBytes(action) } };
-}
-
-/** Times a probe write. `fits` gets whether it is slow now, and whether it was before. */
-function watchWrites(action: SlowAction, before: Sample, fits: (is: boolean, was: boolean) => boolean): Watcher {
-  const bytes = probeBytes(action);
+function slowDisk(nodes: readonly NodeName[], bytesPerS: number): Action {
+  // Half a second's worth, and never less than a page.
+  const bytes = Math.max(pageBytes, Math.round(bytesPerS / 2));
+  const looks = { writes: { nodes, bytes } };
   // Half of what the rate implies: the kernel lets the first bytes of an interval through at once.
-  const slowMs = (bytes / action.bytesPerS) * 500;
-  return watchNodes(action.nodes, looksAtWrites(action), (node, sample) => {
-    const [was, is] = [before.writes?.get(node), sample.writes?.get(node)];
-    const evidence = {
-      bytes,
-      durable_after_ms: is === undefined ? null : Math.round(is.tookMs),
-      before_ms: was === undefined ? null : Math.round(was.tookMs),
-    };
-    const confirmed = is !== undefined && was !== undefined && fits(is.tookMs >= slowMs, was.tookMs >= slowMs);
-    return { confirmed, evidence };
-  });
+  const slowMs = (bytes / bytesPerS) * 500;
+  /** Times a probe write. `fits` gets whether it is slow now, and whether it was before. */
+  const watchWrites = (before: Sample, fits: (is: boolean, was: boolean) => boolean): Watcher =>
+    watchNodes(nodes, looks, (node, sample) => {
+      const [was, is] = [before.writes?.get(node), sample.writes?.get(node)];
+      const evidence = {
+        bytes,
+        durable_after_ms: is === undefined ? null : Math.round(is.tookMs),
+        before_ms: was === undefined ? null : Math.round(was.tookMs),
+      };
+      const confirmed = is !== undefined && was !== undefined && fits(is.tookMs >= slowMs, was.tookMs >= slowMs);
+      return { confirmed, evidence };
+    });
+  return {
+    begin: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").slowDisk(node, bytesPerS))),
+    end: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").slowDisk(node, null))),
+    looksBefore: looks,
+    watchOn: ({ last }) => watchWrites(last, (isSlow, wasSlow) => isSlow && !wasSlow),
+    watchOff: ({ last }) => watchWrites(last, (isSlow) => !isSlow),
+  };
 }

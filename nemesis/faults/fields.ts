@@ -71,7 +71,7 @@ export const groupTargets = {
   majority: "a smallest majority",
   spare: "a node that began outside of the group and may join it",
 } as const;
-const groupTargetNames = Object.keys(groupTargets) as (keyof typeof groupTargets)[];
+export const groupTargetNames = Object.keys(groupTargets) as (keyof typeof groupTargets)[];
 
 export const group = v.union([whole(0), v.literal("random")], expected('a whole number of at least 0, or "random"'));
 

@@ -1,22 +1,21 @@
-// All families of faults. Schedules are drawn in this order, so changing it changes every seed.
+// All families of faults. The preset `varied` draws them in this order, so changing it changes its seeds.
 import type { CapabilityName } from "../../cluster/index.js";
-import type { Action } from "../actions.js";
-import { clientActions, clientFaults } from "./clients.js";
-import { clockActions, clockFaults } from "./clocks.js";
-import type { FaultDefinition } from "./definition.js";
-import { diskDamageActions, diskDamageFaults } from "./disk-damage.js";
-import { diskLimitActions, diskLimitFaults } from "./disk-limits.js";
-import { latencyActions, latencyFaults } from "./latency.js";
-import { memberActions, memberFaults } from "./members.js";
-import { narrowLinkActions, narrowLinkFaults } from "./narrow-links.js";
-import { packetActions, packetFaults } from "./packet-loss.js";
-import { partitionActions, partitionFaults } from "./partitions.js";
-import { powerCutActions, powerCutFaults } from "./power-cut.js";
-import { processActions, processFaults } from "./processes.js";
-import { resourceActions, resourceFaults } from "./resources.js";
-import { rollBackActions, rollBackFaults } from "./roll-back.js";
-import { shortConnectionActions, shortConnectionFaults } from "./short-connections.js";
-import { slowCloseActions, slowCloseFaults } from "./slow-close.js";
+import { clientFaults } from "./clients.js";
+import { clockFaults } from "./clocks.js";
+import type { AimedFault, FaultDefinition } from "./definition.js";
+import { diskDamageFaults } from "./disk-damage.js";
+import { diskLimitFaults } from "./disk-limits.js";
+import { latencyFaults } from "./latency.js";
+import { memberFaults } from "./members.js";
+import { narrowLinkFaults } from "./narrow-links.js";
+import { packetFaults } from "./packet-loss.js";
+import { partitionFaults } from "./partitions.js";
+import { powerCutFaults } from "./power-cut.js";
+import { processFaults } from "./processes.js";
+import { resourceFaults } from "./resources.js";
+import { rollBackFaults } from "./roll-back.js";
+import { shortConnectionFaults } from "./short-connections.js";
+import { slowCloseFaults } from "./slow-close.js";
 
 const definitions = [
   ...processFaults,
@@ -37,55 +36,40 @@ const definitions = [
 ] as const;
 
 type FaultOf<D> = D extends FaultDefinition<infer F> ? F : never;
+/** A fault of a kind that comes with Minos, with the fields of that kind. */
+export type BuiltInFault = FaultOf<(typeof definitions)[number]>;
 /** One fault of a schedule: its kind, target, start and length. */
-export type Fault = FaultOf<(typeof definitions)[number]>;
-export type FaultKind = Fault["kind"];
+export type Fault = BuiltInFault | AimedFault;
 
-export const faultKinds = Object.fromEntries(definitions.map((one) => [one.kind, one])) as unknown as Readonly<
-  Record<FaultKind, FaultDefinition<Fault>>
->;
+/** The kinds that a schedule may have, by name. */
+export type FaultKinds = ReadonlyMap<string, FaultDefinition<Fault>>;
 
-/** Old seeds depend on the order in which presets deal these kinds. */
-const dealtFirst: readonly FaultKind[] = ["restart", "bandwidth", "limit-data", "slicing", "reset", "latency"];
-/** The kinds that define `typical`, in the order in which presets deal them. */
-export const typicalKinds: readonly FaultKind[] = [
-  ...new Set([
-    ...dealtFirst,
-    ...definitions.flatMap((one) => (faultKinds[one.kind].typical === undefined ? [] : [one.kind])),
-  ]),
-];
+/** Adds kinds to the built-in ones. Throws an Error if two have the same name. */
+export function kindsWith(more: readonly FaultDefinition[] = []): FaultKinds {
+  const kinds = new Map<string, FaultDefinition>();
+  for (const one of [...definitions, ...more]) {
+    if ((kinds.get(one.kind) ?? one) !== one) throw new Error(`two kinds of fault are named ${one.kind}; rename yours`);
+    kinds.set(one.kind, one);
+  }
+  // A definition gets only faults of its own kind, which the compiler cannot know.
+  return kinds as unknown as FaultKinds;
+}
+export const builtInKinds = kindsWith();
 
-const actions = {
-  ...processActions,
-  ...partitionActions,
-  ...latencyActions,
-  ...narrowLinkActions,
-  ...shortConnectionActions,
-  ...slowCloseActions,
-  ...clockActions,
-  ...clientActions,
-  ...packetActions,
-  ...resourceActions,
-  ...diskLimitActions,
-  ...diskDamageActions,
-  ...rollBackActions,
-  ...powerCutActions,
-  ...memberActions,
-};
-type ActionOf<R> = R extends Action<infer A> ? A : never;
-/** What is done when a fault starts, as data. */
-export type FaultAction = ActionOf<(typeof actions)[keyof typeof actions]>;
-
-export const rulesOf = (action: FaultAction): Action<FaultAction> => actions[action.type];
+/** Throws an Error that begins with `where`, and says how to load a kind that is missing. */
+export function definitionOf({ kind }: Pick<Fault, "kind">, kinds: FaultKinds, where = ""): FaultDefinition<Fault> {
+  const definition = kinds.get(kind);
+  if (definition !== undefined) return definition;
+  const advice = "If this kind is yours, add it to `faults` of the system, or pass it to schedule()";
+  throw new Error(`${where}expected one of ${[...kinds.keys()].join(", ")}, got ${JSON.stringify(kind)}. ${advice}`);
+}
 
 /** The capabilities that this fault needs. */
-export function needsOf(fault: Fault): readonly CapabilityName[] {
-  const definition = faultKinds[fault.kind];
+export function needsOf(fault: Fault, kinds: FaultKinds): readonly CapabilityName[] {
+  const definition = definitionOf(fault, kinds);
   return definition.needsOf?.(fault) ?? definition.needs;
 }
 
-/** Whether a fault of the kind is about links between nodes, rather than about nodes. */
-export const touchesLinks = (kind: FaultKind): boolean => faultKinds[kind].layer === "links";
-
+export type { FaultDefinition } from "./definition.js";
 export { group, target, type Target } from "./fields.js";
 export type { PartitionShape } from "./partition-shapes.js";

@@ -5,7 +5,7 @@ import type { Action } from "../actions.js";
 import type { Sample } from "../observe.js";
 import { linksAround, strikeLinks } from "../planning.js";
 import { notYet, once, sightOfAll, sightOfLinks, watchLinks, type LinkSight, type Watcher } from "../watcher.js";
-import { defineFault, oneNode } from "./definition.js";
+import { defineKind, oneNode } from "./definition.js";
 import { whole } from "./fields.js";
 import { hasCarried, lastOver, LinkReadings, shaping, waitingBefore, type LinkReading } from "./shaping.js";
 import { watchChurning, watchSettled } from "./short-connections.js";
@@ -13,15 +13,12 @@ import { watchChurning, watchSettled } from "./short-connections.js";
 interface Delay {
   readonly shape: { readonly latencyMs: number; readonly jitterMs: number };
   readonly links: readonly DirectedLink[];
-}
-export interface DelayAction extends Delay {
-  readonly type: "delay";
   /** A subset of the links, whose connections also end after `limitBytes`. */
-  readonly also?: { readonly shape: { readonly limitBytes: number }; readonly links: readonly DirectedLink[] };
+  readonly also?: { readonly limitBytes: number; readonly links: readonly DirectedLink[] };
 }
 
 export const latencyFaults = [
-  defineFault(
+  defineKind(
     "latency",
     { latency_ms: whole(1), jitter_ms: whole(0), sent_limit_bytes: v.exactOptional(whole(1)) },
     {
@@ -36,21 +33,14 @@ export const latencyFaults = [
         sent_limit_bytes === undefined ? ["shape-latency"] : ["shape-latency", "shape-limit-data", "count-lost-bytes"],
       problems: ({ latency_ms, jitter_ms }) =>
         jitter_ms < latency_ms ? [] : [`jitter ${jitter_ms} ms is not less than latency ${latency_ms} ms`],
-      presets: ["brutal"],
       title: ({ latency_ms, jitter_ms }) => `latency ${latency_ms} ± ${jitter_ms} ms`,
-      plan: strikeLinks(linksAround, ({ latency_ms, jitter_ms, sent_limit_bytes }) => (links, nodes): DelayAction => {
-        const delay = { type: "delay", shape: { latencyMs: latency_ms, jitterMs: jitter_ms }, links } as const;
-        if (sent_limit_bytes === undefined) return delay;
+      plan: strikeLinks(linksAround, (links, { latency_ms, jitter_ms, sent_limit_bytes: limitBytes }, nodes) => {
+        const shape = { latencyMs: latency_ms, jitterMs: jitter_ms };
         const sent = links.filter(({ from }) => nodes.includes(from));
-        return { ...delay, also: { shape: { limitBytes: sent_limit_bytes }, links: sent } };
+        return delaying({ shape, links, ...(limitBytes === undefined ? {} : { also: { limitBytes, links: sent } }) });
       }),
       // A round trip takes longer than a client's retry interval, and less than its timeout. Byte
       // counts cannot prove much less, because readings through Docker are about 40 ms apart.
-      typical: (group, random, by) => ({
-        target: { by, group },
-        latency_ms: random.integer(140, 180),
-        jitter_ms: random.integer(0, 20),
-      }),
       draw: ({ target, random, between }) => ({
         target: target(oneNode),
         latency_ms: between(140, 180),
@@ -60,26 +50,25 @@ export const latencyFaults = [
   ),
 ] as const;
 
-const delay: Action<DelayAction> = {
-  ...shaping,
-  begin: async ({ links, shape, also }, cluster) => {
+const delaying = (delay: Delay): Action => ({
+  ...shaping(delay.links, delay.shape),
+  begin: async (cluster) => {
+    const { links, shape, also } = delay;
     const more = new Set(also?.links.map(linkName));
     await partOf(cluster, "links").shape(
       links.filter((link) => !more.has(linkName(link))),
       shape,
     );
-    if (also !== undefined) await partOf(cluster, "links").shape(also.links, { ...shape, ...also.shape });
+    if (also !== undefined) await partOf(cluster, "links").shape(also.links, { ...shape, limitBytes: also.limitBytes });
   },
-  watchOn: (action, { before }) => withLimit(action, watchDelayed(action, before), watchChurning),
-  watchOff: (action, { before }) => withLimit(action, watchPrompt(action, before), watchSettled),
-};
-
-export const latencyActions = { delay };
+  watchOn: ({ before }) => withLimit(delay, watchDelayed(delay, before), watchChurning),
+  watchOff: ({ before }) => withLimit(delay, watchPrompt(delay, before), watchSettled),
+});
 
 /** Also watches the byte limit, if the action has one. */
-function withLimit({ also }: DelayAction, all: Watcher, watchLimited: typeof watchChurning): Watcher {
+function withLimit({ also }: Delay, all: Watcher, watchLimited: typeof watchChurning): Watcher {
   if (also === undefined) return all;
-  const limited = watchLimited(also.links, also.shape.limitBytes);
+  const limited = watchLimited(also.links, also.limitBytes);
   return {
     looks: all.looks,
     see: (sample) => {

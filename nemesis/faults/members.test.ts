@@ -77,7 +77,7 @@ test("a disk is wiped only after its removal was acknowledged, even if the fault
     renew: async () => void done.push("wipe"),
     wait: async () => undefined,
   });
-  const begun = await changes.begin({ type: "members", how: "replace", group: 0, nodes: [n3] }, () => true);
+  const begun = await changes.begin({ how: "replace", group: 0, nodes: [n3] }, () => true);
   expect([begun.confirmed, done, [...changes.changing.keys()]]).toEqual([false, [], [n3]]);
   isCut = false;
   const ended = await changes.end([n3], () => true);

@@ -1,27 +1,19 @@
 // Faults that change the members of a group, and undo that at their end. The epochs and members in
 // the nodes' statuses confirm both.
 import type { MemberChange, NodeName } from "../../cluster/index.js";
-import type { Random } from "../../history/index.js";
 import type { Action } from "../actions.js";
 import { newestEpoch, seeChange } from "../member-changes.js";
 import type { Sample } from "../observe.js";
 import { planProcessFault, type PlannedFault } from "../planning.js";
-import { resolveTarget } from "../targets.js";
 import { stayingIn, whyNoMajority, type Changing, type ClusterView } from "../view.js";
 import { sightOfAll, watchNodes, type Watcher } from "../watcher.js";
-import { defineFault } from "./definition.js";
-import type { Target } from "./fields.js";
+import { defineKind, type Draw } from "./definition.js";
 import { watchRenewed } from "./processes.js";
-
-export interface MemberAction extends Changing {
-  readonly type: "members";
-  readonly nodes: readonly NodeName[];
-}
 
 const leastMembers = 2;
 
 /** Plans a change of these nodes. It waits while other changes leave no room for it. */
-export function planMembers(how: MemberAction["how"], nodes: readonly NodeName[], view: ClusterView): PlannedFault {
+export function planMembers(how: Changing["how"], nodes: readonly NodeName[], view: ClusterView): PlannedFault {
   const no = (reason: string, transient = true): PlannedFault => ({ type: "void", reason, transient });
   const names = nodes.join(", ");
   const layout = view.groups.find(({ members, spares = [] }) =>
@@ -36,19 +28,13 @@ export function planMembers(how: MemberAction["how"], nodes: readonly NodeName[]
     return no(`group ${group} would have fewer than ${leastMembers} members`);
   const why = whyNoMajority(layout, changing, view.lost ?? new Set());
   if (why !== null) return no(why);
-  return planProcessFault({ type: "found", value: nodes }, view, () => ({ type: "members", how, group, nodes }));
+  return planProcessFault(nodes, view, changeMembers({ how, group }, nodes));
 }
-
-const plan =
-  (how: MemberAction["how"]) =>
-  ({ target }: { readonly target: Target }, view: ClusterView, random: Random): PlannedFault => {
-    const nodes = resolveTarget(target, view, random);
-    return nodes.type === "void" ? nodes : planMembers(how, nodes.value, view);
-  };
 
 const common = {
   layer: "processes",
   needs: ["change-members"],
+  onlyByName: true,
   needsOfSystem: "`membership`",
   unseenWithout: { sentence: "No member was added or removed, so reconfiguration was not tested." },
 } as const;
@@ -58,11 +44,11 @@ const leaving = {
   ...common,
   confirmedOff: isIn,
   ends: (_: unknown, targets: readonly string[]) => `A member again: ${targets.join(", ")}`,
-  typical: (group: number, random: Random) => ({ target: { by: random.pick(["leader", "follower"] as const), group } }),
+  draw: ({ target }: Draw) => ({ target: target() }),
 } as const;
 
 export const memberFaults = [
-  defineFault(
+  defineKind(
     "member-add",
     {},
     {
@@ -76,21 +62,21 @@ export const memberFaults = [
       needsOfSystem: "`membership` with a spare; for the store, `--set spares=1` and one more node",
       problems: ({ target }) =>
         target.by === "spare" || target.by === "name" ? [] : ['only a spare can be added: aim at it by "spare"'],
-      plan: plan("add"),
-      typical: (group) => ({ target: { by: "spare" as const, group } }),
+      plan: (_, nodes, view) => planMembers("add", nodes, view),
+      draw: ({ target }) => ({ target: target(["spare"]) }),
     },
   ),
-  defineFault(
+  defineKind(
     "member-remove",
     {},
     {
       ...leaving,
       description: "Removes the target from its group, and adds it again at the end. It keeps running on its disk.",
       confirmedOn: isOut,
-      plan: plan("remove"),
+      plan: (_, nodes, view) => planMembers("remove", nodes, view),
     },
   ),
-  defineFault(
+  defineKind(
     "member-replace",
     {},
     {
@@ -98,22 +84,22 @@ export const memberFaults = [
       description:
         "Removes the target from its group. Once that is acknowledged, kills it and starts it on an empty disk. At the end, adds it as a new member.",
       confirmedOn: `${isOut}, and a new process runs`,
-      plan: plan("replace"),
+      plan: (_, nodes, view) => planMembers("replace", nodes, view),
     },
   ),
 ] as const;
 
-const changeMembers: Action<MemberAction> = {
-  begin: (action, _, control) => control.changeMembers((changes, isLate) => changes.begin(action, isLate)),
-  end: ({ nodes }, _, control) => control.changeMembers((changes, isLate) => changes.end(nodes, isLate)),
+const changeMembers = ({ how, group }: Changing, nodes: readonly NodeName[]): Action => ({
+  begin: (_, control) => control.changeMembers((changes, isLate) => changes.begin({ how, group, nodes }, isLate)),
+  end: (_, control) => control.changeMembers((changes, isLate) => changes.end(nodes, isLate)),
   hasSteps: true,
   // Only the call knows that the change was acknowledged, and that the disk was wiped.
   callMustSucceed: true,
-  looksBefore: ({ nodes }) => ({ processes: nodes, statuses: true }),
-  watchOn: (action, { last }) => {
-    const changed = watchChange(action, action.how === "add" ? "add" : "remove", last);
-    if (action.how !== "replace") return changed;
-    const renewed = watchRenewed(action.nodes, last);
+  looksBefore: { processes: nodes, statuses: true },
+  watchOn: ({ last }) => {
+    const changed = watchChange(group, nodes, how === "add" ? "add" : "remove", last);
+    if (how !== "replace") return changed;
+    const renewed = watchRenewed(nodes, last);
     return {
       looks: () => ({ ...changed.looks(), ...renewed.looks() }),
       see: (sample) =>
@@ -123,12 +109,10 @@ const changeMembers: Action<MemberAction> = {
         ]),
     };
   },
-  watchOff: (action, _, beforeHeal) => watchChange(action, action.how === "add" ? "remove" : "add", beforeHeal),
-};
+  watchOff: (_, beforeHeal) => watchChange(group, nodes, how === "add" ? "remove" : "add", beforeHeal),
+});
 
-export const memberActions = { members: changeMembers };
-
-function watchChange({ group, nodes }: MemberAction, how: MemberChange["how"], before: Sample): Watcher {
+function watchChange(group: number, nodes: readonly NodeName[], how: MemberChange["how"], before: Sample): Watcher {
   const afterEpoch = newestEpoch(group, before.statuses ?? []);
   return watchNodes(nodes, { statuses: true }, (node, sample) =>
     seeChange({ how, node }, group, sample.statuses ?? [], afterEpoch),

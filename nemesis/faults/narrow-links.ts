@@ -5,17 +5,9 @@ import type { Action } from "../actions.js";
 import type { Sample } from "../observe.js";
 import { linksAround, strikeLinks } from "../planning.js";
 import { notYet, once, sightOfLinks, watchLinks, type Watcher } from "../watcher.js";
-import { defineFault } from "./definition.js";
+import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
 import { lastOver, LinkReadings, shaping, waitingBefore } from "./shaping.js";
-
-export interface NarrowAction {
-  readonly type: "narrow";
-  readonly shape: LinkShape;
-  /** Equal to bytes per millisecond. */
-  readonly rateKbPerS: number;
-  readonly links: readonly DirectedLink[];
-}
 
 const narrowing = {
   confirmedOff: "for a while each link delivered bytes, and as many as went in",
@@ -23,52 +15,38 @@ const narrowing = {
 } as const;
 
 export const narrowLinkFaults = [
-  defineFault(
+  defineKind(
     "bandwidth",
     { rate_kb_per_s: whole(1) },
     {
       ...narrowing,
-      presets: ["brutal"],
       description:
         "Limits how many kilobytes a second each connection between the target and the other members of its group carries, each way.",
       confirmedOn:
         "on at least one link bytes waited all the time while no more came out than the rate allows, and no link delivered more",
       needs: ["shape-bandwidth"],
       title: ({ rate_kb_per_s }) => `at most ${rate_kb_per_s} kB/s`,
-      plan: strikeLinks(linksAround, ({ rate_kb_per_s: rateKbPerS }) => (links) => ({
-        type: "narrow",
-        shape: { bandwidthKbPerS: rateKbPerS },
-        rateKbPerS,
-        links,
-      })),
+      plan: strikeLinks(linksAround, (links, { rate_kb_per_s: rate }) =>
+        narrow(links, { bandwidthKbPerS: rate }, rate),
+      ),
       // This is less than a leader sends under load, and more than its heartbeats.
-      typical: (group, random) => ({ target: { by: "leader", group }, rate_kb_per_s: random.integer(2, 6) }),
       draw: ({ target, between }) => ({ target: target(["leader"]), rate_kb_per_s: between(6, 2) }),
     },
   ),
-  defineFault(
+  defineKind(
     "slicing",
     { piece_bytes: whole(1), pause_ms: whole(1) },
     {
       ...narrowing,
-      presets: ["links", "brutal"],
       description:
         "Cuts the bytes between the target and the other members of its group into small pieces, with a pause after each.",
       confirmedOn:
         "on at least one link bytes waited all the time while no more came out than such pieces can carry, and no link delivered more",
       needs: ["shape-slicing"],
       title: ({ piece_bytes }) => `pieces of ${piece_bytes} B`,
-      plan: strikeLinks(linksAround, ({ piece_bytes, pause_ms }) => (links) => ({
-        type: "narrow",
-        shape: { slicing: { pieceBytes: piece_bytes, pauseMs: pause_ms } },
-        rateKbPerS: piece_bytes / pause_ms,
-        links,
-      })),
-      typical: (group, random) => ({
-        target: { by: "leader", group },
-        piece_bytes: random.integer(5, 20),
-        pause_ms: random.integer(4, 6),
-      }),
+      plan: strikeLinks(linksAround, (links, { piece_bytes: pieceBytes, pause_ms: pauseMs }) =>
+        narrow(links, { slicing: { pieceBytes, pauseMs } }, pieceBytes / pauseMs),
+      ),
       draw: ({ target, between }) => ({
         target: target(["leader"]),
         piece_bytes: between(20, 5),
@@ -78,13 +56,12 @@ export const narrowLinkFaults = [
   ),
 ] as const;
 
-const narrow: Action<NarrowAction> = {
-  ...shaping,
-  watchOn: ({ links, rateKbPerS }, { before }) => watchThrottled(links, rateKbPerS, before),
-  watchOff: ({ links }) => watchUnthrottled(links),
-};
-
-export const narrowLinkActions = { narrow };
+/** `rateKbPerS` equals bytes per millisecond. */
+const narrow = (links: readonly DirectedLink[], shape: LinkShape, rateKbPerS: number): Action => ({
+  ...shaping(links, shape),
+  watchOn: ({ before }) => watchThrottled(links, rateKbPerS, before),
+  watchOff: () => watchUnthrottled(links),
+});
 
 /** How long a link is measured. The proxy delivers one portion every 100 ms. */
 const stretchMs = 500;

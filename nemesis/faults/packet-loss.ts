@@ -1,20 +1,13 @@
 // Drops packets below TCP. The kernel's rule counters and the links' byte counts confirm it.
 import { partOf, type DirectedLink } from "../../cluster/index.js";
-import type { Action } from "../actions.js";
 import type { Sample } from "../observe.js";
 import { linksFrom, strikeLinks } from "../planning.js";
 import { deliveredSince, watchLinks, type Watcher } from "../watcher.js";
-import { defineFault, oneNode } from "./definition.js";
+import { defineKind, oneNode } from "./definition.js";
 import { number } from "./fields.js";
 
-export interface PacketAction {
-  readonly type: "drop-packets";
-  readonly percent: number;
-  readonly links: readonly DirectedLink[];
-}
-
 export const packetFaults = [
-  defineFault(
+  defineKind(
     "packet-loss",
     { percent: number(0.01, 100) },
     {
@@ -24,20 +17,16 @@ export const packetFaults = [
       confirmedOff: "the rule that drops packets is gone, and each link delivers bytes",
       layer: "links",
       needs: ["packet-loss"],
-      plan: strikeLinks(linksFrom, ({ percent }) => (links) => ({ type: "drop-packets", percent, links })),
+      plan: strikeLinks(linksFrom, (links, { percent }) => ({
+        begin: (cluster) => partOf(cluster, "packets").drop(links, percent),
+        end: (cluster) => partOf(cluster, "packets").drop(links, null),
+        watchOn: () => watchPacketsDropped(links, percent),
+        watchOff: (_, beforeHeal) => watchPacketsPass(links, beforeHeal),
+      })),
       draw: ({ target, between }) => ({ target: target(oneNode), percent: between(10, 40) }),
     },
   ),
 ] as const;
-
-const dropPackets: Action<PacketAction> = {
-  begin: ({ links, percent }, cluster) => partOf(cluster, "packets").drop(links, percent),
-  end: ({ links }, cluster) => partOf(cluster, "packets").drop(links, null),
-  watchOn: ({ links, percent }) => watchPacketsDropped(links, percent),
-  watchOff: ({ links }, _, beforeHeal) => watchPacketsPass(links, beforeHeal),
-};
-
-export const packetActions = { "drop-packets": dropPackets };
 
 /** If a working rule spares all packets more often than this, they were too few to judge it. */
 const leastChance = 0.001;

@@ -2,7 +2,6 @@
 import * as v from "valibot";
 import { linkName, partOf, type CutMode, type DirectedLink } from "../../cluster/index.js";
 import type { Random } from "../../history/index.js";
-import type { Action } from "../actions.js";
 import type { Sample } from "../observe.js";
 import { planLinkFault, type PlannedFault } from "../planning.js";
 import { resolveGroup, resolveLeader } from "../targets.js";
@@ -12,12 +11,6 @@ import { timed, type FaultDefinition } from "./definition.js";
 import { group, names, object, oneOf, type Frozen } from "./fields.js";
 import { customLinks, needsLeader, partitionShapes, shapeLinks } from "./partition-shapes.js";
 import { hasCarried, readLink, type LinkReading } from "./shaping.js";
-
-export interface CutAction {
-  readonly type: "cut";
-  readonly mode: CutMode;
-  readonly links: readonly DirectedLink[];
-}
 
 /** Describes each mode, for the docs and for the story of a violation. */
 export const modes = {
@@ -65,7 +58,7 @@ function planShaped(fault: ShapedPartition, view: ClusterView, random: Random): 
   if (needsLeader(fault.shape) && leader.type === "void") return leader;
   const members = fault.scope === "all" ? view.nodes : group.value.members;
   const links = shapeLinks(fault.shape, members, leader.type === "found" ? leader.value : null, random);
-  return planLinkFault(links, view, (links) => ({ type: "cut", mode: fault.mode, links }));
+  return planCut(links, fault.mode, view);
 }
 
 const partition: FaultDefinition<Partition> = {
@@ -87,31 +80,23 @@ const partition: FaultDefinition<Partition> = {
   needsOf: ({ mode }) => [`cut-${mode}`],
   title: ({ shape, mode }) => `partition ${shape}, ${mode}`,
   plan: (fault, view, random) =>
-    fault.shape === "custom"
-      ? planLinkFault(customLinks(fault.links), view, (links) => ({ type: "cut", mode: fault.mode, links }))
-      : planShaped(fault, view, random),
+    fault.shape === "custom" ? planCut(customLinks(fault.links), fault.mode, view) : planShaped(fault, view, random),
   comesAndGoes: true,
   unseatsLeader: ({ shape }) => shape === "isolate-leader",
-  draw: ({ group, random, shapes, modes }) => ({
-    shape: random.pick(shapes),
-    mode: random.pick(modes),
-    group,
-    scope: "group",
-  }),
+  draw: ({ group, shape, mode }) => ({ shape: shape(), mode: mode(), group, scope: "group" }),
 };
 export const partitionFaults = [partition] as const;
 
-const cut: Action<CutAction> = {
-  begin: ({ links, mode }, cluster) => partOf(cluster, "links").cut(links, mode),
-  end: ({ links }, cluster) => partOf(cluster, "links").heal(links),
-  // A refused connection shows a cut by reset on any link.
-  isSeenOnUnusedLinks: ({ mode }, healed) => mode === "reset" && !healed,
-  watchOn: ({ links, mode }, { last, observationMs }) =>
-    mode === "reset" ? watchReset(links, last) : watchSilenced(links, last, observationMs),
-  watchOff: ({ links }, _, beforeHeal) => watchFlowing(links, beforeHeal),
-};
-
-export const partitionActions = { cut };
+const planCut = (links: readonly DirectedLink[], mode: CutMode, view: ClusterView): PlannedFault =>
+  planLinkFault(links, view, {
+    begin: (cluster) => partOf(cluster, "links").cut(links, mode),
+    end: (cluster) => partOf(cluster, "links").heal(links),
+    // A refused connection shows a cut by reset on any link.
+    isSeenOnUnusedLinks: (healed) => mode === "reset" && !healed,
+    watchOn: ({ last, observationMs }) =>
+      mode === "reset" ? watchReset(links, last) : watchSilenced(links, last, observationMs),
+    watchOff: (_, beforeHeal) => watchFlowing(links, beforeHeal),
+  });
 
 /** `: n1, n5 | n2, n3, n4` if the cut has two sides; else nothing. */
 function sidesOf(targets: readonly string[]): string {

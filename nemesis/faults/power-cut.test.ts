@@ -3,7 +3,8 @@ import { expect, test } from "vitest";
 import { nodeNames, type Canary, type NodeName } from "../../cluster/index.js";
 import { checkSchedule } from "../check-schedule.js";
 import { presetNames } from "../presets.js";
-import { drawSchedule } from "../schedule.js";
+import { drawn as drawSchedule } from "../testing/schedule-limits.js";
+import { builtInKinds } from "./index.js";
 import { allCapabilities } from "../testing/fake-cluster.js";
 import { fourStages, n1, n2, never, setUp, timed } from "../testing/fake-executor.js";
 import { blindSpots } from "../words.js";
@@ -59,6 +60,7 @@ test("a cut waits for the slow election that the one before it caused", async ()
 });
 
 const limits = {
+  kinds: builtInKinds,
   nodes: members,
   groups: [{ group: 0, members }],
   capabilities: allCapabilities,
@@ -68,7 +70,7 @@ const limits = {
 test.each([200, 1_000, 5_000])("each seed draws the three sequences, with elections of %i ms", (electionTimeoutMs) => {
   for (let seed = 1; seed <= 20; seed++) {
     const input = { ...limits, electionTimeoutMs, timeLimitMs: 80_000, seed };
-    const faults = drawSchedule({ ...input, preset: "standard", kinds: ["power-cut"] });
+    const faults = drawSchedule({ ...input, nemesis: "power-cut" });
     expect(checkSchedule(faults, input)).toEqual([]);
     const drawn = faults.map((fault) => ["behind_ms", "hang_ms"].filter((field) => field in fault).join());
     expect(drawn).toEqual(expect.arrayContaining(["", "behind_ms", "behind_ms,hang_ms"]));
@@ -78,7 +80,7 @@ test.each([200, 1_000, 5_000])("each seed draws the three sequences, with electi
 test("only the preset all cuts the power", () => {
   const input = { ...limits, electionTimeoutMs: 500, timeLimitMs: 600_000, seed: 1 };
   const cutting = presetNames.filter((preset) =>
-    drawSchedule({ ...input, preset }).some(({ kind }) => kind === "power-cut"),
+    drawSchedule({ ...input, nemesis: preset }).some(({ kind }) => kind === "power-cut"),
   );
   expect(cutting).toEqual(["all"]);
 });

@@ -1,34 +1,30 @@
 // Cuts the power of nodes: they lose what they have not synced. A canary file confirms it.
 import * as v from "valibot";
-import { allOrFirstError, partOf, type NodeName, type PowerCut } from "../../cluster/index.js";
+import { allOrFirstError, partOf, type Canary, type NodeName, type PowerCut } from "../../cluster/index.js";
 import type { Random } from "../../history/index.js";
 import type { Action } from "../actions.js";
 import { planProcessFault } from "../planning.js";
-import { resolveTarget } from "../targets.js";
 import { majoritySize, type ClusterView } from "../view.js";
 import { sightOfAll, watchNodes } from "../watcher.js";
-import { defineFault } from "./definition.js";
+import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
 import { endsWithRestart, missingFsyncs, recoveryFromDisk, watchRestarted, watchStopped } from "./processes.js";
 
-export interface PowerCutAction extends PowerCut {
-  readonly type: "power-cut";
-  /** All nodes that go down: those of the next three lists. */
-  readonly nodes: readonly NodeName[];
+/** The nodes that go down. */
+interface Struck {
   /** They lose power. */
   readonly cut: readonly NodeName[];
-  /** They are killed `behindMs` earlier, and so miss the last writes. */
+  /** They are killed a while earlier, and so miss the last writes. */
   readonly behind: readonly NodeName[];
   /** They know the last writes. They are killed after the cut, and return last. */
   readonly informed: readonly NodeName[];
-  readonly behindMs: number;
 }
 
 const optional = <S extends v.GenericSchema>(schema: S, description: string) =>
   v.exactOptional(v.pipe(schema, v.description(description)));
 
 export const powerCutFaults = [
-  defineFault(
+  defineKind(
     "power-cut",
     {
       behind_ms: optional(
@@ -65,14 +61,10 @@ export const powerCutFaults = [
         "disk-full": "a run with power-cut has disks of another kind, which it cannot fill",
         "disk-slow": "a run with power-cut has disks of another kind, which it cannot slow; use hang_ms",
       },
-      plan: ({ target, behind_ms: behindMs = 0, hang_ms: hangMs = 0, flush = false }, view, random) => {
-        const found = resolveTarget(target, view, random);
-        if (found.type === "void") return found;
-        const cut = found.value;
+      plan: ({ behind_ms: behindMs = 0, hang_ms: hangMs = 0, flush = false }, cut, view, random) => {
         const { behind, informed } = othersOf(behindMs === 0 ? [] : cut, view, random);
-        const action = { type: "power-cut", cut, behind, informed, behindMs, hangMs, flush } as const;
-        const down = { ...found, value: [...cut, ...behind, ...informed] };
-        return planProcessFault(down, view, (nodes) => ({ ...action, nodes }));
+        const action = powerCut({ cut, behind, informed }, behindMs, { hangMs, flush });
+        return planProcessFault([...cut, ...behind, ...informed], view, action);
       },
       beginsAfterMs: ({ behind_ms = 0, hang_ms = 0 }) => behind_ms + hang_ms,
     },
@@ -80,11 +72,7 @@ export const powerCutFaults = [
 ] as const;
 
 /** Splits the other members of the nodes' groups. Each group serves on without those `behind`. */
-function othersOf(
-  cut: readonly NodeName[],
-  view: ClusterView,
-  random: Random,
-): Pick<PowerCutAction, "behind" | "informed"> {
+function othersOf(cut: readonly NodeName[], view: ClusterView, random: Random): Omit<Struck, "cut"> {
   const groups = view.groups.filter(({ members }) => members.some((node) => cut.includes(node)));
   const spared = groups.flatMap(({ group, members }) =>
     random
@@ -101,43 +89,45 @@ function othersOf(
 }
 
 // The steps wait for each other and not for a clock, so they suit fast and slow systems alike.
-const powerCut: Action<PowerCutAction> = {
-  async begin({ cut, behind, informed, behindMs, hangMs, flush }, cluster, control) {
-    for (const node of cut) control.canaries.delete(node);
-    await allOrFirstError(behind.map((node) => cluster.processes.kill(node)));
-    if (behindMs > 0) await control.wait(behindMs);
-    await allOrFirstError(
-      cut.map(async (node) => control.canaries.set(node, await partOf(cluster, "power").cut(node, { hangMs, flush }))),
-    );
-    await allOrFirstError(informed.map((node) => cluster.processes.kill(node)));
-  },
-  async end({ cut, behind, informed }, _, control) {
-    const start = (nodes: readonly NodeName[]) => allOrFirstError(nodes.map((node) => control.startIfDown(node)));
-    const first = [...cut, ...behind];
-    await start(first);
-    // An informed node that takes part in the election would repair the loss.
-    if (informed.length > 0) await control.untilOneLeads(first);
-    await start(informed);
-  },
-  startsNodes: true,
-  hasSteps: true,
-  watchOn: ({ nodes, cut, behind, informed, flush }, { last, canaries }) => {
-    const stopped = watchStopped(nodes, last);
-    const disks = watchNodes(cut, {}, (node) => ({
-      confirmed: canaries.get(node) === (flush ? "kept" : "lost"),
-      evidence: canaries.get(node) ?? null,
-    }));
-    return {
-      looks: () => stopped.looks(),
-      see: (sample) =>
-        sightOfAll([
-          ["canaries", disks.see(sample)],
-          ["killed", { confirmed: true, evidence: { before: behind, after: informed } }],
-          ["processes", stopped.see(sample)],
-        ]),
-    };
-  },
-  watchOff: ({ nodes }, { last }) => watchRestarted(nodes, last),
-};
-
-export const powerCutActions = { "power-cut": powerCut };
+function powerCut({ cut, behind, informed }: Struck, behindMs: number, { hangMs, flush }: PowerCut): Action {
+  const nodes = [...cut, ...behind, ...informed];
+  /** What each disk showed after the cut. */
+  const canaries = new Map<NodeName, Canary>();
+  return {
+    async begin(cluster, control) {
+      await allOrFirstError(behind.map((node) => cluster.processes.kill(node)));
+      if (behindMs > 0) await control.wait(behindMs);
+      await allOrFirstError(
+        cut.map(async (node) => canaries.set(node, await partOf(cluster, "power").cut(node, { hangMs, flush }))),
+      );
+      await allOrFirstError(informed.map((node) => cluster.processes.kill(node)));
+    },
+    async end(_, control) {
+      const start = (nodes: readonly NodeName[]) => allOrFirstError(nodes.map((node) => control.startIfDown(node)));
+      const first = [...cut, ...behind];
+      await start(first);
+      // An informed node that takes part in the election would repair the loss.
+      if (informed.length > 0) await control.untilOneLeads(first);
+      await start(informed);
+    },
+    startsNodes: true,
+    hasSteps: true,
+    watchOn: ({ last }) => {
+      const stopped = watchStopped(nodes, last);
+      const disks = watchNodes(cut, {}, (node) => ({
+        confirmed: canaries.get(node) === (flush ? "kept" : "lost"),
+        evidence: canaries.get(node) ?? null,
+      }));
+      return {
+        looks: () => stopped.looks(),
+        see: (sample) =>
+          sightOfAll([
+            ["canaries", disks.see(sample)],
+            ["killed", { confirmed: true, evidence: { before: behind, after: informed } }],
+            ["processes", stopped.see(sample)],
+          ]),
+      };
+    },
+    watchOff: ({ last }) => watchRestarted(nodes, last),
+  };
+}

@@ -6,27 +6,12 @@ import type { Action } from "../actions.js";
 import type { Sample } from "../observe.js";
 import { strikeNodes } from "../planning.js";
 import { watchNodes, type Watcher } from "../watcher.js";
-import { defineFault, oneNode, type BlindSpot, type Draw } from "./definition.js";
+import { defineKind, type BlindSpot, type Draw } from "./definition.js";
 import { oneOf, type Target } from "./fields.js";
 
 /** SIGKILL, or the system's own stop signal. */
 const ways = ["kill", "terminate"] as const;
 type Way = (typeof ways)[number];
-
-export interface StopAction {
-  readonly type: "stop";
-  readonly how: Way;
-  readonly nodes: readonly NodeName[];
-}
-export interface RestartAction {
-  readonly type: "restart";
-  readonly how: Way;
-  readonly nodes: readonly NodeName[];
-}
-export interface PauseAction {
-  readonly type: "pause";
-  readonly nodes: readonly NodeName[];
-}
 
 /** Shared by faults that end with a restart. */
 export const endsWithRestart = {
@@ -60,7 +45,7 @@ const lasting = {
 } as const;
 
 export const processFaults = [
-  defineFault(
+  defineKind(
     "kill",
     {},
     {
@@ -68,10 +53,10 @@ export const processFaults = [
       ...lasting,
       description: "Kills the target with SIGKILL. Afterwards it starts again on the same disk.",
       needs: ["kill"],
-      plan: strikeNodes(() => (nodes) => ({ type: "stop", how: "kill", nodes })),
+      plan: strikeNodes((nodes) => stop(nodes, "kill")),
     },
   ),
-  defineFault(
+  defineKind(
     "terminate",
     {},
     {
@@ -79,10 +64,10 @@ export const processFaults = [
       ...lasting,
       description: "Stops the target with the system's own stop signal. Afterwards it starts again on the same disk.",
       needs: ["terminate"],
-      plan: strikeNodes(() => (nodes) => ({ type: "stop", how: "terminate", nodes })),
+      plan: strikeNodes((nodes) => stop(nodes, "terminate")),
     },
   ),
-  defineFault(
+  defineKind(
     "restart",
     { how: v.pipe(oneOf(ways), v.description("SIGKILL, or the system's own stop signal.")) },
     {
@@ -91,15 +76,17 @@ export const processFaults = [
       confirmedOn: "the old process exited before the start, and a new one runs",
       needs: ["kill", "terminate"],
       needsOf: ({ how }) => [how],
-      plan: strikeNodes(({ how }) => (nodes) => ({ type: "restart", how, nodes })),
-      typical: (group, random) => {
-        const how = random.pick(ways);
-        return { how, target: { by: random.pick(oneNode), group } };
-      },
+      plan: strikeNodes((nodes, { how }) => ({
+        begin: (_, control) => Promise.all(nodes.map((node) => control.restart(node, how))),
+        end: (_, control) => Promise.all(nodes.map((node) => control.startIfDown(node))),
+        startsNodes: true,
+        watchOn: ({ last }) => watchRenewed(nodes, last),
+        watchOff: ({ last }) => watchRestarted(nodes, last),
+      })),
       draw: ({ target, random }) => ({ target: target(), how: random.pick(ways) }),
     },
   ),
-  defineFault(
+  defineKind(
     "pause",
     {},
     {
@@ -114,36 +101,24 @@ export const processFaults = [
       },
       layer: "processes",
       needs: ["pause"],
-      plan: strikeNodes(() => (nodes) => ({ type: "pause", nodes })),
+      plan: strikeNodes((nodes) => ({
+        begin: (cluster) => Promise.all(nodes.map((node) => cluster.processes.pause(node))),
+        end: (cluster) => Promise.all(nodes.map((node) => cluster.processes.resume(node))),
+        watchOn: ({ observationMs }) => watchPaused(nodes, observationMs),
+        watchOff: (_, beforeHeal) => watchResumed(nodes, beforeHeal),
+      })),
     },
   ),
 ] as const;
 
-const stop: Action<StopAction> = {
-  begin: ({ nodes, how }, _, control) => Promise.all(nodes.map((node) => control.stop(node, how))),
-  beginsSlowly: ({ how }) => how === "terminate",
-  end: ({ nodes }, cluster) => Promise.all(nodes.map((node) => cluster.processes.start(node))),
+const stop = (nodes: readonly NodeName[], how: Way): Action => ({
+  begin: (_, control) => Promise.all(nodes.map((node) => control.stop(node, how))),
+  beginsSlowly: how === "terminate",
+  end: (cluster) => Promise.all(nodes.map((node) => cluster.processes.start(node))),
   startsNodes: true,
-  watchOn: ({ nodes }, { last }) => watchStopped(nodes, last),
-  watchOff: ({ nodes }, { last }) => watchRestarted(nodes, last),
-};
-
-const restart: Action<RestartAction> = {
-  begin: ({ nodes, how }, _, control) => Promise.all(nodes.map((node) => control.restart(node, how))),
-  end: ({ nodes }, _, control) => Promise.all(nodes.map((node) => control.startIfDown(node))),
-  startsNodes: true,
-  watchOn: ({ nodes }, { last }) => watchRenewed(nodes, last),
-  watchOff: ({ nodes }, { last }) => watchRestarted(nodes, last),
-};
-
-const pause: Action<PauseAction> = {
-  begin: ({ nodes }, cluster) => Promise.all(nodes.map((node) => cluster.processes.pause(node))),
-  end: ({ nodes }, cluster) => Promise.all(nodes.map((node) => cluster.processes.resume(node))),
-  watchOn: ({ nodes }, { observationMs }) => watchPaused(nodes, observationMs),
-  watchOff: ({ nodes }, _, beforeHeal) => watchResumed(nodes, beforeHeal),
-};
-
-export const processActions = { stop, restart, pause };
+  watchOn: ({ last }) => watchStopped(nodes, last),
+  watchOff: ({ last }) => watchRestarted(nodes, last),
+});
 
 /**
  * Confirms that the old process is gone. `renewed` also accepts a new container that has not run

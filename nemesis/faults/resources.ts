@@ -1,26 +1,15 @@
 // Limits a node's memory or CPU time. The kernel's exit reason and CPU counters confirm it.
 import { partOf, type NodeName } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
-import type { Action } from "../actions.js";
 import type { Sample } from "../observe.js";
 import { strikeNodes } from "../planning.js";
 import { notYet, once, watchNodes, type Sight, type Watcher } from "../watcher.js";
-import { defineFault, oneNode } from "./definition.js";
+import { defineKind, oneNode } from "./definition.js";
 import { number } from "./fields.js";
 import { endsWithRestart, watchRestarted, watchStopped } from "./processes.js";
 
-export interface MemoryAction {
-  readonly type: "exhaust-memory";
-  readonly nodes: readonly NodeName[];
-}
-export interface CpuAction {
-  readonly type: "limit-cpu";
-  readonly cores: number;
-  readonly nodes: readonly NodeName[];
-}
-
 export const resourceFaults = [
-  defineFault(
+  defineKind(
     "memory-limit",
     {},
     {
@@ -30,11 +19,24 @@ export const resourceFaults = [
       confirmedOn: "the old process has exited, and the kernel reported that it ran out of memory",
       layer: "processes",
       needs: ["memory-limit"],
-      plan: strikeNodes(() => (nodes) => ({ type: "exhaust-memory", nodes })),
+      plan: strikeNodes((nodes) => ({
+        begin: (cluster) =>
+          Promise.all(nodes.map((node) => partOf(cluster, "resources").limitMemory(node, "until-killed"))),
+        end: (cluster) =>
+          Promise.all(
+            nodes.map(async (node) => {
+              await partOf(cluster, "resources").limitMemory(node, null);
+              await cluster.processes.start(node);
+            }),
+          ),
+        startsNodes: true,
+        watchOn: ({ last }) => watchOutOfMemory(nodes, last),
+        watchOff: ({ last }) => watchRestarted(nodes, last),
+      })),
       draw: ({ target }) => ({ target: target(oneNode) }),
     },
   ),
-  defineFault(
+  defineKind(
     "cpu-quota",
     { cores: number(0.01) },
     {
@@ -45,36 +47,16 @@ export const resourceFaults = [
         "the same process used CPU time for a while and was not held back, and the node reports that it is ready",
       layer: "processes",
       needs: ["cpu-quota"],
-      plan: strikeNodes(({ cores }) => (nodes) => ({ type: "limit-cpu", cores, nodes })),
+      plan: strikeNodes((nodes, { cores }) => ({
+        begin: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").limitCpu(node, cores))),
+        end: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").limitCpu(node, null))),
+        watchOn: () => watchCpuHeld(nodes, cores),
+        watchOff: ({ last }) => watchCpuFree(nodes, last),
+      })),
       draw: ({ target }) => ({ target: target(oneNode), cores: 0.01 }),
     },
   ),
 ] as const;
-
-const exhaustMemory: Action<MemoryAction> = {
-  begin: ({ nodes }, cluster) =>
-    Promise.all(nodes.map((node) => partOf(cluster, "resources").limitMemory(node, "until-killed"))),
-  end: ({ nodes }, cluster) =>
-    Promise.all(
-      nodes.map(async (node) => {
-        await partOf(cluster, "resources").limitMemory(node, null);
-        await cluster.processes.start(node);
-      }),
-    ),
-  startsNodes: true,
-  watchOn: ({ nodes }, { last }) => watchOutOfMemory(nodes, last),
-  watchOff: ({ nodes }, { last }) => watchRestarted(nodes, last),
-};
-
-const limitCpu: Action<CpuAction> = {
-  begin: ({ nodes, cores }, cluster) =>
-    Promise.all(nodes.map((node) => partOf(cluster, "resources").limitCpu(node, cores))),
-  end: ({ nodes }, cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").limitCpu(node, null))),
-  watchOn: ({ nodes, cores }) => watchCpuHeld(nodes, cores),
-  watchOff: ({ nodes }, { last }) => watchCpuFree(nodes, last),
-};
-
-export const resourceActions = { "exhaust-memory": exhaustMemory, "limit-cpu": limitCpu };
 
 /** Confirms that the kernel killed the old process because memory ran out. */
 function watchOutOfMemory(nodes: readonly NodeName[], before: Sample): Watcher {

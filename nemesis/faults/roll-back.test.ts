@@ -2,15 +2,15 @@
 import { describe, expect, test } from "vitest";
 import { contentsOf, nodeNames, type DiskContents, type NodeName } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
-import { planFault } from "../compile.js";
-import type { RolledBack } from "../node-control.js";
-import { rulesOf, type Fault, type FaultAction } from "./index.js";
+import { planFault } from "../testing/schedule-limits.js";
+import type { Fault } from "./index.js";
+import { watchStopped } from "./processes.js";
+import { watchRolledBack, type RolledBack } from "./roll-back.js";
 import type { Sample } from "../observe.js";
 import type { ClusterView } from "../view.js";
 
 const nodes = nodeNames(3);
 const n1 = nodes[0] ?? expect.fail("no node");
-const action: FaultAction = { type: "roll-back", forgetsMs: 500, nodes: [n1] };
 const disk = (text: string): DiskContents => contentsOf([{ path: "log", bytes: Buffer.from(text) }]);
 const states = (kept: string, forgotten: string): ReadonlyMap<NodeName, RolledBack> =>
   new Map([[n1, { kept: disk(kept), forgotten: disk(forgotten) }]]);
@@ -29,9 +29,7 @@ const sample = (state: "running" | "exited" | "never-started", files: DiskConten
 });
 const see = (after: Sample, rolledBack: ReadonlyMap<NodeName, RolledBack>) => {
   const last = sample("running", null);
-  return rulesOf(action)
-    .watchOn(action, { before: [last], last, observationMs: 0, canaries: new Map(), rolledBack })
-    .see(after);
+  return watchRolledBack(watchStopped([n1], last, true), [n1], rolledBack).see(after);
 };
 
 describe("a roll-back", () => {
@@ -74,7 +72,7 @@ describe("a roll-back", () => {
   };
 
   test("hits at most a minority of a group, counting nodes that are still recovering", () => {
-    expect(plan([n1])).toEqual({ type: "planned", targets: ["n1"], action });
+    expect(plan([n1])).toMatchObject({ type: "planned", targets: ["n1"], action: { nodes: [n1] } });
     expect(plan(nodes.slice(0, 2))).toMatchObject({ type: "void", reason: expect.stringContaining("not a minority") });
     expect(plan([n1], nodes.slice(1, 2))).toMatchObject({
       type: "void",

@@ -2,25 +2,23 @@
 import * as v from "valibot";
 import { partOf, sameContents, type DiskContents, type NodeName } from "../../cluster/index.js";
 import type { Action } from "../actions.js";
-import type { RolledBack } from "../node-control.js";
-import { strikeMinority } from "../planning.js";
+import { strikeNodes } from "../planning.js";
 import { sightOfAll, watchNodes, type Watcher } from "../watcher.js";
-import { defineFault } from "./definition.js";
+import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
 import { endsWithRestart, watchRestarted, watchStopped } from "./processes.js";
 
-/** Kills the nodes and restores their disks from `forgetsMs` earlier. */
-export interface RollBackAction {
-  readonly type: "roll-back";
-  readonly forgetsMs: number;
-  readonly nodes: readonly NodeName[];
+/** Two states of a disk: the one that it was set back to, and the last one before. */
+export interface RolledBack {
+  readonly kept: DiskContents;
+  readonly forgotten: DiskContents;
 }
 
 /** One call does all of it, copies included, and no call may take longer than ten seconds. */
 const longestForgottenMs = 4_000;
 
 export const rollBackFaults = [
-  defineFault(
+  defineKind(
     "roll-back",
     {
       forgets_ms: v.pipe(
@@ -37,35 +35,37 @@ export const rollBackFaults = [
       needsOfSystem: "`survivesRollBack`",
       layer: "processes",
       needs: ["roll-back"],
-      plan: strikeMinority(({ forgets_ms }) => (nodes) => ({ type: "roll-back", forgetsMs: forgets_ms, nodes })),
+      plan: strikeNodes((nodes, { forgets_ms }) => rollBack(nodes, forgets_ms)),
       beginsAfterMs: ({ forgets_ms }) => forgets_ms,
     },
   ),
 ] as const;
 
-const rollBack: Action<RollBackAction> = {
-  begin: ({ nodes, forgetsMs }, cluster, control) =>
-    Promise.all(
-      nodes.map(async (node) => {
-        control.rolledBack.delete(node);
-        const kept = await control.whilePaused(node, () => partOf(cluster, "backups").keep(node));
-        await control.wait(forgetsMs);
-        await cluster.processes.kill(node);
-        if (!(await control.until(node, "exited"))) throw new Error(`${node} did not end, so its disk was not touched`);
-        const forgotten = await partOf(cluster, "backups").observeFiles(node);
-        await partOf(cluster, "backups").rollBack(node);
-        control.rolledBack.set(node, { kept, forgotten });
-      }),
-    ),
-  // An interrupted roll-back may have left its node running.
-  end: ({ nodes }, _, control) => Promise.all(nodes.map((node) => control.startIfDown(node))),
-  startsNodes: true,
-  harmsDisks: true,
-  watchOn: ({ nodes }, { last, rolledBack }) => watchRolledBack(watchStopped(nodes, last, true), nodes, rolledBack),
-  watchOff: ({ nodes }, { last }) => watchRestarted(nodes, last),
-};
-
-export const rollBackActions = { "roll-back": rollBack };
+/** Kills the nodes and restores their disks from `forgetsMs` earlier. */
+function rollBack(nodes: readonly NodeName[], forgetsMs: number): Action {
+  const rolledBack = new Map<NodeName, RolledBack>();
+  return {
+    begin: (cluster, control) =>
+      Promise.all(
+        nodes.map(async (node) => {
+          const kept = await control.whilePaused(node, () => partOf(cluster, "backups").keep(node));
+          await control.wait(forgetsMs);
+          await cluster.processes.kill(node);
+          if (!(await control.until(node, "exited")))
+            throw new Error(`${node} did not end, so its disk was not touched`);
+          const forgotten = await partOf(cluster, "backups").observeFiles(node);
+          await partOf(cluster, "backups").rollBack(node);
+          rolledBack.set(node, { kept, forgotten });
+        }),
+      ),
+    // An interrupted roll-back may have left its node running.
+    end: (_, control) => Promise.all(nodes.map((node) => control.startIfDown(node))),
+    startsNodes: true,
+    harmsDisks: true,
+    watchOn: ({ last }) => watchRolledBack(watchStopped(nodes, last, true), nodes, rolledBack),
+    watchOff: ({ last }) => watchRestarted(nodes, last),
+  };
+}
 
 const shown = (contents: DiskContents | undefined) => (contents === undefined ? null : { ...contents });
 
@@ -73,7 +73,7 @@ const shown = (contents: DiskContents | undefined) => (contents === undefined ? 
  * Confirms that the process ended and the disk holds the copy, not what the process left. If both
  * are equal, nothing was forgotten, and the fault is not confirmed.
  */
-function watchRolledBack(
+export function watchRolledBack(
   stopped: Watcher,
   nodes: readonly NodeName[],
   rolledBack: ReadonlyMap<NodeName, RolledBack>,

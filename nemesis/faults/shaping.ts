@@ -3,17 +3,15 @@ import { linkName, partOf, type DirectedLink, type LinkShape } from "../../clust
 import type { Action } from "../actions.js";
 import type { Sample } from "../observe.js";
 
-export interface ShapeAction {
-  readonly shape: LinkShape;
-  readonly links: readonly DirectedLink[];
-}
-
-export const shaping: Pick<Action<ShapeAction>, "begin" | "end" | "looksBeforeTimes"> = {
-  begin: ({ links, shape }, cluster) => partOf(cluster, "links").shape(links, shape),
-  end: ({ links }, cluster) => partOf(cluster, "links").heal(links),
+export const shaping = (
+  links: readonly DirectedLink[],
+  shape: LinkShape,
+): Pick<Action, "begin" | "end" | "looksBeforeTimes"> => ({
+  begin: (cluster) => partOf(cluster, "links").shape(links, shape),
+  end: (cluster) => partOf(cluster, "links").heal(links),
   // Several samples distinguish late bytes from lost ones.
   looksBeforeTimes: 3,
-};
+});
 
 /** The counts of one link as they were between two moments. */
 export interface LinkReading {

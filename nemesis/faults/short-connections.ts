@@ -5,23 +5,15 @@ import type { Action } from "../actions.js";
 import type { Sample } from "../observe.js";
 import { linksAround, strikeLinks } from "../planning.js";
 import { notYet, once, watchLinks, type Watcher } from "../watcher.js";
-import { defineFault } from "./definition.js";
+import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
 import { readLink, shaping, type LinkReading } from "./shaping.js";
-
-export interface ShortenAction {
-  readonly type: "shorten-connections";
-  readonly shape: LinkShape;
-  /** How many bytes each connection may carry. */
-  readonly limitBytes: number;
-  readonly links: readonly DirectedLink[];
-}
 
 /** A proxy is blocked for that long when the fault is healed. */
 const longestResetMs = 1_000;
 
 export const shortConnectionFaults = [
-  defineFault(
+  defineKind(
     "limit-data",
     { limit_bytes: whole(1) },
     {
@@ -31,21 +23,14 @@ export const shortConnectionFaults = [
         "new connections were opened again and again, and each link delivered no more than the limit for each of them",
       confirmedOff: "the connections stay open, and each link delivers more than the limit for each of them",
       layer: "links",
-      presets: ["links", "brutal"],
       needs: ["shape-limit-data"],
       title: ({ limit_bytes }) => `${limit_bytes} B a connection`,
-      plan: strikeLinks(linksAround, ({ limit_bytes: limitBytes }) => (links) => ({
-        type: "shorten-connections",
-        shape: { limitBytes },
-        limitBytes,
-        links,
-      })),
+      plan: strikeLinks(linksAround, (links, { limit_bytes: limitBytes }) => shorten(links, { limitBytes })),
       // The leader's connections end repeatedly, some in the middle of a message.
-      typical: (group, random) => ({ target: { by: "leader", group }, limit_bytes: random.integer(300, 1_500) }),
       draw: ({ target, between }) => ({ target: target(["leader"]), limit_bytes: between(1_500, 300) }),
     },
   ),
-  defineFault(
+  defineKind(
     "reset",
     { after_ms: whole(0, longestResetMs) },
     {
@@ -54,27 +39,19 @@ export const shortConnectionFaults = [
       confirmedOn: "new connections were opened again and again, and no link delivered anything",
       confirmedOff: "the connections stay open, and each link delivers bytes",
       layer: "links",
-      presets: ["links", "brutal"],
       needs: ["shape-reset"],
-      plan: strikeLinks(linksAround, ({ after_ms }) => (links) => ({
-        type: "shorten-connections",
-        shape: { resetAfterMs: after_ms },
-        limitBytes: 0,
-        links,
-      })),
-      typical: (group, random) => ({ target: { by: "leader", group }, after_ms: random.integer(50, 200) }),
+      plan: strikeLinks(linksAround, (links, { after_ms }) => shorten(links, { resetAfterMs: after_ms })),
       draw: ({ target, between }) => ({ target: target(["leader"]), after_ms: between(200, 50) }),
     },
   ),
 ] as const;
 
-const shortenConnections: Action<ShortenAction> = {
-  ...shaping,
-  watchOn: ({ links, limitBytes }) => watchChurning(links, limitBytes),
-  watchOff: ({ links, limitBytes }) => watchSettled(links, limitBytes),
-};
-
-export const shortConnectionActions = { "shorten-connections": shortenConnections };
+/** A connection without a limit of bytes may carry none. */
+const shorten = (links: readonly DirectedLink[], shape: LinkShape): Action => ({
+  ...shaping(links, shape),
+  watchOn: () => watchChurning(links, shape.limitBytes ?? 0),
+  watchOff: () => watchSettled(links, shape.limitBytes ?? 0),
+});
 
 /** This many new connections between two nodes show that connections keep ending. */
 const leastConnections = 2;

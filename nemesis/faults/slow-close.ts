@@ -1,19 +1,12 @@
 // Delays the close of connections. Healthy nodes rarely close one. So Minos opens and closes a test
 // connection on each link, from the dialling node's side, and checks that it lingers.
 import { linkName, type DirectedLink } from "../../cluster/index.js";
-import type { Action } from "../actions.js";
 import type { Sample } from "../observe.js";
 import { linksAround, strikeLinks } from "../planning.js";
 import { notYet, sightOfAll, type Watcher } from "../watcher.js";
-import { defineFault, oneNode } from "./definition.js";
+import { defineKind, oneNode } from "./definition.js";
 import { whole } from "./fields.js";
 import { shaping } from "./shaping.js";
-
-export interface CloseAction {
-  readonly type: "close-late";
-  readonly shape: { readonly closeAfterMs: number };
-  readonly links: readonly DirectedLink[];
-}
 
 /** A shorter delay would vanish in the time that a sample takes. */
 const shortestDelayMs = 500;
@@ -21,7 +14,7 @@ const shortestDelayMs = 500;
 const longestDelayMs = 5_000;
 
 export const slowCloseFaults = [
-  defineFault(
+  defineKind(
     "slow-close",
     { delay_ms: whole(shortestDelayMs, longestDelayMs) },
     {
@@ -32,26 +25,17 @@ export const slowCloseFaults = [
       layer: "links",
       needs: ["shape-slow-close"],
       title: ({ delay_ms }) => `ends ${delay_ms} ms late`,
-      plan: strikeLinks(linksAround, ({ delay_ms }) => (links) => ({
-        type: "close-late",
-        shape: { closeAfterMs: delay_ms },
-        links,
+      plan: strikeLinks(linksAround, (links, { delay_ms: closeAfterMs }) => ({
+        ...shaping(links, { closeAfterMs }),
+        isSeenOnUnusedLinks: () => true,
+        watchOn: () => watchEndsLate(links, closeAfterMs),
+        watchOff: (_, beforeHeal) => watchEndsInTime(links, closeAfterMs, beforeHeal),
       })),
       // Longer than an election, so a dead leader looks connected until another one leads.
-      typical: (group, random) => ({ target: { by: "leader", group }, delay_ms: random.integer(1_000, 2_000) }),
       draw: ({ target, between }) => ({ target: target(oneNode), delay_ms: between(1_000, 2_000) }),
     },
   ),
 ] as const;
-
-const closeLate: Action<CloseAction> = {
-  ...shaping,
-  isSeenOnUnusedLinks: () => true,
-  watchOn: ({ links, shape }) => watchEndsLate(links, shape.closeAfterMs),
-  watchOff: ({ links, shape }, _, beforeHeal) => watchEndsInTime(links, shape.closeAfterMs, beforeHeal),
-};
-
-export const slowCloseActions = { "close-late": closeLate };
 
 type Answer = "yes" | "no" | "wait";
 /** Bounds on the time since the test connection was closed. */

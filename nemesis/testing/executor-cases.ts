@@ -17,12 +17,12 @@ import {
 import { createRandom } from "../../history/index.js";
 import { isNightly } from "../../test/testing/cases.js";
 import { tinySystem } from "../../test/tiny-system/description.js";
-import { parseFaults } from "../parse.js";
+import { parseBuiltIn } from "./schedule-limits.js";
 import { checkSchedule, type ScheduleLimits } from "../check-schedule.js";
 import type { Fault } from "../faults/index.js";
-import { faultKinds, needsOf } from "../faults/index.js";
+import { builtInKinds, definitionOf, needsOf } from "../faults/index.js";
 import type { FaultRecord } from "../contract.js";
-import { createNemesis } from "../nemesis.js";
+import { createExecutor } from "../executor.js";
 import { lying, type LyingParts } from "./lying-cluster.js";
 import { nodes, timed, partition, faults, resourceFaults, resourceFault, oneForEachAction } from "./executor-faults.js";
 
@@ -62,7 +62,8 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
     /** On a lying cluster the wait for a confirmation is short, because it must be in vain. */
     async function carryOutAll(faults: readonly Fault[], on = cluster, confirmMs = on === cluster ? 30_000 : 1_500) {
       const records: FaultRecord[] = [];
-      const nemesis = createNemesis({
+      const nemesis = createExecutor({
+        kinds: builtInKinds,
         cluster: on,
         faults,
         random: createRandom(1, "nemesis"),
@@ -94,7 +95,7 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
       Promise.all(nodes.map(async (node) => (await cluster.processes.observe(node)).incarnation));
 
     test.each(resourceFaults)("%s is confirmed on and off, or refused before the run", async (_, fault) => {
-      const needed = needsOf(fault);
+      const needed = needsOf(fault, builtInKinds);
       const name = needed.find((capability) => !capabilities()[capability].able);
       if (name === undefined) {
         const { records, stages, heal } = await carryOut(fault);
@@ -103,6 +104,7 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
         return;
       }
       const limits: ScheduleLimits = {
+        kinds: builtInKinds,
         nodes,
         groups,
         timeLimitMs: 60_000,
@@ -129,7 +131,7 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
       ] as const;
       for (const [name, part, method] of pairs) {
         const fault = resourceFault(name);
-        if (!faultKinds[fault.kind].needs.every((needed) => capabilities()[needed].able)) continue;
+        if (!definitionOf(fault, builtInKinds).needs.every((needed) => capabilities()[needed].able)) continue;
         const { stages, heal } = await carryOut(fault, lying(cluster, { [part]: { [method]: nothing } }));
         expect(stages.slice(0, 2), name).toEqual(["requested", "unconfirmed"]);
         expect(await heal(), name).toEqual(healed);
@@ -205,7 +207,7 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
     });
 
     test("a crash loop kills the same node each time, and the others keep running", async () => {
-      const loop = parseFaults([
+      const loop = parseBuiltIn([
         {
           composition: "crash-loop",
           target: { by: "leader", group: 0 },
@@ -236,7 +238,7 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
     });
 
     test("a rolling restart takes every node down once, the next only after the one before is ready again", async () => {
-      const roll = parseFaults([
+      const roll = parseBuiltIn([
         {
           composition: "rolling-restart",
           kind: "terminate",

@@ -1,9 +1,9 @@
 // Sets up the executor on a fake cluster in virtual time, with sample faults.
 import { nodeNames, type NodeName, type SystemTiming } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
-import type { Fault } from "../faults/index.js";
+import { builtInKinds, type Fault } from "../faults/index.js";
 import { limitsOf, type FaultRecord } from "../contract.js";
-import { createNemesis } from "../nemesis.js";
+import { createExecutor } from "../executor.js";
 import { createFakeCluster, type Lies } from "./fake-cluster.js";
 import { createVirtualTime } from "./virtual-time.js";
 
@@ -29,7 +29,8 @@ export function setUp(faults: readonly Fault[], { lies, leaderOf, failRecordAt, 
   const time = createVirtualTime();
   const cluster = createFakeCluster(nodes, time.nowMs, lies);
   const records: Stamped[] = [];
-  const nemesis = createNemesis({
+  const nemesis = createExecutor({
+    kinds: builtInKinds,
     cluster,
     faults,
     random: createRandom(1, "nemesis"),

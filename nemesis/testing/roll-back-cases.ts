@@ -17,8 +17,8 @@ import { askOnce } from "../../cluster/testing/ask-once.js";
 import { createRandom } from "../../history/index.js";
 import { copyingSystem } from "../../test/tiny-system/copying.js";
 import type { FaultRecord } from "../contract.js";
-import type { Fault } from "../faults/index.js";
-import { createNemesis } from "../nemesis.js";
+import { builtInKinds, type Fault } from "../faults/index.js";
+import { createExecutor } from "../executor.js";
 import { lying } from "./lying-cluster.js";
 
 const nodes = nodeNames(3);
@@ -66,7 +66,8 @@ async function rollBack(cluster: Cluster, target: NodeName, load: boolean) {
     at_ms: 0,
     for_ms: 300,
   };
-  const nemesis = createNemesis({
+  const nemesis = createExecutor({
+    kinds: builtInKinds,
     cluster,
     faults: [fault],
     random: createRandom(1, "nemesis"),

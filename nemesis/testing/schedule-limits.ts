@@ -1,6 +1,11 @@
 // Cluster limits and capabilities for the tests of schedules.
 import { nodeNames, type Capabilities } from "../../cluster/index.js";
 import type { ScheduleLimits } from "../check-schedule.js";
+import type { JsonValue, Random } from "../../history/index.js";
+import { builtInKinds, definitionOf, type BuiltInFault, type Fault } from "../faults/index.js";
+import { faults } from "../nemeses.js";
+import { parseFaults, type Drawing } from "../parse.js";
+import type { ClusterView } from "../view.js";
 import { allCapabilities } from "./fake-cluster.js";
 
 export function limitsOf(nodeCount = 6, replication = 3, timeLimitMs = 20_000): ScheduleLimits {
@@ -10,6 +15,7 @@ export function limitsOf(nodeCount = 6, replication = 3, timeLimitMs = 20_000): 
     members: nodes.slice(group * replication, (group + 1) * replication),
   }));
   return {
+    kinds: builtInKinds,
     nodes,
     groups,
     timeLimitMs,
@@ -23,3 +29,19 @@ export const unable = (name: keyof Capabilities): Capabilities => ({
   ...allCapabilities,
   [name]: { able: false, reason: "no such thing here" },
 });
+
+export interface Asked extends ScheduleLimits {
+  readonly seed: number;
+  /** A preset, or kinds with commas between them. */
+  readonly nemesis: string;
+}
+
+/** Draws without the check, which is what the tests are about. */
+export const drawn = ({ nemesis, seed, ...limits }: Asked): readonly BuiltInFault[] =>
+  faults(...nemesis.split(",")).draw(seed, limits) as readonly BuiltInFault[];
+
+export const parseBuiltIn = (list: JsonValue, drawing?: Drawing): readonly BuiltInFault[] =>
+  parseFaults(list, builtInKinds, drawing) as readonly BuiltInFault[];
+
+export const planFault = (fault: Fault, view: ClusterView, random: Random) =>
+  definitionOf(fault, builtInKinds).plan(fault, view, random);

@@ -12,7 +12,7 @@ import {
 } from "../../cluster/index.js";
 import type { NodeDecisions } from "../../checker/index.js";
 import { createRandom, FileSink, messageOf, Recorder, systemClock } from "../../history/index.js";
-import { createNemesis, limitsOf, needsOf, type HealReport, type Nemesis } from "../../nemesis/index.js";
+import { createExecutor, kindsWith, limitsOf, needsOf, type HealReport, type Executor } from "../../nemesis/index.js";
 import type { WorkloadRun } from "../../workloads/index.js";
 import { quoted } from "../command-line.js";
 import { frozenNote } from "../frozen-note.js";
@@ -50,7 +50,7 @@ export async function realRun(input: RunInput, begun: BegunRun): Promise<RunResu
     replication: plan.replication,
     runId: begun.id,
     directory: begun.directory.path,
-    prepare: plan.nemesis.faults.flatMap(needsOf),
+    prepare: plan.nemesis.faults.flatMap((fault) => needsOf(fault, kindsWith(system.faults))),
   });
   const execution = new Execution(input, cluster, begun);
   let bootMs: number;
@@ -212,7 +212,7 @@ class Execution {
       among: { firstThread: 0, threads: plan.concurrency + this.#patient },
       operationTimeoutMs: plan.operation_timeout_ms,
     });
-    const nemesis = this.#createNemesis(loop);
+    const nemesis = this.#createExecutor(loop);
     const stopWatching = watchRun({
       ...this.input,
       recorder,
@@ -302,15 +302,16 @@ class Execution {
     return new Set(refused.map(({ node }) => node));
   }
 
-  #createNemesis(loop: RunLoop): Nemesis {
+  #createExecutor(loop: RunLoop): Executor {
     const { plan } = this.input;
     const { in_flight_at_fault: inFlight, called_during_fault: leastCalled = 0 } = plan.floors;
     const load = { underWay: () => loop.operationsUnderWay, called: () => loop.counts.called, leastCalled };
     const freeze = this.#freeze;
-    return createNemesis({
+    return createExecutor({
       cluster: freeze === null ? this.cluster : freeze.guarded(this.cluster),
       ...(freeze === null ? {} : { nowMs: freeze.nowMs, delay: freeze.delay }),
       faults: plan.nemesis.faults,
+      kinds: kindsWith(this.input.system.faults),
       random: createRandom(plan.seed, "nemesis"),
       limits: limitsOf(this.input.system.timing),
       groups: () => this.#watch.view.groups,

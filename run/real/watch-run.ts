@@ -1,7 +1,7 @@
 // Watches a run: checks it live on another thread, and reports progress.
 import { modelNamed, watchInWorker, type LiveVerdict, type LiveViolation } from "../../checker/index.js";
 import type { HistoryEvent, JsonValue, MonotonicClock, Recorder } from "../../history/index.js";
-import type { Nemesis } from "../../nemesis/index.js";
+import type { Executor } from "../../nemesis/index.js";
 import type { PreparedTest } from "../test.js";
 import { noProgress, type RunObserver } from "../progress.js";
 import type { RunLoop } from "../run-loop.js";
@@ -10,7 +10,7 @@ export interface WatchOptions extends PreparedTest {
   readonly observer: RunObserver;
   readonly recorder: Recorder;
   readonly loop: RunLoop;
-  readonly nemesis: Nemesis;
+  readonly nemesis: Executor;
   /** The run's clock, which stamps its events. */
   readonly clock: MonotonicClock;
   /** Called once, as soon as a violation is seen. */

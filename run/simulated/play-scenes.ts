@@ -2,7 +2,7 @@
 import { linkName, type GroupLayout, type NodeName } from "../../cluster/index.js";
 import { keysOf } from "../../checker/index.js";
 import type { HistoryEvent, JsonValue, Random } from "../../history/index.js";
-import { planFault, type ClusterView } from "../../nemesis/index.js";
+import { builtInKinds, definitionOf, type ClusterView } from "../../nemesis/index.js";
 import type { SimulatedNode, World, WorldSettings } from "../../simulation/index.js";
 import { isConnectivity, type ConnectivityScene, type HandOverScene, type HandOverStep, type Scene } from "./scenes.js";
 import { cutLinks, linksOf, strikeNode, type Strike } from "./strike.js";
@@ -160,8 +160,8 @@ export class ScenePlayer {
     const { group, mode } = scene;
     const times = { at_ms: Math.round(this.#nowMs), for_ms: Math.max(1, scene.for_ms), glitch: true };
     const spec = { ...times, kind: "partition", shape: scene.scene, mode, group, scope: "group" } as const;
-    const planned = planFault(spec, this.#view(group, leader), random);
-    if (planned.type === "void" || planned.action.type !== "cut") return;
+    const planned = definitionOf(spec, builtInKinds).plan(spec, this.#view(group, leader), random);
+    if (planned.type === "void" || !("links" in planned.action)) return;
     const { links } = planned.action;
     const ends: (() => void)[] = [];
     let rest = links;

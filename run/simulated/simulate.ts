@@ -4,7 +4,7 @@ import { setMaxListeners } from "node:events";
 import { createIncrementalChecker, modelNamed, type NodeDecisions } from "../../checker/index.js";
 import type { DeterministicSystem, GroupLayout, NodeName } from "../../cluster/index.js";
 import { createRandom, Recorder, type AppendSink, type HistoryEvent } from "../../history/index.js";
-import { createNemesis, type Nemesis } from "../../nemesis/index.js";
+import { createExecutor, kindsWith, type Executor } from "../../nemesis/index.js";
 import {
   createSimulatedDriver,
   describeSettings,
@@ -207,7 +207,7 @@ class SimulatedExecution {
       concurrency: plan.concurrency,
       operationTimeoutMs: plan.operation_timeout_ms,
     });
-    const nemesis = this.#createNemesis(loop);
+    const nemesis = this.#createExecutor(loop);
     await performPhases({
       plan,
       system: this.input.system,
@@ -243,11 +243,12 @@ class SimulatedExecution {
     return new Set(lost.map(({ name }) => name));
   }
 
-  #createNemesis(loop: RunLoop): Nemesis {
+  #createExecutor(loop: RunLoop): Executor {
     const { plan } = this.input;
     const world = this.#world;
     const options = {
       faults: plan.nemesis.faults,
+      kinds: kindsWith(this.input.system.faults),
       random: createRandom(plan.seed, "nemesis"),
       groups: () => this.#watch.view.groups,
       record: (event: Parameters<Recorder["record"]>[0]) => this.#record(event),
@@ -274,7 +275,7 @@ class SimulatedExecution {
       this.#swarm = swarm;
       return swarm;
     }
-    return createNemesis({
+    return createExecutor({
       ...options,
       cluster: this.#cluster,
       clients: loop.clients,

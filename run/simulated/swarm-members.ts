@@ -1,8 +1,9 @@
 // A swarm's changes of members. Unlike its other faults they take time, and may wait for a heal.
 import { partOf, type NodeName } from "../../cluster/index.js";
 import type { FaultStage, JsonValue } from "../../history/index.js";
-import { MemberChanges, type Fault, type FaultAction, type FaultRecord } from "../../nemesis/index.js";
+import { MemberChanges, type Fault, type FaultRecord } from "../../nemesis/index.js";
 import type { SimulatedCluster, World } from "../../simulation/index.js";
+import type { WorldAction } from "./strike.js";
 
 export interface SwarmMembersOptions {
   readonly world: World;
@@ -16,7 +17,7 @@ interface Change {
   readonly fault: number;
   readonly spec: Fault;
   readonly targets: readonly string[];
-  readonly action: Extract<FaultAction, { readonly type: "members" }>;
+  readonly action: Extract<WorldAction, { readonly type: "members" }>;
 }
 
 export class SwarmMembers {

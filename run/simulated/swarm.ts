@@ -1,21 +1,21 @@
 // Injects the overlapping faults, scenes and triggers of a swarm into a simulated world.
 import { linkName, type NodeName } from "../../cluster/index.js";
-import type { FaultStage, JsonValue, Random } from "../../history/index.js";
+import type { FaultStage, JsonValue } from "../../history/index.js";
 import {
-  planFault,
-  touchesLinks,
+  definitionOf,
+  Planner,
   whyNotHarmed,
   type ActiveFault,
   type ClusterView,
   type Fault,
-  type FaultAction,
+  type FaultKinds,
   type HealReport,
-  type Nemesis,
+  type Executor,
 } from "../../nemesis/index.js";
 import { diskTroubles, type SimulatedNode } from "../../simulation/index.js";
 import { ScenePlayer, type Begin, type ScenePlayerOptions } from "./play-scenes.js";
 import type { Scene } from "./scenes.js";
-import { isWorldAction, linksOf, strikeNode, type Strike, type WorldAction } from "./strike.js";
+import { linksOf, strikeNode, worldActionOf, type Strike, type WorldAction } from "./strike.js";
 import { SwarmMembers, type SwarmMembersOptions } from "./swarm-members.js";
 import { newFile, type Trigger } from "./triggers.js";
 
@@ -24,6 +24,7 @@ export const swarmName = "swarm";
 
 export interface SwarmNemesisOptions extends Omit<ScenePlayerOptions, "begin" | "originNs">, SwarmMembersOptions {
   readonly faults: readonly Fault[];
+  readonly kinds: FaultKinds;
   readonly triggers: readonly Trigger[];
   readonly scenes: readonly Scene[];
   readonly leaderOf: (group: number) => NodeName | null;
@@ -37,13 +38,12 @@ interface OpenFault extends Strike {
 const retryMs = 20;
 const retryMaxMs = 250;
 
-export class SwarmNemesis implements Nemesis {
+export class SwarmNemesis implements Executor {
   readonly #open = new Map<number, OpenFault>();
   readonly #triggered: Promise<void>[] = [];
   /** Nodes whose disks were damaged or wiped. */
   readonly #harmed = new Set<NodeName>();
-  /** What the first fault of each series did. */
-  readonly #series = new Map<string, FaultAction>();
+  readonly #planner: Planner;
   /** Faults that were carried out; the others found no target while they were due. */
   carriedOut = 0;
   skipped = 0;
@@ -51,6 +51,7 @@ export class SwarmNemesis implements Nemesis {
   readonly #members: SwarmMembers;
 
   constructor(private readonly options: SwarmNemesisOptions) {
+    this.#planner = new Planner(options.kinds, options.random);
     this.#members = new SwarmMembers(options);
   }
 
@@ -135,17 +136,13 @@ export class SwarmNemesis implements Nemesis {
   }
 
   async #one(spec: Fault, endNs: number, signal: AbortSignal): Promise<void> {
-    const { world, random } = this.options;
+    const { world } = this.options;
     await world.delay(spec.at_ms, signal);
     // Fork by time, not by index, so that the draws survive the removal of other faults.
-    const isDone = await this.#whenAimed(
-      spec,
-      random.fork(`swarm ${spec.kind} at ${spec.at_ms}`),
-      signal,
-      (action, targets) =>
-        action.type === "members"
-          ? this.#members.carryOut({ fault: this.carriedOut++, spec, targets, action }, endNs, signal)
-          : this.#carryOut({ spec, action, targets }, spec.for_ms, signal, null),
+    const isDone = await this.#whenAimed(spec, `swarm ${spec.kind} at ${spec.at_ms}`, signal, (action, targets) =>
+      action.type === "members"
+        ? this.#members.carryOut({ fault: this.carriedOut++, spec, targets, action }, endNs, signal)
+        : this.#carryOut({ spec, action, targets }, spec.for_ms, signal, null),
     );
     if (!isDone) this.skipped += 1;
   }
@@ -172,19 +169,16 @@ export class SwarmNemesis implements Nemesis {
    */
   async #whenAimed(
     spec: Fault,
-    random: Random,
+    label: string,
     signal: AbortSignal,
     act: (action: WorldAction, targets: readonly string[]) => Promise<void>,
   ): Promise<boolean> {
     const { world } = this.options;
     const giveUpNs = world.queue.nowNs + spec.for_ms * 1e6;
     for (let attempt = 0; !signal.aborted; attempt += 1) {
-      const first = spec.series === undefined ? undefined : this.#series.get(spec.series);
-      const planned = planFault(spec, this.#view(spec), random.fork(`try ${attempt}`), first);
-      if (planned.type === "planned" && spec.series !== undefined) this.#series.set(spec.series, planned.action);
+      const planned = this.#planner.plan(spec, `${label}/try ${attempt}`, this.#view(spec));
       if (planned.type === "planned") {
-        const { action, targets } = planned;
-        if (!isWorldAction(action)) throw new Error(`a simulated node cannot have "${spec.kind}"`);
+        const [action, targets] = [worldActionOf(spec, planned.action, this.options.groups()), planned.targets];
         // The end of one fault would end the other too.
         if (action.type === "clock" && action.nodes.some((node) => world.nodeNamed(node).machine.trouble !== null))
           return false;
@@ -201,7 +195,7 @@ export class SwarmNemesis implements Nemesis {
   #view(spec: Fault): ClusterView {
     const { world, groups, leaderOf } = this.options;
     // Links of a dead node may be cut too, to test what it misses after its return.
-    const ofLinks = touchesLinks(spec.kind);
+    const ofLinks = definitionOf(spec, this.options.kinds).layer === "links";
     // A change must count all members, to leave a majority of whole disks.
     const ofMembers = spec.kind.startsWith("member-");
     // Skip nodes that permanently refuse to serve, so that faults hit the others.
@@ -239,7 +233,7 @@ export class SwarmNemesis implements Nemesis {
   }
 
   /** Damages the disk and kills the process, so that the next process reads the damage. */
-  #damage({ how, bits, nodes }: Extract<FaultAction, { readonly type: "damage" }>): void {
+  #damage({ how, bits, nodes }: Extract<WorldAction, { readonly type: "damage" }>): void {
     const { world, random } = this.options;
     for (const node of nodes) {
       this.#harmed.add(node);
@@ -251,7 +245,7 @@ export class SwarmNemesis implements Nemesis {
   }
 
   /** Damage may hit only a minority of each group in one run; bit flips need data on the disk. */
-  #mayHarm({ how, nodes }: Extract<FaultAction, { readonly type: "damage" }>): boolean {
+  #mayHarm({ how, nodes }: Extract<WorldAction, { readonly type: "damage" }>): boolean {
     const { world, groups } = this.options;
     if (nodes.some((node) => this.#harmed.has(node))) return false;
     if (how === "bit-flip" && nodes.some((node) => world.nodeNamed(node).disk.batches < 2)) return false;

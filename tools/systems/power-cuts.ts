@@ -20,7 +20,14 @@ import {
 } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
 import { createLocalCluster } from "../../local/index.js";
-import { agreedLeader, createNemesis, drawSchedule, limitsOf, type Fault } from "../../nemesis/index.js";
+import {
+  agreedLeader,
+  builtInKinds,
+  createExecutor,
+  faults as faultsOf,
+  limitsOf,
+  type Fault,
+} from "../../nemesis/index.js";
 import { Ledger } from "./ledger.js";
 
 export interface PowerCutOptions {
@@ -86,15 +93,8 @@ export async function measurePowerCuts(system: System, options: PowerCutOptions)
 /** The sequences of `--nemesis power-cut`. Each starts at once, so the drawn times do not matter. */
 function drawCuts(capabilities: Capabilities, { cuts, control = false, seed = 1 }: PowerCutOptions): Fault[] {
   const times = { timeLimitMs: (cuts + 3) * 10_000, operationTimeoutMs: 700, electionTimeoutMs: 0 };
-  return drawSchedule({
-    nodes,
-    groups: [group],
-    capabilities,
-    ...times,
-    seed,
-    preset: "standard",
-    kinds: ["power-cut"],
-  })
+  return faultsOf("power-cut")
+    .draw(seed, { kinds: builtInKinds, nodes, groups: [group], capabilities, ...times })
     .slice(0, 2 * cuts)
     .map((fault) => ({ ...fault, at_ms: 0, flush: control }));
 }
@@ -152,7 +152,8 @@ class Trial {
   async #cut(fault: Fault): Promise<NodeName | null> {
     const leader = await this.#untilServing(writesBeforeCut);
     if (leader === null) return null;
-    await createNemesis({
+    await createExecutor({
+      kinds: builtInKinds,
       cluster: this.cluster,
       faults: [fault],
       random: createRandom(this.options.seed ?? 1, `cut ${this.row.confirmedCuts}`),

@@ -9,7 +9,7 @@ import { expect } from "vitest";
 import { check } from "../../../checker/index.js";
 import { nodeNames, type Cluster, type ClusterOptions, type Driver, type System } from "../../../cluster/index.js";
 import { createRandom, MemorySink, Recorder, systemClock } from "../../../history/index.js";
-import { createNemesis, type Fault, type FaultRecord } from "../../../nemesis/index.js";
+import { builtInKinds, createExecutor, type Fault, type FaultRecord } from "../../../nemesis/index.js";
 import type { Generator } from "../../../workloads/index.js";
 import { createRealDriver } from "../real-driver.js";
 import { RunLoop } from "../../run-loop.js";
@@ -97,7 +97,8 @@ async function carryOut(
   const driver = change(real);
   const loop = new RunLoop({ driver, recorder, nodes, concurrency: 6, operationTimeoutMs: 30_000 });
   const records: FaultRecord[] = [];
-  const nemesis = createNemesis({
+  const nemesis = createExecutor({
+    kinds: builtInKinds,
     cluster,
     clients: loop.clients,
     faults: [fault],

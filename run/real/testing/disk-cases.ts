@@ -19,12 +19,13 @@ import {
 import { askOnce } from "../../../cluster/testing/ask-once.js";
 import { createRandom, type JsonValue } from "../../../history/index.js";
 import {
-  createNemesis,
+  builtInKinds,
+  createExecutor,
   limitsOf,
   type Fault,
   type FaultRecord,
   type HealReport,
-  type NemesisLimits,
+  type ExecutorLimits,
 } from "../../../nemesis/index.js";
 import { lying } from "../../../nemesis/testing/lying-cluster.js";
 import { expectedGroups } from "../../prepare.js";
@@ -40,7 +41,7 @@ export interface DamagedCluster {
   damage(
     faults: readonly Fault[],
     options?: {
-      readonly limits?: Partial<NemesisLimits>;
+      readonly limits?: Partial<ExecutorLimits>;
       readonly whileOn?: (fault: number) => Promise<void>;
     },
   ): Promise<{ readonly records: readonly FaultRecord[]; readonly healed: HealReport }>;
@@ -129,7 +130,8 @@ function over(cluster: Cluster, system: System, events: readonly ClusterEvent[],
         if (!full) await Promise.allSettled(during);
         await partOf(cluster, "resources").fillDisk(node, full);
       };
-      const nemesis = createNemesis({
+      const nemesis = createExecutor({
+        kinds: builtInKinds,
         cluster: lying(cluster, { resources: { fillDisk } }),
         faults,
         random: createRandom(1, "nemesis"),

@@ -3,24 +3,24 @@
 import { linkName, type Cluster, type DirectedLink, type NodeName } from "../cluster/index.js";
 import { fieldOf, type FaultStage, type JsonValue } from "../history/index.js";
 import { bringBack } from "./bring-back.js";
-import type { Action, Seen } from "./actions.js";
+import type { FaultAction, Seen } from "./actions.js";
 import { Planner } from "./compile.js";
 import { confirm, type Patience } from "./confirm.js";
 import type { PlannedFault } from "./planning.js";
 import {
-  defaultNemesisLimits,
+  defaultExecutorLimits,
   type ActiveFault,
   type FaultRecord,
   type HealReport,
   type LoadWatch,
-  type Nemesis,
-  type NemesisLimits,
-  type NemesisOptions,
+  type Executor,
+  type ExecutorLimits,
+  type ExecutorOptions,
   type RefusedNode,
 } from "./contract.js";
 import { NodeControl } from "./node-control.js";
 import { delayWithTimer } from "./delay.js";
-import { rulesOf, type Fault, type FaultAction } from "./faults/index.js";
+import type { Fault } from "./faults/index.js";
 import { groupsDisturbed } from "./groups.js";
 import { bounded, createObserver, type Looks, type Observer, type Sample } from "./observe.js";
 import { createTimetable, type Timetable } from "./timetable.js";
@@ -45,10 +45,10 @@ interface OpenFault {
   calledBefore: number;
 }
 
-class Executor implements Nemesis {
-  readonly #options: NemesisOptions;
+class ConfirmingExecutor implements Executor {
+  readonly #options: ExecutorOptions;
   readonly #cluster: Cluster;
-  readonly #limits: NemesisLimits;
+  readonly #limits: ExecutorLimits;
   readonly #nowMs: () => number;
   readonly #delay: (ms: number, signal: AbortSignal) => Promise<void>;
   readonly #patience: Patience;
@@ -65,15 +65,15 @@ class Executor implements Nemesis {
   /** Ends the present wait of the schedule's loop. */
   #wake: () => void = () => undefined;
 
-  constructor(options: NemesisOptions) {
+  constructor(options: ExecutorOptions) {
     this.#options = options;
     this.#cluster = options.cluster;
-    this.#limits = { ...defaultNemesisLimits, ...options.limits };
+    this.#limits = { ...defaultExecutorLimits, ...options.limits };
     this.#nowMs = options.nowMs ?? (() => performance.now());
     this.#delay = options.delay ?? delayWithTimer;
     const clients = options.clients ?? null;
     this.#observer = createObserver(this.#cluster, this.#nowMs, clients);
-    this.#planner = new Planner(options.random);
+    this.#planner = new Planner(options.kinds, options.random);
     this.#patience = { nowMs: this.#nowMs, delay: this.#delay, pollMs: this.#limits.pollMs };
     this.#control = new NodeControl({ cluster: this.#cluster, clients, ...this.#limits, ...this.#patience });
     const lanes = (fault: Fault) => groupsDisturbed(fault, options.groups());
@@ -173,14 +173,13 @@ class Executor implements Nemesis {
     this.#open.set(index, open);
     for (const link of linksOf(action)) this.#touched.set(linkName(link), link);
     this.#recordStage(open, "requested", null);
-    const rules = rulesOf(action);
-    const problem = await this.#call("the fault", () => rules.begin(action, this.#cluster, this.#control), rules);
+    const problem = await this.#call("the fault", () => action.begin(this.#cluster, this.#control), action.hasSteps);
     const watched = await this.#confirm(
-      this.#watchLinks(action, false, rules.watchOn(action, this.#seen(before))),
+      this.#watchLinks(action, false, action.watchOn(this.#seen(before))),
       new AbortController().signal,
-      rules.beginsSlowly?.(action) === true ? this.#limits.stopMs : 0,
+      action.beginsSlowly === true ? this.#limits.stopMs : 0,
     );
-    const isUndone = rules.callMustSucceed === true && problem !== null;
+    const isUndone = action.callMustSucceed === true && problem !== null;
     const sight = isUndone ? { ...watched, confirmed: false } : watched;
     if (sight.confirmed) open.stage = "confirmed-on";
     open.calledBefore = this.#options.load?.called() ?? 0;
@@ -196,7 +195,7 @@ class Executor implements Nemesis {
   async #resolve(index: number, signal: AbortSignal): Promise<PlannedFault> {
     const giveUpMs = this.#nowMs() + this.#limits.resolveMs;
     for (;;) {
-      const planned = this.#planner.plan(this.#fault(index), index, await this.#view());
+      const planned = this.#planner.plan(this.#fault(index), `fault ${index}`, await this.#view());
       if (planned.type === "planned" || !planned.transient || this.#nowMs() >= giveUpMs) return planned;
       if (signal.aborted) return { ...planned, reason: `load ended; ${planned.reason}` };
       await this.#delay(this.#limits.pollMs, signal);
@@ -215,7 +214,7 @@ class Executor implements Nemesis {
     const { nodes } = this.#cluster;
     const groups = this.#options.groups();
     const underDamage = [...this.#open.values()].flatMap(({ action }) =>
-      "nodes" in action && rulesOf(action).harmsDisks === true ? action.nodes : [],
+      "nodes" in action && action.harmsDisks === true ? action.nodes : [],
     );
     const damaged = [...new Set([...this.#control.damaged.keys(), ...underDamage])];
     const sample = await this.#observer.look({ processes: nodes, ready: damaged });
@@ -233,7 +232,7 @@ class Executor implements Nemesis {
 
   async #lookBefore(action: FaultAction, signal: AbortSignal): Promise<readonly Sample[]> {
     const samples = [await this.#observer.look(looksBefore(action))];
-    while (samples.length < (rulesOf(action).looksBeforeTimes ?? 1)) {
+    while (samples.length < (action.looksBeforeTimes ?? 1)) {
       await this.#delay(this.#limits.pollMs, signal);
       samples.push(await this.#observer.look(looksBefore(action)));
     }
@@ -243,14 +242,13 @@ class Executor implements Nemesis {
   #seen(before: readonly Sample[]): Seen {
     const last = before.at(-1);
     if (last === undefined) throw new Error("a fault is confirmed against a sample from before it");
-    const { rolledBack, canaries } = this.#control;
-    return { before, last, observationMs: this.#limits.observationMs, rolledBack, canaries };
+    return { before, last, observationMs: this.#limits.observationMs };
   }
 
   /** Returns the error of a failed or hung call as evidence. Only observation confirms a fault. */
-  async #call(what: string, action: () => Promise<unknown>, rules?: Action<FaultAction>): Promise<string | null> {
+  async #call(what: string, action: () => Promise<unknown>, hasSteps = false): Promise<string | null> {
     try {
-      await bounded(action(), this.#control.callLimitMs(rules?.hasSteps === true), what);
+      await bounded(action(), this.#control.callLimitMs(hasSteps), what);
       return null;
     } catch (error) {
       return asError(error).message;
@@ -263,7 +261,7 @@ class Executor implements Nemesis {
   }
 
   #watchLinks(action: FaultAction, healed: boolean, watcher: Watcher): Watcher {
-    if (!("links" in action) || rulesOf(action).isSeenOnUnusedLinks?.(action, healed) === true) return watcher;
+    if (!("links" in action) || action.isSeenOnUnusedLinks?.(healed) === true) return watcher;
     return watchUsed(action.links, watcher, { unusedMs: this.#limits.unusedMs, healed });
   }
 
@@ -281,7 +279,7 @@ class Executor implements Nemesis {
           loading,
         );
       // Clients get no more answers if the load ended early.
-      await this.#healOpen(open, rulesOf(action).endsWithLoad === true ? loading : new AbortController().signal);
+      await this.#healOpen(open, action.endsWithLoad === true ? loading : new AbortController().signal);
     }
     this.#timetable.update({ type: "over", fault: index, nowMs: this.#sinceStartMs() });
   }
@@ -290,14 +288,14 @@ class Executor implements Nemesis {
     const beforeHeal = await this.#observer.look(looksBefore(open.action));
     open.stage = "heal-requested";
     this.#recordStage(open, "heal-requested", null);
-    const rules = rulesOf(open.action);
-    const problem = await this.#call("the heal", () => rules.end(open.action, this.#cluster, this.#control), rules);
-    const watcher = rules.watchOff(open.action, this.#seen(open.before), beforeHeal);
+    const { action } = open;
+    const problem = await this.#call("the heal", () => action.end(this.#cluster, this.#control), action.hasSteps);
+    const watcher = action.watchOff(this.#seen(open.before), beforeHeal);
     const sight = await this.#confirm(
       // After a heal that failed, a silent link may well be a cut one.
-      problem === null ? this.#watchLinks(open.action, true, watcher) : watcher,
+      problem === null ? this.#watchLinks(action, true, watcher) : watcher,
       signal,
-      rules.startsNodes === true ? this.#limits.bootMs : 0,
+      action.startsNodes === true ? this.#limits.bootMs : 0,
     );
     this.#open.delete(open.fault);
     this.#recordStage(open, sight.confirmed ? "confirmed-off" : "unconfirmed", withProblem(problem, sight.evidence));
@@ -363,7 +361,7 @@ class Executor implements Nemesis {
 
 /** What to observe before an action begins, for comparison. */
 const looksBefore = (action: FaultAction): Looks =>
-  rulesOf(action).looksBefore?.(action) ?? ("nodes" in action ? { processes: action.nodes } : { links: true });
+  action.looksBefore ?? ("nodes" in action ? { processes: action.nodes } : { links: true });
 
 const withProblem = (problem: string | null, seen: JsonValue): JsonValue =>
   problem === null ? seen : { error: problem, seen };
@@ -387,6 +385,6 @@ function watchWhole(nodes: readonly NodeName[], links: Watcher): Watcher {
   };
 }
 
-export function createNemesis(options: NemesisOptions): Nemesis {
-  return new Executor(options);
+export function createExecutor(options: ExecutorOptions): Executor {
+  return new ConfirmingExecutor(options);
 }

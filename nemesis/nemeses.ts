@@ -1,0 +1,132 @@
+// A nemesis decides which faults a run gets, and when. The executor carries its schedule out.
+import { createRandom, messageOf, type JsonValue } from "../history/index.js";
+import { kindsOn, type Card } from "./cards.js";
+import { checkSchedule, type ScheduleLimits } from "./check-schedule.js";
+import { definitionOf, type Fault, type FaultDefinition } from "./faults/index.js";
+import { parseFaults } from "./parse.js";
+import { unseatsLeader, type FloorsBeyond } from "./preset-floors.js";
+import { deckOfKinds, hasCard, keepsLeaders, presetNames, presets, type Preset } from "./presets.js";
+import { dealSchedule, fitsFewElections } from "./schedule.js";
+
+/** The faults of a run. Their times count from the start of the load. */
+export type Schedule = readonly Fault[];
+
+/** Draws the faults of a run. `faults` and `schedule` make the usual ones. */
+export interface Nemesis {
+  /** Its label in the plan and in the report. */
+  readonly name: string;
+  /** The kinds that it adds to those of Minos and of the system. */
+  readonly kinds?: readonly FaultDefinition[];
+  /** The same seed and limits must give the same schedule. Throws an Error if there can be none. */
+  draw(seed: number, limits: ScheduleLimits): Schedule;
+  /** The further floors of test strength that its faults cannot reach. Absent: it promises none. */
+  readonly floorsBeyond?: FloorsBeyond;
+}
+
+/** Draws the schedule of a run. Throws an Error that names each rule that it breaks. */
+export function drawSchedule(nemesis: Nemesis, seed: number, limits: ScheduleLimits): Schedule {
+  const drawn = nemesis.draw(seed, limits);
+  // Anybody may write a nemesis, and the stored plan must be readable again.
+  parsed(drawn, seed, limits);
+  const problems = checkSchedule(drawn, limits);
+  if (problems.length > 0) throw new Error(`the schedule of faults cannot run: ${problems.join("; ")}`);
+  return drawn;
+}
+
+function parsed(list: readonly JsonValue[], seed: number, limits: ScheduleLimits): Schedule {
+  try {
+    return parseFaults(list, limits.kinds, { seed, limits });
+  } catch (error) {
+    throw new Error(`the schedule of faults: ${messageOf(error)}`, { cause: error });
+  }
+}
+
+/**
+ * A nemesis that carries out a list of faults and compositions (docs/faults.md). To repeat the faults
+ * of a run, give it `nemesis.faults` of the stored plan. `kinds` are those of your own that the list
+ * names. `run` refuses a list with an unknown kind or a wrong field before anything starts.
+ */
+export const schedule = (list: readonly JsonValue[], ...kinds: readonly FaultDefinition[]): Nemesis => ({
+  name: "listed",
+  kinds,
+  draw: (seed, limits) => parsed(list, seed, limits),
+});
+
+/**
+ * A nemesis that draws faults from the run's seed. Give it one preset, as in `faults("standard")`, or
+ * kinds of faults, as in `faults("kill", "partition", myFault)`; docs/faults.md lists both. `run`
+ * refuses a kind that is unknown, or that the cluster cannot do, before anything starts.
+ */
+export function faults(...asked: readonly (string | FaultDefinition)[]): Nemesis {
+  const names = asked.map((one) => (typeof one === "string" ? one : one.kind));
+  const name = names.join(",");
+  const preset = presetNames.find((one) => names.includes(one));
+  if (names.length === 0 || (preset !== undefined && names.length > 1))
+    throw new Error(`faults(${name}): expected one preset, such as "none", or kinds of faults`);
+  if (preset !== undefined) return ofPreset(preset, presets[preset]);
+  return {
+    name,
+    kinds: asked.filter((one) => typeof one !== "string"),
+    floorsBeyond: {
+      ...keepsLeaders(`only faults of kind ${names.join(", ")} were asked for`),
+      ...(names.includes("partition") ? {} : { cut_links_proved: "no fault that cuts links was asked for" }),
+    },
+    draw(seed, limits) {
+      demand(names, limits);
+      return dealSchedule(playable(deckOfKinds(names), limits), limits, createRandom(seed, "nemesis"));
+    },
+  };
+}
+
+const mostDraws = 20;
+
+function ofPreset(name: string, preset: Preset): Nemesis {
+  const { deck, marks = [], floorsBeyond } = preset;
+  const drawOnce = (limits: ScheduleLimits, seed: number, label: string): Schedule => {
+    const random = createRandom(seed, label);
+    const able = [...limits.kinds.values()].filter(({ kind }) => whyUnable(kind, limits) === null);
+    const cards = typeof deck === "function" ? deck(random.fork("features"), able) : deck;
+    // A smaller group cannot lose a member, so it gets only faults that are asked for by name.
+    const groups = limits.groups.filter(({ members }) => members.length >= 3);
+    return dealSchedule(playable(cards, limits), { ...limits, groups }, random);
+  };
+  const draw: Nemesis["draw"] = (seed, limits) => {
+    demand(marks, limits);
+    const first = drawOnce(limits, seed, "nemesis");
+    if (preset !== presets.standard || !fitsFewElections(limits)) return first;
+    // A few cards may all leave the leader in its place, and such a run is too weak to be valid.
+    for (let attempt = 0; attempt < mostDraws; attempt += 1) {
+      const drawn = attempt === 0 ? first : drawOnce(limits, seed, `nemesis ${attempt}`);
+      if (drawn.some((fault) => unseatsLeader(fault, limits.kinds))) return drawn;
+    }
+    return first;
+  };
+  return { name, floorsBeyond, draw };
+}
+
+/** Why the cluster cannot run some mode of the kind; null if it can run all. */
+function whyUnable(kind: string, { kinds, capabilities }: ScheduleLimits): string | null {
+  const reasons = definitionOf({ kind }, kinds).needs.flatMap((name) => {
+    const capability = capabilities[name];
+    return capability.able ? [] : [capability.reason];
+  });
+  return reasons.length === 0 ? null : `the cluster cannot do it: ${[...new Set(reasons)].join("; ")}`;
+}
+
+const playable = (deck: readonly Card[], limits: ScheduleLimits): readonly Card[] =>
+  deck.filter(
+    (card) =>
+      kindsOn(card).every((kind) => whyUnable(kind, limits) === null) &&
+      (card.needs ?? []).every((name) => limits.capabilities[name].able),
+  );
+
+/** Throws an Error with one sentence for each of the kinds that no schedule would contain. */
+function demand(kinds: readonly string[], limits: ScheduleLimits): void {
+  const missing = kinds.flatMap((kind) => {
+    const isDrawn = hasCard(kind) || definitionOf({ kind }, limits.kinds).draw !== undefined;
+    const why =
+      whyUnable(kind, limits) ?? (isDrawn ? null : "this kind is never drawn; list it under faults in a plan file");
+    return why === null ? [] : [`${kind}: ${why}`];
+  });
+  if (missing.length > 0) throw new Error(`--nemesis: ${missing.join("; ")}`);
+}

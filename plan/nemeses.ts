@@ -1,0 +1,13 @@
+// Turns the words of `--nemesis` into a nemesis.
+import type { System } from "../cluster/index.js";
+import { faults, kindsWith, presetNames, type Nemesis } from "../nemesis/index.js";
+import { unknownWord } from "../run/exit-code.js";
+
+/** Reads a preset, or comma-separated kinds of faults of Minos and of the system. Throws UsageError. */
+export function nemesisNamed(text: string, system?: System, place = "--nemesis: "): Nemesis {
+  if (presetNames.some((name) => name === text)) return faults(text);
+  const [words, known] = [text.split(","), [...kindsWith(system?.faults).keys()]];
+  const unknown = words.find((word) => !known.includes(word));
+  if (unknown !== undefined) throw unknownWord("preset or kind of fault", unknown, [...presetNames, ...known], place);
+  return faults(...words);
+}
