@@ -40,7 +40,7 @@ const entries = {
   simulation: "runtime/deterministic.ts",
 } as const;
 /** What goes into a build, and so into its hash. */
-export const sourceFolders = ["client", "core", "runtime"];
+const sourceFolders = ["client", "core", "runtime"];
 
 /** The package's root, whether this file runs from the sources or compiled below `dist`. */
 export function packageRoot(): string {

@@ -1,9 +1,9 @@
 // Builds the store from a patched temporary copy of its sources. So the shipped store needs no hooks.
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, relative } from "node:path";
 import * as v from "valibot";
 import { UsageError } from "../../cluster/index.js";
-import { buildSystem, shippedSources, sourceFolders, type SystemBuild } from "./build.js";
+import { buildSystem, shippedSources, type SystemBuild } from "./build.js";
 
 /** A one-place patch: `find` occurs exactly once in `file`, and is replaced by `replace`. */
 export interface Patch {
@@ -26,12 +26,16 @@ export function applyPatch(source: string, { file, find, replace }: Patch): stri
   return source.slice(0, first) + replace + source.slice(first + find.length);
 }
 
+/** Folders of the store that no build reads. */
+const notSources = ["mutants", "regressions"];
+
 /** Calls `use` with a patched copy of the sources inside `parent`, and removes the copy afterwards. */
 export async function withPatchedSources<T>(patch: Patch, parent: string, use: (tree: string) => Promise<T>) {
   mkdirSync(parent, { recursive: true });
   const tree = mkdtempSync(join(parent, ".patched-"));
   try {
-    for (const folder of sourceFolders) cpSync(join(shippedSources(), folder), join(tree, folder), { recursive: true });
+    const filter = (path: string): boolean => !notSources.includes(relative(shippedSources(), path));
+    cpSync(shippedSources(), tree, { recursive: true, filter });
     const file = join(tree, patch.file);
     if (!file.startsWith(join(tree, "/")) || !existsSync(file))
       throw new UsageError(`${patch.file} is not among the sources`);
