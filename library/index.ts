@@ -8,5 +8,6 @@ export { docker } from "../docker/backend.js";
 export { local } from "../local/backend.js";
 export { defineFault, faults, schedule, type Active, type Nemesis } from "../nemesis/index.js";
 export { simulation } from "../simulation/index.js";
+export { builtInWorkloads as workloads } from "../workloads/index.js";
 export { defineWorkload, type Workload, type WorkloadDefinition } from "../workloads/index.js";
 export { store } from "../system/index.js";

@@ -6,6 +6,7 @@ import type { Plan } from "./plan.js";
 import { createRunDirectory, writeJson, type RunDirectory } from "./stored-runs/store.js";
 import type { Coverage } from "./coverage.js";
 import { describeEnvironment, type Provenance } from "./environment.js";
+import { untilInterrupted } from "./interrupt.js";
 import { watchMachine, type MachineLoad } from "./machine-load.js";
 import { prepare } from "./prepare.js";
 import { silentObserver, type RunObserver } from "./progress.js";
@@ -18,7 +19,7 @@ import { trimData } from "./trim-data.js";
 export interface RunOptions {
   /** The folder below which the run gets its own. Default: `store`. */
   readonly store?: string;
-  /** Ends the run early: it heals, stops its nodes, and judges what there is. */
+  /** Ends the run early: it heals, stops its nodes, and judges what there is. Default: Ctrl-C. */
   readonly signal?: AbortSignal;
   /** Gets notes and progress. Default: the run prints nothing. */
   readonly observer?: RunObserver;
@@ -73,10 +74,11 @@ export function runIdOf(directory: RunDirectory, seed: number): string {
  * cannot run, and with ClusterError if the machine fails. It always stops its nodes.
  */
 export async function run(test: Test | PreparedTest, options: RunOptions = {}): Promise<Run> {
+  if (options.signal === undefined) return untilInterrupted((signal) => run(test, { ...options, signal }));
   const input: RunInput = {
     ...("plan" in test ? test : await prepare(test)),
     store: options.store ?? "store",
-    signal: options.signal ?? new AbortController().signal,
+    signal: options.signal,
     observer: options.observer ?? silentObserver,
     freezeForMs: options.freezeForMs ?? null,
     provenance: options.provenance ?? {},

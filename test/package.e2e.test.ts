@@ -67,7 +67,7 @@ beforeAll(() => {
     JSON.stringify({ nodes: 3, nemesis: "none", seed: 1, ...load, floors: patientFloors }),
   );
   (isNightly ? install : unpack)(join(folder, tarball));
-  for (const name of ["own-system", "vitest"])
+  for (const name of ["library", "own-system", "vitest"])
     cpSync(join(project, "node_modules", "minos-suite", "examples", name), join(project, name), { recursive: true });
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -90,6 +90,15 @@ if (isNightly)
     const document = JSON.parse(npx(...small, "--mutant", "M15", "--on", "simulation")) as unknown;
     expect(document).toHaveProperty("counts.ok");
   });
+
+test("the first test of docs/library.md runs, and prints only what it asks for", () => {
+  const example = readFileSync("examples/library/first-test.mjs", "utf8");
+  expect(example.trimEnd().split("\n").length).toBeLessThanOrEqual(30);
+  expect(readFileSync("docs/library.md", "utf8")).toContain(example.slice(example.indexOf("import")));
+  const ran = spawnSync(process.execPath, ["library/first-test.mjs"], { cwd: project, encoding: "utf8" });
+  expect([ran.status, ran.stderr]).toEqual([0, ""]);
+  expect(ran.stdout).toMatch(/^Valid.*\n.*report\.html\n$/);
+});
 
 test("every entry of the package can be imported", () => {
   const { exports } = JSON.parse(readFileSync("package.json", "utf8")) as { readonly exports: object };

@@ -11,26 +11,27 @@ import { uniqueIds } from "./unique-ids.js";
 import { defineWorkload, type WorkloadDefinition } from "./define-workload.js";
 import type { Workload } from "./workload.js";
 
-const all = new Map(
-  [
-    register,
-    registerSmall,
-    casContention,
-    set,
-    counter,
-    mutex,
-    uniqueIds,
-    monotonic,
-    failover,
-    mixed,
-    queue,
-    listAppend,
-    rwRegister,
-    scenario1,
-    scenario2,
-    scenario3,
-  ].map((workload): [string, Workload] => [workload.name, workload]),
-);
+/** The workloads that come with Minos, by their names in camel case. docs/workloads.md describes each. */
+export const builtInWorkloads = {
+  register,
+  registerSmall,
+  casContention,
+  set,
+  counter,
+  mutex,
+  uniqueIds,
+  monotonic,
+  failover,
+  mixed,
+  queue,
+  listAppend,
+  rwRegister,
+  scenario1,
+  scenario2,
+  scenario3,
+} as const;
+
+const all = new Map<string, Workload>(Object.values(builtInWorkloads).map((workload) => [workload.name, workload]));
 const shipped: ReadonlySet<string> = new Set(all.keys());
 
 /** Every workload, by its name: those that ship with Minos, and those that were added. */

@@ -1,0 +1,41 @@
+// A test in code gets its defaults, and a wrong one is refused before anything starts.
+import { expect, test } from "vitest";
+import { faults, prepare, simulation, store, workloads, type Test } from "../library/index.js";
+import { prepareRun } from "../plan/prepare.js";
+
+const usual: Test = { system: await store(), on: simulation(), workload: workloads.register, seed: 4 };
+
+test("a test in code and the command line give the same plan", async () => {
+  const flags = { on: "simulation", seed: 4 };
+  expect((await prepare(usual)).plan).toEqual((await prepareRun({ flags, file: null })).plan);
+  const scripted = await prepareRun({ flags: { ...flags, workload: workloads.scenario2.name }, file: null });
+  expect((await prepare({ ...usual, workload: workloads.scenario2 })).plan).toEqual(scripted.plan);
+});
+
+test("the test's fields win over the system's defaults, and these over those of Minos", async () => {
+  const system = { ...usual.system, defaults: { nodes: 5, keys: 2, rate_per_s: 30, nemesis: "none" } };
+  const { plan } = await prepare({ ...usual, system, load: { keys: 3 } });
+  expect(plan).toMatchObject({ nodes: 5, replication: 5, concurrency: 15, keys: 3, rate_per_s: 30 });
+  expect(plan).toMatchObject({ time_limit_ms: 30_000, nemesis: { name: "none", faults: [] } });
+});
+
+test.each<readonly [object, string]>([
+  [{ faults: [] }, "test.faults: expected only the fields system, on, workload, nemesis,"],
+  [{ load: { timeLimit: 5_000 } }, "test.load.timeLimit: expected only the fields timeLimitMs,"],
+  [{ load: { timeLimitMs: 30 } }, "test.load.timeLimitMs: expected a number from 1000 to"],
+  [{ load: { options: { bursts: 2 } } }, "bursts"],
+  [{ floors: { operations: 1 } }, "test.floors.operations: expected only the fields"],
+  [{ nodes: 2.5 }, "test.nodes: expected a whole number from 1 to 30"],
+  [{ name: "../elsewhere" }, "test.name: expected lower-case letters"],
+  [{ on: "local" }, "test.on: expected a backend, such as local()"],
+  [{ on: simulation }, "test.on: expected a backend"],
+  [{ system: Promise.resolve(usual.system) }, "test.system: expected a system, such as await store()"],
+  [{ workload: undefined }, "test.workload: expected a workload"],
+  [{ nemesis: "standard" }, "test.nemesis: expected a nemesis"],
+  [{ nemesis: faults("packet-loss") }, "a simulated connection has no packets"],
+  [{ isolation: "serializable" }, "the workload register has no transactions"],
+])("%j is refused", async (change, message) => {
+  const refused = prepare({ ...usual, ...change });
+  await expect(refused).rejects.toThrow(message);
+  await expect(refused).rejects.toHaveProperty("name", "UsageError");
+});
