@@ -28,12 +28,11 @@ export {
   type CampaignSummary,
 } from "./many-runs/campaign-summary.js";
 export { canaryLines, type CanarySummary } from "./many-runs/canary-summary.js";
-export { keepCanary } from "../lies/canary.js";
+export { canaryOf } from "../lies/canary.js";
 export { runCanary } from "./many-runs/canary-campaign.js";
-export { baseOf, withAttributions } from "./regressions/attribution.js";
 export { junitOf, sarifOf } from "./regressions/ci-files.js";
 export { annotationsOf, jobSummaryOf } from "./regressions/ci-github.js";
-export { againOf, ciLines, doubtOfCi, exitCodeOfCi, whyOf, type CiResult } from "./regressions/ci-report.js";
+export { againOf, bisectOf, ciLines, doubtOfCi, exitCodeOfCi, whyOf, type CiResult } from "./regressions/ci-report.js";
 export { allowedUnknown, commitHere } from "./regressions/continuous-integration.js";
 export { backendNamed, leftoverNotes, type ClusterSettings } from "../plan/clusters.js";
 export { asTyped, isInstalledFor, minosCommand, quoted } from "../run/command-line.js";
@@ -79,12 +78,7 @@ export { trialsOf } from "./regressions/regression-run.js";
 export { performTrials, type Part, type TrialResult } from "./regressions/trial.js";
 export { renewRegression, whyRenew } from "./regressions/renew-regression.js";
 export { measureNames } from "./regressions/measures.js";
-export {
-  chosenRegressions,
-  readRegressions,
-  type ReadingFields,
-  type RegressionFile,
-} from "./regressions/regressions.js";
+export { chosenRegressions, readRegressions, type RegressionFile } from "./regressions/regressions.js";
 export { allowingCode, refuseCode } from "../plan/foreign-plan.js";
 export { readReplayFile, replayOf, rerunOfReplay, unpackPlan, type ReplayFile } from "./hunt/replay-file.js";
 export type { RunAddresses } from "../run/real/real-run.js";

@@ -6,7 +6,6 @@ import {
   leftoverNotes,
   progressLine,
   readStoredHistory,
-  keepCanary,
   rerunLine,
   rerunOfReplay,
   run,
@@ -106,7 +105,6 @@ export async function runAndPrint(
   const cost = costOf(verdict);
   terminal.document({
     ...resultDocument(result, prepared.plan.seed),
-    ...keepCanary(prepared.system, result),
     machine: result.machine,
     ...(cost === null ? {} : { cost }),
   });

@@ -1,5 +1,5 @@
 // Formats a verdict for the terminal.
-import type { RunResult } from "../campaign/index.js";
+import { canaryOf, type RunResult } from "../campaign/index.js";
 import { measureWords, type MeasureBound, type MeasureId, type Verdict, type Violation } from "../checker/index.js";
 import { isolationOf } from "../reports/index.js";
 import { counterexampleLines, levelLines } from "./isolation-text.js";
@@ -75,6 +75,7 @@ function asked(bound: MeasureBound | null): string {
 /** The --json document of a run. Paths are absolute. */
 export function resultDocument(result: RunResult, seed: number): Readonly<Record<string, unknown>> {
   const { verdict, directory } = result;
+  const canary = canaryOf(verdict);
   const isolation = isolationOf(verdict);
   return {
     valid: verdict.valid,
@@ -95,5 +96,6 @@ export function resultDocument(result: RunResult, seed: number): Readonly<Record
     strength: verdict.strength,
     coverage: result.coverage,
     ...(result.frozen == null ? {} : { frozen: result.frozen }),
+    ...(canary === null ? {} : { canary }),
   };
 }

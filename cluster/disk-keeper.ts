@@ -93,17 +93,17 @@ sub create {
 
 sub cut {
   my ($flag) = @_;
-  my ($root, $path, $text) = (root(), "$folder/.minos-canary", "" . rand);
-  open my $canary, ">", $path or die "canary: $!\n";
-  syswrite $canary, $text or die "canary: $!\n";
+  my ($root, $path, $text) = (root(), "$folder/.minos-marker", "" . rand);
+  open my $marker, ">", $path or die "marker: $!\n";
+  syswrite $marker, $text or die "marker: $!\n";
   control($root, $EXT4_IOC_SHUTDOWN, $flag);
-  close $_ for $canary, $root;
+  close $_ for $marker, $root;
   run("umount", "-nl", $folder);
   mount();
   root();
   my $found = "";
-  if (open $canary, "<", $path) { sysread($canary, $found, 100) // die "canary: $!\n" }
-  elsif ($! != 2) { die "canary: $!\n" }
+  if (open $marker, "<", $path) { sysread($marker, $found, 100) // die "marker: $!\n" }
+  elsif ($! != 2) { die "marker: $!\n" }
   unlink $path;
   $found eq $text ? "kept" : "lost";
 }

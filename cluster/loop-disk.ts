@@ -5,7 +5,7 @@ import { setTimeout as elapse } from "node:timers/promises";
 import { ClusterError, type ClusterEvent } from "./cluster.js";
 import type { KeeperRequest } from "./disk-keeper.js";
 import type { NodeName } from "./names.js";
-import type { Canary, PowerCut, ProcessObservation } from "./parts.js";
+import type { Marker, PowerCut, ProcessObservation } from "./parts.js";
 
 const answerWithinMs = 20_000;
 const exitWithinMs = 5_000;
@@ -71,7 +71,7 @@ export class LoopDisk {
    * Kills the node, and then drops what it has not synced.
    * The order matters: an fsync during the shutdown can report success for data that is gone.
    */
-  async cutPower(user: DiskUser, { hangMs, flush }: PowerCut): Promise<Canary> {
+  async cutPower(user: DiskUser, { hangMs, flush }: PowerCut): Promise<Marker> {
     // A hang keeps writes inside the process, where the flush of a control cannot save them.
     if (hangMs > 0 && !flush) await this.#ask("hang");
     await elapse(hangMs);

@@ -77,7 +77,7 @@ export interface Backups {
 
 export interface Power {
   /** Kills the node and drops what it has not synced to its disk. */
-  cut(node: NodeName, how: PowerCut): Promise<Canary>;
+  cut(node: NodeName, how: PowerCut): Promise<Marker>;
 }
 
 /** The limits of a node's processors, memory and disk. */
@@ -203,7 +203,7 @@ export interface PowerCut {
 }
 
 /** What became of a file that was written just before a power cut, and not synced. */
-export type Canary = "lost" | "kept";
+export type Marker = "lost" | "kept";
 
 export interface LinkShape {
   readonly latencyMs?: number;

@@ -1,26 +1,29 @@
 // A run whose clients lie. If Minos misses the lie, its valid verdicts prove nothing.
-import { join } from "node:path";
-import { decide, type Verdict } from "../checker/index.js";
-import { operationsOf, type HistoryDocument, type JsonValue, type Operation } from "../history/index.js";
-import type { RunResult } from "../run/run.js";
+import { all, decide, type Checker, type Verdict } from "../checker/index.js";
 import type { System } from "../cluster/index.js";
-import { readStoredHistory, type JudgedRun } from "../run/judge-run.js";
-import { writeJson } from "../run/stored-runs/store.js";
+import type { HistoryDocument, JsonValue, Operation } from "../history/index.js";
 import { lieKinds, type LieName } from "./lies.js";
-import { lyingDriver, type LyingDriver, type InjectedLie } from "./lying-driver.js";
+import { lyingDriver, type InjectedLie, type LyingDriver } from "./lying-driver.js";
 
-export interface LyingSystem extends System {
-  /** The clients of its latest run. */
-  liar(): LyingDriver | null;
-}
+const checkerName = "canary";
 
-/** The same system with clients that tell a lie. */
-export function lying(system: System, lie: LieName): LyingSystem {
-  let liar: LyingDriver | null = null;
+/** The same system with clients that tell a lie. It serves one run at a time. The verdict lists the lies. */
+export function lying(system: System, lie: LieName): System {
+  let liar: Pick<LyingDriver, "told" | "opportunities"> = { told: [], opportunities: 0 };
+  const checker: Checker = {
+    name: checkerName,
+    check: ({ operations, initial }) => {
+      const { told, opportunities } = liar;
+      const staleness = lie === "stale-read" ? stalenessOf(told, operations, { model: system.model, initial }) : null;
+      const warning = `canary: the clients of this run told the lie ${lie} ${told.length} times at ${opportunities} opportunities; a violation here is theirs, not the system's`;
+      const details = { lie, opportunities, staleness, lies: told } satisfies Told;
+      return { valid: true, warnings: [warning], details };
+    },
+  };
   return {
     ...system,
     wrapDriver: (driver, { seed, concurrency }) => (liar = lyingDriver(driver, lie, seed, concurrency)),
-    liar: () => liar,
+    checker: system.checker === undefined ? checker : all(system.checker, checker),
   };
 }
 
@@ -28,29 +31,32 @@ export function lying(system: System, lie: LieName): LyingSystem {
 export const onViolationOf = (lie: LieName, wanted: string): string =>
   lie === "stale-read" || wanted === "continue" ? "continue" : "end";
 
-export function keepCanary(system: System & Partial<LyingSystem>, { directory, verdict }: RunResult) {
-  const liar = system.liar?.() ?? null;
-  if (liar === null) return {};
-  const canary = outcomeOf(liar, { verdict, document: readStoredHistory(directory) });
-  writeJson(join(directory.path, "canary.json"), { ...canary, lies: liar.told });
-  return { canary };
-}
+/** The details of the canary's result in a verdict. */
+type Told = {
+  readonly lie: LieName;
+  readonly opportunities: number;
+  readonly staleness: ReturnType<typeof stalenessOf> | null;
+  readonly lies: readonly InjectedLie[];
+};
 
-/** A run's `canary.json`, without the list of lies. */
-export type CanaryOutcome = Readonly<ReturnType<typeof outcomeOf>>;
+export type CanaryOutcome = Readonly<NonNullable<ReturnType<typeof canaryOf>>>;
 
-function outcomeOf({ name: lie, told, opportunities }: LyingDriver, { verdict, document }: JudgedRun) {
-  const caughtBy = foundBy(told, verdict);
+/** Whether the verdict found the lie of its run; null if the clients were honest. */
+export function canaryOf({ checkers, violations }: Pick<Verdict, "checkers" | "violations">) {
+  const details = checkers.find(({ checker }) => checker === checkerName)?.details as Told | undefined;
+  if (details?.lies === undefined) return null;
+  const { lie, opportunities, staleness, lies } = details;
+  const found = lies.length === 0 ? undefined : violations.find(({ checker }) => !notFromHistory.has(checker));
   return {
     lie,
     meaning: lieKinds[lie].meaning,
     /** Mean number of opportunities per lie. */
     one_in: lieKinds[lie].oneIn,
     opportunities,
-    told: told.length,
-    caught: caughtBy !== null,
-    caught_by: caughtBy,
-    staleness: lie === "stale-read" ? stalenessOf(told, operationsOf(document.events), document) : null,
+    told: lies.length,
+    caught: found !== undefined,
+    caught_by: found?.checker ?? null,
+    staleness,
   };
 }
 
@@ -63,12 +69,6 @@ const notFromHistory: ReadonlySet<string> = new Set([
   "acknowledged",
   "invariants",
 ]);
-
-/** The checker that found a lie in what the clients saw; null: none did. */
-export function foundBy(told: readonly InjectedLie[], { violations }: Pick<Verdict, "violations">): string | null {
-  const found = violations.find(({ checker }) => !notFromHistory.has(checker));
-  return told.length > 0 && found !== undefined ? found.checker : null;
-}
 
 const binsFromMs = [0, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000];
 /** Limits the lies that are judged separately: each costs a check of its key. */

@@ -3,10 +3,10 @@
 import { expect, test } from "vitest";
 import { nodeNames, type ClientReply, type JsonValue } from "../cluster/index.js";
 import { createRandom } from "../history/index.js";
-import { stalenessOf, type LyingSystem } from "./canary.js";
+import { canaryOf, stalenessOf } from "./canary.js";
 import { createLie, lieKinds, lieNames, type Lie, type LieEffect, type LiedCall, type LieName } from "./lies.js";
-import { prepareRun, storedTest } from "../plan/prepare.js";
-import { simulate } from "../run/simulated/simulate.js";
+import { prepareRun } from "../plan/prepare.js";
+import { simulateAndJudge } from "../plan/simulate-and-judge.js";
 
 const [node] = nodeNames(1);
 const reply = (output: JsonValue): ClientReply => ({ outcome: "ok", output, error: null, attempts: 1, systemIndex: 7 });
@@ -237,8 +237,8 @@ test.each(lieNames)(
     const { plan, system } = await prepareRun({ flags, file: null }, { toxiproxy: null, baseImage: null });
     const deterministic = await system.deterministic?.();
     if (deterministic === undefined) throw new Error("the store can be simulated");
-    const simulated = await simulate({ ...storedTest(plan, system), deterministic, sink: null });
-    expect((system as LyingSystem).liar()?.told.length).toBeGreaterThan(0);
+    const { run: simulated, verdict } = await simulateAndJudge(plan, system, deterministic);
+    expect(canaryOf(verdict)).toMatchObject({ lie, caught: true });
     expect(simulated.seenLive).not.toBeNull();
     expect(simulated.violations).toEqual([]);
   },

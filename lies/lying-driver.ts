@@ -3,7 +3,7 @@ import type { ClientReply, ClientRequest, Driver, Invocation, InvocationEvents }
 import { createRandom, type JsonValue, type TimeNs } from "../history/index.js";
 import { createLie, type Lie, type LieEffect, type LieName, type LiedCall } from "./lies.js";
 
-export interface InjectedLie {
+export type InjectedLie = {
   /** Operation.index in the run's history. */
   readonly operation: number;
   readonly time_ns: TimeNs;
@@ -15,10 +15,9 @@ export interface InjectedLie {
   readonly truth: JsonValue;
   /** For stale reads: time from the reply that replaced the value to this call. */
   readonly stale_ms: number | null;
-}
+};
 
 export interface LyingDriver extends Driver {
-  readonly name: LieName;
   readonly opportunities: number;
   readonly told: readonly InjectedLie[];
 }
@@ -107,7 +106,6 @@ export function lyingDriver(driver: Driver, name: LieName, seed: number, secretT
   }
 
   return {
-    name,
     told,
     get opportunities() {
       return lie.opportunities;

@@ -1,6 +1,6 @@
 // Shows the statistics on values that are known from elsewhere.
 import { expect, test } from "vitest";
-import { chanceOfSilence, fisher, silenceNeeded, surelyAtLeast, wilson } from "./rates.js";
+import { chanceOfSilence, silenceNeeded, surelyAtLeast, wilson } from "./rates.js";
 
 test("the interval is Wilson's", () => {
   expect(wilson(0, 10).low).toBe(0);
@@ -31,11 +31,4 @@ test("the required silent runs are the fewest that reach the error probability",
     expect(chanceOfSilence(rate, runs - 1)).toBeGreaterThan(doubt);
   }
   expect(silenceNeeded(0, 0.01)).toBe(Infinity);
-});
-
-test("Fisher's test matches the tea-tasting example and a reversed table", () => {
-  expect(fisher({ shown: 4, runs: 4 }, { shown: 0, runs: 4 })).toBeCloseTo(1 / 70, 9);
-  expect(fisher({ shown: 3, runs: 4 }, { shown: 1, runs: 4 })).toBeCloseTo(17 / 70, 9);
-  expect(fisher({ shown: 0, runs: 4 }, { shown: 4, runs: 4 })).toBeCloseTo(1, 9);
-  expect(fisher({ shown: 1, runs: 1 }, { shown: 0, runs: 1 })).toBeCloseTo(0.5, 9);
 });

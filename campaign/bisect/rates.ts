@@ -1,4 +1,4 @@
-// Statistics of failure rates, for `minos bisect` and the attribution in `minos ci`. Pure.
+// Statistics of failure rates, for `minos bisect`. Pure.
 
 /** `shown` out of `runs` runs showed the failure. */
 export interface Shown {
@@ -55,20 +55,6 @@ export function silenceNeeded(rate: number, doubt: number): number {
 /** Probability that all runs miss a failure of this rate. */
 export function chanceOfSilence(rate: number, runs: number): number {
   return (1 - rate) ** runs;
-}
-
-/**
- * R. A. Fisher's exact test, one-sided: how likely chance alone puts that many failures into `one`.
- */
-export function fisher(one: Shown, other: Shown): number {
-  const failing = one.shown + other.shown;
-  const all = one.runs + other.runs;
-  const most = Math.min(failing, one.runs);
-  let sum = 0;
-  for (let count = one.shown; count <= most; count += 1)
-    if (failing - count <= other.runs)
-      sum += Math.exp(logChoose(one.runs, count) + logChoose(other.runs, failing - count) - logChoose(all, failing));
-  return Math.min(1, sum);
 }
 
 const logFactorials = [0];

@@ -1,6 +1,6 @@
 // The canary of `minos ci`: injects each lie in simulation, to show that the checker finds it.
 import { workloads } from "../../workloads/index.js";
-import { foundBy, lying } from "../../lies/canary.js";
+import { canaryOf, lying } from "../../lies/canary.js";
 import { lieKinds, lieNames, whyNotApplicable, type LieName } from "../../lies/lies.js";
 import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 import { swarmName } from "../../run/simulated/swarm.js";
@@ -44,10 +44,9 @@ async function injectLie(simulated: SimulatedSystem, lie: LieName): Promise<Outc
   for (const seed of seeds) {
     const system = lying(simulated.system, lie);
     const { verdict } = await simulateAndJudge(planOf(simulated, seed), system, simulated.deterministic);
-    const lies = system.liar()?.told ?? [];
-    const checker = foundBy(lies, verdict);
-    if (checker !== null) return { kind: "held", why: `found by ${checker}` };
-    told += lies.length;
+    const outcome = canaryOf(verdict);
+    if (outcome?.caught === true) return { kind: "held", why: `found by ${outcome.caught_by}` };
+    told += outcome?.told ?? 0;
   }
   const why = told === 0 ? "there was no opportunity to tell it" : `it was told ${told} times and never found`;
   return { kind: "ineffective", why: `${why}, in ${seeds.length} runs` };

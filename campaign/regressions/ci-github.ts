@@ -2,6 +2,7 @@
 import { exitCodes } from "../../run/exit-code.js";
 import {
   againOf,
+  bisectOf,
   ciLines,
   exitCodeOfCi,
   inOrder,
@@ -20,12 +21,10 @@ export function annotationsOf(results: readonly CiResult[], toUri: (path: string
   return inOrder(results)
     .filter(needsAnnotation)
     .map((result) => {
-      const { trial, outcome, attribution } = result;
+      const { trial, outcome } = result;
       const level = outcome.kind === "violated" || outcome.kind === "crashed" ? "error" : "warning";
       const file = trial.file === null ? "" : `file=${escapeProperty(toUri(trial.file))},`;
-      const again = againOf(result);
-      const change = attribution == null ? "" : `\n${attribution.sentence}`;
-      const text = escapeData(`${whyOf(outcome)}${change}${again === null ? "" : `\n${again}`}`);
+      const text = escapeData([whyOf(outcome), againOf(result) ?? [], bisectOf(result) ?? []].flat().join("\n"));
       return `::${level} ${file}title=${escapeProperty(`${trial.name}: ${labelOf(outcome)}`)}::${text}`;
     });
 }

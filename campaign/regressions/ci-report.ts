@@ -1,11 +1,12 @@
 // The terminal output and exit code of `minos ci`.
+import { dirname } from "node:path";
+import { quoted } from "../../run/command-line.js";
 import { allowingCode } from "../../plan/foreign-plan.js";
 import type { HistoryEvent } from "../../history/index.js";
 import { combineExitCodes, exitCodes, type ExitCode } from "../../run/exit-code.js";
 import { scenesIn, triggersIn } from "../hunt/plan-lists.js";
 import type { JudgedSimulation } from "../../plan/simulate-and-judge.js";
 import type { Plan } from "../../run/plan.js";
-import type { Attribution } from "./attribution.js";
 import { doubtOf, parts, reasonOf, type Outcome, type Part, type TrialResult } from "./trial.js";
 
 /** A trial's result, with the files that the caller wrote for a violation. */
@@ -14,8 +15,6 @@ export interface CiResult extends TrialResult {
   readonly replayFile: string | null;
   /** The report of the violating run, if any. */
   readonly reportFile: string | null;
-  /** Whether the change introduced the violation; null or absent: not checked. */
-  readonly attribution?: Attribution | null;
 }
 
 /** Removes control characters, so that answers cannot inject GitHub or terminal commands. */
@@ -68,6 +67,13 @@ export function againOf({ trial, outcome, replayFile }: CiResult): string | null
   return outcome.again ?? `minos ci --only ${trial.name}`;
 }
 
+/** The command that finds the commit behind a violation; null: no run was kept. */
+export function bisectOf({ outcome, replayFile, reportFile }: CiResult): string | null {
+  const run = replayFile ?? (reportFile === null ? null : dirname(reportFile));
+  if (outcome.kind !== "violated" || run === null) return null;
+  return allowingCode(`minos bisect ${quoted(run)} --good LAST_GOOD_COMMIT`, outcome.good?.plan ?? {});
+}
+
 /** Whether a result gets an annotation. Passed trials and skipped optional ones do not. */
 export const needsAnnotation = ({ trial, outcome }: TrialResult): boolean =>
   outcome.kind !== "held" && !(outcome.kind === "skipped" && trial.spare === true);
@@ -113,9 +119,8 @@ function linesOf(results: readonly CiResult[], allowed: number): readonly string
 }
 
 /** The detail line of a trial, unless it held completely. */
-function notHeld({ trial, outcome, attribution }: CiResult): readonly string[] {
-  if (outcome.kind !== "held")
-    return [`  ${trial.name}: ${[whyOf(outcome), attribution?.sentence ?? []].flat().join(" ")}`];
+function notHeld({ trial, outcome }: CiResult): readonly string[] {
+  if (outcome.kind !== "held") return [`  ${trial.name}: ${whyOf(outcome)}`];
   return outcome.leftOut === undefined ? [] : [`  ${trial.name}: left out: ${outcome.leftOut}`];
 }
 
@@ -144,8 +149,9 @@ function doubtLine({ share, allowed }: Doubt): string {
 }
 
 function redLines(result: CiResult, outcome: Extract<Outcome, { kind: "violated" }>): readonly string[] {
-  const { trial, reportFile, attribution } = result;
+  const { trial, reportFile } = result;
   const { violation, good, remarks = [] } = outcome;
+  const bisect = bisectOf(result);
   return [
     `VIOLATION  ${violation.class} (${violation.fingerprint}) in ${trial.name}: ${trial.title}`,
     violation.sentence,
@@ -154,7 +160,7 @@ function redLines(result: CiResult, outcome: Extract<Outcome, { kind: "violated"
     ...(reportFile === null && good === null
       ? []
       : [`report   ${reportFile ?? "none could be written; the line above gives one"}`]),
-    ...(attribution == null ? [] : [`change   ${attribution.sentence}`]),
+    ...(bisect === null ? [] : [`bisect   ${bisect}`]),
     ...remarks.map((remark) => `seen     ${remark}`),
   ];
 }
@@ -196,7 +202,7 @@ function greenLines(results: readonly CiResult[], count: string): readonly strin
     // We reserve "valid" for runs that meet all requirements of a verdict.
     `HELD     ${held("regressions")} regressions in ${seconds} s, no violation`,
     count,
-    `checked  each of these regressions still convicts its known-bad build, or damaged copies of its history${lies}`,
+    `checked  each of these regressions still convicts its known-bad build${lies}`,
     "bound    these schedules and seeds only: minos hunt and minos campaign look for what is not yet known",
   ];
 }

@@ -1,5 +1,5 @@
-// Tests the outcomes and refusals of history, campaign and performance regressions. Histories come
-// from simulated runs. A fake `minos run` replaces the real cluster.
+// Tests the outcomes and refusals of campaign and performance regressions.
+// A fake `minos run` replaces the real cluster.
 import { mkdtempSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,15 +9,13 @@ import { addRegression, type AddInput } from "./add-regression.js";
 import { changeOf, performPerformance } from "./performance-regression.js";
 import { performRegression } from "./regression-run.js";
 import { readRegressions, type Regression } from "./regressions.js";
-import { historyText } from "../../plan/simulate-and-judge.js";
 import { readReplayFile } from "../hunt/replay-file.js";
-import { tryPlan } from "./schedule-regression.js";
 
 const surroundings = { program: "", storeRoot: "store", signal: new AbortController().signal };
 
 function adding(from: string, more: Partial<AddInput> = {}): AddInput {
   const root = join(folder(), "regressions");
-  const common = { ...surroundings, root, from, name: "one", title: null, knownBad: null, measure: null, reading: {} };
+  const common = { ...surroundings, root, from, name: "one", title: null, knownBad: null, measure: null };
   return { ...common, ...more };
 }
 
@@ -32,59 +30,6 @@ function only(root: string): Regression {
   if (regression === undefined) throw new Error("nothing was written");
   return regression;
 }
-
-/** Takes the history of a simulated run, with or without the bug. */
-async function historyFile(name: string, mutant: string | null): Promise<string> {
-  const { plan } = readReplayFile(`regressions/${name}/replay.json`);
-  const { hunted } = await tryPlan(plan, mutant);
-  const path = join(folder(), `${name}.jsonl`);
-  writeFileSync(path, historyText(hunted.run));
-  return path;
-}
-
-test("a history that is a violation has to stay the same one", async () => {
-  const add = adding(await historyFile("m14", "M14"));
-  expect((await addRegression(add)).regression).toMatchObject({
-    kind: "history",
-    expect: "violation",
-    class: "stale read",
-  });
-  const regression = only(add.root);
-  expect(await performRegression(regression, surroundings)).toEqual({ kind: "held", why: "still stale read" });
-  const other = { ...regression, fingerprint: "lost write/linearizability/put" } as Regression;
-  expect(await performRegression(other, surroundings)).toMatchObject({
-    kind: "ineffective",
-    why: expect.stringMatching(/and is now stale read/) as unknown,
-  });
-});
-
-test("a valid history has to stay valid, and damaged copies of it convicted", async () => {
-  const add = adding(await historyFile("m33", null));
-  expect((await addRegression(add)).regression).toMatchObject({ kind: "history", expect: "valid" });
-  const regression = only(add.root);
-  expect(await performRegression(regression, surroundings)).toMatchObject({ kind: "held" });
-  expect(await performRegression({ ...regression, least_caught: 1 } as Regression, surroundings)).toMatchObject({
-    kind: "ineffective",
-  });
-  // An edited file, in which a read returns a value that was never written.
-  const bad = await historyFile("m14", "M14");
-  const changed = { ...regression, folder: join(bad, ".."), history: "m14.jsonl" } as Regression;
-  expect(await performRegression(changed, surroundings)).toMatchObject({
-    kind: "violated",
-    again: `minos check ${bad}`,
-  });
-});
-
-test("a history without a verdict, and one whose damaged copies are all valid, are refused with the reason", async () => {
-  const torn = join(folder(), "torn.edn");
-  writeFileSync(torn, "{:process 0, :type :invoke, :f ");
-  await expect(addRegression(adding(torn))).rejects.toThrow(/torn\.edn: /);
-  const write = join(folder(), "write.edn");
-  const event = (type: string, time: number): string =>
-    `{:process 0, :type :${type}, :f :write, :value 1, :time ${time}}\n`;
-  writeFileSync(write, event("invoke", 1) + event("ok", 2));
-  await expect(addRegression(adding(write))).rejects.toThrow(/it can show nothing|no verdict/);
-});
 
 /** A run's folder, and a program that ends as `ends` says for a seed and a build. */
 function cluster(ends: (seed: number, isBad: boolean) => "valid" | "violated" | "starved"): {

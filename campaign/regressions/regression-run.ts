@@ -2,7 +2,6 @@
 import { join } from "node:path";
 import { canaryTrials } from "./canary-trials.js";
 import { performCampaignRegression } from "./campaign-regression.js";
-import { performHistory } from "./history-regression.js";
 import { performPerformance } from "./performance-regression.js";
 import type { Regression } from "./regressions.js";
 import { performSchedule } from "./schedule-regression.js";
@@ -34,8 +33,6 @@ export function performRegression(regression: Regression, surroundings: CiSurrou
   switch (regression.kind) {
     case "schedule":
       return performSchedule(regression);
-    case "history":
-      return performHistory(regression);
     case "campaign":
       return performCampaignRegression(regression, surroundings);
     case "performance":

@@ -14,7 +14,7 @@ import { knownBadIn, readRegressions, type Regression, type ScheduleRegression }
 import { tryPlan } from "./schedule-regression.js";
 
 const surroundings = { program: "", storeRoot: "store", signal: new AbortController().signal };
-const adding = { ...surroundings, name: null, title: null, knownBad: null, measure: null, reading: {} };
+const adding = { ...surroundings, name: null, title: null, knownBad: null, measure: null };
 
 function folder(): string {
   const path = mkdtempSync(join(tmpdir(), "minos-regressions-"));
@@ -90,9 +90,10 @@ test("every format shows a violation's class, sentence, faults and replay line, 
   const lines = ciLines(results);
   expect(lines[0]).toMatch(/^VIOLATION {2}replica divergence \(.+\) in m13/);
   expect(lines[2]).toMatch(/^fault {4}.+; the schedule: \d+ operations on \d nodes, \d+ faults$/);
-  expect(lines.slice(3, 5)).toEqual([
+  expect(lines.slice(3, 6)).toEqual([
     "replay   minos replay store/ci/m13.replay.json",
     "report   store/hunt/1/report.html",
+    "bisect   minos bisect store/ci/m13.replay.json --good LAST_GOOD_COMMIT",
   ]);
   expect(junitOf(results)).toMatch(/failures="1" errors="1" skipped="0"/);
   expect(junitOf(results)).toContain("a &lt;reason&gt;");
@@ -136,13 +137,4 @@ test("a regression that asks for no event, or is of no known kind, is refused as
       /is not a valid regression: (?:events|kind|known_bad): /,
     );
   }
-});
-
-test("an older file without a kind holds a schedule", () => {
-  const root = folder();
-  cpSync("system/store/regressions/m13", join(root, "m13"), { recursive: true });
-  const path = join(root, "m13", "regression.json");
-  const { kind: _, ...file } = JSON.parse(readFileSync(path, "utf8")) as { readonly kind: string };
-  writeFileSync(path, JSON.stringify(file));
-  expect(readRegressions(root)).toMatchObject([{ kind: "schedule", known_bad: "M13" }]);
 });

@@ -1,9 +1,8 @@
-// Regressions: a folder for each bug. `regression.json` says what to expect of the replay file,
-// history or plan beside it. A known-bad build shows that the regression can still detect the bug.
+// Regressions: a folder for each bug. `regression.json` says what to expect of the replay file
+// or plan beside it. A known-bad build shows that the regression can still detect the bug.
 import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import * as v from "valibot";
-import type { JsonValue } from "../../history/index.js";
 import { unknownWord, UsageError } from "../../run/exit-code.js";
 import { readReplayFile, type ReplayFile } from "../hunt/replay-file.js";
 import { readJson, writeJson } from "../../run/stored-runs/store.js";
@@ -41,39 +40,6 @@ const schedule = v.object({
   events: v.pipe(v.record(v.string(), v.pipe(v.number(), v.safeInteger(), v.minValue(1))), v.minEntries(1)),
 });
 
-/** The options of `minos check` for reading the history. */
-export interface ReadingFields {
-  readonly model?: string;
-  readonly initial?: JsonValue;
-  readonly keyed?: boolean;
-  readonly failed_cas?: "mismatch" | "unknown-reason";
-}
-
-// The inferred type would be too deep for a user's compiler, because JsonValue is recursive.
-const reading: v.GenericSchema<ReadingFields> = v.object({
-  model: v.exactOptional(v.string()),
-  initial: v.exactOptional(v.custom<JsonValue>(() => true)),
-  keyed: v.exactOptional(v.boolean()),
-  failed_cas: v.exactOptional(v.picklist(["mismatch", "unknown-reason"])),
-});
-
-/** A recorded history whose verdict must stay the same. */
-const recorded = {
-  ...common,
-  kind: v.literal("history"),
-  /** A file name without a path, so that it cannot leave the folder. */
-  history: v.pipe(
-    text,
-    v.check((name) => basename(name) === name, "expected a file's name"),
-  ),
-  reading,
-};
-const history = v.variant("expect", [
-  /** `least_caught`: the share of damaged copies that must fail. */
-  v.object({ ...recorded, expect: v.literal("valid"), least_caught: v.pipe(positive, v.maxValue(1)) }),
-  v.object({ ...recorded, expect: v.literal("violation"), class: text, fingerprint: text }),
-]);
-
 /** Runs of `plan.json` on a real cluster. */
 const campaign = v.object({
   ...common,
@@ -104,7 +70,7 @@ const performance = v.object({
   known_bad: text,
 });
 
-const regression = v.variant("kind", [schedule, history, campaign, performance]);
+const regression = v.variant("kind", [schedule, campaign, performance]);
 
 export type RegressionFile = v.InferOutput<typeof regression>;
 
@@ -113,10 +79,9 @@ interface Place {
   readonly folder: string;
 }
 export type ScheduleRegression = v.InferOutput<typeof schedule> & Place & { readonly replay: ReplayFile };
-export type HistoryRegression = v.InferOutput<typeof history> & Place;
 export type CampaignRegression = v.InferOutput<typeof campaign> & Place;
 export type PerformanceRegression = v.InferOutput<typeof performance> & Place;
-export type Regression = ScheduleRegression | HistoryRegression | CampaignRegression | PerformanceRegression;
+export type Regression = ScheduleRegression | CampaignRegression | PerformanceRegression;
 
 const regressionsMax = 1_000;
 const nameForm = /^[a-z0-9][a-z0-9-]{0,79}$/;
@@ -147,8 +112,7 @@ export function chosenRegressions(regressions: readonly Regression[], only: stri
 function readRegression(root: string, name: string): Regression {
   const folder = join(root, name);
   const path = join(folder, "regression.json");
-  // Older files have no kind and hold schedules.
-  const read = v.safeParse(regression, { kind: "schedule", ...(readJson(path) as object) });
+  const read = v.safeParse(regression, readJson(path));
   if (!read.success) {
     const [issue] = read.issues;
     throw new UsageError(

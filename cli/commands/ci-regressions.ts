@@ -12,13 +12,11 @@ import {
   UsageError,
   whyRenew,
   type ExitCode,
-  type ReadingFields,
   type RegressionFile,
 } from "../../campaign/index.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
-import type { JudgeWords } from "../judge-options.js";
-import { allowCodeOption, durationOption, failedCasMeanings, jsonOption } from "../options.js";
+import { allowCodeOption, durationOption } from "../options.js";
 import type { Terminal } from "../terminal.js";
 
 /** Options of the parent command, minos ci. */
@@ -27,7 +25,7 @@ interface SharedWords {
   readonly store: string;
 }
 
-interface AddWords extends Pick<JudgeWords, "model" | "initial" | "keyed" | "failedCas"> {
+interface AddWords {
   readonly measure?: (typeof measureNames)[number];
   readonly name?: string;
   readonly title?: string;
@@ -39,12 +37,10 @@ interface RenewWords {
   readonly searchTime: number;
 }
 
-const asCheck = "for a recorded history: as for minos check";
-
 export function registerRegressionCommands(ci: Command, session: Session): void {
   ci.command("add")
     .description("turn a failed run into a regression, once the system passes it")
-    .argument("<run>", "a replay file of minos hunt, the folder of a stored run, or a recorded history")
+    .argument("<run>", "a replay file of minos hunt, or the folder of a stored run")
     .option("--name <name>", "name of the regression's folder (default: the planted bug and the seed)")
     .option("--title <sentence>", "what went wrong (default: the replay's summary)")
     .option("--known-bad <id, patch or module>", "a build that has the bug (default: the run's planted bug)")
@@ -54,10 +50,6 @@ export function registerRegressionCommands(ci: Command, session: Session): void 
       ),
     )
     .addOption(allowCodeOption())
-    .option("--model <name>", asCheck)
-    .addOption(jsonOption("--initial <json>", asCheck))
-    .option("--keyed", asCheck)
-    .addOption(new Option("--failed-cas <meaning>", asCheck).choices(failedCasMeanings))
     .action(async (path: string, words: AddWords) => {
       session.exitCode = await performAdd(path, { ...words, ...ci.opts<SharedWords>() }, session.terminal);
     });
@@ -80,7 +72,6 @@ async function performAdd(path: string, words: AddWords & SharedWords, terminal:
       knownBad: words.knownBad ?? null,
       allowCode: words.allowCode === true,
       measure: words.measure ?? null,
-      reading: readingOf(words),
       program: process.argv[1] ?? "",
       storeRoot: words.store,
       signal,
@@ -128,15 +119,6 @@ async function performRenew(
   return failed ? exitCodes.unknown : exitCodes.valid;
 }
 
-function readingOf({ model, initial, keyed, failedCas }: AddWords): ReadingFields {
-  return {
-    ...(model === undefined ? {} : { model }),
-    ...(initial === undefined ? {} : { initial: initial.value }),
-    ...(keyed === true ? { keyed } : {}),
-    ...(failedCas === undefined ? {} : { failed_cas: failedCas }),
-  };
-}
-
 /** Describes what the regression will require. */
 function requirementsOf(regression: RegressionFile): readonly string[] {
   switch (regression.kind) {
@@ -145,10 +127,6 @@ function requirementsOf(regression: RegressionFile): readonly string[] {
         `known bad ${regression.known_bad}: ${regression.classes.join(", ")}`,
         `has to reach ${Object.keys(regression.events).join("; ")}`,
       ];
-    case "history":
-      return regression.expect === "valid"
-        ? [`stays valid, and ${Math.round(regression.least_caught * 100)} % of its damaged copies are convicted`]
-        : [`stays ${regression.class} (${regression.fingerprint})`];
     case "campaign":
       return [
         `known bad ${regression.known_bad}: ${regression.classes.join(", ")}, on ${regression.on}, seeds ${regression.seeds.join(", ")}`,

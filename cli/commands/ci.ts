@@ -8,7 +8,7 @@ import {
   againOf,
   allowedUnknown,
   annotationsOf,
-  baseOf,
+  bisectOf,
   chosenRegressions,
   ciLines,
   commitHere,
@@ -28,7 +28,6 @@ import {
   trialsOf,
   UsageError,
   whyOf,
-  withAttributions,
   writeJson,
   type CiResult,
   type ExitCode,
@@ -47,7 +46,6 @@ interface CiWords {
   readonly only?: string;
   readonly budget?: number;
   readonly allowUnknown?: string;
-  readonly base?: string;
   readonly junit?: string;
   readonly sarif?: string;
   readonly store: string;
@@ -69,10 +67,6 @@ export function registerCi(program: Command, session: Session): void {
       "--allow-unknown <percent>",
       "the share that may end without a verdict (default: 10 for a pull request, else 0)",
     )
-    .option(
-      "--base <ref>",
-      "on a violation, check whether the change since this commit introduced it (default on GitHub: the pull request's base)",
-    )
     .option("--junit <file>", "write JUnit XML")
     .addOption(outputOption("--sarif <file>", "write SARIF 2.1.0"))
     .option("--store <folder>", "the folder of stored runs and replay files", "store")
@@ -88,16 +82,14 @@ const withoutBudget: readonly Part[] = ["regressions", "canary", "fixed seeds"];
 async function performCi(words: CiWords, terminal: Terminal): Promise<ExitCode> {
   const { budget: budgetMs = null } = words;
   const tolerated = allowedBy(words.allowUnknown);
-  const base = await baseOf(words.base, process.env);
-  const beganMs = performance.now();
   const regressions = chosenRegressions(readRegressions(words.regressions), words.only);
   const parts: readonly Part[] =
     words.only !== undefined ? ["regressions"] : budgetMs === null ? withoutBudget : [...withoutBudget, lastPart];
   makeStoreFolder(words.store);
   const notice = "ending what runs (once more to leave at once)";
-  const { attributed, allowed } = await interruptible(terminal, notice, async (signal) => {
+  const { kept: results, allowed } = await interruptible(terminal, notice, async (signal) => {
     const surroundings = { program: process.argv[1] ?? "", storeRoot: words.store, signal };
-    const results = await performTrials({
+    const performed = await performTrials({
       trials: await trialsOf({ regressions, parts, commit: await commitHere() }, surroundings),
       budgetMs,
       signal,
@@ -106,19 +98,15 @@ async function performCi(words: CiWords, terminal: Terminal): Promise<ExitCode> 
         terminal.err(`${trial.name}: ${outcome.kind} (${(tookMs / 1000).toFixed(1)} s)`),
     });
     const kept: CiResult[] = [];
-    for (const result of results) kept.push(await keepViolation(result, words.store, terminal));
-    const leftMs = budgetMs === null ? Infinity : budgetMs - (performance.now() - beganMs);
+    for (const result of performed) kept.push(await keepViolation(result, words.store, terminal));
     // An interrupted run has not seen everything, so it tolerates no unknown results.
-    return {
-      attributed: await withAttributions(kept, base, { leftMs, signal }),
-      allowed: signal.aborted ? 0 : tolerated,
-    };
+    return { kept, allowed: signal.aborted ? 0 : tolerated };
   });
-  const exitCode = exitCodeOfCi(attributed, allowed);
-  for (const line of ciLines(attributed, allowed)) terminal.out(line);
-  terminal.document(documentOf(attributed, exitCode, allowed));
-  writeFiles(attributed, words);
-  reportToGitHub(attributed, allowed, terminal);
+  const exitCode = exitCodeOfCi(results, allowed);
+  for (const line of ciLines(results, allowed)) terminal.out(line);
+  terminal.document(documentOf(results, exitCode, allowed));
+  writeFiles(results, words);
+  reportToGitHub(results, allowed, terminal);
   return exitCode;
 }
 
@@ -161,7 +149,7 @@ function documentOf(results: readonly CiResult[], exitCode: ExitCode, allowed: n
     unknown: doubtOfCi(results, allowed),
     lines: ciLines(results, allowed),
     trials: results.map((result) => {
-      const { trial, outcome, tookMs, replayFile, reportFile, attribution = null } = result;
+      const { trial, outcome, tookMs, replayFile, reportFile } = result;
       return {
         part: trial.part,
         name: trial.name,
@@ -177,7 +165,7 @@ function documentOf(results: readonly CiResult[], exitCode: ExitCode, allowed: n
           outcome.kind === "violated"
             ? { class: outcome.violation.class, fingerprint: outcome.violation.fingerprint }
             : null,
-        change: attribution === null ? null : { ...attribution, base: attribution.base.hash },
+        bisect: bisectOf(result),
       };
     }),
   };

@@ -1,6 +1,6 @@
 // Tests the order of a power cut's steps, its confirmation, and the drawn sequences.
 import { expect, test } from "vitest";
-import { nodeNames, type Canary, type NodeName } from "../../cluster/index.js";
+import { nodeNames, type Marker, type NodeName } from "../../cluster/index.js";
 import { checkSchedule } from "../check-schedule.js";
 import { presetNames } from "../presets.js";
 import { drawn as drawSchedule } from "../testing/schedule-limits.js";
@@ -13,12 +13,12 @@ const members = nodeNames(3);
 const timing = { electionTimeoutMs: 5_000, bootTimeoutMs: 25_000 };
 
 /** Cuts the power of n2. Nodes boot for 20 s, and name n1 as their leader until `electedAtMs`. */
-async function cut(canary: Canary, fields: { flush?: boolean; behind_ms?: number }, electedAtMs = 0) {
+async function cut(marker: Marker, fields: { flush?: boolean; behind_ms?: number }, electedAtMs = 0) {
   const fault = { kind: "power-cut", target: { by: "name", nodes: [n2] }, ...timed, ...fields } as const;
   const { cluster, nemesis, time, stages } = setUp([fault], { timing, lies: { bootMs: 20_000 } });
   const plain = { ...cluster, ...cluster.processes };
   const startedAtMs = new Map<NodeName, number>();
-  Object.assign(cluster, { power: { cut: (node: NodeName) => plain.kill(node).then(() => canary) } });
+  Object.assign(cluster, { power: { cut: (node: NodeName) => plain.kill(node).then(() => marker) } });
   cluster.processes.start = (node) => plain.start(node).then(() => void startedAtMs.set(node, time.nowMs()));
   cluster.status = async (node, signal) => ({
     ...(await plain.status(node, signal)),
@@ -33,8 +33,8 @@ test.each([
   ["kept", false, "unconfirmed"],
   ["kept", true, "confirmed-on"],
   ["lost", true, "unconfirmed"],
-] as const)("a canary that is %s, with flush %s, means %s", async (canary, flush, stage) => {
-  const { stages, calls } = await cut(canary, { flush });
+] as const)("a marker that is %s, with flush %s, means %s", async (marker, flush, stage) => {
+  const { stages, calls } = await cut(marker, { flush });
   expect(stages[1]).toBe(`0 ${stage}`);
   expect(calls).toEqual(["kill n2", "start n2"]);
 });

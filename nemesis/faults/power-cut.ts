@@ -1,6 +1,6 @@
-// Cuts the power of nodes: they lose what they have not synced. A canary file confirms it.
+// Cuts the power of nodes: they lose what they have not synced. A marker file confirms it.
 import * as v from "valibot";
-import { allOrFirstError, partOf, type Canary, type NodeName, type PowerCut } from "../../cluster/index.js";
+import { allOrFirstError, partOf, type Marker, type NodeName, type PowerCut } from "../../cluster/index.js";
 import type { Random } from "../../history/index.js";
 import type { Action } from "../actions.js";
 import { planProcessFault } from "../planning.js";
@@ -92,13 +92,13 @@ function othersOf(cut: readonly NodeName[], view: ClusterView, random: Random): 
 function powerCut({ cut, behind, informed }: Struck, behindMs: number, { hangMs, flush }: PowerCut): Action {
   const nodes = [...cut, ...behind, ...informed];
   /** What each disk showed after the cut. */
-  const canaries = new Map<NodeName, Canary>();
+  const markers = new Map<NodeName, Marker>();
   return {
     async begin(cluster, control) {
       await allOrFirstError(behind.map((node) => cluster.processes.kill(node)));
       if (behindMs > 0) await control.wait(behindMs);
       await allOrFirstError(
-        cut.map(async (node) => canaries.set(node, await partOf(cluster, "power").cut(node, { hangMs, flush }))),
+        cut.map(async (node) => markers.set(node, await partOf(cluster, "power").cut(node, { hangMs, flush }))),
       );
       await allOrFirstError(informed.map((node) => cluster.processes.kill(node)));
     },
@@ -115,14 +115,14 @@ function powerCut({ cut, behind, informed }: Struck, behindMs: number, { hangMs,
     watchOn: ({ last }) => {
       const stopped = watchStopped(nodes, last);
       const disks = watchNodes(cut, {}, (node) => ({
-        confirmed: canaries.get(node) === (flush ? "kept" : "lost"),
-        evidence: canaries.get(node) ?? null,
+        confirmed: markers.get(node) === (flush ? "kept" : "lost"),
+        evidence: markers.get(node) ?? null,
       }));
       return {
         looks: () => stopped.looks(),
         see: (sample) =>
           sightOfAll([
-            ["canaries", disks.see(sample)],
+            ["markers", disks.see(sample)],
             ["killed", { confirmed: true, evidence: { before: behind, after: informed } }],
             ["processes", stopped.see(sample)],
           ]),

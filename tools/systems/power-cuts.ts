@@ -39,7 +39,7 @@ export interface PowerCutOptions {
 }
 
 export interface PowerCutRow {
-  /** Cuts that their canaries confirmed. A cut of all nodes counts once. */
+  /** Cuts that their markers confirmed. A cut of all nodes counts once. */
   confirmedCuts: number;
   acknowledged: number;
   /** The leader twice answered without the write, or the queue was empty without it. */
