@@ -109,6 +109,12 @@ export class ClusterError extends Error {
   }
 }
 
+/** Returns something that the boot makes. Throws a ClusterError that names it if it is missing. */
+export function made<T>(thing: T | null | undefined, what: string): T {
+  if (thing === null || thing === undefined) throw new ClusterError(`the cluster has not been booted with ${what}`);
+  return thing;
+}
+
 /** The boot failed because the system's description gave an invalid status. */
 export class DescriptionError extends ClusterError {}
 

@@ -18,6 +18,7 @@ export * from "./invoke-client.js";
 export * from "./flip-bits.js";
 export * from "./library-client.js";
 export * from "./limit.js";
+export * from "./limited-file.js";
 export * from "./log-follower.js";
 export * from "./log-times.js";
 export * from "./loop-disk.js";

@@ -3,8 +3,7 @@
 //
 // Each line of `nodes/<n>/log-times.jsonl` is `[endByte, sinceMs, seenMs]`. The new bytes up to
 // `endByte` were written after `sinceMs` and seen at `seenMs`.
-import { closeSync, openSync, writeSync } from "node:fs";
-import { messageOf } from "../history/index.js";
+import { LimitedFile } from "./limited-file.js";
 
 export const logFile = "log.txt";
 export const logTimesFile = "log-times.jsonl";
@@ -21,16 +20,14 @@ export function steadyUnixMs(): number {
 const togetherMs = 10;
 
 export class LogTimes {
-  #file: number | null = null;
-  #failed = false;
+  readonly #file: LimitedFile;
   #endByte = 0;
   #pending: { readonly sinceMs: number; seenMs: number } | null = null;
 
   /** `trouble` is called once if the file cannot be written. The log continues without times. */
-  constructor(
-    private readonly path: string,
-    private readonly trouble: (detail: string) => void,
-  ) {}
+  constructor(path: string, trouble: (detail: string) => void) {
+    this.#file = new LimitedFile(path, (reason) => trouble(`times of log lines are not kept: ${reason}`));
+  }
 
   /** Records that the log grew to `endByte` between `sinceMs` and `seenMs`. */
   grown(endByte: number, sinceMs: number, seenMs: number): void {
@@ -43,23 +40,15 @@ export class LogTimes {
 
   close(): void {
     this.#write();
-    if (this.#file !== null) closeSync(this.#file);
-    this.#file = null;
-    this.#failed = true;
+    this.#file.close();
   }
 
   #write(): void {
     const pending = this.#pending;
     this.#pending = null;
-    if (pending === null || this.#failed) return;
+    if (pending === null) return;
     const round = (ms: number): number => Math.round(ms * 1000) / 1000;
     const mark: LogMark = [this.#endByte, round(pending.sinceMs), round(pending.seenMs)];
-    try {
-      this.#file ??= openSync(this.path, "a");
-      writeSync(this.#file, `${JSON.stringify(mark)}\n`);
-    } catch (error) {
-      this.#failed = true;
-      this.trouble(`times of log lines are not kept: ${messageOf(error)}`);
-    }
+    this.#file.append(Buffer.from(`${JSON.stringify(mark)}\n`));
   }
 }

@@ -5,7 +5,7 @@ import { messageOf } from "../history/index.js";
 import { allOrFirstError } from "./all-or-first-error.js";
 import { askStatus, Readiness } from "./ask-status.js";
 import { demand, neededForShape, type CapabilityName, type Refusals } from "./capabilities.js";
-import { BootInterrupted, ClusterError } from "./cluster.js";
+import { BootInterrupted, ClusterError, made } from "./cluster.js";
 import type { BootReport, Cluster, ClusterEvent, ClusterOptions, TeardownReport } from "./cluster.js";
 import { contentsOf } from "./disk-contents.js";
 import { findFaketime, NodeClock } from "./fake-clock.js";
@@ -238,18 +238,14 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   readonly power: Power = {
     cut: async (node, how) => {
       this.demand("power-cut");
-      const disk = this.loopDisks.get(node);
-      if (disk === undefined) throw new ClusterError(`${node} was started without a disk that can lose power`);
-      return disk.cutPower(this.member(node), how);
+      return made(this.loopDisks.get(node), "disks that can lose power").cutPower(this.member(node), how);
     },
   };
 
   readonly clocks: Clocks = {
     set: async (node, trouble) => {
       this.demand("clock");
-      const { clock } = this.member(node);
-      if (clock === null) throw new ClusterError(`${node} was started without a clock that can be changed`);
-      await clock.set(trouble);
+      await made(this.member(node).clock, "clocks that can be changed").set(trouble);
     },
   };
 
@@ -361,7 +357,6 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   }
 
   protected mesh(): Proxies {
-    if (this.proxies === null) throw new ClusterError("the cluster has not been booted");
-    return this.proxies;
+    return made(this.proxies, "proxies");
   }
 }

@@ -41,7 +41,7 @@ await describeWithDocker("clocks in containers", () => {
     const { facts } = await containerOf(runId, "n1");
     expect(facts.Config.Env.join()).not.toContain("FAKETIME");
     expect(facts.HostConfig.Binds ?? []).toEqual([]);
-    const reason = findFaketime() === null ? "libfaketime is not installed" : "without a clock";
+    const reason = findFaketime() === null ? "libfaketime is not installed" : "not been booted with clocks";
     await expect(partOf(cluster, "clocks").set(n1, { how: "jump", offsetMs: 1_000 })).rejects.toThrow(reason);
   });
 });

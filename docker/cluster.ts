@@ -4,7 +4,7 @@ import { join, resolve } from "node:path";
 import type Docker from "dockerode";
 import {
   allOrFirstError,
-  ClusterError,
+  made,
   peerPortsOf,
   RealCluster,
   type Address,
@@ -229,15 +229,15 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
         detail: `${link.from} cannot try a connection now; the attempt was made in Toxiproxy's network namespace`,
       });
     }
-    return this.#proxyOrThrow().tools().dial(listen.host, listen.port);
+    return made(this.#proxy, "Toxiproxy").tools().dial(listen.host, listen.port);
   }
 
   clientAddress(node: NodeName): Address {
-    return this.#proxyOrThrow().published(this.mesh().clientAddress(node).port);
+    return made(this.#proxy, "Toxiproxy").published(this.mesh().clientAddress(node).port);
   }
 
   adminAddress(node: NodeName): Address {
-    return this.#proxyOrThrow().published(this.mesh().adminAddress(node).port);
+    return made(this.#proxy, "Toxiproxy").published(this.mesh().adminAddress(node).port);
   }
 
   readonly processes: Processes = { ...this.realProcesses, suspendNow: (node) => this.member(node).suspendNow() };
@@ -252,8 +252,8 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
   }
 
   readonly packets: Packets = {
-    drop: async (links, percent) => this.#packetsOrThrow().drop(links, percent),
-    observe: () => this.#packetsOrThrow().counts(),
+    drop: async (links, percent) => made(this.#packets, "rules for packets").drop(links, percent),
+    observe: () => made(this.#packets, "rules for packets").counts(),
   };
 
   readonly resources: Resources = {
@@ -268,10 +268,10 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     fillDisk: async (node, full) => {
       // A node may exit on a full disk, because it must not acknowledge what it cannot store.
       this.damaged.set(node, "full");
-      await this.#disksOrThrow().fill(node, full);
+      await made(this.#disks, "disks of a limited size").fill(node, full);
       if (!full) this.damaged.delete(node);
     },
-    observeDisk: (node) => this.#disksOrThrow().look(node),
+    observeDisk: (node) => made(this.#disks, "disks of a limited size").look(node),
   };
 
   readonly inspection: Inspection = {
@@ -335,20 +335,5 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     while (!this.#engineStops && performance.now() < giveUpMs)
       await new Promise((resolve) => setTimeout(resolve, enginePollMs));
     return this.#engineStops;
-  }
-
-  #packetsOrThrow(): PacketRules {
-    if (this.#packets === null) throw new ClusterError("the cluster was made without rules for packets");
-    return this.#packets;
-  }
-
-  #disksOrThrow(): LimitedDisks {
-    if (this.#disks === null) throw new ClusterError("the cluster was made without disks of a limited size");
-    return this.#disks;
-  }
-
-  #proxyOrThrow(): ProxyContainer {
-    if (this.#proxy === null) throw new ClusterError("the cluster has not been booted");
-    return this.#proxy;
   }
 }

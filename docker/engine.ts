@@ -99,6 +99,9 @@ export async function ask<T>(
   }
 }
 
+export const inspect = (container: Docker.Container, name: string): Promise<Docker.ContainerInspectInfo> =>
+  ask(`inspect ${name}`, (abortSignal) => container.inspect({ abortSignal }));
+
 const neverAborted = new AbortController().signal;
 
 export interface EngineFacts {

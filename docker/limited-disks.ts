@@ -2,7 +2,7 @@
 // the machine's disk. A tmpfs volume keeps its files only while mounted. So a helper container
 // mounts all of them, and a killed node finds its files again.
 import type Docker from "dockerode";
-import { ClusterError, type DiskSpace, type NodeName } from "../cluster/index.js";
+import { made, type DiskSpace, type NodeName } from "../cluster/index.js";
 import { startHelper, type RunInEngine } from "./helper-container.js";
 import { runInside } from "./run-inside.js";
 import { createVolume, volumeOf } from "./volumes.js";
@@ -70,12 +70,13 @@ export class LimitedDisks {
   }
 
   async #run(what: "fill" | "empty" | "look", node: NodeName): Promise<DiskSpace> {
-    const { docker } = this.options;
-    const holder = this.#holder;
-    if (holder === null) throw new ClusterError("the disks were not made");
-    const command = ["node", "-e", program, what, `/disks/${node}`];
-    const { output, errors, exitCode } = await runInside(docker, holder, command, `${what} the disk of ${node}`);
-    if (exitCode !== 0) throw new ClusterError(`could not ${what} the disk of ${node}: ${errors.trim()}`);
+    const holder = made(this.#holder, "disks of a limited size");
+    const output = await runInside(
+      this.options.docker,
+      holder,
+      [program, what, `/disks/${node}`],
+      `${what} the disk of ${node}`,
+    );
     return JSON.parse(output) as DiskSpace;
   }
 }

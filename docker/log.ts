@@ -1,18 +1,16 @@
 // A container's output, written to a file while it comes.
-import { closeSync, openSync, writeSync } from "node:fs";
 import { setTimeout as elapse } from "node:timers/promises";
 import { Writable, type Readable } from "node:stream";
 import type Docker from "dockerode";
-import { messageOf, readTail, type LogFollower } from "../cluster/index.js";
+import { LimitedFile, readTail, type LogFollower } from "../cluster/index.js";
+import { ask } from "./engine.js";
 
 const maxLineBytes = 1024 * 1024;
-const maxFileBytes = 256 * 1024 * 1024;
 /** How long to wait for the last lines after a container has ended. */
 const lastLinesMs = 500;
 
 export class ContainerLog {
-  #file: number | null;
-  #bytes = 0;
+  readonly #file: LimitedFile;
   /** Resolves when the attached stream has ended. */
   #open: Promise<void> = Promise.resolve();
   #stream: Readable | null = null;
@@ -21,11 +19,20 @@ export class ContainerLog {
   constructor(
     readonly path: string,
     /** Called once if the file cannot be written or is full. */
-    private readonly trouble: (detail: string) => void,
+    trouble: (detail: string) => void,
     /** Watches the file for crashes. */
     private readonly follower: LogFollower | null = null,
   ) {
-    this.#file = openSync(path, "a");
+    this.#file = new LimitedFile(path, (reason) => trouble(`a log is cut short: ${reason}`));
+    // A silent container has a log too.
+    this.#file.append(Buffer.alloc(0));
+  }
+
+  /** Call this before the container starts, so that not one line is missed. */
+  async follow(docker: Docker, container: Docker.Container, name: string): Promise<void> {
+    const options = { stream: true, stdout: true, stderr: true };
+    const output = await ask(`read the output of ${name}`, () => container.attach(options));
+    this.attach(docker, output as unknown as Readable);
   }
 
   /**
@@ -73,26 +80,12 @@ export class ContainerLog {
   close(): void {
     this.#flush();
     this.#stream?.destroy();
-    if (this.#file !== null) closeSync(this.#file);
-    this.#file = null;
+    this.#file.close();
   }
 
   #write(lines: Buffer): void {
-    this.#append(lines);
     // The follower reads the file, and would miss a crash after the file was cut short.
-    if (this.#file === null) for (const line of lines.toString().trimEnd().split("\n")) this.follower?.judge(line);
-  }
-
-  #append(chunk: Buffer): void {
-    if (this.#file === null) return;
-    this.#bytes += chunk.length;
-    try {
-      if (this.#bytes > maxFileBytes) throw new Error(`it is larger than ${maxFileBytes} bytes`);
-      writeSync(this.#file, chunk);
-    } catch (error) {
-      closeSync(this.#file);
-      this.#file = null;
-      this.trouble(`a log is cut short: ${messageOf(error)}`);
-    }
+    if (!this.#file.append(lines))
+      for (const line of lines.toString().trimEnd().split("\n")) this.follower?.judge(line);
   }
 }

@@ -1,10 +1,10 @@
 // One node: its container, its log and its state in the engine.
 import { constants } from "node:os";
-import type { Readable } from "node:stream";
 import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
 import {
   ClusterError,
+  made,
   type ClusterEvent,
   type DamagedFile,
   type DiskFile,
@@ -16,7 +16,7 @@ import {
   type ProcessObservation,
   type RealNode,
 } from "../cluster/index.js";
-import { ask, EngineError, startLimit } from "./engine.js";
+import { ask, EngineError, inspect, startLimit } from "./engine.js";
 import { endsContainer, type ContainerEvent } from "./events.js";
 import { dataDirectory } from "./host-files.js";
 import type { ContainerLimits } from "./limits.js";
@@ -125,11 +125,7 @@ export class NodeContainer implements RealNode {
     if (this.#life !== null) await Promise.race([this.#life.reported, elapse(reportWithinMs)]);
     if (this.#life !== null) await this.#disk().renew(this.options.launch);
     if (this.options.volume !== "limited") await this.options.volume?.beforeStart();
-    // Attached before the start, so that not one line is missed.
-    const output = await ask(`read the output of ${node}`, () =>
-      container.attach({ stream: true, stdout: true, stderr: true }),
-    );
-    this.log.attach(docker, output as unknown as Readable);
+    await this.log.follow(docker, container, node);
     this.#life = new Life();
     await ask(`start ${node}`, (abortSignal) => container.start({ abortSignal }), startLimit);
     const { pid, incarnation } = await this.observe();
@@ -354,8 +350,7 @@ export class NodeContainer implements RealNode {
   }
 
   container(): Docker.Container {
-    if (this.#container === null) throw new ClusterError(`${this.node} has no container yet`);
-    return this.#container;
+    return made(this.#container, `a container for ${this.node}`);
   }
 
   /** Stops reporting this container's exit. */
@@ -382,7 +377,7 @@ export class NodeContainer implements RealNode {
   }
 
   #inspect(): Promise<Docker.ContainerInspectInfo> {
-    return ask(`inspect ${this.node}`, (abortSignal) => this.container().inspect({ abortSignal }));
+    return inspect(this.container(), this.node);
   }
 }
 

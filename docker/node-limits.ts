@@ -2,7 +2,7 @@
 import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
 import { ClusterError, type NodeName } from "../cluster/index.js";
-import { ask, EngineError } from "./engine.js";
+import { ask, EngineError, inspect } from "./engine.js";
 import type { ContainerLimits } from "./limits.js";
 import { readCgroups } from "./process.js";
 import { limitWrites } from "./slow-disk.js";
@@ -43,8 +43,8 @@ export class NodeLimits {
 
   /** The limit ends with the process. */
   async slowDisk(bytesPerS: number | null): Promise<void> {
-    const { docker, node } = this.options;
-    const { Id, State } = await this.#inspect();
+    const { docker, container, node } = this.options;
+    const { Id, State } = await inspect(container(), node);
     if (!State.Running && bytesPerS === null) return;
     const cgroups = State.Pid > 0 ? readCgroups(State.Pid, Id) : null;
     if (cgroups === null)
@@ -60,14 +60,15 @@ export class NodeLimits {
    * the limit follows the usage down.
    */
   async exhaustMemory(): Promise<void> {
+    const { container, node } = this.options;
     this.#undo.set("memory", () => this.restoreMemory());
     const giveUpMs = performance.now() + exhaustWithinMs;
     while (performance.now() < giveUpMs) {
-      if (!(await this.#inspect()).State.Running) return;
+      if (!(await inspect(container(), node)).State.Running) return;
       await this.#tightenMemory();
       await elapse(exhaustPollMs);
     }
-    throw new ClusterError(`the kernel did not end ${this.options.node} though it had no memory left`);
+    throw new ClusterError(`the kernel did not end ${node} though it had no memory left`);
   }
 
   async restoreMemory(): Promise<void> {
@@ -96,10 +97,5 @@ export class NodeLimits {
 
   async #update(what: string, limits: object): Promise<void> {
     await ask(what, () => this.options.container().update(limits));
-  }
-
-  #inspect(): Promise<Docker.ContainerInspectInfo> {
-    const { container, node } = this.options;
-    return ask(`inspect ${node}`, (abortSignal) => container().inspect({ abortSignal }));
   }
 }

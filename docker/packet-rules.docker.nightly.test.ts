@@ -42,7 +42,7 @@ await describeWithDocker("packets of links", () => {
 
   test("a cluster without packet faults has no sidecar that could change rules", async () => {
     const { cluster, runId } = await bootTiny({ count: 2 });
-    await expect(partOf(cluster, "packets").drop([cut], 10)).rejects.toThrow("without rules for packets");
+    await expect(partOf(cluster, "packets").drop([cut], 10)).rejects.toThrow("not been booted with rules for packets");
     await expect(containerOf(runId, "packets")).rejects.toThrow();
   });
 });

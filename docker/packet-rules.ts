@@ -4,7 +4,7 @@
 // The link a>b needs two rules. One matches packets from a to b's port. The other matches packets
 // to b from a's port, on connections that b opened. Both also drop acknowledgements.
 import type Docker from "dockerode";
-import { ClusterError, linkName, type DirectedLink, type PacketCounts } from "../cluster/index.js";
+import { ClusterError, linkName, made, oneAtATime, type DirectedLink, type PacketCounts } from "../cluster/index.js";
 import { messageOf } from "./engine.js";
 import { startHelper, type RunInEngine } from "./helper-container.js";
 import type { Images } from "./images.js";
@@ -48,7 +48,7 @@ export class PacketRules {
   readonly #on = new Map<string, DirectedLink>();
   #sidecar: Docker.Container | null = null;
   /** One change of the tables at a time. */
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = oneAtATime();
 
   constructor(private readonly options: PacketRulesOptions) {}
 
@@ -141,18 +141,8 @@ export class PacketRules {
 
   /** Runs commands in order until a required one fails. Returns the output of the last. */
   async #change(changes: readonly Change[]): Promise<string> {
-    if (this.#sidecar === null) throw new ClusterError("the container for packets was not started");
-    const command = ["node", "-e", program, JSON.stringify(changes)];
-    const { docker } = this.options;
-    const { output, errors, exitCode } = await runInside(docker, this.#sidecar, command, "change the packet rules");
-    if (exitCode !== 0) throw new ClusterError(errors.trim().slice(0, 400));
-    return output;
-  }
-
-  #inTurn<T>(task: () => Promise<T>): Promise<T> {
-    const turn = this.#last.then(task);
-    this.#last = turn.catch(() => undefined);
-    return turn;
+    const sidecar = made(this.#sidecar, "rules for packets");
+    return runInside(this.options.docker, sidecar, [program, JSON.stringify(changes)], "change the packet rules");
   }
 }
 

@@ -1,10 +1,9 @@
 // Toxiproxy's container. It is on the host's network, and joins each node's network under the names
 // of the other nodes. If its image lacks our tools, a sidecar shares its network namespace.
 import { join } from "node:path";
-import type { Readable } from "node:stream";
 import type Docker from "dockerode";
-import { ClusterError, withLimit, type Address } from "../cluster/index.js";
-import { ask, startLimit } from "./engine.js";
+import { ClusterError, made, withLimit, type Address } from "../cluster/index.js";
+import { ask, inspect, startLimit } from "./engine.js";
 import { startHelper, type RunInEngine } from "./helper-container.js";
 import { containerUser } from "./host-files.js";
 import type { ToxiproxyImage } from "./images.js";
@@ -90,12 +89,9 @@ export class ProxyContainer {
   async start(signal: AbortSignal): Promise<void> {
     const { docker } = this.options;
     const container = this.container();
-    const output = await ask("read Toxiproxy's output", () =>
-      container.attach({ stream: true, stdout: true, stderr: true }),
-    );
-    this.#log.attach(docker, output as unknown as Readable);
+    await this.#log.follow(docker, container, "Toxiproxy");
     await ask("start Toxiproxy", (abortSignal) => container.start({ abortSignal }), startLimit);
-    const { NetworkSettings } = await ask("inspect Toxiproxy", (abortSignal) => container.inspect({ abortSignal }));
+    const { NetworkSettings } = await inspect(container, "Toxiproxy");
     this.#ports = publishedPorts(NetworkSettings.Ports);
     this.#tools = new NamespaceTools(
       docker,
@@ -122,7 +118,7 @@ export class ProxyContainer {
         return response.ok;
       }).catch(() => false);
       if (answered) return;
-      const { State } = await ask("inspect Toxiproxy", (abortSignal) => this.container().inspect({ abortSignal }));
+      const { State } = await inspect(this.container(), "Toxiproxy");
       if (!State.Running || performance.now() > deadline) {
         const how = State.Running ? `did not answer within ${apiReadyMs} ms` : `ended with code ${State.ExitCode}`;
         throw new ClusterError(
@@ -148,13 +144,11 @@ export class ProxyContainer {
   }
 
   tools(): NamespaceTools {
-    if (this.#tools === null) throw new ClusterError("Toxiproxy has not been started");
-    return this.#tools;
+    return made(this.#tools, "Toxiproxy");
   }
 
   container(): Docker.Container {
-    if (this.#container === null) throw new ClusterError("Toxiproxy has no container yet");
-    return this.#container;
+    return made(this.#container, "Toxiproxy");
   }
 
   logTail(): Promise<readonly string[]> {

@@ -1,4 +1,4 @@
-// Runs a program inside a container and collects its output.
+// Runs a program inside a container.
 import { PassThrough } from "node:stream";
 import type Docker from "dockerode";
 import { ClusterError } from "../cluster/index.js";
@@ -6,22 +6,35 @@ import { ask } from "./engine.js";
 
 const callTimeoutMs = 8_000;
 const maxOutputBytes = 1 << 20;
+const maxQuotedCharacters = 400;
 
-export interface ExecResult {
-  readonly output: string;
-  readonly errors: string;
-  readonly exitCode: number | null;
+/** Starts a command that reads requests. `answers` has its output, with its errors if `withErrors`. */
+export async function converse(
+  docker: Docker,
+  container: Docker.Container,
+  { command, what, withErrors }: { readonly command: string[]; readonly what: string; readonly withErrors: boolean },
+) {
+  const options = { Cmd: command, AttachStdin: true, AttachStdout: true, AttachStderr: withErrors };
+  const exec = await ask(what, (abortSignal) => container.exec({ ...options, abortSignal }));
+  const requests = await ask(what, () => exec.start({ hijack: true, stdin: true }));
+  const answers = new PassThrough();
+  docker.modem.demuxStream(requests, answers, answers);
+  for (const event of ["end", "close"]) requests.once(event, () => answers.end());
+  return { requests, answers };
 }
 
-/** Returns any exit code. Rejects if the program cannot start or takes over eight seconds. */
+/**
+ * Runs JavaScript with its arguments, and returns its output. Rejects if it cannot start, fails, or
+ * takes over eight seconds.
+ */
 export async function runInside(
   docker: Docker,
   container: Docker.Container,
-  command: readonly string[],
+  script: readonly [program: string, ...args: string[]],
   what: string,
-): Promise<ExecResult> {
+): Promise<string> {
   const exec = await ask(what, (abortSignal) =>
-    container.exec({ Cmd: [...command], AttachStdout: true, AttachStderr: true, abortSignal }),
+    container.exec({ Cmd: ["node", "-e", ...script], AttachStdout: true, AttachStderr: true, abortSignal }),
   );
   const stream = await ask(what, () => exec.start({ hijack: true, stdin: false }));
   const [output, errors] = [new PassThrough(), new PassThrough()];
@@ -41,5 +54,8 @@ export async function runInside(
     stream.once("error", reject);
   }).finally(() => clearTimeout(late));
   const { ExitCode } = await ask(what, (abortSignal) => exec.inspect({ abortSignal }));
-  return { ...printed, exitCode: ExitCode };
+  if (ExitCode === 0) return printed.output;
+  throw new ClusterError(
+    `could not ${what}: ${(printed.errors || printed.output).trim().slice(0, maxQuotedCharacters)}`,
+  );
 }

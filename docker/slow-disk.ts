@@ -63,10 +63,7 @@ console.log(JSON.stringify({ tookMs }));
 
 /** Measures a write. Rejects if the container is down or has no Node.js. */
 export async function probeWrites(docker: Docker, container: Docker.Container, bytes: number): Promise<WriteProbe> {
-  const command = ["node", "-e", program, `${dataDirectory}/.minos-probe`, String(bytes)];
-  const { output, errors } = await runInside(docker, container, command, "try the disk");
-  const found = /"tookMs":([\d.]+)/.exec(output)?.[1];
-  if (found === undefined)
-    throw new ClusterError(`the disk could not be tried: ${(errors || output).trim().slice(0, 200)}`);
-  return { bytes, tookMs: Number(found) };
+  const script = [program, `${dataDirectory}/.minos-probe`, String(bytes)] as const;
+  const output = await runInside(docker, container, script, "try the disk");
+  return { bytes, ...(JSON.parse(output) as Pick<WriteProbe, "tookMs">) };
 }

@@ -1,12 +1,11 @@
 // A helper program that reads socket counters and tries connections in a container's network
 // namespace. It keeps running, because each exec costs 0.1 s, or seconds on a busy machine.
-import type { Duplex } from "node:stream";
+import type { Readable, Writable } from "node:stream";
 import { createInterface } from "node:readline";
-import { PassThrough } from "node:stream";
 import type Docker from "dockerode";
 import { ClusterError } from "../cluster/index.js";
 import type { SsReading } from "../toxiproxy/index.js";
-import { ask } from "./engine.js";
+import { converse } from "./run-inside.js";
 
 const dialTimeoutMs = 2_000;
 const callTimeoutMs = 8_000;
@@ -114,19 +113,16 @@ class Session {
   #ended = false;
 
   static async open(docker: Docker, container: Docker.Container): Promise<Session> {
-    const options = { Cmd: ["node", "-e", program], AttachStdin: true, AttachStdout: true, AttachStderr: false };
-    const exec = await ask("prepare the socket counters", (abortSignal) => container.exec({ ...options, abortSignal }));
-    const stream = await ask("start the socket counters", () => exec.start({ hijack: true, stdin: true }));
-    return new Session(docker, stream);
+    const helper = { command: ["node", "-e", program], what: "start the socket counters", withErrors: false };
+    const { requests, answers } = await converse(docker, container, helper);
+    return new Session(requests, answers);
   }
 
   private constructor(
-    docker: Docker,
-    private readonly stream: Duplex,
+    private readonly stream: Writable,
+    answers: Readable,
   ) {
-    const output = new PassThrough();
-    docker.modem.demuxStream(stream, output, new PassThrough().resume());
-    createInterface({ input: output }).on("line", (line) => this.#read(line));
+    createInterface({ input: answers }).on("line", (line) => this.#read(line));
     stream.on("error", () => undefined);
     stream.once("close", () => this.close("it ended"));
     stream.once("end", () => this.close("it ended"));

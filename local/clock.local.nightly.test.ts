@@ -66,7 +66,7 @@ test("without the library the fault is refused with what to install", async () =
 testWithFaketime("a run that did not ask for it has no clock to change", async () => {
   await withCluster({}, async (cluster) => {
     await expect(partOf(cluster, "clocks").set(n1, { how: "jump", offsetMs: 1_000 })).rejects.toThrow(
-      "without a clock",
+      "not been booted with clocks",
     );
   });
 });

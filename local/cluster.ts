@@ -7,6 +7,7 @@ import {
   type BootReport,
   type Cluster,
   type Inspection,
+  made,
   type NodeName,
   operatingSystem,
   type OperatingSystem,
@@ -69,7 +70,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
       throw new ClusterError("only Linux can count the bytes of a real Toxiproxy", "use the built-in proxy");
     await this.#prepare();
     const server = await this.#startProxies();
-    await this.#switchboard.open(this.#portsOrThrow().shared);
+    await this.#switchboard.open(made(this.#ports, "ports").shared);
     for (const member of this.realNodes.values()) {
       signal.throwIfAborted();
       if (this.stage === "torn-down") throw new ClusterError("the cluster was torn down while it booted");
@@ -83,7 +84,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
   }
 
   adminAddress(node: NodeName): Address {
-    return this.#portsOrThrow().listen(node, this.options.system.ports.admin);
+    return made(this.#ports, "ports").listen(node, this.options.system.ports.admin);
   }
 
   readonly inspection: Inspection = {
@@ -159,9 +160,8 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
   }
 
   async #startProxies(): Promise<RunningProxyServer> {
-    const ports = this.#portsOrThrow();
-    const registration = this.#registration;
-    if (registration === null) throw new Error("the run is not registered");
+    const ports = made(this.#ports, "ports");
+    const registration = made(this.#registration, "a record");
     const { system, proxy = "builtin" } = this.options;
     const choice =
       proxy === "builtin"
@@ -199,10 +199,5 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
   /** Kills all children synchronously, for the exit handler. */
   #killNow(): void {
     for (const child of this.#registration?.survivors(this.#os.processesSync()) ?? []) sendSignal(child, "SIGKILL");
-  }
-
-  #portsOrThrow(): PortPlan {
-    if (this.#ports === null) throw new ClusterError("the cluster has not been booted");
-    return this.#ports;
   }
 }

@@ -2,11 +2,12 @@
 // error goes to its log, with the time of arrival.
 import { spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { once } from "node:events";
-import { appendFileSync, closeSync, mkdirSync, openSync } from "node:fs";
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
 import {
   ClusterError,
+  LimitedFile,
   logFile,
   LogTimes,
   logTimesFile,
@@ -39,8 +40,6 @@ export interface NodeProgramOptions {
 export const lineBytesAtMost = 32 * 2 ** 20;
 /** A process that the program left behind can keep its pipes open for ever. */
 const lastOutputMs = 200;
-/** A log ends here, because a program in a loop would fill the disk. */
-const logBytesAtMost = 256 * 2 ** 20;
 
 interface Life {
   readonly child: ChildProcessWithoutNullStreams;
@@ -51,9 +50,8 @@ interface Life {
 }
 
 export class NodeProgram {
-  readonly #log: number;
+  readonly #log: LimitedFile;
   readonly #times: LogTimes;
-  #logBytes = 0;
   #life: Life | null = null;
   #starts = 0;
   #unsent = "";
@@ -62,9 +60,13 @@ export class NodeProgram {
   #paused: readonly number[] = [];
 
   constructor(private readonly options: NodeProgramOptions) {
-    const { directory, emit } = options;
+    const { node, directory, emit } = options;
     mkdirSync(join(directory, "data"), { recursive: true });
-    this.#log = openSync(join(directory, logFile), "a");
+    this.#log = new LimitedFile(join(directory, logFile), (reason) =>
+      emit({ type: "error", detail: `the log of ${node} ends here: ${reason}` }),
+    );
+    // A silent node has a log too.
+    this.#log.append(Buffer.alloc(0));
     this.#times = new LogTimes(join(directory, logTimesFile), (detail) => emit({ type: "notice", detail }));
   }
 
@@ -165,7 +167,7 @@ export class NodeProgram {
     await Promise.race([this.#life?.ended, elapse(limitMs, undefined, { ref: false })]);
     for (const stream of this.#life?.child.stdio ?? []) stream?.destroy();
     this.#times.close();
-    closeSync(this.#log);
+    this.#log.close();
     return this.#life?.isOver !== false;
   }
 
@@ -182,8 +184,8 @@ export class NodeProgram {
     if (!isWindows) signalAll(child, "SIGKILL");
     await Promise.race([closed, elapse(lastOutputMs, undefined, { ref: false })]);
     for (const stream of child.stdio) stream?.destroy();
-    const { node, directory, emit } = this.options;
-    const logTail = expected ? [] : await readTail(join(directory, logFile));
+    const { node, emit } = this.options;
+    const logTail = expected ? [] : await readTail(this.#log.path);
     life.isOver = true;
     emit({ type: "exited", node, code: child.exitCode, signal: child.signalCode, expected, logTail });
   }
@@ -200,17 +202,7 @@ export class NodeProgram {
 
   #keep(bytes: Buffer): void {
     this.options.onError(bytes.toString());
-    if (this.#logBytes >= logBytesAtMost) return;
-    const { node, emit } = this.options;
-    try {
-      appendFileSync(this.#log, bytes);
-      this.#logBytes += bytes.length;
-      this.#times.grown(this.#logBytes, steadyUnixMs(), steadyUnixMs());
-      if (this.#logBytes >= logBytesAtMost) throw new Error(`it has reached ${logBytesAtMost / 2 ** 20} MiB`);
-    } catch (error) {
-      this.#logBytes = Infinity;
-      emit({ type: "error", detail: `the log of ${node} ends here: ${messageOf(error)}` });
-    }
+    if (this.#log.append(bytes)) this.#times.grown(this.#log.bytes, steadyUnixMs(), steadyUnixMs());
   }
 }
 
