@@ -1,7 +1,7 @@
-// The parts of `npm run bench:checker` that need their own process: cold checks, large histories
-// and the live verdict. The only argument is the task as JSON. The answer is one line of JSON.
-import { createIncrementalChecker, decide } from "../checker/index.js";
-import { eventsOf, registerHistory, type RegisterHistoryOptions } from "./checker-histories.js";
+// The parts of `npm run bench:checker` that need their own process: cold checks and large
+// histories. The only argument is the task as JSON. The answer is one line of JSON.
+import { decide } from "../checker/index.js";
+import { registerHistory, type RegisterHistoryOptions } from "./checker-histories.js";
 import type { PeerHistory } from "./checker-peer.js";
 import { recordedHistory } from "./checker-recorded.js";
 
@@ -9,8 +9,7 @@ export type ChildTask =
   /** Each recorded history once, in this order. */
   | { readonly task: "cold-recorded"; readonly names: readonly string[] }
   | { readonly task: "cold-generated"; readonly options: RegisterHistoryOptions }
-  | { readonly task: "large"; readonly options: RegisterHistoryOptions; readonly repeat: number }
-  | { readonly task: "live"; readonly options: RegisterHistoryOptions };
+  | { readonly task: "large"; readonly options: RegisterHistoryOptions; readonly repeat: number };
 
 export interface LargeAnswer {
   readonly valid: boolean | "unknown";
@@ -20,24 +19,6 @@ export interface LargeAnswer {
   /** Growth of the resident set over what it was with the history in memory. */
   readonly growthMb: number;
 }
-
-export interface LiveAnswer {
-  readonly valid: boolean | "unknown";
-  readonly events: number;
-  readonly ms: number;
-  /** Heap in use after a collection, beyond the history's own. */
-  readonly heaps: readonly HeapAt[];
-}
-
-export interface HeapAt {
-  readonly events: number;
-  /** Events so far that left an operation's outcome unknown. */
-  readonly unknowns: number;
-  readonly heapMb: number;
-}
-
-/** Events between two measurements of the heap. */
-const checkpoint = 1_000_000;
 
 function timed(history: PeerHistory): number {
   const started = performance.now();
@@ -71,34 +52,6 @@ function large(options: RegisterHistoryOptions, repeat: number): LargeAnswer {
   return { valid, engine, ms, sortMs, growthMb };
 }
 
-function live(options: RegisterHistoryOptions): LiveAnswer {
-  const events = eventsOf(registerHistory(options));
-  const checker = createIncrementalChecker("cas-register", { initial: null });
-  // The second collection frees what the first only finalises.
-  const heapMb = (): number => {
-    globalThis.gc?.();
-    globalThis.gc?.();
-    return process.memoryUsage().heapUsed / 2 ** 20;
-  };
-  const empty = heapMb();
-  const heaps: HeapAt[] = [];
-  let unknowns = 0;
-  let ms = 0;
-  for (let from = 0; from < events.length;) {
-    const to = Math.min(from + checkpoint, events.length);
-    const started = performance.now();
-    for (let at = from; at < to; at++) {
-      const event = events[at];
-      if (event !== undefined) checker.feed(event);
-    }
-    ms += performance.now() - started;
-    for (let at = from; at < to; at++) if (events[at]?.type === "info") unknowns += 1;
-    heaps.push({ events: to, unknowns, heapMb: heapMb() - empty });
-    from = to;
-  }
-  return { valid: checker.end().valid, events: events.length, ms, heaps };
-}
-
 function run(task: ChildTask): unknown {
   switch (task.task) {
     case "cold-recorded": {
@@ -109,8 +62,6 @@ function run(task: ChildTask): unknown {
       return timed(registerOf(task.options));
     case "large":
       return large(task.options, task.repeat);
-    case "live":
-      return live(task.options);
   }
 }
 

@@ -5,9 +5,9 @@
 //   --histories N    generated histories for each row (default 20)
 //   --timeout S      limit of one check by Porcupine (default 30 s); its memory limit is 4 GiB
 //   --hopeless N     seeds that Porcupine gets in rows that it cannot answer (default 2)
-//   --largest N      operations of the largest history, and live events (default 10000000)
+//   --largest N      operations of the largest history (default 10000000)
 //   --runs DIR       the stored runs to judge (default store)
-//   --only A,B       sections: recorded, stored, generated, large, live
+//   --only A,B       sections: recorded, stored, generated, large
 //   --write          replace this part of bench/RESULTS.md
 //
 // Both use one thread (GOMAXPROCS=1). The times include validating the input and verifying the
@@ -15,7 +15,7 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { parseArgs, promisify } from "node:util";
-import type { ChildTask, LargeAnswer, LiveAnswer } from "./checker-child.js";
+import type { ChildTask, LargeAnswer } from "./checker-child.js";
 import { registerHistory, type RegisterHistoryOptions } from "./checker-histories.js";
 import { Porcupine, type PeerHistory, type PeerResult } from "./checker-peer.js";
 import { etcdNames, haveRecorded, kvNames, recordedHistory } from "./checker-recorded.js";
@@ -32,7 +32,7 @@ const { values: flags } = parseArgs({
     hopeless: { type: "string", default: "2" },
     largest: { type: "string", default: "10000000" },
     runs: { type: "string", default: "store" },
-    only: { type: "string", default: "recorded,stored,generated,large,live" },
+    only: { type: "string", default: "recorded,stored,generated,large" },
     write: { type: "boolean", default: false },
   },
 });
@@ -254,32 +254,6 @@ async function largeSection(): Promise<readonly string[]> {
   ];
 }
 
-async function liveSection(): Promise<readonly string[]> {
-  const rows: string[][] = [];
-  for (const unknownShare of [0, 0.01]) {
-    progress(`live, ${largest} events, ${unknownShare * 100} % unknown`);
-    const options = { seed: 1, operations: largest / 2, clients: 16, values: "unique", unknownShare } as const;
-    const { valid, events, ms, heaps } = await inChild<LiveAnswer>({ task: "live", options }, 16_384);
-    const first = heaps[0];
-    const last = heaps.at(-1);
-    // The growth between the first and the last measurement.
-    const unknowns = (last?.unknowns ?? 0) - (first?.unknowns ?? 0);
-    const slope = (last?.heapMb ?? 0) - (first?.heapMb ?? 0);
-    rows.push([
-      `${unknownShare * 100} %`,
-      String(valid),
-      events.toLocaleString("en"),
-      Math.round(events / (ms / 1000)).toLocaleString("en"),
-      `${first?.heapMb.toFixed(1) ?? "–"} MB`,
-      `${last?.heapMb.toFixed(1) ?? "–"} MB`,
-      unknowns === 0 ? "–" : `${((slope * 2 ** 20) / unknowns).toFixed(0)} bytes`,
-    ]);
-    progress(rows.at(-1)?.join(" | ") ?? "");
-  }
-  const head = ["unknown", "verdict", "events", "events/s", "heap after 1M", "heap at the end", "for each unknown"];
-  return ["### Live verdict, one event at a time", "", ...table(head, rows)];
-}
-
 function storedSection(folder: string): readonly string[] {
   progress(`stored runs in ${folder}`);
   return ["### Histories that `minos run` recorded", "", ...judgeStoredRuns(folder), ""];
@@ -292,7 +266,7 @@ function heading(porcupine: Porcupine | null): readonly string[] {
     `Command: \`npm run bench:checker\`. Machine: ${machine()}, ${porcupine?.version ?? "no Porcupine"}.`,
     "",
     `- Generated rows have ${seeds.length} seeds. Porcupine gets only ${flags.hopeless} in rows that it cannot answer, and is stopped after ${flags.timeout} s.`,
-    `- The largest history has ${largest.toLocaleString("en")} operations. The live rows have that many events.`,
+    `- The largest history has ${largest.toLocaleString("en")} operations.`,
     `- Both checkers use one thread. Times are medians of ${repeat} checks after ${warmUp} to warm up, in one process.`,
     `- Recorded histories warm up for ${roundsOfRecorded.toLocaleString("en-US")} rounds. "Cold" is the first check in a new process.`,
     "",
@@ -306,7 +280,6 @@ try {
     stored: () => Promise.resolve(storedSection(flags.runs)),
     generated: () => generatedSection(porcupine),
     large: largeSection,
-    live: liveSection,
   };
   const lines = [...heading(porcupine)];
   for (const name of flags.only.split(",")) {

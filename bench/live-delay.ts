@@ -1,72 +1,67 @@
-// Measures how soon the live checker reports a violation.
-//   npm run bench:live-delay -- [runs, default 50]
-// Each run feeds a generated history with a stale read to a running worker, in real time. It has
-// 12 clients on one key, a few thousand operations per second, and 2 % unknown outcomes.
-// Prints the delays after the deciding event and after the stale read's return. It also prints
-// this process's timer lag, which the machine causes and not the checker.
-import { setTimeout as elapse } from "node:timers/promises";
-import type { LiveVerdict } from "../checker/index.js";
-import { watchInWorker } from "../checker/index.js";
-import { eventsOf, registerHistory } from "./checker-histories.js";
+// Measures how soon a run sees a violation, and what the checks cost until then.
+//   npm run bench:live-delay -- [operations, default 1000000]
+// Each row feeds a generated history of one key, with a stale read in its last quarter, to the code
+// that watches a real run. The clock skips the pauses, but the checks take their true time.
+import { linearizable } from "../checker/index.js";
+import type { HistoryEvent } from "../history/index.js";
+import { watchPrefix } from "../run/watch-prefix.js";
+import { eventsOf, registerHistory, type RegisterHistoryOptions } from "./checker-histories.js";
 import { quantile } from "./results.js";
 
-interface Delays {
-  readonly afterEventMs: number;
-  readonly afterReturnMs: number;
-  readonly latestTimerMs: number;
-}
-
-async function run(seed: number): Promise<Delays | null> {
-  const events = eventsOf(
-    registerHistory({ seed, operations: 1_500, clients: 12, values: "unique", unknownShare: 0.02, staleRead: true }),
-  );
-  const heard: { readonly verdict: LiveVerdict; readonly decidedByNs: number; readonly atMs: number }[] = [];
-  const live = watchInWorker({
-    model: "cas-register",
-    initial: null,
-    onVerdict: (verdict, decidedByNs) => {
-      heard.push({ verdict, decidedByNs: decidedByNs ?? 0, atMs: performance.now() });
-    },
+function measure(options: RegisterHistoryOptions): string {
+  const operations = registerHistory({ ...options, staleRead: true });
+  const correct = registerHistory(options);
+  const staleNs = operations.find(
+    ({ output }, at) => JSON.stringify(output) !== JSON.stringify(correct[at]?.output),
+  )?.returnNs;
+  const events: HistoryEvent[] = [];
+  const checksMs: number[] = [];
+  const state: { listener?: (event: HistoryEvent) => void; timer?: { atNs: number; look: () => void }; end?: string } =
+    {};
+  let [eventNs, lookBeganMs] = [0, NaN];
+  const now = (): number => eventNs + (Number.isNaN(lookBeganMs) ? 0 : (performance.now() - lookBeganMs) * 1e6);
+  watchPrefix({
+    checkers: [linearizable("cas-register")],
+    known: { initial: null },
+    recorder: { events, subscribe: (listener) => ((state.listener = listener), () => undefined) },
+    clock: { now, at: (atNs, look) => ((state.timer = { atNs, look }), () => undefined) },
+    isVirtual: false,
+    onViolation: () => (state.end = `${((now() - (staleNs ?? NaN)) / 1e9).toFixed(2)} s`),
+    onGivenUp: (why) => (state.end = why),
   });
-  for (const event of events.slice(0, 1)) live.feed(event);
-  while (live.behind > 0) await elapse(1);
-  const fedAtMs = new Map<number, number>();
-  const startedMs = performance.now();
-  let latestTimerMs = 0;
-  let at = 1;
-  while (at < events.length && heard.length === 0) {
-    const beforeMs = performance.now();
-    await elapse(1);
-    latestTimerMs = Math.max(latestTimerMs, performance.now() - beforeMs - 1);
-    for (; at < events.length; at++) {
-      const event = events[at];
-      if (event === undefined) break;
-      const timeNs = "time" in event ? event.time : 0;
-      if (timeNs / 1e6 > performance.now() - startedMs) break;
-      fedAtMs.set(timeNs, performance.now());
-      live.feed(event);
-    }
+  for (const event of eventsOf(operations)) {
+    if ("time" in event) eventNs = event.time;
+    events.push(event);
+    state.listener?.(event);
+    const { timer } = state;
+    if (timer === undefined || timer.atNs > eventNs) continue;
+    delete state.timer;
+    lookBeganMs = performance.now();
+    timer.look();
+    checksMs.push(performance.now() - lookBeganMs);
+    lookBeganMs = NaN;
+    if (state.end !== undefined) break;
   }
-  await live.end();
-  const [found] = heard;
-  if (found === undefined || found.verdict.valid !== false) return null;
-  const since = (timeNs: number): number => found.atMs - (fedAtMs.get(timeNs) ?? 0);
-  const afterReturnMs = since(found.verdict.violation.operation.returnNs ?? 0);
-  return { afterEventMs: since(found.decidedByNs), afterReturnMs, latestTimerMs };
+  const share = (100 * checksMs.reduce((sum, ms) => sum + ms, 0)) / (eventNs / 1e6);
+  const lastMs = checksMs.pop() ?? 0;
+  const cells = [
+    `${options.values}, ${100 * options.unknownShare} % unknown`,
+    Math.round(events.length / 2).toLocaleString("en"),
+    Math.round(events.length / 2 / (eventNs / 1e9)).toLocaleString("en"),
+    state.end ?? "not seen",
+    `${share.toFixed(1)} %`,
+    ...[quantile(checksMs, 0.5), quantile(checksMs, 1), lastMs].map((ms) => `${ms.toFixed(1)} ms`),
+  ];
+  return `| ${cells.join(" | ")} |`;
 }
 
-function percentiles(values: readonly number[]): string {
-  const at = (share: number): string => quantile(values, share).toFixed(1);
-  return `p50 ${at(0.5)} ms, p99 ${at(0.99)} ms, greatest ${at(1)} ms`;
-}
-
-const runs = Number(process.argv[2] ?? 50);
-const seen: Delays[] = [];
-for (let seed = 1; seed <= runs; seed++) {
-  const delays = await run(seed);
-  if (delays !== null) seen.push(delays);
-}
-console.log(`${seen.length} of ${runs} runs ended with a violation`);
-console.log(`after the last event waited for: ${percentiles(seen.map(({ afterEventMs }) => afterEventMs))}`);
-console.log(`after the offending return:      ${percentiles(seen.map(({ afterReturnMs }) => afterReturnMs))}`);
-console.log(`latest timer of a run:           ${percentiles(seen.map(({ latestTimerMs }) => latestTimerMs))}`);
+const operations = Number(process.argv[2] ?? 1_000_000);
+console.log("| values | operations | each second | seen after | of a core | median check | longest | the last |");
+console.log("| --- | --: | --: | --: | --: | --: | --: | --: |");
+for (const [values, unknownShare] of [
+  ["unique", 0],
+  ["unique", 0.01],
+  [8, 0],
+  [8, 0.001],
+] as const)
+  console.log(measure({ seed: 1, operations, clients: 12, values, unknownShare }));

@@ -1,5 +1,5 @@
 // The checkers that a workload can choose from.
-import { transactionModels, type HistoryEvent, type TransactionModel } from "../history/index.js";
+import { transactionModels, type HistoryEvent, type Operation, type TransactionModel } from "../history/index.js";
 import { checkCounter } from "./checkers/counter.js";
 import { checkDelivery } from "./checkers/delivery.js";
 import { checkDurability } from "./checkers/durability.js";
@@ -16,6 +16,7 @@ import type { Measure } from "./common/measure.js";
 import type { AnyModel } from "./common/model.js";
 import { canonical } from "./common/values.js";
 import type { CheckerResult, Result, Violation } from "./common/verdict.js";
+import { GrowingHistory } from "./linearizability/growing-history.js";
 import { checkLinearizability, type LinearizabilityResult } from "./linearizability/linearizability.js";
 import * as models from "./models/index.js";
 import { measureCorruptions } from "./strength/corruptions.js";
@@ -52,11 +53,16 @@ export function linearizable(model: string | AnyModel): Checker {
     const result = search(run, chosen);
     return result.valid === true ? { ...result, measures: corruptionsOf(run, chosen, result) } : result;
   };
+  const growing = new WeakMap<readonly Operation[], GrowingHistory>();
   return {
     name,
     question: `whether the answers are linearizable for the model \`${chosen.name}\``,
     ...(models.modelNamed(chosen.name) === chosen ? { model: chosen.name } : {}),
-    checkPrefix: (run) => search(run, chosen),
+    checkPrefix({ operations, initial, budget }) {
+      const history = growing.get(operations) ?? new GrowingHistory(chosen, initial);
+      growing.set(operations, history);
+      return history.check(operations, budget);
+    },
     check(run) {
       const searched = resultsOf({ name, check: measured }, run);
       // The further checkers would misread operations that the model rejects.
@@ -136,13 +142,14 @@ export function isolation(level: IsolationLevel | "planned", model: TransactionM
   if (!transactionModels.includes(model))
     throw new Error(`model "${model}" is not one of ${transactionModels.join(", ")}`);
   const name = "isolation";
-  const check = (run: Recorded) => checkIsolation(level === "planned" ? run : { ...run, isolation: level }, model);
+  const atLevel = (run: Recorded): Recorded => (level === "planned" ? run : { ...run, isolation: level });
+  const check = (run: Recorded): Result => checkIsolation(atLevel(run), model);
   return {
     name,
     question: `whether the transactions of the model \`${model}\` satisfy the isolation level`,
     model,
     ...(level === "planned" ? {} : { level }),
-    checkPrefix: check,
+    checkPrefix: (run) => checkIsolation(atLevel(run), model, true),
     check(run) {
       const results = resultsOf({ name, check }, run);
       // Only the final reads of a settled run must show every append.

@@ -7,15 +7,20 @@ import {
   type JsonValue,
   type Operation,
 } from "../history/index.js";
-import type { BudgetLimits } from "./common/budget.js";
+import { Budget, type BudgetLimits } from "./common/budget.js";
 import type { AnyFunctions, DefinedModel, FunctionTable } from "./models/define-model.js";
 import type { EngineName } from "./engines/engine.js";
 import { byClock } from "./explain/in-words.js";
 import { splitByKey, validateOperations, type KeyHistory } from "./common/keys.js";
-import { joinKeys, malformedResult, type LinearizabilityResult } from "./linearizability/linearizability.js";
+import {
+  checkLinearizability,
+  explainedKeys,
+  joinKeys,
+  malformedResult,
+  type LinearizabilityResult,
+} from "./linearizability/linearizability.js";
 import { resolveModel } from "./models/index.js";
 import type { AnyModel } from "./common/model.js";
-import { judgeParts } from "./parallel/judge-parts.js";
 
 /**
  * One operation, as your test or tool records it.
@@ -60,25 +65,16 @@ export interface CheckOptions {
   readonly budget?: BudgetLimits;
   /** Default: chosen for each key, and reported in the key's result. */
   readonly engine?: EngineName;
-  /**
-   * Aborts the check and rejects the promise with the signal's reason.
-   * Worker threads stop at once. The caller's thread stops between two keys.
-   */
+  /** Ends the check between two keys, and rejects the promise with the signal's reason. */
   readonly signal?: AbortSignal;
   /** Called after each key. */
   readonly onProgress?: (progress: CheckProgress) => void;
   /** Time for explaining one key's violation. Default 5,000. */
   readonly explainMs?: number;
-  /**
-   * The number of worker threads for hard keys. Default: one for each processor.
-   * With 0, or with your own model and no `modelModule`, everything runs in the caller's thread.
-   */
-  readonly threads?: number;
-  /** The module and export name of your own model, so that worker threads can import it. */
-  readonly modelModule?: { readonly url: string; readonly exported: string };
-  /** Finish hard keys even if another key has a violation. By default they stay unknown. */
-  readonly everyKey?: boolean;
 }
+
+/** After this time, the check yields to the event loop between two keys. */
+const sliceMs = 20;
 
 /**
  * Checks whether a history is linearizable. The result's `valid` is:
@@ -108,7 +104,7 @@ export async function check(
   const { signal } = options;
   signal?.throwIfAborted();
   const chosen = resolveModel(model);
-  const startedMs = performance.now();
+  const whole = new Budget(options.budget);
   let operations: readonly Operation[];
   try {
     operations = operationsIn(history);
@@ -120,25 +116,28 @@ export async function check(
   const parts = splitByKey(operations, chosen.partition);
   const results = new Map<KeyHistory, LinearizabilityResult>();
   const totals = { operationsJudged: 0, violations: 0, configurations: 0 };
-  await judgeParts(parts, chosen, {
-    ...options,
-    initial: options.initial ?? initialOf(history),
-    startedMs,
-    onVisited: (configurations) => {
-      totals.configurations += configurations;
-    },
-    onJudged: (part, result) => {
-      results.set(part, result);
-      totals.operationsJudged += part.operations.length;
-      if (result.valid === false) totals.violations += 1;
-      options.onProgress?.({
-        keys: parts.length,
-        keysJudged: results.size,
-        operations: operations.length,
-        ...totals,
-      });
-    },
-  });
+  const initial = options.initial ?? initialOf(history);
+  const onVisited = (configurations: number): void => void (totals.configurations += configurations);
+  let sliceBeganMs = performance.now();
+  // Judge small keys first, so that a hard key cannot use up their time.
+  for (const part of parts.toSorted((left, right) => left.operations.length - right.operations.length)) {
+    if (performance.now() - sliceBeganMs > sliceMs) {
+      await new Promise((resolve) => setImmediate(resolve));
+      sliceBeganMs = performance.now();
+    }
+    signal?.throwIfAborted();
+    const result = checkLinearizability(part.operations, chosen, {
+      ...options,
+      initial,
+      budget: { ...options.budget, timeMs: whole.leftMs },
+      explainKeys: Math.max(0, explainedKeys - totals.violations),
+      watch: { signal, onVisited },
+    });
+    results.set(part, result);
+    totals.operationsJudged += part.operations.length;
+    if (result.valid === false) totals.violations += 1;
+    options.onProgress?.({ keys: parts.length, keysJudged: results.size, operations: operations.length, ...totals });
+  }
   const clock = isDocument(history) ? history.reading.clock : "times";
   return byClock(joinKeys(parts.flatMap((part) => results.get(part) ?? [])), operations, clock);
 }

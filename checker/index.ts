@@ -2,22 +2,11 @@
 // work. `judge` combines all checkers. `check` judges linearizability for any history and model,
 // and `checkLinearizability` is its synchronous form. The verifier checks their answers.
 export { Budget, BudgetExhausted, type BudgetLimits, type BudgetName, type BudgetWatch } from "./common/budget.js";
-export {
-  createIncrementalChecker,
-  type IncrementalBudget,
-  type IncrementalChecker,
-  type IncrementalOptions,
-  type LiveProgress,
-  type LiveVerdict,
-  type LiveViolation,
-} from "./live/incremental.js";
 export { atLeastOnceQueue, isolation, linearizable } from "./built-in.js";
 export { all, composed, demandChecker, resultsOf, withResults, type Checker } from "./common/checker.js";
 export * from "./programs/checkers.js";
 export { CertificateMismatch } from "./common/certificate.js";
 export { faultSpans, type FaultSpan } from "./common/faults.js";
-export { startWorker } from "../history/index.js";
-export { watchInWorker, type LiveWatch, type WatchInWorkerOptions } from "./live/watch-in-worker.js";
 export { answers as describeAnswers } from "./explain/sentence.js";
 export { formatExplanation } from "./explain/format.js";
 export { formatErrors, type ErrorCount } from "./common/errors.js";

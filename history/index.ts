@@ -12,7 +12,7 @@ export { formatEvent, parseJsonLines, type JsonLines } from "./jsonl.js";
 export * from "./malformed.js";
 export { messageOf } from "./message-of.js";
 export * from "./operation.js";
-export { operationsOf } from "./operations.js";
+export { operationsOf, Pairing } from "./operations.js";
 export * from "./random.js";
 export { InputTooLarge, InputTooSlow, maxBytesOf, readBounded, readWithin } from "./read-file.js";
 export { detectFormat, readHistory } from "./read-history.js";

@@ -20,33 +20,49 @@ interface OpenCall {
  * - times that run backwards or are not safe integers.
  */
 export function operationsOf(events: readonly HistoryEvent[]): readonly Operation[] {
-  const operations: Operation[] = [];
-  const open = new Map<number, OpenCall>();
-  const ended = new Map<number, number>();
-  let last: TimeNs = Number.MIN_SAFE_INTEGER;
-  for (const [position, event] of events.entries()) {
-    guardLimits();
-    if (event.type === "header") continue;
+  const pairing = new Pairing();
+  pairing.catchUp(events);
+  return pairing.operations;
+}
+
+/** `operationsOf` for a history that still grows. */
+export class Pairing {
+  /** A completion replaces its open operation. */
+  readonly operations: Operation[] = [];
+  readonly #open = new Map<number, OpenCall>();
+  readonly #ended = new Map<number, number>();
+  #lastNs: TimeNs = Number.MIN_SAFE_INTEGER;
+  #position = 0;
+
+  /** Takes the events that have come since the last call. */
+  catchUp(events: readonly HistoryEvent[]): void {
+    for (; this.#position < events.length; this.#position++) {
+      guardLimits();
+      const event = events[this.#position];
+      if (event !== undefined && event.type !== "header") this.#take(event, this.#position);
+    }
+  }
+
+  #take(event: Exclude<HistoryEvent, { readonly type: "header" }>, position: number): void {
     if (!Number.isSafeInteger(event.time))
       throw at(position, `time ${String(event.time)} is not a safe integer of nanoseconds`);
-    if (event.time < last) throw at(position, `time runs backwards, from ${last} to ${event.time}`);
-    last = event.time;
+    if (event.time < this.#lastNs) throw at(position, `time runs backwards, from ${this.#lastNs} to ${event.time}`);
+    this.#lastNs = event.time;
     if (event.type === "invoke") {
-      checkCall(event, position, open, ended);
-      const call: OpenCall = { event, position, index: operations.length };
-      open.set(event.process, call);
-      operations.push(operationOf(call, null, null));
+      checkCall(event, position, this.#open, this.#ended);
+      const call: OpenCall = { event, position, index: this.operations.length };
+      this.#open.set(event.process, call);
+      this.operations.push(operationOf(call, null, null));
     } else if (event.type === "ok" || event.type === "fail" || event.type === "info") {
-      const call = open.get(event.process);
+      const call = this.#open.get(event.process);
       if (call === undefined)
         throw at(position, `process ${event.process} returns from an operation that it never called`);
       checkCompletion(call, event, position);
-      open.delete(event.process);
-      if (event.type === "info") ended.set(event.process, position);
-      operations[call.index] = operationOf(call, event, position);
+      this.#open.delete(event.process);
+      if (event.type === "info") this.#ended.set(event.process, position);
+      this.operations[call.index] = operationOf(call, event, position);
     }
   }
-  return operations;
 }
 
 /** Like `operationsOf`, but errors also name the line and column. */

@@ -29,14 +29,12 @@ export type JudgedParts = Pick<RunResult, "verdict" | "coverage">;
 export interface RunToJudge {
   readonly recorded: RecordedRun;
   readonly environment: Environment | null;
-  /** Additional warnings, one sentence each. */
-  readonly warnings?: readonly string[];
 }
 
 /** Judges the stored history, and writes the verdict, faults, EDN history and report. */
 export function judgeRun(input: RunInput, directory: RunDirectory, run: RunToJudge): JudgedParts {
   const { plan, system, observer } = input;
-  const { recorded, environment, warnings = [] } = run;
+  const { recorded, environment } = run;
   observer.progress(noProgress(plan, "check"));
   const document = readStoredHistory(directory);
   const { events, torn } = document;
@@ -49,7 +47,6 @@ export function judgeRun(input: RunInput, directory: RunDirectory, run: RunToJud
       warnings: [
         ...document.warnings,
         ...(torn === null ? [] : [`line ${torn.line} of history.jsonl is torn and was dropped`]),
-        ...warnings,
       ],
     }),
   );

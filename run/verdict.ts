@@ -1,5 +1,12 @@
 // Gives the judge what a run has recorded, and the checkers of its workload, system and cluster.
-import { judge, type Checker, type JudgeInput, type NodeDecisions, type Verdict } from "../checker/index.js";
+import {
+  judge,
+  type Checker,
+  type JudgeInput,
+  type NodeDecisions,
+  type Verdict,
+  type Violation,
+} from "../checker/index.js";
 import { nodesOn, type GroupLayout, type StatusSample } from "../cluster/index.js";
 import type { HistoryEvent } from "../history/index.js";
 import { blindSpots } from "../nemesis/index.js";
@@ -19,8 +26,8 @@ export interface RecordedRun {
   readonly faults: number;
   /** The cluster's checker, if it has one. */
   readonly checker: Checker | undefined;
-  /** What the live checker saw, if it saw a violation. */
-  readonly seenLive: string | null;
+  /** The violation that a check saw while the run went on. */
+  readonly seenLive: Violation | null;
   /** Why the run ended before its time, if it did. */
   readonly cutShort: string | null;
   /** Whether a violation ended the run. Any other early end prevents a valid verdict. */
@@ -78,12 +85,12 @@ export class CheckersDisagree extends Error {
   override readonly name = "CheckersDisagree";
 }
 
-/** Throws CheckersDisagree if only the live checker found a violation. */
+/** Throws CheckersDisagree if only a prefix was not linearizable. Other checkers may be a user's. */
 export function demandAgreement({ seenLive }: RecordedRun, verdict: Verdict, directory?: string): void {
   const batch = verdict.checkers.find(({ checker }) => checker === "linearizability")?.valid;
-  if (seenLive === null || batch !== true) return;
+  if (seenLive?.checker !== "linearizability" || batch !== true) return;
   const kept = directory === undefined ? "" : `; both are kept in ${directory}`;
   throw new CheckersDisagree(
-    `the live checker saw a violation where the check of the whole history finds none: ${seenLive}${kept}`,
+    `the live checker saw a violation where the check of the whole history finds none: ${seenLive.sentence}${kept}`,
   );
 }

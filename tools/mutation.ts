@@ -1,9 +1,7 @@
 // Mutation testing of the checker with Stryker: `npm run mutation [-- verifier weaker]`. Each part
 // runs only against its own tests, so that a mutant costs a second or two.
 // Property tests try the same sample of cases as in `npm test`. A surviving
-// mutant of `live` or `corruptions` still costs several seconds.
-// Code that needs real threads is left out, because they start too slowly: checker/parallel and
-// the two worker files of checker/live. So is checker/testing.
+// mutant of `corruptions` still costs several seconds. checker/testing is left out.
 import { spawn } from "node:child_process";
 
 interface Part {
@@ -94,15 +92,6 @@ const parts: Readonly<Record<string, Part>> = {
   "general-search": {
     mutate: ["checker/engines/general-search/"],
     tests: [...engineTests, "checker/engines/general-search/*.test.ts", "checker/models/*.test.ts"],
-  },
-  live: {
-    mutate: [
-      "checker/live/",
-      "!checker/live/testing/*.ts",
-      "!checker/live/watch-in-worker.ts",
-      "!checker/live/live-worker.ts",
-    ],
-    tests: ["checker/live/*.test.ts"],
   },
 };
 

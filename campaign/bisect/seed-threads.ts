@@ -1,6 +1,6 @@
 // A pool of threads that run seeds. It is reused from commit to commit.
 import type { Worker } from "node:worker_threads";
-import { startWorker } from "../../checker/index.js";
+import { startWorker } from "../../history/index.js";
 import { resourceLimits } from "../hunt/hunt.js";
 import type { Plan } from "../../run/plan.js";
 import { isPath } from "../../plan/systems.js";

@@ -1,6 +1,6 @@
 // A hunt: seed after seed on all processors until a violation, the time limit or the last seed.
 import type { Worker } from "node:worker_threads";
-import { startWorker } from "../../checker/index.js";
+import { startWorker } from "../../history/index.js";
 import { isInShard, type Shard } from "../shards/shards.js";
 import type { HuntResult, HuntThreadData } from "./hunt-messages.js";
 import { HuntTally, type HuntProgress, type HuntReport } from "./tally.js";

@@ -11,14 +11,14 @@ import { resultOf, type CheckerResult } from "../common/verdict.js";
 import { judgeTransactions } from "../transactions/judge-transactions.js";
 import type { TransactionOptions, TransactionResult } from "../transactions/result.js";
 
-export function checkIsolation(run: Recorded, model: TransactionModel): CheckerResult {
+export function checkIsolation(run: Recorded, model: TransactionModel, onlyLevel = false): CheckerResult {
   const { events, operations, initial, clock = "times", budget = {}, watch = {} } = run;
   const asked = run.isolation ?? events.find((event) => event.type === "header")?.isolation ?? defaultIsolation;
   const level = isolationLevels.find((one) => one === asked);
   if (level === undefined) return malformed(`"${asked}" is not an isolation level`);
   try {
     const history = transactionsOf(operations, { model, initial, time: clock === "times" ? "nanoseconds" : "order" });
-    return isolationResult(history, { level, budget, watch });
+    return isolationResult(history, { level, budget, watch, onlyLevel });
   } catch (error) {
     if (error instanceof MalformedHistory) return malformed(error.message);
     throw error;

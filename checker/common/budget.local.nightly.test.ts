@@ -13,7 +13,6 @@ const script = fileURLToPath(new URL("../testing/judge-exponential.ts", import.m
  */
 const engines = [
   { engine: "configuration-sets", timeMs: 3_000, reason: /more than (100000 MiB|3000 ms)/ },
-  { engine: "live", timeMs: 3_000, reason: /more than (100000 MiB|3000 ms)/ },
   { engine: "wing-gong", timeMs: 60_000, reason: /more than 100000 MiB, or nearly all that the process may have/ },
 ];
 

@@ -101,7 +101,7 @@ export class Budget {
 
   /** Creates a budget within this one's time and memory, with its own count of configurations. */
   part(limits: BudgetLimits): Budget {
-    const left = Math.max(0, this.#deadlineMs - this.nowMs());
+    const left = this.leftMs;
     return new Budget(
       {
         timeMs: Math.min(limits.timeMs ?? left, left),
@@ -122,6 +122,10 @@ export class Budget {
 
   get spent(): number {
     return this.#spent;
+  }
+
+  get leftMs(): number {
+    return Math.max(0, this.#deadlineMs - this.nowMs());
   }
 
   get elapsedMs(): number {

@@ -20,6 +20,8 @@ export interface Checker {
   /**
    * Judges a run that is still going on. Its open operations have the outcome `info`.
    * A violation ends the run, so report only those that no later event can undo.
+   * It runs between the clients' operations, and no longer once it takes over 100 ms each time.
+   * One run always passes the same list of operations, which grows.
    */
   checkPrefix?(run: Recorded): Result;
   /** Only on checkers of Minos: the model by which `minos check` judges the stored history again. */

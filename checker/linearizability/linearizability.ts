@@ -54,6 +54,8 @@ export interface LinearizabilityOptions {
   readonly explainKeys?: number;
 }
 
+export const explainedKeys = 20;
+
 export interface LinearizabilityResult extends CheckerResult {
   readonly checker: "linearizability";
   readonly keys: readonly KeyResult[];
@@ -74,7 +76,7 @@ export function checkLinearizability(
     const one = readOneKey(operations, chosen, options.initial, scratch);
     if (one === null) return null;
     const budget = new Budget(options.budget, undefined, undefined, options.watch);
-    const explain = (options.explainKeys ?? 20) > 0;
+    const explain = (options.explainKeys ?? explainedKeys) > 0;
     return judgeKey({ key: one.key, operations }, chosen, options, budget, explain, { ...one, scratch });
   });
   if (quick !== null) return quick;
@@ -87,7 +89,7 @@ export function checkLinearizability(
   const bySize = [...split].sort((left, right) => left.operations.length - right.operations.length);
   let explained = 0;
   for (const key of bySize) {
-    const explain = explained < (options.explainKeys ?? 20);
+    const explain = explained < (options.explainKeys ?? explainedKeys);
     const result = judgeKey(key, chosen, options, budget, explain);
     explained += result.violations.length;
     judged.set(key, result);
@@ -109,7 +111,7 @@ export function joinKeys(results: readonly LinearizabilityResult[]): Linearizabi
 }
 
 /** The result for one key: a linearization, or why there is none. */
-export function resultOfKey(
+function resultOfKey(
   { key, operations }: KeyHistory,
   engine: string,
   durationMs: number,

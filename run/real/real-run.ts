@@ -35,7 +35,8 @@ import { createRealDriver } from "./real-driver.js";
 import { isDiskFull, Recording } from "./recording.js";
 import { recordLag } from "./runner-lag.js";
 import { StatusWatch } from "./status-watch.js";
-import { detailOfSeen, howSoon, watchRun, type SeenLive } from "./watch-run.js";
+import type { RecordedRun } from "../verdict.js";
+import { watchRun } from "./watch-run.js";
 
 /** `addresses.json` of a run under way: where its nodes listen for clients. */
 export interface RunAddresses {
@@ -84,7 +85,7 @@ class Execution {
   #clock = systemClock();
   #environment: Environment | null = null;
   #run: WorkloadRun | null = null;
-  #seenLive: SeenLive | null = null;
+  #seenLive: RecordedRun["seenLive"] = null;
   readonly #freeze: Freeze | null;
   teardownMs = 0;
   leftBehind: readonly string[] = [];
@@ -218,10 +219,11 @@ class Execution {
       recorder,
       loop,
       nemesis,
-      clock: this.#clock,
+      clock: driver,
+      setup: run.setup,
       onViolation: (seen) => {
-        this.#seenLive = seen;
-        this.#recording.record({ type: "runner", what: "note", detail: detailOfSeen(seen) });
+        const { key, sentence } = (this.#seenLive = seen);
+        this.#recording.record({ type: "runner", what: "note", detail: { live_violation: { key, sentence } } });
         if (this.#freeze !== null) void this.#freezeAndEnd(this.#freeze);
       },
       onEvidence: () => this.#endByViolation(),
@@ -362,11 +364,10 @@ class Execution {
       decisions: this.#decisions,
       faults: this.input.plan.nemesis.faults.length,
       checker: this.cluster.checker,
-      seenLive: this.#seenLive?.violation.sentence ?? null,
+      seenLive: this.#seenLive,
       cutShort: brokenOff,
       endedByViolation,
     };
-    const warnings = this.#seenLive === null ? [] : [howSoon(this.#seenLive)];
-    return judgeRun(this.input, this.begun.directory, { recorded, environment: this.#environment, warnings });
+    return judgeRun(this.input, this.begun.directory, { recorded, environment: this.#environment });
   }
 }

@@ -45,7 +45,7 @@ test("a stale read is seen live, ends the load at once, and the check of the who
   const deterministic = await deterministicOf(system);
   const plan = huntPlan(1000, { system, deterministic, timeLimitMs: 10_000, ratePerS: 50 });
   const { verdict, run } = await simulateAndJudge(plan, system, deterministic);
-  expect(run.seenLive).toMatch(/returned|read/);
+  expect(run.seenLive?.sentence).toMatch(/returned|read/);
   expect(run.endedByViolation).toBe(true);
   expect(run.simulatedMs).toBeLessThan(plan.time_limit_ms / 2);
   expect(verdict.violations.map((violation) => violation.class)).toContain("stale read");

@@ -1,7 +1,7 @@
 // One run in virtual time, in memory, with the same generators, run loop, nemesis and recorder as a
 // real one. It reads no clock: equal plan, build and seed give the same history, byte for byte.
 import { setMaxListeners } from "node:events";
-import { createIncrementalChecker, modelNamed, type NodeDecisions } from "../../checker/index.js";
+import type { NodeDecisions } from "../../checker/index.js";
 import type { DeterministicSystem, GroupLayout, NodeName } from "../../cluster/index.js";
 import { createRandom, Recorder, type AppendSink, type HistoryEvent } from "../../history/index.js";
 import { createExecutor, kindsWith, type Executor } from "../../nemesis/index.js";
@@ -24,6 +24,7 @@ import { createLoad } from "../listed-load.js";
 import { performPhases } from "../phases.js";
 import { RunLoop } from "../run-loop.js";
 import type { RecordedRun } from "../verdict.js";
+import { watchPrefix } from "../watch-prefix.js";
 import { DecisionCollector } from "./collect-decisions.js";
 import { judgeInvariants } from "./judge-invariants.js";
 import { ServingWatch } from "./play-scenes.js";
@@ -65,8 +66,6 @@ export interface SimulatedRun extends RecordedRun {
 
 /** A run that takes longer than its load by this much hangs. */
 const graceNs = 600e9;
-/** Limited by configurations only: time or memory would make runs depend on the machine. */
-const liveBudget = { configurations: 100_000, timeMs: 86_400_000, memoryMb: 1_000_000 };
 /** A simulated run has no date; a date would make two equal runs differ. */
 const startedAt = new Date(0);
 
@@ -85,7 +84,7 @@ class SimulatedExecution {
   readonly #stop = new AbortController();
   readonly #notes: string[] = [];
   #swarm: SwarmNemesis | null = null;
-  #seenLive: string | null = null;
+  #seenLive: RecordedRun["seenLive"] = null;
   #recorder: Recorder | null = null;
   #originNs = 0;
   #cutShort: { readonly reason: string; readonly violation: boolean } | null = null;
@@ -128,10 +127,10 @@ class SimulatedExecution {
     this.#recorder = recorder;
     this.#watch.keepFrom(this.#originNs);
     if (leaderless !== null) this.#holdElection(leaderless);
-    if (this.input.live !== false) this.#judgeLive(recorder);
     const onInterrupt = (): void => this.#cut("interrupted", false);
     signal?.addEventListener("abort", onInterrupt, { once: true });
     const run = createLoad(this.input, this.#watch.view.groups);
+    if (this.input.live !== false) this.#judgeLive(recorder, run);
     let decisions: readonly NodeDecisions[] = [];
     try {
       const limitNs = world.queue.nowNs + plan.time_limit_ms * 1e6 + graceNs;
@@ -176,23 +175,20 @@ class SimulatedExecution {
     };
   }
 
-  #judgeLive(recorder: Recorder): void {
-    const { system } = this.input;
-    const model = this.input.workload.checker.model ?? "";
-    if (modelNamed(model) === null) return;
-    const live = createIncrementalChecker(model, { initial: system.initialValue, budget: liveBudget });
-    for (const event of recorder.events) live.feed(event);
-    const unsubscribe = recorder.subscribe((event) => {
-      live.feed(event);
-      if (live.verdict.valid !== false) return;
-      const { key, sentence } = live.verdict.violation;
-      unsubscribe();
-      this.#seenLive = sentence;
-      // Defer, because the recorder is still writing the violating event.
-      this.#world.queue.after(0, () => {
+  #judgeLive(recorder: Recorder, { setup }: WorkloadRun): void {
+    const { plan, system } = this.input;
+    watchPrefix({
+      checkers: [this.input.workload.checker, system.checker],
+      known: { initial: system.initialValue, isolation: plan.isolation, setup },
+      recorder,
+      clock: createSimulatedDriver(this.#world),
+      isVirtual: true,
+      onGivenUp: (why) => this.#notes.push(why),
+      onViolation: (seen) => {
+        const { key, sentence } = (this.#seenLive = seen);
         this.#record({ type: "runner", what: "note", detail: { live_violation: { key, sentence } } });
-        if (this.input.plan.on_violation !== "continue") this.#cut(sentence, true);
-      });
+        if (plan.on_violation !== "continue") this.#cut(sentence, true);
+      },
     });
   }
 

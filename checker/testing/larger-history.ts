@@ -1,9 +1,9 @@
 // Random histories of a register that are too large for brute force: correct ones, made from a real
 // order, and the same with an answer or two changed. Ties, long operations, unknown outcomes that
 // take effect late or never, small and large domains.
-import { registerHistory } from "../../../bench/checker-histories.js";
-import type { JsonValue, Operation, Random } from "../../../history/index.js";
-import { operation } from "../../testing/builders.js";
+import { registerHistory } from "../../bench/checker-histories.js";
+import type { JsonValue, Operation, Random } from "../../history/index.js";
+import { operation } from "./builders.js";
 
 export interface LargerHistory {
   readonly operations: readonly Operation[];

@@ -1,6 +1,6 @@
 // Turns operations into events in time order. Ties come in any order that sequential clients allow,
 // and unknown outcomes come late or never.
-import type { CompleteEvent, HistoryEvent, InvokeEvent, Operation, Random } from "../../../history/index.js";
+import type { CompleteEvent, HistoryEvent, InvokeEvent, Operation, Random } from "../../history/index.js";
 
 interface Draft {
   readonly time: number;

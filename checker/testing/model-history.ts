@@ -1,8 +1,8 @@
 // Random histories of models that are not registers, made from a real order: strings, sets and
 // queues, with unknown outcomes.
-import type { JsonValue, Operation, Random } from "../../../history/index.js";
-import { canonical } from "../../common/values.js";
-import { operation } from "../../testing/builders.js";
+import type { JsonValue, Operation, Random } from "../../history/index.js";
+import { canonical } from "../common/values.js";
+import { operation } from "./builders.js";
 
 export type ModelName = "kv-append" | "set" | "queue";
 

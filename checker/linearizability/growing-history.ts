@@ -1,0 +1,145 @@
+// Judges a history again and again while it grows, at a cost that does not grow with it.
+//
+// Open operations count as unknown. If such a prefix has no linearization, no longer history has
+// one. After each check, the older part of a key's linearization is cut off, and only its state is
+// kept. If the rest has a linearization from that state, the whole key has one. If it has none,
+// the cut may have chosen the wrong order. So only a check of the whole key can accuse.
+import type { JsonValue, Operation } from "../../history/index.js";
+import { Budget, withinBudget, type BudgetLimits } from "../common/budget.js";
+import { refusedOperation } from "../common/keys.js";
+import type { AnyModel, Model } from "../common/model.js";
+import { canonical, show } from "../common/values.js";
+import { resultOf, systemViolation, type CheckerResult, type UnknownReason } from "../common/verdict.js";
+import { judgeOperations } from "../engines/engine.js";
+import { seconds } from "../explain/moments.js";
+import { casRegister } from "../models/index.js";
+
+/** One key, or one part of a model's partition. The numbers are places in the history. */
+interface Part {
+  readonly key: JsonValue;
+  readonly all: number[];
+  /** The operations behind the cut. */
+  rest: number[];
+  /** The model's state at the cut. Null before the first cut. */
+  cut: { readonly state: unknown } | null;
+  /** Why its last check gave no answer, and the size of `all` at which the next one is due. */
+  stuck: { readonly reason: UnknownReason; readonly untilSize: number } | null;
+}
+
+/** A search gets this many configurations, and some more for each operation. */
+const leastConfigurations = 100_000;
+const configurationsPerOperation = 20;
+
+const isOpen = ({ returnEvent }: Operation): boolean => returnEvent === null;
+
+export class GrowingHistory {
+  readonly #parts = new Map<string, Part>();
+  /** The parts that got a call since their last check, or had an open operation then. */
+  readonly #due = new Set<Part>();
+  #taken = 0;
+
+  /** `margin` operations stay behind each cut, because later reads may still decide their order. */
+  constructor(
+    private readonly model: AnyModel,
+    private readonly initial: JsonValue,
+    private readonly margin = 30,
+  ) {}
+
+  /**
+   * Judges all operations so far, in order of call. Since the last check, open operations may have
+   * ended and new ones may have come. `limits` bounds the time and memory of each search.
+   * A violation only names its key: the check of the finished history explains and verifies it.
+   */
+  check(operations: readonly Operation[], limits: BudgetLimits = {}): CheckerResult {
+    for (const operation of operations.slice(this.#taken)) this.#take(operation, this.#taken++);
+    const unknown: UnknownReason[] = [];
+    for (const part of this.#due) {
+      const isWaiting = part.stuck !== null && part.all.length < part.stuck.untilSize;
+      if (!isWaiting && !this.#holds(part, operations, limits)) return violated(part, operations);
+      if (part.stuck !== null) unknown.push(part.stuck.reason);
+      else if (!pick(operations, part.rest).some(isOpen)) this.#due.delete(part);
+    }
+    return resultOf("linearizability", [], undefined, unknown);
+  }
+
+  #take(operation: Operation, place: number): void {
+    const key = this.model.partition?.(operation) ?? operation.key;
+    const name = canonical(key);
+    const part = this.#parts.get(name) ?? { key, all: [], rest: [], cut: null, stuck: null };
+    this.#parts.set(name, part);
+    part.all.push(place);
+    part.rest.push(place);
+    this.#due.add(part);
+  }
+
+  /** Returns false only if the whole part has no linearization. */
+  #holds(part: Part, history: readonly Operation[], limits: BudgetLimits): boolean {
+    const operations = pick(history, part.rest);
+    const refused = refusedOperation(operations, this.model);
+    const order = refused === null ? withinBudget(() => this.#search(operations, part.cut, limits)) : null;
+    if (order === "none") {
+      if (part.cut === null) return false;
+      [part.rest, part.cut] = [[...part.all], null];
+      // The whole part may be much longer, but this is rare unless the run has a violation.
+      return this.#holds(part, history, { ...limits, timeMs: 10 * (limits.timeMs ?? Infinity) });
+    }
+    if (order === null) {
+      const sentence = `key ${show(part.key)}: ${refused?.message ?? "the search ran out of its budget"}`;
+      const reason = { code: refused === null ? "budget" : "malformed", sentence } as const;
+      part.stuck = { reason, untilSize: part.all.length + operations.length };
+    } else {
+      part.stuck = null;
+      this.model.open((opened) => this.#moveCut(part, opened, operations, order));
+    }
+    return true;
+  }
+
+  /** A linearization from the state at the cut, as places in `operations`. Throws BudgetExhausted. */
+  #search(operations: readonly Operation[], cut: Part["cut"], limits: BudgetLimits): readonly number[] | "none" {
+    const configurations = leastConfigurations + configurationsPerOperation * operations.length;
+    const translated = this.model.asRegister?.(operations) ?? null;
+    const given = translated === null ? this.model : casRegister;
+    const model = cut === null ? given : startingAt(given, cut.state);
+    // The engines of registers and strings start from a value, which is also their model's state.
+    const initial = cut === null ? this.initial : (cut.state as JsonValue);
+    const budget = new Budget({ ...limits, configurations });
+    const { answer } = judgeOperations(translated ?? operations, model, initial, budget);
+    return answer.valid ? Array.from(answer.order) : "none";
+  }
+
+  #moveCut<State>(part: Part, model: Model<State>, operations: readonly Operation[], order: readonly number[]): void {
+    // An open operation may still show any state since its call.
+    const untilNs = operations.find(isOpen)?.callNs ?? Infinity;
+    const ordered = pick(operations, order);
+    const firstLate = ordered.findIndex(({ callNs, returnNs }) => (returnNs ?? callNs) >= untilNs);
+    const passed = new Set(ordered.slice(0, Math.max(0, (firstLate < 0 ? order.length : firstLate) - this.margin)));
+    let state = part.cut === null ? model.initial(this.initial) : (part.cut.state as State);
+    for (const operation of passed) {
+      const after = model.step(state, operation);
+      if (after === "illegal") return;
+      state = after.state;
+    }
+    const matters = (operation: Operation | undefined): boolean => {
+      if (operation === undefined || operation.outcome === "fail" || passed.has(operation)) return false;
+      return operation.outcome === "ok" || isOpen(operation) || !model.isRead(operation);
+    };
+    part.rest = part.rest.filter((_, at) => matters(operations[at]));
+    if (passed.size > 0) part.cut = { state };
+  }
+}
+
+function pick(operations: readonly Operation[], places: readonly number[]): readonly Operation[] {
+  return places.map((place) => operations[place]).filter((operation) => operation !== undefined);
+}
+
+/** The same model with another initial state, which must be one of its states. */
+function startingAt(model: AnyModel, state: unknown): AnyModel {
+  return { ...model, open: (use) => model.open((opened) => use({ ...opened, initial: () => state as never })) };
+}
+
+function violated({ key, all }: Part, history: readonly Operation[]): CheckerResult {
+  const timeNs = pick(history, all).reduce((latest, { returnNs }) => Math.max(latest, returnNs ?? 0), 0);
+  const sentence = `key ${show(key)}: no order explains the operations that had returned by ${seconds(timeNs)}`;
+  const violation = systemViolation("wrong answer", "linearizability", "prefix", timeNs, sentence);
+  return resultOf("linearizability", [{ ...violation, key }]);
+}
