@@ -1,4 +1,6 @@
 // Resolves and runs plans, judges and stores the runs, and summarises campaigns.
+export { batch } from "./batch/batch.js";
+export { classesOf, type RunSummary } from "./batch/run-summary.js";
 export { addRegression } from "./regressions/add-regression.js";
 export {
   campaign,
@@ -66,7 +68,7 @@ export {
   roomOfSimulation,
   isStarved,
   type Parallel,
-} from "./many-runs/parallel.js";
+} from "./batch/parallel.js";
 export { floorNames, type Plan } from "../run/plan.js";
 export { parsePlanFile, readPlanFields, readPlanFile } from "../plan/plan-file.js";
 export { prepareRun, storedTest, systemOfRequest, rerunLine, type PreparedRun } from "../plan/prepare.js";

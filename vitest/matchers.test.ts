@@ -86,10 +86,13 @@ test("a run counts only when its verdict is true and its exit code says so", () 
   expect(of(0, { valid: true })).toBeNull();
   expect(of(255, { valid: true })?.[0]).toMatch(/crashed/);
   expect(of(null, null)).toEqual(["minos crashed (exit code none); the end of what it said:", "the end"]);
-  expect(of(1, { valid: false, summary: "gone", violations: [{ class: "lost write" }] })).toEqual([
-    "violation: lost write",
-    "gone",
-  ]);
+  expect(
+    of(1, {
+      valid: false,
+      summary: "gone",
+      violations: [{ class: "lost write", checker: "", fingerprint: "", sentence: "" }],
+    }),
+  ).toEqual(["violation: lost write", "gone"]);
   expect(of(2, { valid: "unknown", summary: "weak", unknown: [{ code: "weak", sentence: "few reads" }] })).toEqual([
     "unknown: weak",
     "  weak: few reads",

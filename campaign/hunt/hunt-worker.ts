@@ -2,7 +2,7 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { huntPlan } from "./hunt-plan.js";
 import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
-import { statesOf } from "./states.js";
+import { statesOf } from "../batch/states.js";
 import type { HuntResult, HuntThreadData } from "./hunt-messages.js";
 import { keepModuleErrors, moduleErrorOf } from "../../run/module-errors.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";

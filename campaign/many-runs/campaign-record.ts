@@ -8,7 +8,7 @@ import type { Campaign } from "./campaign-file.js";
 import { exitCodes, UsageError } from "../../run/exit-code.js";
 import { JobFolder, RecordFile } from "../shards/job-folder.js";
 import type { Shard } from "../shards/shards.js";
-import { isStarved } from "./parallel.js";
+import { isStarved } from "../batch/parallel.js";
 import { recordFile, recordsOf, RunStates, type CellState, type Ended, type RecordLine } from "./run-states.js";
 import { placesOf } from "./slow-first.js";
 import { createRunDirectory, writeJson } from "../../run/stored-runs/store.js";

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { campaignOf } from "./campaign-file.js";
 import { CampaignRecord, headerOf } from "./campaign-record.js";
-import { fixedParallel } from "./parallel.js";
+import { fixedParallel } from "../batch/parallel.js";
 import { performCampaign, runNameOf } from "./campaign-runs.js";
 import type { RunDocument } from "./runs.js";
 

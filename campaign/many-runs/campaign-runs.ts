@@ -8,7 +8,7 @@ import type { CampaignRecord } from "./campaign-record.js";
 import type { CanarySummary } from "./canary-summary.js";
 import { exitCodes } from "../../run/exit-code.js";
 import type { Cell } from "./matrix.js";
-import { isStarved, type Parallel } from "./parallel.js";
+import { isStarved, type Parallel } from "../batch/parallel.js";
 import { parseDocument, programWords, runCells, type CellResult, type RunDocument } from "./runs.js";
 import { DamagedFile, orDamage, readStored } from "../../run/stored-runs/damage.js";
 import { timeOfStamp } from "../../run/stored-runs/store.js";

@@ -7,7 +7,7 @@ import { violationBound } from "../../run/coverage.js";
 import { sumCoverage } from "./coverage.js";
 import { combineExitCodes, exitCodes, UsageError, type ExitCode } from "../../run/exit-code.js";
 import { cellTitle, type Cell } from "./matrix.js";
-import { isStarved } from "./parallel.js";
+import { isStarved } from "../batch/parallel.js";
 import type { RunDocument } from "./runs.js";
 
 /** One run of a summary. It also has all fields of the run's own document. */

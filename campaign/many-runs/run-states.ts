@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { exitCodes } from "../../run/exit-code.js";
 import { readRecord, type JobFolder } from "../shards/job-folder.js";
 import type { Shard } from "../shards/shards.js";
-import { isStarved } from "./parallel.js";
+import { isStarved } from "../batch/parallel.js";
 import type { CellResult, RunDocument } from "./runs.js";
 import { recordLineSchema, sessionBegins } from "./stored-campaign.js";
 

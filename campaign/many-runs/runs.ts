@@ -3,10 +3,11 @@ import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { Coverage } from "../../run/coverage.js";
 import type { MachineLoad } from "../../run/machine-load.js";
+import type { SeenViolation } from "../batch/run-summary.js";
 import { frozenNote } from "../../run/frozen-note.js";
 import { exitCodeOf, exitCodes, type ExitCode } from "../../run/exit-code.js";
 import { cellFlags, type Cell } from "./matrix.js";
-import type { Parallel } from "./parallel.js";
+import type { Parallel } from "../batch/parallel.js";
 
 /** The fields of a run's `--json` output that a campaign reads. */
 export interface RunDocument {
@@ -15,7 +16,7 @@ export interface RunDocument {
   readonly seed?: number;
   readonly report?: string;
   readonly counts?: { readonly ok: number; readonly fail: number; readonly info: number };
-  readonly violations?: readonly { readonly class: string }[];
+  readonly violations?: readonly SeenViolation[];
   readonly unknown?: readonly { readonly code: string; readonly sentence: string }[];
   readonly coverage?: Coverage;
   readonly machine?: MachineLoad;

@@ -7,7 +7,7 @@ import { namesIn } from "../../cluster/index.js";
 import { machineName } from "../../run/machine-load.js";
 import { makeStoreFolder, writeText } from "../../run/stored-runs/store.js";
 import type { CampaignRecord } from "./campaign-record.js";
-import { isStarved } from "./parallel.js";
+import { isStarved } from "../batch/parallel.js";
 
 const notesOf = ({ directory }: CampaignRecord): string => join(directory, "starved");
 

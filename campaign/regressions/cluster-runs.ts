@@ -1,7 +1,7 @@
 // Runs a regression's plan on a real cluster, in a separate process.
 import type { Violation } from "../../checker/index.js";
 import { exitCodes } from "../../run/exit-code.js";
-import { fixedParallel, isStarved } from "../many-runs/parallel.js";
+import { fixedParallel, isStarved } from "../batch/parallel.js";
 import { runCells, type CellResult } from "../many-runs/runs.js";
 import { isModule } from "../../plan/systems.js";
 import type { CiSurroundings } from "./regression-run.js";

@@ -9,7 +9,7 @@ import {
   type Machine,
 } from "./parallel.js";
 import { boundOf, measureRun } from "../../checker/index.js";
-import type { RunDocument } from "./runs.js";
+import type { RunDocument } from "../many-runs/runs.js";
 
 const gibibyte = 2 ** 30;
 const machine = (cores: number, gibibytes: number, load = 0): Machine => ({

@@ -2,13 +2,13 @@
 // runners keep up, and falls when one lags, because lag makes runs worthless.
 import { availableParallelism, loadavg } from "node:os";
 import { runnerStrain, strengthOf } from "../../checker/index.js";
-import type { RunDocument } from "./runs.js";
+import type { RunSummary } from "./run-summary.js";
 
 /** A limit on concurrent runs. */
 export interface Parallel {
   /** Whether another run may start. Always true if none is under way. */
   allows(underWay: number): boolean;
-  ended(document: RunDocument | null): void;
+  ended(document: Partial<RunSummary> | null): void;
   /** The current limit. */
   readonly limit: number;
 }
@@ -77,7 +77,7 @@ export class AdaptiveParallel implements Parallel {
     return underWay < this.#limit && freeBytes() >= this.room.bytes && load() < crowded * cores;
   }
 
-  ended(document: RunDocument | null): void {
+  ended(document: Partial<RunSummary> | null): void {
     const share = strainOf(document);
     if (share > strainedShare) {
       this.#limit = Math.max(1, this.#limit - 1);
@@ -91,13 +91,13 @@ export class AdaptiveParallel implements Parallel {
 }
 
 /** The runner's lag as a share of the allowed lag. Above 1, the run was starved. */
-function strainOf(document: RunDocument | null): number {
+function strainOf(document: Partial<RunSummary> | null): number {
   if (document === null) return 0;
   return isStarved(document) ? Infinity : runnerStrain(strengthOf(document));
 }
 
 /** Whether the run is unknown because the machine was overloaded. */
-export function isStarved(document: Pick<RunDocument, "valid" | "unknown"> | null): boolean {
+export function isStarved(document: Pick<RunSummary, "valid" | "unknown"> | null): boolean {
   if (document?.valid !== "unknown") return false;
   return runnerStrain(strengthOf(document)) > 1 || (document.unknown ?? []).some(({ code }) => code === "starved");
 }

@@ -1,0 +1,87 @@
+// A thread of a batch: makes the runs that it is sent, and answers each with its summary.
+import { rmSync } from "node:fs";
+import { parentPort } from "node:worker_threads";
+import type { Verdict } from "../../checker/index.js";
+import { scratchFolder, type System } from "../../cluster/index.js";
+import { messageOf } from "../../history/index.js";
+import { backendNamed } from "../../plan/clusters.js";
+import { storedTest } from "../../plan/prepare.js";
+import { deterministicOf } from "../../plan/systems.js";
+import { exitCodeOf, exitCodes } from "../../run/exit-code.js";
+import { keepModuleErrors, moduleErrorOf } from "../../run/module-errors.js";
+import type { Plan } from "../../run/plan.js";
+import { run } from "../../run/run.js";
+import { simulateAndJudge, type JudgedSimulation } from "../../plan/simulate-and-judge.js";
+import { loadBuild } from "./build.js";
+import type { RunSummary } from "./run-summary.js";
+import { statesOf } from "./states.js";
+import type { ThreadOrder, ToThread } from "./threads.js";
+
+const port = parentPort;
+if (port === null) throw new Error("this file runs in a worker thread only");
+const stop = new AbortController();
+const leftByModule = keepModuleErrors();
+/** By build, because a planted bug takes long to load. */
+const runners = new Map<string, Promise<(plan: Plan) => Promise<Made>>>();
+
+type Made = { readonly verdict: Verdict } & Pick<RunSummary, "sizes" | "states" | "invariants">;
+
+async function runnerOf({ build, plan: { on } }: ThreadOrder) {
+  const system = await loadBuild(build, on);
+  if (backendNamed(on).isVirtual !== true) return (plan: Plan) => real(plan, system);
+  const deterministic = await deterministicOf(system);
+  return async (plan: Plan) => figuresOf(await simulateAndJudge(plan, system, deterministic));
+}
+
+function figuresOf({ run: made, verdict }: JudgedSimulation): Made {
+  const { operations, ok: completed } = verdict.counts;
+  const { faults, skippedFaults, simulatedMs } = made;
+  return {
+    verdict,
+    sizes: { operations, completed, faults, skipped_faults: skippedFaults, simulated_ms: simulatedMs },
+    states: statesOf(made),
+    invariants: [...new Set(made.violations.map(({ invariant }) => invariant))],
+  };
+}
+
+async function real(plan: Plan, system: System): Promise<Made> {
+  const store = scratchFolder("run");
+  try {
+    return { verdict: (await run(storedTest(plan, system), { store, signal: stop.signal })).verdict };
+  } finally {
+    rmSync(store, { recursive: true, force: true });
+  }
+}
+
+async function summaryOf({ plan, build }: ThreadOrder): Promise<RunSummary> {
+  const startedMs = performance.now();
+  const about = () => ({ seed: plan.seed, duration_ms: Math.round(performance.now() - startedMs) });
+  try {
+    const key = JSON.stringify([build, plan.on]);
+    const loading = runners.get(key) ?? runnerOf({ plan, build });
+    runners.set(key, loading);
+    const { verdict, ...more } = await (await loading)(plan);
+    const left = leftByModule();
+    if (left !== null) throw left;
+    const { valid, summary, counts } = verdict;
+    const violations = verdict.violations.map(({ class: name, checker, fingerprint, sentence }) => ({
+      class: name,
+      checker,
+      fingerprint,
+      sentence,
+    }));
+    const unknown = verdict.unknown.map(({ code, sentence }) => ({ code, sentence }));
+    return { ...about(), exit_code: exitCodeOf(verdict), valid, summary, counts, violations, unknown, ...more };
+  } catch (thrown) {
+    // The mistake of a user's module is no crash of Minos.
+    const ofModule = moduleErrorOf(thrown);
+    const message = ofModule?.message ?? (thrown instanceof Error ? thrown.stack : null) ?? messageOf(thrown);
+    const [code, exitCode] = ofModule === null ? ["crash", exitCodes.crash] : ["module", exitCodes.unknown];
+    return { ...about(), exit_code: exitCode, summary: message, error: { code, message } };
+  }
+}
+
+port.on("message", (message: ToThread) => {
+  if (message === "stop") stop.abort();
+  else void summaryOf(message).then((summary) => port.postMessage(summary));
+});

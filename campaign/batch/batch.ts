@@ -1,0 +1,99 @@
+// Makes many runs, some at a time. Campaigns, hunts, bisect, `minos ci` and vitest all use this.
+import { setMaxListeners } from "node:events";
+import { fixedParallel, type Parallel } from "./parallel.js";
+import { runInProcess, type ProcessOptions, type ProcessOrder } from "./process.js";
+import type { RunSummary } from "./run-summary.js";
+import { Threads, type ThreadOrder } from "./threads.js";
+
+/**
+ * One run to make. With `words` it is a `minos run` in a process of its own, and keeps its files.
+ * With a `plan` it goes to a thread, and keeps nothing. Other fields come back with its summary.
+ */
+export type Order = ProcessOrder | ThreadOrder;
+
+export interface BatchOptions<O> {
+  /** How many runs are under way at a time. */
+  readonly workers: number | Parallel;
+  /** Ends the batch. Real runs and processes end cleanly and are reported; simulated threads are dropped. */
+  readonly signal: AbortSignal;
+  /** No run starts after this time. */
+  readonly budgetMs?: number;
+  /** A run in a thread that takes longer ends as a crash with the error code `hung`. */
+  readonly hangMs?: number;
+  /** The file of the `minos` program. Default: the built one. */
+  readonly program?: ProcessOptions["program"];
+  /** `pid` is that of the run's process; null for a thread. */
+  onStart?(order: O, pid: number | null): void;
+  /** Receives a run's lines about frozen nodes at once, while the user can inspect them. */
+  onFrozen?(order: O, line: string): void;
+}
+
+/** How often to ask whether the machine has room again. */
+const lookAgainMs = 1_000;
+
+/**
+ * Yields each order with its summary when its run ends. A run that fails has a summary too.
+ *
+ * `orders` may be endless. The batch takes the next one only when a worker is free and the caller
+ * has seen all summaries so far. So a generator can decide by them; when it returns, the runs under
+ * way finish. A caller that leaves its loop ends them as the signal does.
+ */
+export async function* batch<O extends Order>(
+  orders: Iterable<O>,
+  options: BatchOptions<O>,
+): AsyncGenerator<readonly [order: O, run: RunSummary]> {
+  const { workers, budgetMs = Infinity, hangMs = Infinity, program, onStart, onFrozen } = options;
+  const parallel = typeof workers === "number" ? fixedParallel(workers) : workers;
+  const untilMs = performance.now() + budgetMs;
+  const leaving = new AbortController();
+  const signal = AbortSignal.any([options.signal, leaving.signal]);
+  setMaxListeners(0, signal);
+  const threads = new Threads(signal, hangMs);
+  const start = (order: O): Promise<RunSummary | null> => {
+    if ("plan" in order) {
+      onStart?.(order, null);
+      return threads.run(order);
+    }
+    const hooks = {
+      onStart: (pid: number) => onStart?.(order, pid),
+      onFrozen: (line: string) => onFrozen?.(order, line),
+    };
+    return runInProcess(order, { program, signal, ...hooks });
+  };
+
+  const rest = orders[Symbol.iterator]();
+  const underWay = new Set<Promise<void>>();
+  const ended: (readonly [O, Promise<RunSummary | null>])[] = [];
+  let wake = (): void => undefined;
+  const timer = setInterval(() => wake(), lookAgainMs);
+  let hasMore = true;
+  try {
+    while (hasMore || underWay.size + ended.length > 0) {
+      const [order, result] = ended.shift() ?? [];
+      if (order !== undefined && result !== undefined) {
+        const run = await result;
+        if (run === null) continue;
+        parallel.ended(run);
+        yield [order, run];
+      } else if (hasMore && parallel.allows(underWay.size)) {
+        const next = signal.aborted || performance.now() >= untilMs ? null : rest.next();
+        if (next === null || next.done === true) hasMore = false;
+        else follow(next.value, start(next.value));
+      } else await new Promise<void>((resolve) => (wake = resolve));
+    }
+  } finally {
+    clearInterval(timer);
+    leaving.abort();
+    await Promise.all(underWay);
+    await threads.close();
+  }
+
+  function follow(order: O, result: Promise<RunSummary | null>): void {
+    const settled = Promise.allSettled([result]).then(() => {
+      underWay.delete(settled);
+      ended.push([order, result]);
+      wake();
+    });
+    underWay.add(settled);
+  }
+}

@@ -1,0 +1,97 @@
+// Makes a run in its own process, so that its garbage, crash or checker cannot delay other runs.
+import { spawn } from "node:child_process";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { exitCodeOf, exitCodes, type ExitCode } from "../../run/exit-code.js";
+import { frozenNote } from "../../run/frozen-note.js";
+import { packageInfo } from "../../run/package-root.js";
+import type { RunSummary } from "./run-summary.js";
+
+export interface ProcessOrder {
+  /** The options of `minos run`, without `--json`. */
+  readonly words: readonly string[];
+}
+
+export interface ProcessOptions {
+  /** The file of the `minos` program. It gets the flags of this Node.js, such as a loader. */
+  readonly program?: string | undefined;
+  readonly signal?: AbortSignal;
+  onStart?(pid: number): void;
+  onFrozen?(line: string): void;
+}
+
+interface Answer {
+  /** Null: the process did not start, or a signal ended it. */
+  readonly code: number | null;
+  /** Null: it printed none. */
+  readonly document: Partial<RunSummary> | null;
+  readonly stderrTail: string;
+}
+
+const tailLength = 4000;
+
+/** Performs a command of `minos` with `--json`. The signal ends it as Ctrl-C does. */
+export function askMinos(words: readonly string[], options: ProcessOptions): Promise<Answer> {
+  const { program, signal, onStart, onFrozen } = options;
+  // The debugger's port is already in use.
+  const node =
+    program === undefined
+      ? [join(packageInfo().root, "dist", "cli", "main.js")]
+      : [...process.execArgv.filter((flag) => !flag.startsWith("--inspect")), program];
+  return new Promise((resolve) => {
+    // In a separate process group, the child gets Ctrl-C only once, from us.
+    // If we die, its channel closes, and it ends as after Ctrl-C.
+    const child = spawn(process.execPath, [...node, ...words, "--json"], {
+      stdio: ["ignore", "pipe", "pipe", "ipc"],
+      detached: true,
+    });
+    let [out, err] = ["", ""];
+    child.stdout?.setEncoding("utf8").on("data", (text: string) => (out += text));
+    child.stderr?.setEncoding("utf8").on("data", (text: string) => (err = (err + text).slice(-tailLength)));
+    if (child.stderr !== null)
+      createInterface({ input: child.stderr }).on("line", (line) => {
+        if (line.startsWith(frozenNote)) onFrozen?.(line);
+      });
+    const onAbort = (): void => void child.kill("SIGINT");
+    signal?.addEventListener("abort", onAbort, { once: true });
+    const end = (code: number | null, error = ""): void => {
+      signal?.removeEventListener("abort", onAbort);
+      resolve({ code, document: parseDocument(out), stderrTail: err + error });
+    };
+    child.once("error", (error) => end(null, String(error))).once("close", (code) => end(code));
+    if (child.pid !== undefined) onStart?.(child.pid);
+  });
+}
+
+function parseDocument(text: string): Answer["document"] {
+  try {
+    return JSON.parse(text) as Answer["document"];
+  } catch {
+    return null;
+  }
+}
+
+/** Null: the signal ended the process during its start, so nothing ran. */
+export async function runInProcess({ words }: ProcessOrder, options: ProcessOptions): Promise<RunSummary | null> {
+  const startedMs = performance.now();
+  const answer = await askMinos(["run", ...words], options);
+  const { document } = answer;
+  if (options.signal?.aborted === true && (document === null || document.error?.code === "interrupted")) return null;
+  return summaryOfAnswer(answer, performance.now() - startedMs);
+}
+
+/** A missing document, or an exit code that contradicts it, means a crash. Then no verdict counts. */
+export function summaryOfAnswer({ code, document, stderrTail }: Answer, durationMs: number): RunSummary {
+  const { valid, ...rest } = document ?? {};
+  const ended = (exitCode: ExitCode, summary: string) => ({
+    ...rest,
+    exit_code: exitCode,
+    duration_ms: Math.round(durationMs),
+    summary,
+  });
+  if (valid !== undefined && code === exitCodeOf({ valid })) return { valid, ...ended(code, rest.summary ?? "") };
+  const lastLine = stderrTail.trim().split("\n").at(-1) || "it said nothing";
+  const error = rest.error ?? { message: `its process ended with ${code ?? "a signal"} and no verdict: ${lastLine}` };
+  const isRefused = document !== null && valid === undefined && code === exitCodes.usage;
+  return { ...ended(isRefused ? exitCodes.usage : exitCodes.crash, error.message), error, stderr_tail: stderrTail };
+}

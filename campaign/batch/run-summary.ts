@@ -1,0 +1,51 @@
+// What a batch knows about one run. A process and a thread give the same fields.
+import type { Validity } from "../../checker/index.js";
+import type { Coverage } from "../../run/coverage.js";
+import type { ExitCode } from "../../run/exit-code.js";
+import type { MachineLoad } from "../../run/machine-load.js";
+
+/** The end of one run. A run in a process also has all other fields of `minos run --json`. */
+export interface RunSummary {
+  readonly exit_code: ExitCode;
+  readonly duration_ms: number;
+  /** The sentence of the verdict, or why there is none. */
+  readonly summary: string;
+  /** Absent: the run came to no verdict. */
+  readonly valid?: Validity;
+  /** Set if the run itself failed. The code `hung` means that it did not end. */
+  readonly error?: { readonly code?: string; readonly message: string };
+  readonly seed?: number;
+  readonly counts?: { readonly ok: number; readonly fail: number; readonly info: number };
+  readonly violations?: readonly SeenViolation[];
+  readonly unknown?: readonly { readonly code: string; readonly sentence: string }[];
+  /** Only a run in a process has these. */
+  readonly report?: string;
+  readonly coverage?: Coverage;
+  readonly machine?: MachineLoad;
+  /** Only a simulated run in a thread has these. */
+  readonly sizes?: Sizes;
+  /** The protocol states that the run went through. */
+  readonly states?: readonly string[];
+  /** The names of the invariants that it broke. */
+  readonly invariants?: readonly string[];
+  readonly [more: string]: unknown;
+}
+
+export interface SeenViolation {
+  readonly class: string;
+  readonly checker: string;
+  readonly fingerprint: string;
+  readonly sentence: string;
+}
+
+/** `operations` have any outcome, `completed` ones are `ok`. A skipped fault found no target. */
+export const sizeNames = ["operations", "completed", "faults", "skipped_faults", "simulated_ms"] as const;
+export type Sizes = Readonly<Record<(typeof sizeNames)[number], number>>;
+
+/** The word for each exit code of a run. */
+export const wordOf = { 0: "valid", 1: "violation", 2: "unknown", 254: "bad usage", 255: "crash" } as const;
+
+/** The classes of a run's violations, each once. */
+export const classesOf = ({ violations = [] }: Pick<RunSummary, "violations">): readonly string[] => [
+  ...new Set(violations.map((violation) => violation.class)),
+];
