@@ -8,7 +8,7 @@ import type { HistoryDocument } from "../history/index.js";
 import { writeReport, type ReportInput } from "../reports/index.js";
 import { judgeDocument } from "../run/judge-document.js";
 import type { Plan } from "../run/plan.js";
-import { rerunLine } from "../plan/prepare.js";
+import { rerunLine } from "../plan/rerun.js";
 import { DamagedFile, orDamage, readStored } from "../run/stored-runs/damage.js";
 import { readStoredPlan, readStoredVerdict } from "../run/stored-runs/run-files.js";
 import { readJsonLines, storedNodes, type RunDirectory } from "../run/stored-runs/store.js";

@@ -1,7 +1,8 @@
 // Transactions from the plan to the verdict, on the simulated store.
 import { expect, test } from "vitest";
 import { prepareRun } from "../plan/prepare.js";
-import { resolveKnobs } from "../plan/resolve-plan.js";
+import { testOf } from "../plan/prepare.js";
+import { prepare } from "../run/prepare.js";
 import type { KnobValues } from "../plan/run-flags.js";
 import { readRegressions } from "./regressions/regressions.js";
 import { tryPlan } from "./regressions/schedule-regression.js";
@@ -10,8 +11,12 @@ const planOf = async (flags: KnobValues) =>
   (await prepareRun({ flags: { on: "simulation", ...flags }, file: null }, { toxiproxy: null, baseImage: null })).plan;
 
 test("the level is the flag's, else the system's, else strict-serializable", async () => {
-  const levelOf = (flags: KnobValues) => resolveKnobs({ flags, file: null }, { isolation: "causal" }).values.isolation;
-  expect([levelOf({ isolation: "read-atomic" }), levelOf({})]).toEqual(["read-atomic", "causal"]);
+  const levelOf = async (flags: KnobValues) => {
+    const asked = await testOf({ flags: { on: "simulation", workload: "rw-register", ...flags }, file: null });
+    return (await prepare({ ...asked, system: { ...asked.system, defaults: { isolation: "causal", replication: 3 } } }))
+      .plan.isolation;
+  };
+  expect([await levelOf({ isolation: "read-atomic" }), await levelOf({})]).toEqual(["read-atomic", "causal"]);
   expect(await planOf({ workload: "rw-register" })).toMatchObject({
     isolation: "strict-serializable",
     floors: { contended_transactions: 30 },

@@ -4,7 +4,7 @@
 export { Budget, BudgetExhausted, type BudgetLimits, type BudgetName, type BudgetWatch } from "./common/budget.js";
 export { atLeastOnceQueue, isolation, linearizable } from "./built-in.js";
 export { all, composed, demandChecker, resultsOf, withResults, type Checker } from "./common/checker.js";
-export * from "./programs/checkers.js";
+export { seconds } from "./explain/moments.js";
 export { CertificateMismatch } from "./common/certificate.js";
 export { faultSpans, type FaultSpan } from "./common/faults.js";
 export { answers as describeAnswers } from "./explain/sentence.js";
@@ -61,7 +61,7 @@ export {
   set,
   unorderedQueue,
 } from "./models/index.js";
-export { grouped, show } from "./common/values.js";
+export { canonical, getOrCreate, grouped, listOf, numberIn, show } from "./common/values.js";
 export { transactionVerdict } from "./transaction-verdict.js";
 export * from "./common/verdict.js";
 export { isAsBad } from "./common/worst-first.js";

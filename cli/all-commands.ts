@@ -12,11 +12,10 @@ import { registerInit } from "./commands/init.js";
 import { registerJobs } from "./commands/jobs.js";
 import { registerKv } from "./commands/kv.js";
 import { registerLogs } from "./commands/logs.js";
-import { registerMaelstrom } from "./commands/maelstrom.js";
 import { registerMerge } from "./commands/merge.js";
 import { registerReplay } from "./commands/replay.js";
 import { registerReport } from "./commands/report.js";
-import { registerRun } from "./commands/run.js";
+import { commandsOfExtensions, registerRun } from "./commands/run.js";
 import { registerServe } from "./commands/serve.js";
 import { registerSystems } from "./commands/systems.js";
 import { registerTriage } from "./commands/triage.js";
@@ -41,7 +40,7 @@ export const commands: readonly Register[] = [
   registerCheckSystem,
   registerDoctor,
   registerKv,
-  registerMaelstrom,
+  ...(await commandsOfExtensions()),
   registerJobs,
   registerMerge,
   registerCi,

@@ -49,10 +49,10 @@ function observerFor(terminal: Terminal): RunObserver {
 /** Says what is about to run. */
 export function announce(plan: Plan, terminal: Terminal): void {
   const tested =
-    plan.system_version === undefined && (plan.settings === undefined || plan.on === "stdio")
+    plan.system_version === undefined && (plan.settings === undefined || plan.program !== undefined)
       ? ""
       : `${systemOfPlan(plan)}, `;
-  const size = plan.on === "stdio" ? `of ${plan.system}` : `in groups of ${plan.replication}`;
+  const size = plan.program !== undefined ? `of ${plan.system}` : `in groups of ${plan.replication}`;
   terminal.err(
     `${tested}${plan.workload.name} on ${plan.on}: ${plan.nodes} nodes ${size}, ${plan.time_limit_ms / 1000} s, ` +
       `${plan.nemesis.faults.length} faults, seed ${plan.seed}`,

@@ -12,7 +12,7 @@ describe("wrong arguments", () => {
     [["run", "--nodes", "many"], '--nodes: "many" is not a whole number'],
     [["run", "--nodes", "7"], "7 nodes"],
     [["run", "--time-limit", "60"], '--time-limit: "60" is not a duration'],
-    [["run", "--on", "moon"], '--on: unknown value "moon"; use auto, local, docker, simulation, or stdio'],
+    [["run", "--on", "moon"], '--on: unknown backend "moon"; use docker, local, or simulation'],
     [["run", "--workload", "knitting"], 'unknown workload "knitting"; use register, '],
     [["run", "--nemesis", "earthquake"], 'unknown preset or kind of fault "earthquake"; use '],
     [["run", "--mutant", "M99"], 'unknown planted bug "M99"; use '],

@@ -3,7 +3,6 @@ import type { Checker } from "../checker/index.js";
 import type { CapabilityName } from "./capabilities.js";
 import type { Address, NodeName } from "./names.js";
 import type * as parts from "./parts.js";
-import type { ProtocolMistake } from "./protocol-mistake.js";
 import type { NodeStatus, System } from "./system.js";
 
 /**
@@ -74,7 +73,16 @@ export type ClusterEvent =
       /** The exit decides the verdict, and nothing after it is judged. */
       readonly endsRun?: true;
     }
-  | ({ readonly type: "protocol-error"; readonly endsRun?: true } & ProtocolMistake)
+  /** A node broke the protocol that it speaks with the cluster. The cluster's checker judges that. */
+  | {
+      readonly type: "protocol-error";
+      readonly node: NodeName;
+      readonly mistake: string;
+      readonly sentence: string;
+      /** The client's thread, if the mistake concerns a request. */
+      readonly thread: number | null;
+      readonly endsRun?: true;
+    }
   /** A line that the user asked to see at once. It is not recorded. */
   | { readonly type: "output"; readonly line: string }
   | { readonly type: "panic"; readonly node: NodeName; readonly line: string }

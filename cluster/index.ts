@@ -29,7 +29,6 @@ export * from "./parts.js";
 export * from "./private-folder.js";
 export * from "./os/index.js";
 export * from "./programs.js";
-export * from "./protocol-mistake.js";
 export * from "./real-refusals.js";
 export * from "./real-cluster.js";
 export * from "./ownership.js";

@@ -91,7 +91,7 @@ export interface FaultEvent {
 
 /**
  * An observation of a node, such as a start, an exit or a panic in its log.
- * `protocol-error`: a program broke Maelstrom's protocol.
+ * `protocol-error`: a node broke the protocol that it speaks with its cluster.
  * `refused`: the node found its disk damaged, and correctly refuses to serve from now on.
  */
 export interface NodeEvent {

@@ -28,7 +28,7 @@ export function lying(system: System, lie: LieName): System {
 }
 
 /** Stale reads continue to the end, to measure how stale a read must be to be found. Honest nodes never freeze. */
-export const onViolationOf = (lie: LieName, wanted: string): string =>
+export const onViolationOf = (lie: LieName, wanted: string): "continue" | "end" =>
   lie === "stale-read" || wanted === "continue" ? "continue" : "end";
 
 /** The details of the canary's result in a verdict. */

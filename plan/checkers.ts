@@ -1,25 +1,20 @@
 // The checkers by the model that a history's file names.
-import {
-  all,
-  atLeastOnceQueue,
-  isolation,
-  linearizable,
-  modelNames,
-  programCheckers,
-  recordedMistakes,
-  type Checker,
-} from "../checker/index.js";
+import { all, atLeastOnceQueue, isolation, linearizable, modelNames, type Checker } from "../checker/index.js";
 import { transactionModels } from "../history/index.js";
+import type { Extension } from "../run/extension.js";
+import * as listed from "./extensions.js";
+
+export const extensions: readonly Extension[] = Object.values(listed);
 
 const checkers: readonly Checker[] = [
   ...modelNames.map((name) => linearizable(name)),
   ...transactionModels.map((model) => isolation("planned", model)),
   atLeastOnceQueue,
-  ...Object.values(programCheckers),
+  ...extensions.flatMap((extension) => extension.checkers),
 ];
 
 /** The checker of a recorded history, or null if Minos does not know its model. */
 export function checkerOfModel(model: string): Checker | null {
   const checker = checkers.find((one) => one.model === model);
-  return checker === undefined ? null : all(checker, recordedMistakes);
+  return checker === undefined ? null : all(checker, ...extensions.map(({ ofEvents }) => ofEvents));
 }

@@ -47,14 +47,13 @@ const named = { name: v.string(), options: v.looseObject({}) };
 
 /** A plan file may leave these out, or give them with units. */
 const completePlan = v.looseObject({
-  ...v.entriesFromList(["name", "system"], v.string()),
+  ...v.entriesFromList(["name", "system", "on"], v.string()),
   build: v.nullable(v.string()),
   ...v.entriesFromList(["nodes", "replication", "rate_per_s", "concurrency", "keys"], v.number()),
   ...v.entriesFromList(
     ["time_limit_ms", "operation_timeout_ms", "recovery_bound_ms"],
     v.pipe(v.number(), v.gtValue(0)),
   ),
-  on: v.picklist(["simulation", "local", "docker"]),
   seed: v.pipe(v.number(), v.safeInteger()),
   workload: v.object(named),
   nemesis: v.object({ ...named, faults: v.array(v.unknown()) }),

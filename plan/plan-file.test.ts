@@ -47,7 +47,7 @@ test.each([
   ["nodes: many", 'p.yaml: nodes: "many" is not a whole number'],
   ["nodes: [3]", "p.yaml: nodes: [3] is not a whole number"],
   ["nodes: 99", "p.yaml: nodes: 99 is outside 1 … 30"],
-  ["on: moon", 'p.yaml: on: unknown value "moon"; use auto, local, docker, simulation, or stdio'],
+  ["on_violation: run", 'p.yaml: on_violation: unknown value "run"; use end, continue, or freeze'],
   ["floors:\n  speed: 3", "p.yaml: floors.speed: no such floor"],
   ["- 1", "p.yaml: expected fields, got [1]"],
   ["a: [", "p.yaml is neither YAML nor JSON"],

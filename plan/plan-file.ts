@@ -7,7 +7,7 @@ import { checkFaults } from "../nemesis/index.js";
 import { UsageError } from "../run/exit-code.js";
 import { knobByName, knobs, schemaOf, type KnobName } from "./run-flags.js";
 import { floorNames, type Floors } from "../run/plan.js";
-import type { PlanFile } from "./resolve-plan.js";
+import type { PlanFile } from "./request.js";
 import { readText } from "../run/stored-runs/store.js";
 
 type Fields = Readonly<Record<string, unknown>>;

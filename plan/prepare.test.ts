@@ -2,7 +2,8 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parsePlanFile } from "./plan-file.js";
-import { prepareRun, rerunLine } from "./prepare.js";
+import { prepareRun } from "./prepare.js";
+import { rerunLine } from "./rerun.js";
 
 const settings = { toxiproxy: null, baseImage: null };
 const planFile = join(process.cwd(), "store", "x", "plan.json");

@@ -7,7 +7,8 @@ import type { CatalogueEntry } from "../system/index.js";
 import { temporaryFolder } from "../test/testing/minos.js";
 import { parsePlanFile } from "./plan-file.js";
 import { realSystem } from "./real-systems.js";
-import { resolveKnobs } from "./resolve-plan.js";
+import { prepare } from "../run/prepare.js";
+import { testOf } from "./prepare.js";
 import { systemNamed } from "./systems.js";
 
 const entry: CatalogueEntry = {
@@ -76,9 +77,19 @@ test("a missing client package is named", async () => {
   await expect(lacking).rejects.toMatchObject({ hint: "run: npm install --save-dev toy-client@latest" });
 });
 
-test("flags and plan files override a system's defaults, and its nodes stay one group", () => {
-  const file = parsePlanFile("{ keys: 2, settings: fsync=no }", "plan.yaml");
-  const flags = { nodes: 5, settings: "reads=old" };
-  const { values } = resolveKnobs({ flags, file }, { nodes: 3, keys: 4, rate_per_s: 70 });
-  expect(values).toMatchObject({ nodes: 5, replication: 5, keys: 2, rate_per_s: 70, settings: "fsync=no,reads=old" });
+test("flags and plan files override a system's defaults, and its nodes stay one group", async () => {
+  const file = parsePlanFile("{ keys: 2, settings: snapshot-every=9 }", "plan.yaml");
+  const flags = { on: "simulation", nodes: 5, settings: "reads=log" };
+  const asked = await testOf({ flags, file });
+  const { plan } = await prepare({
+    ...asked,
+    system: { ...asked.system, defaults: { nodes: 3, keys: 4, rate_per_s: 70 } },
+  });
+  expect(plan).toMatchObject({
+    nodes: 5,
+    replication: 5,
+    keys: 2,
+    rate_per_s: 70,
+    settings: "snapshot-every=9,reads=log",
+  });
 });

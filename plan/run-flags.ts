@@ -5,7 +5,7 @@ import { defaultIsolation, isolationLevels } from "../checker/index.js";
 import { UsageError } from "../run/exit-code.js";
 import { lieNames } from "../lies/lies.js";
 import { ranges } from "../run/test.js";
-import { backendNames } from "./clusters.js";
+import { backendNames } from "./names.js";
 import { choice, duration, number, orPerNode, text, whole, type KnobType, type Range } from "./knob-types.js";
 
 /** A knob without a default is optional, or follows from other knobs. */
@@ -23,9 +23,9 @@ const table = {
     "name of the run's folder in the store (default: the workload's name)",
   ),
   on: knob(
-    choice(["auto", ...backendNames]),
+    text(name, `auto, ${backendNames.join(", ")}, or a backend that the system brings`),
     "auto",
-    "where nodes run: as OS processes (local), in containers (docker), or in one process with virtual time (simulation); auto means local, or stdio for --program",
+    `where nodes run: ${backendNames.join(", ")}; auto means local, unless the system or the program brings its own backend`,
   ),
   system: knob(
     text(path, "a registered system's name or a module's path"),

@@ -1,14 +1,11 @@
 // Loads systems under test by their names.
-import { resolve } from "node:path";
-import { messageOf } from "../history/index.js";
 import type { DeterministicSystem, System } from "../cluster/index.js";
 import { catalogue, store, type CatalogueEntry } from "../system/index.js";
 import { unknownWord, UsageError } from "../run/exit-code.js";
-import { exportsOf } from "./load-module.js";
-import { systemOf, workloadOf } from "../run/module-errors.js";
+import type { ProgramKnobs, SystemWithParts } from "../run/extension.js";
+import { extensions } from "./checkers.js";
+import { systemOfModule } from "./module-parts.js";
 import { realSystem, type SystemChoice } from "./real-systems.js";
-import { sha256Of } from "../run/stored-runs/run-files.js";
-import { addWorkload, type WorkloadDefinition } from "../workloads/index.js";
 
 /** Finds a system by name, or by the path of a module (`docs/own-system.md`). */
 export async function systemNamed(name: string, choice: SystemChoice = {}): Promise<System> {
@@ -48,30 +45,9 @@ export async function deterministicOf(system: System): Promise<DeterministicSyst
   return deterministic;
 }
 
-async function systemOfModule(path: string): Promise<System> {
-  const file = resolve(path);
-  const { default: system, workloads: own = [] } = await exportsOf(file, `--system ${path}`);
-  if (typeof system !== "object" || system === null || !("deterministic" in system || "launch" in system))
-    throw new UsageError(
-      `--system ${path}: its default export is not a system`,
-      "docs/own-system.md shows how one looks",
-    );
-  addWorkloads(path, own, file);
-  // Plans identify the module by its path, and its version by its content.
-  const buildHash = sha256Of(file);
-  const loaded = systemOf(file, system as System);
-  return { ...loaded, name: file, buildHash: loaded.buildHash ?? buildHash };
-}
-
-/** Registers the workloads that a user's module exports. */
-function addWorkloads(path: string, own: unknown, file: string): void {
-  if (!Array.isArray(own))
-    throw new UsageError(`--system ${path}: its export "workloads" is not a list`, "docs/own-workload.md shows one");
-  for (const definition of own as readonly WorkloadDefinition[]) {
-    try {
-      addWorkload(workloadOf(file, definition));
-    } catch (error) {
-      throw new UsageError(`--system ${path}: ${messageOf(error)}`);
-    }
-  }
+/** The system of `--program`. Throws UsageError. */
+export async function systemOfProgram(program: string, knobs: ProgramKnobs): Promise<SystemWithParts> {
+  const [extension] = extensions;
+  if (extension === undefined) throw new UsageError("--program: this build of Minos runs no programs");
+  return (await extension.load()).systemOf(program, knobs);
 }

@@ -15,6 +15,8 @@ export const payloadElement = "minos-data";
 export interface ReportPlan {
   readonly name: string;
   readonly system: string;
+  /** The command of a program on standard input and output. */
+  readonly program?: string;
   readonly system_version?: string;
   readonly settings?: string;
   readonly build: string | null;

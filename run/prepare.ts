@@ -83,11 +83,16 @@ export function orRefusal<T>(read: () => T): T {
   }
 }
 
+/** The number of a test's nodes. */
+export const nodeCountOf = ({ system, workload, nodes }: Pick<Test, "system" | "workload" | "nodes">): number =>
+  nodes ?? workload.prefers?.nodes ?? system.defaults?.nodes ?? ranges.nodes.default;
+
 /** The size and the load of a test, with all defaults. */
-function numbersOf({ system: { defaults }, workload: { prefers }, load = {}, ...test }: Test) {
+function numbersOf(test: Test) {
+  const [{ defaults }, { prefers }, load = {}] = [test.system, test.workload, test.load];
   const usual = (name: Exclude<keyof typeof ranges & keyof NonNullable<typeof defaults>, "concurrency">): number =>
     defaults?.[name] ?? ranges[name].default;
-  const nodes = test.nodes ?? prefers?.nodes ?? usual("nodes");
+  const nodes = nodeCountOf(test);
   return {
     nodes,
     replication: test.replication ?? (defaults === undefined ? usual("replication") : (defaults.replication ?? nodes)),

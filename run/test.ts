@@ -19,39 +19,39 @@ export interface Test {
   /** Decides the load and the faults. Default: a random one, which the plan keeps. */
   readonly seed?: number | undefined;
   /** Names the run's folder. Default: the workload's name. */
-  readonly name?: string;
+  readonly name?: string | undefined;
   /** Default: 6. */
-  readonly nodes?: number;
+  readonly nodes?: number | undefined;
   /** Nodes in one replication group. Default: 3, or all nodes if the system has `defaults`. */
-  readonly replication?: number;
+  readonly replication?: number | undefined;
   readonly load?: Load;
   /** The level that transactions must satisfy. Only for a workload that has transactions. */
-  readonly isolation?: IsolationLevel;
+  readonly isolation?: IsolationLevel | undefined;
   /** Replaces floors of test strength. Below a floor, a run is unknown (docs/test-strength.md). */
-  readonly floors?: Partial<Floors>;
+  readonly floors?: Partial<Floors> | undefined;
   /** What the run does when it sees a violation. Default: `end`. */
   readonly onViolation?: "end" | "continue" | "freeze";
   /** The limits of the checker. Beyond them, the verdict is unknown. Default: 60 s and 2,048 MB. */
-  readonly budget?: { readonly timeMs?: number; readonly memoryMb?: number };
+  readonly budget?: { readonly timeMs?: number | undefined; readonly memoryMb?: number | undefined };
   /** The words that chose the system, so that the stored plan can choose it again. */
   readonly labels?: Partial<Pick<Plan, "program" | "settings" | "canary">>;
 }
 
 export interface Load {
   /** How long clients load the system. The final heal and reads come after it. Default: 30,000. */
-  readonly timeLimitMs?: number;
+  readonly timeLimitMs?: number | undefined;
   /** Mean operations per second, of all clients together. Default: 200. */
-  readonly ratePerS?: number;
+  readonly ratePerS?: number | undefined;
   /** Client threads, at least one per node. Default: three per node. */
-  readonly concurrency?: number;
+  readonly concurrency?: number | undefined;
   /** Default: 8. */
-  readonly keys?: number;
+  readonly keys?: number | undefined;
   /** After this time, the outcome of an operation is unknown. Default: 500. */
-  readonly operationTimeoutMs?: number;
+  readonly operationTimeoutMs?: number | undefined;
   /** Every group must serve again within this time after the final heal. Default: 10,000. */
-  readonly recoveryBoundMs?: number;
+  readonly recoveryBoundMs?: number | undefined;
   /** The workload's own options (docs/workloads.md). */
-  readonly options?: Plan["workload"]["options"];
+  readonly options?: Plan["workload"]["options"] | undefined;
 }
 
 /** A test whose plan decides everything. It runs exactly as the plan says, without further checks. */

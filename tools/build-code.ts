@@ -79,4 +79,6 @@ const { metafile } = await build({
   metafile: true,
 });
 for (const { path } of Object.values(metafile.outputs).flatMap(({ imports }) => imports))
-  if (path.startsWith(".")) throw new Error(`the bundle of minos check lacks ${path}: import it statically`);
+  // Only a run loads the parts of an extension.
+  if (path.startsWith(".") && path !== "./parts.js")
+    throw new Error(`the bundle of minos check lacks ${path}: import it statically`);

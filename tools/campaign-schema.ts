@@ -2,6 +2,7 @@
 // parser checks the limits of duration strings, the order of seed ranges, and module paths.
 import { toJsonSchema } from "@valibot/to-json-schema";
 import { floorNames, knobByName, knobs, type Knob, type KnobName } from "../campaign/index.js";
+import { backendNames } from "../plan/names.js";
 import { builtInKinds, presetNames } from "../nemesis/index.js";
 import { workloads } from "../workloads/index.js";
 
@@ -18,6 +19,7 @@ const nemesis: Schema = { type: "string", pattern: `^(?:${presetNames.join("|")}
 function typeOf(knob: Knob): Schema {
   if (knob.name === "workload") return workload;
   if (knob.name === "nemesis") return nemesis;
+  if (knob.name === "on") return { enum: ["auto", ...backendNames] };
   const { $schema: _, ...schema } = toJsonSchema(knob.type.schema, { target: "draft-2020-12" });
   return knob.type.placeholder === "duration" ? { anyOf: [schema, duration] } : schema;
 }

@@ -66,7 +66,7 @@ export async function shippedNames(): Promise<Names> {
   const { catalogue } = await import("../system/catalogue.js");
   const { workloads } = await import("../workloads/index.js");
   return {
-    backend: ["local", "docker", "simulation", "stdio"],
+    backend: Object.keys(await import("../plan/backends.js")),
     workload: [...workloads.keys()],
     system: ["store", ...(await catalogue()).map(({ name }) => name)],
   };

@@ -1,10 +1,9 @@
 // A user's workload runs like the built-in ones, and a wrong definition is refused with a reason.
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { nodeNames } from "../cluster/index.js";
 import { defineWorkload, type WorkloadDefinition } from "./define-workload.js";
 import type { PlannedOperation } from "./generator.js";
-import { addWorkload, workloads } from "./registry.js";
-import type { Workload, WorkloadOptions } from "./workload.js";
+import type { WorkloadOptions } from "./workload.js";
 
 const definition: WorkloadDefinition = {
   name: "mine",
@@ -86,15 +85,6 @@ test.each([
   [{ description: "" }, "has no description"],
   [{ begin: undefined }, 'has no function "begin"'],
   [{ functions: ["put"] }, 'needs "get" among its functions'],
-  [{ name: "register" }, "a workload called register ships with Minos"],
 ])("%j is refused", (change, sentence) => {
-  expect(() => addWorkload({ ...definition, ...change } as WorkloadDefinition)).toThrow(sentence);
-});
-
-test("one that was added is found by its name, and may be added again", () => {
-  // Test files share their modules.
-  onTestFinished(() => void (workloads as Map<string, Workload>).delete("mine"));
-  addWorkload(definition);
-  addWorkload({ ...definition, description: "the same, loaded again" });
-  expect(workloads.get("mine")?.description).toBe("the same, loaded again");
+  expect(() => defineWorkload({ ...definition, ...change } as WorkloadDefinition)).toThrow(sentence);
 });

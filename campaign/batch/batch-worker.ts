@@ -4,7 +4,7 @@ import { parentPort } from "node:worker_threads";
 import type { Verdict } from "../../checker/index.js";
 import { scratchFolder, type System } from "../../cluster/index.js";
 import { messageOf } from "../../history/index.js";
-import { backendNamed } from "../../plan/clusters.js";
+import { backendNamed } from "../../plan/names.js";
 import { storedTest } from "../../plan/prepare.js";
 import { deterministicOf } from "../../plan/systems.js";
 import { exitCodeOf, exitCodes } from "../../run/exit-code.js";

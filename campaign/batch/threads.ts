@@ -1,7 +1,7 @@
 // Makes runs in worker threads. A thread keeps its system loaded, and takes one plan after another.
 import type { Worker } from "node:worker_threads";
 import { startWorker } from "../../history/index.js";
-import { backendNamed } from "../../plan/clusters.js";
+import { backendNamed } from "../../plan/names.js";
 import { exitCodes } from "../../run/exit-code.js";
 import type { Plan } from "../../run/plan.js";
 import type { Build } from "./build.js";

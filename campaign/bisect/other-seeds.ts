@@ -4,7 +4,7 @@ import { huntPlan, loadOf, usualLoad } from "../hunt/hunt-plan.js";
 import { swarmName } from "../../run/simulated/swarm.js";
 import { noFloors, type Plan } from "../../run/plan.js";
 import type { System } from "../../cluster/index.js";
-import { backendNamed } from "../../plan/clusters.js";
+import { backendNamed } from "../../plan/names.js";
 import { withKnownBad } from "../../plan/planted-bugs.js";
 import { nemesisNamed } from "../../plan/nemeses.js";
 import { scheduleLimits } from "../../run/prepare.js";
@@ -38,7 +38,7 @@ export async function otherSeed(plan: Plan, seed: number, system: System): Promi
 /** Redraws the schedule if the old seed generated it. Keeps a schedule that the user wrote. */
 async function scheduleOf(plan: Plan, seed: number, system: System): Promise<Plan["nemesis"]["faults"]> {
   const { faults, name } = plan.nemesis;
-  const limits = await scheduleLimits({ plan, system, on: backendNamed(plan.on) });
+  const limits = await scheduleLimits({ plan, system, on: backendNamed(plan.on, system) });
   try {
     const nemesis = nemesisNamed(name, system);
     return isDeepStrictEqual(plain(nemesis.draw(plan.seed, limits)), plain(faults))

@@ -1,11 +1,11 @@
 // The trial run of a description: a few calm seconds, then one fault of each relevant kind.
 import { isTransactionModel } from "../../history/index.js";
 import { nodeNames, type System } from "../../cluster/index.js";
-import { workloads } from "../../workloads/index.js";
+import { workloadsOf } from "../../plan/names.js";
 import { UsageError } from "../../run/exit-code.js";
 import type { KnobValues } from "../../plan/run-flags.js";
 import { noFloors } from "../../run/plan.js";
-import type { PlanRequest } from "../../plan/resolve-plan.js";
+import type { PlanRequest } from "../../plan/request.js";
 
 const calmMs = 5_000;
 
@@ -50,8 +50,9 @@ export function trialOf(name: string, system: System, flags: KnobValues): PlanRe
   };
 }
 
-function workloadFor({ functions }: System): string {
-  const fitting = [...workloads.values()].find(
+function workloadFor(system: System): string {
+  const { functions } = system;
+  const fitting = workloadsOf(system).find(
     (workload) => workload.ownFaults === null && workload.functions.every((name) => functions.includes(name)),
   );
   if (fitting !== undefined) return fitting.name;

@@ -5,7 +5,7 @@ import { builtInKinds, parseFaults } from "../../nemesis/index.js";
 import { UsageError } from "../../run/exit-code.js";
 import { noFloors, type Plan } from "../../run/plan.js";
 import { demandFunctions, isolationOf } from "../../run/prepare.js";
-import { workloadNamed } from "../../plan/resolve-plan.js";
+import { workloadNamed } from "../../plan/names.js";
 import { isConnectivity } from "../../run/simulated/scenes.js";
 import { swarmName } from "../../run/simulated/swarm.js";
 import { drawRests, putRests, restMs } from "./calm.js";
@@ -39,7 +39,7 @@ export interface HuntBase extends HuntLoad {
 export const usualLoad = { timeLimitMs: 10_000, ratePerS: 50 } as const;
 
 function workloadOf({ system, workload: name, isolation }: HuntBase): Pick<Plan, "workload" | "isolation"> {
-  const workload = workloadNamed(name ?? system.defaults?.workload ?? "register");
+  const workload = workloadNamed(name ?? undefined, system);
   if (workload.ownFaults !== null) throw new UsageError(`a hunt draws its faults, and ${workload.name} has its own`);
   demandFunctions(workload, system);
   return { workload: { name: workload.name, options: {} }, ...isolationOf(workload, system, isolation) };

@@ -1,13 +1,11 @@
 // Turns what `minos jobs` was asked into a job, and refuses what could not work on the engine.
-import { patchFileOf, refuseUnknownBug } from "../../plan/planted-bugs.js";
+import { patchFileOf } from "../../plan/planted-bugs.js";
 import { UsageError } from "../../run/exit-code.js";
 import type { Campaign } from "../many-runs/campaign-file.js";
 import { parsePlanFile } from "../../plan/plan-file.js";
-import { nemesisNamed } from "../../plan/nemeses.js";
-import { givenKnobs, workloadNamed } from "../../plan/resolve-plan.js";
+import { givenKnobs, refuseUnknownNames } from "../../plan/request.js";
 import type { KnobValues } from "../../plan/run-flags.js";
 import { readText } from "../../run/stored-runs/store.js";
-import { isModule } from "../../plan/systems.js";
 import { githubLimits, githubWorkflow } from "./github.js";
 import { defaultImage, durationWord, type Job } from "./job.js";
 import { kubernetesManifest } from "./kubernetes.js";
@@ -101,13 +99,6 @@ function kindsOfRuns({ work, flags }: JobRequest): readonly KnobValues[] {
     const file = parsePlanFile(JSON.stringify(plans[entry] ?? {}), `plan ${entry}`);
     return givenKnobs({ flags: { ...flags, ...Object.fromEntries(varied) }, file });
   });
-}
-
-/** Checks only what no machine changes, because the workers may have what this machine lacks. */
-function refuseUnknownNames({ system, workload, nemesis, settings }: KnobValues): void {
-  if (typeof workload === "string" && !isModule(String(system))) workloadNamed(workload);
-  if (typeof nemesis === "string" && !isModule(String(system))) nemesisNamed(nemesis);
-  refuseUnknownBug(buildOf({ system, settings }));
 }
 
 const buildOf = ({ system, settings }: Partial<Record<"system" | "settings", unknown>>) => ({

@@ -10,10 +10,8 @@ import { exportsOf } from "../../plan/load-module.js";
 import { parseKnob, type KnobName } from "../../plan/run-flags.js";
 import { matrixOf, parseSeeds, type Cell } from "./matrix.js";
 import { planFileOf } from "../../plan/plan-file.js";
-import { nemesisNamed } from "../../plan/nemeses.js";
-import { workloadNamed } from "../../plan/resolve-plan.js";
+import { refuseUnknownNames } from "../../plan/request.js";
 import { readText } from "../../run/stored-runs/store.js";
-import { isPath } from "../../plan/systems.js";
 
 /** A plan's fields as a plan file has them; see docs/plans.md. */
 export type PlanFields = Readonly<Record<string, unknown>>;
@@ -140,19 +138,12 @@ export function campaignOf(value: unknown, place: (field: string) => string = ()
   const cells = [matrix].flat().flatMap((one, entry): readonly Cell[] => {
     const where = Array.isArray(matrix) ? `matrix.${entry}` : "matrix";
     plans.push({ ...shared, ...checkedPlan(one.plan ?? {}, `${where}.plan`) });
-    // A user's system may add workloads, which are unknown until it is loaded.
-    const system = plans.at(-1)?.["system"];
-    const brings = typeof system === "string" && isPath(system);
+    const { knobs } = planFileOf(plans.at(-1), where);
     const wordsOf = (field: "workloads" | "nemeses" | "clusters" | "mutants", name: KnobName): readonly string[] => {
       const list = [one[field] ?? []].flat();
       const what = `${where}.${field}`;
       placed(what, () => {
-        for (const word of list) {
-          parseKnob(name, word, what);
-          if (name === "workload" && !brings)
-            workloadNamed(word, `${what}: `, plans.at(-1)?.["program"] == null ? null : "stdio");
-          if (name === "nemesis" && !brings) nemesisNamed(word, undefined, `${what}: `);
-        }
+        for (const word of list) refuseUnknownNames({ ...knobs, [name]: parseKnob(name, word, what) }, `${what}: `);
       });
       return list;
     };

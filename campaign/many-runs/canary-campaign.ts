@@ -1,5 +1,5 @@
 // The canary of a campaign: one run for each lie that applies.
-import { workloads } from "../../workloads/index.js";
+import { workloadNamed } from "../../plan/names.js";
 import type { CanaryOutcome } from "../../lies/canary.js";
 import { lieNames, whyNotApplicable, type LieName } from "../../lies/lies.js";
 import { exitCodes, type ExitCode } from "../../run/exit-code.js";
@@ -31,10 +31,9 @@ export async function runCanary(
   { plan, system }: Pick<PreparedRun, "plan" | "system">,
   before: CanarySummary | null = null,
 ): Promise<CanarySummary> {
-  const { runs, notApplicable } = planCanary(options.cells, ({ workload: name }) => {
-    const workload = workloads.get(name ?? plan.workload.name);
-    return workload === undefined ? [] : functionsOf(workload, system);
-  });
+  const { runs, notApplicable } = planCanary(options.cells, ({ workload: name }) =>
+    functionsOf(workloadNamed(name ?? plan.workload.name, system), system),
+  );
   // Keep the seed, so that a canary run differs from the campaign's run only by the lie.
   const cells = runs.map(({ lie, cell }) => ({ ...cell, seed: cell.seed ?? plan.seed, canary: lie }));
   const ended = (before?.lies ?? []).filter(({ lie }) => before?.not_finished.includes(lie) === false);

@@ -1,5 +1,5 @@
 // The canary of `minos ci`: injects each lie in simulation, to show that the checker finds it.
-import { workloads } from "../../workloads/index.js";
+import { workloadNamed } from "../../plan/names.js";
 import { canaryOf, lying } from "../../lies/canary.js";
 import { lieKinds, lieNames, whyNotApplicable, type LieName } from "../../lies/lies.js";
 import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
@@ -19,8 +19,7 @@ const seeds = [1, 2, 3] as const;
 /** One trial for each lie that the system's functions allow. */
 export function canaryTrials(simulated: SimulatedSystem): readonly Trial[] {
   const plan = planOf(simulated, 1);
-  const workload = workloads.get(plan.workload.name);
-  const functions = workload === undefined ? [] : functionsOf(workload, simulated.system);
+  const functions = functionsOf(workloadNamed(plan.workload.name, simulated.system), simulated.system);
   return lieNames
     .filter((lie) => whyNotApplicable(lie, functions) === null)
     .map((lie) => ({

@@ -1,9 +1,10 @@
 // minos run: one run, live progress, the verdict, the report's path.
 import type { Command } from "commander";
-import { prepareRun } from "../../campaign/index.js";
-import type { Session } from "../cli.js";
+import { extensions, prepareRun, type CommandHost } from "../../campaign/index.js";
+import type { Register, Session } from "../cli.js";
 import { addFreezeOptions, freezeForMs, type FreezeWords } from "../freeze-options.js";
-import { addRunOptions, requestFrom, settingsFrom, type RunWords } from "../knob-options.js";
+import { addRunOptions, knobsFrom, requestFrom, settingsFrom, type RunWords } from "../knob-options.js";
+import { numberOption } from "../options.js";
 import { allowCodeOption } from "../options.js";
 import { announce, runAndPrint } from "../perform-run.js";
 
@@ -20,5 +21,20 @@ export function registerRun(program: Command, session: Session): void {
     const freeze = freezeForMs(words, plan);
     announce(plan, terminal);
     session.exitCode = await runAndPrint({ ...prepared, freezeForMs: freeze }, words, terminal);
+  });
+}
+
+/** The command of an extension is `minos run` under other names. */
+export async function commandsOfExtensions(): Promise<readonly Register[]> {
+  const loaded = await Promise.all(extensions.map((extension) => extension.load()));
+  return loaded.map(({ register }) => (program, session) => {
+    const run: CommandHost["run"] = async (words, workloadOptions, rerun) => {
+      const file = { knobs: {}, faults: null, floors: {}, workloadOptions };
+      const prepared = await prepareRun({ flags: knobsFrom(words), file });
+      announce(prepared.plan, session.terminal);
+      session.exitCode = await runAndPrint({ ...prepared, rerun: rerun(prepared.plan.seed) }, words, session.terminal);
+      return session.exitCode;
+    };
+    register(program, { numberOption, run });
   });
 }

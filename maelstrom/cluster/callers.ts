@@ -1,9 +1,17 @@
 // The clients `c0`, `c1`, …: each sends one request at a time, and judges the form of its reply.
-import type { ClientAnswer, ClientHooks, NodeName, ProtocolMistake } from "../../cluster/index.js";
+import type { ClientAnswer, ClientHooks, NodeName } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { Call } from "./calls.js";
 import { briefOf, type Journal } from "./journal.js";
-import { errorCodes, errorNameOf, exactBody, isDefinite, shortened, type Message } from "./protocol.js";
+import {
+  errorCodes,
+  errorNameOf,
+  exactBody,
+  isDefinite,
+  shortened,
+  type Message,
+  type ProtocolMistake,
+} from "./protocol.js";
 
 export interface Asking {
   readonly node: NodeName;

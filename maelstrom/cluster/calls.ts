@@ -38,12 +38,8 @@ const integer = v.pipe(v.number(), v.safeInteger());
 const list = (item: v.GenericSchema = v.unknown()) => v.nullable(v.array(item), []);
 const map = (item: v.GenericSchema) => v.nullable(v.record(v.string(), item), {});
 
-type Calls = Readonly<Record<string, (request: ClientRequest) => Call>>;
-
-const counter: Calls = {
-  add: ({ input }) => acknowledged({ type: "add", delta: input }),
-  get: () => asking({ type: "read" }, "value", "<an integer>", integer),
-};
+/** The call of each function of a workload. */
+export type Calls = Readonly<Record<string, (request: ClientRequest) => Call>>;
 
 /** The reply must repeat the transaction, with the values that its reads found. */
 const transactions = (shown: string, read: v.GenericSchema): Calls => ({
@@ -60,10 +56,9 @@ const transactions = (shown: string, read: v.GenericSchema): Calls => ({
   },
 });
 
-/** For each workload, the call of each of its functions. */
-export const callsOf: Readonly<Record<string, Calls>> = {
+export const calls = {
   echo: { echo: ({ input }) => asking({ type: "echo", echo: input }, "echo", JSON.stringify(input), v.unknown()) },
-  "unique-ids": {
+  uniqueIds: {
     generate: () => ({
       request: { type: "generate" },
       expects: '"id":<any value>',
@@ -75,12 +70,14 @@ export const callsOf: Readonly<Record<string, Calls>> = {
     broadcast: ({ input }) => acknowledged({ type: "broadcast", message: input }),
     get: () => asking({ type: "read" }, "messages", "[<each message>]", list()),
   },
-  "g-set": {
+  set: {
     add: ({ input }) => acknowledged({ type: "add", element: input }),
     get: () => asking({ type: "read" }, "value", "[<each element>]", list()),
   },
-  "g-counter": counter,
-  "pn-counter": counter,
+  counter: {
+    add: ({ input }) => acknowledged({ type: "add", delta: input }),
+    get: () => asking({ type: "read" }, "value", "<an integer>", integer),
+  },
   kafka: {
     send: ({ key, input }) => asking({ type: "send", key, msg: input }, "offset", "<an integer>", integer),
     poll: ({ input }) =>
@@ -94,7 +91,7 @@ export const callsOf: Readonly<Record<string, Calls>> = {
     "list-committed": ({ input }) =>
       asking({ type: "list_committed_offsets", keys: input }, "offsets", "{<key>:<offset>}", map(v.nullable(integer))),
   },
-  "lin-kv": {
+  registers: {
     get: ({ key }) => ({
       ...asking({ type: "read", key }, "value", "<the value>", v.unknown()),
       answers: { [errorCodes["key-does-not-exist"]]: null },
@@ -112,6 +109,6 @@ export const callsOf: Readonly<Record<string, Calls>> = {
       },
     }),
   },
-  "txn-list-append": transactions("<the list>", v.nullable(v.array(integer))),
-  "txn-rw-register": transactions("<the value or null>", v.nullable(integer)),
-};
+  "list-append": transactions("<the list>", v.nullable(v.array(integer))),
+  "rw-register": transactions("<the value or null>", v.nullable(integer)),
+} satisfies Record<string, Calls>;

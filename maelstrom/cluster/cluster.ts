@@ -1,7 +1,7 @@
 // A cluster of programs on standard input and output. Minos carries every message itself, so faults
 // need no proxy and no privileges.
 import { join, resolve } from "node:path";
-import { programChecker, type Checker } from "../../checker/index.js";
+import type { Checker } from "../../checker/index.js";
 import {
   BootInterrupted,
   ClusterError,
@@ -15,17 +15,18 @@ import {
   type NodeName,
   type Packets,
   type Processes,
-  type ProtocolMistake,
 } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
 import { RunRegistration } from "../../local/index.js";
-import { acknowledged, callsOf } from "./calls.js";
+import { programChecker } from "../checkers/checkers.js";
+import type { ProgramWorkload } from "../workloads/load.js";
+import { acknowledged } from "./calls.js";
 import type { Caller } from "./callers.js";
-import { isWindows } from "./command.js";
+import { isWindows, type Command } from "./command.js";
 import { lineBytesAtMost, NodeProgram } from "./node-program.js";
-import { shortened } from "./protocol.js";
+import { shortened, type ProtocolMistake } from "./protocol.js";
 import { Router } from "./router.js";
-import { isProgramSystem, type ProgramDescription } from "./system.js";
+import type { ProgramSettings } from "./settings.js";
 import { neighboursIn } from "./topologies.js";
 
 const abilities: readonly CapabilityName[] = [
@@ -36,12 +37,13 @@ const abilities: readonly CapabilityName[] = [
 const killMs = 5_000;
 const unansweredEveryMs = 1_000;
 
-export function createStdioCluster(options: ClusterOptions): Cluster {
-  if (!isProgramSystem(options.system)) throw new ClusterError("the cluster stdio runs only programs", "use --program");
-  return new StdioCluster(options, options.system.program);
+export interface Program {
+  readonly command: Command;
+  readonly workload: ProgramWorkload;
+  readonly settings: ProgramSettings;
 }
 
-class StdioCluster implements Cluster {
+export class StdioCluster implements Cluster {
   readonly nodes: readonly NodeName[];
   readonly checker: Checker;
   readonly #programs = new Map<NodeName, NodeProgram>();
@@ -59,10 +61,10 @@ class StdioCluster implements Cluster {
 
   constructor(
     private readonly options: ClusterOptions,
-    private readonly program: ProgramDescription,
+    private readonly program: Program,
   ) {
     this.nodes = options.nodes;
-    this.checker = programChecker(program.model, program.settings.availability);
+    this.checker = programChecker(options.system.model, program.settings.availability);
     this.#router = new Router({
       nodes: this.nodes,
       inboxes: this.#programs,
@@ -123,8 +125,8 @@ class StdioCluster implements Cluster {
     this.#introducers.delete(thread);
     return {
       invoke: async (invocation, hooks) => {
-        const call = callsOf[this.program.workload]?.[invocation.function]?.(invocation);
-        if (call === undefined) throw new Error(`${this.program.workload} has no function ${invocation.function}`);
+        const call = this.program.workload.calls[invocation.function]?.(invocation);
+        if (call === undefined) throw new Error(`${this.program.workload.name} has no function ${invocation.function}`);
         if (!this.#ready.has(node) || this.#isOver) return { outcome: "fail", error: "the node is down" };
         const { key, timeoutMs } = invocation;
         return caller.ask({ node, call, timeoutMs, operation: { thread, key, hooks } });
@@ -208,7 +210,7 @@ class StdioCluster implements Cluster {
     });
     // Many nodes share few processors while they start.
     const timeoutMs = this.options.system.timing.bootTimeoutMs + 1_000 * Math.max(0, this.nodes.length - 5);
-    for (const requestFor of [init, ...(workload === "broadcast" ? [topology] : [])]) {
+    for (const requestFor of [init, ...(workload.needsTopology ? [topology] : [])]) {
       if (this.#isOver) return;
       const answers = await Promise.all(
         callers.map(({ node, caller }) =>

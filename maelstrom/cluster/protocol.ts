@@ -1,5 +1,6 @@
 // Maelstrom's protocol: one JSON message on each line of the standard streams. Source:
 // doc/protocol.md in https://github.com/jepsen-io/maelstrom.
+import type { NodeName } from "../../cluster/index.js";
 import { LosslessNumber, parse, stringify } from "lossless-json";
 import type { JsonValue } from "../../history/index.js";
 
@@ -82,3 +83,22 @@ const shownLength = 200;
 /** The beginning of a text, as a copy: a slice would keep the whole text in memory. */
 export const shortened = (text: string): string =>
   text.length <= shownLength ? text : `${Buffer.from(text.slice(0, shownLength)).toString()}…`;
+
+/** What a program can do wrong, apart from giving wrong answers. */
+export interface ProtocolMistake {
+  readonly node: NodeName;
+  /** All end the run, except `no-reply`: a correct node may be unable to answer a request. */
+  readonly mistake:
+    | "not-json"
+    | "not-a-message"
+    | "unknown-name"
+    | "wrong-reply"
+    | "wrong-id"
+    | "no-setup"
+    | "no-reply";
+  /** Shows the line, and the message that was expected. */
+  readonly sentence: string;
+  /** The client's thread and the type of its request, if the mistake concerns one. */
+  readonly thread: number | null;
+  readonly request: string | null;
+}

@@ -1,8 +1,10 @@
 // The router carries lines unchanged, faults strike them, and each mistake gets its sentence.
 import { expect, test, vi } from "vitest";
-import { nodeName, type ProtocolMistake } from "../../cluster/index.js";
+import { nodeName } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
-import { acknowledged, callsOf } from "./calls.js";
+import { programWorkloads } from "../workloads/registry.js";
+import { acknowledged } from "./calls.js";
+import type { ProtocolMistake } from "./protocol.js";
 import { Router } from "./router.js";
 import { parseProgramSettings } from "./settings.js";
 
@@ -26,7 +28,7 @@ function routerWith(settings = "") {
     router.route(n0, `{"src":"${src}","dest":"${dest}","body":${body}}`);
   /** Asks n0, lets it write these bodies, and waits beyond the time-out. */
   const ask = async (workload: string, name: string, ...bodies: readonly string[]) => {
-    const call = callsOf[workload]?.[name]?.({
+    const call = programWorkloads.get(workload)?.calls[name]?.({
       function: name,
       key: 1,
       input: name === "transaction" ? [["w", 1, 2]] : 7,

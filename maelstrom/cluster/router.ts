@@ -1,10 +1,19 @@
 // Reads each line that a node writes, and carries it to a node, a service or a client.
-import type { NodeName, ProtocolMistake, SendFate } from "../../cluster/index.js";
+import type { NodeName, SendFate } from "../../cluster/index.js";
 import type { Random } from "../../history/index.js";
 import { Caller } from "./callers.js";
 import { Journal } from "./journal.js";
 import { Network } from "./network.js";
-import { exactBody, exactText, isDeeperThan, levelsAtMost, parseMessage, shortened, type Message } from "./protocol.js";
+import {
+  exactBody,
+  exactText,
+  isDeeperThan,
+  levelsAtMost,
+  parseMessage,
+  shortened,
+  type Message,
+  type ProtocolMistake,
+} from "./protocol.js";
 import { createServices, type Service } from "./services.js";
 import type { ProgramSettings } from "./settings.js";
 

@@ -29,7 +29,7 @@ export interface Run {
 }
 
 /** Whether the nodes were programs on standard input and output. They have no leaders and no disks. */
-export const isOfProgram = ({ payload }: Pick<Run, "payload">): boolean => payload.plan.on === "stdio";
+export const isOfProgram = ({ payload }: Pick<Run, "payload">): boolean => "program" in payload.plan;
 
 function keyRows(
   checkers: readonly PayloadChecker[],

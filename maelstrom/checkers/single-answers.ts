@@ -1,7 +1,6 @@
 // Workloads in which each answer stands alone: an echo repeats its request, and an id is new.
 import type { Operation } from "../../history/index.js";
-import { canonical, show } from "../common/values.js";
-import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
+import { canonical, resultOf, show, type CheckerResult, type Violation } from "../../checker/index.js";
 import { answered, endOf, mistake, nodeOf, shownAtMost, type ProgramRun } from "./common.js";
 
 export function checkEcho({ operations }: ProgramRun): CheckerResult {

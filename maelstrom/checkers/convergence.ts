@@ -1,10 +1,16 @@
 // Eventual consistency of a set and of a counter. Reads during the load may be stale. After a pause
 // without load and faults, each node must show all that was acknowledged.
 import type { JsonValue, Operation } from "../../history/index.js";
-import { checkCounter } from "../checkers/counter.js";
-import { canonical, listOf, show } from "../common/values.js";
-import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
-import { seconds } from "../explain/moments.js";
+import {
+  canonical,
+  checkCounter,
+  listOf,
+  resultOf,
+  seconds,
+  show,
+  type CheckerResult,
+  type Violation,
+} from "../../checker/index.js";
 import {
   answered,
   endOf,

@@ -1,9 +1,8 @@
 // Logs with offsets: clients send messages, poll them, and commit how far they have come.
-import { programCheckers } from "../../checker/index.js";
 import type { JsonValue, Random } from "../../history/index.js";
-import type { Generator } from "../generator.js";
-import { wholeNumber } from "../options.js";
-import type { Task, TaskSource, TaskStep } from "../task-load.js";
+import { wholeNumber, type Generator, type Task, type TaskSource, type TaskStep } from "../../workloads/index.js";
+import { programCheckers } from "../checkers/checkers.js";
+import { calls } from "../cluster/calls.js";
 import { programWorkload } from "./load.js";
 
 type Offsets = Record<string, number>;
@@ -114,7 +113,7 @@ export const kafka = programWorkload(
     name: "kafka",
     description: "Clients append to logs, poll them from an offset, and commit offsets.",
     checker: programCheckers.offsetLog,
-    functions: ["send", "poll", "commit", "list-committed"],
+    calls: calls.kafka,
     options: [wholeNumber("retire_after", 32, [1, 1000], "number of sends after which a new key replaces a key")],
     overlaps: true,
   },

@@ -1,6 +1,5 @@
 // The general checkers name an anomaly. A learner also needs the mistake in the code that typically causes it.
-import type { AnomalyClass } from "../common/isolation.js";
-import type { CheckerResult, Violation } from "../common/verdict.js";
+import type { AnomalyClass, CheckerResult, Violation } from "../../checker/index.js";
 
 const oldCopy = "a node answers from its own copy, such as a cache, although another node has accepted a newer write";
 const overwritten =

@@ -1,8 +1,21 @@
 // Whether a program keeps Maelstrom's protocol, answers its clients, and how many messages it needs.
-import { transactionFunction, transactionModels, type JsonValue, type Operation } from "../../history/index.js";
-import type { Recorded } from "../common/judge-input.js";
-import { fieldOf, grouped, listOf, numberIn } from "../common/values.js";
-import { resultOf, type CheckerResult, type UnknownReason, type Violation } from "../common/verdict.js";
+import {
+  fieldOf,
+  transactionFunction,
+  transactionModels,
+  type JsonValue,
+  type Operation,
+} from "../../history/index.js";
+import {
+  grouped,
+  listOf,
+  numberIn,
+  resultOf,
+  type CheckerResult,
+  type Recorded,
+  type UnknownReason,
+  type Violation,
+} from "../../checker/index.js";
 import { endOf, faultBetween, mistake, nodeOf, spreadOf, type ProgramRun } from "./common.js";
 
 function textIn(detail: JsonValue, name: string): string {

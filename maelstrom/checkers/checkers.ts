@@ -1,5 +1,5 @@
 // The checkers of Maelstrom's workloads and of its protocol, as values.
-import { all, composed, resultsOf, withResults, type Checker } from "../common/checker.js";
+import { all, composed, resultsOf, withResults, type Checker } from "../../checker/index.js";
 import { withTypicalCauses } from "./advice.js";
 import { checkEventualCounter, checkEventualSet } from "./convergence.js";
 import { checkOffsetLog } from "./offset-log.js";

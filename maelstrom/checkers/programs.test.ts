@@ -1,8 +1,7 @@
 // The checkers of Maelstrom's workloads accept what its rules allow, and name each mistake.
 import { describe, expect, test } from "vitest";
 import type { HistoryEvent, JsonValue, Operation, Outcome } from "../../history/index.js";
-import type { FaultSpan } from "../common/faults.js";
-import type { CheckerResult } from "../common/verdict.js";
+import type { CheckerResult, FaultSpan } from "../../checker/index.js";
 import type { ProgramRun } from "./common.js";
 import { checkEventualCounter, checkEventualSet } from "./convergence.js";
 import { checkOffsetLog } from "./offset-log.js";

@@ -1,18 +1,12 @@
 // Maelstrom's workloads, for programs on standard input and output. Source: doc/workloads.md in
 // https://github.com/jepsen-io/maelstrom. `maelstrom/cluster/calls.ts` turns their functions into messages.
-import { programCheckers, linearizable, isolation } from "../../checker/index.js";
-import {
-  fieldOf,
-  transactionFunction,
-  type JsonValue,
-  type Random,
-  type TransactionModel,
-} from "../../history/index.js";
-import type { Task } from "../task-load.js";
-import { stepOptions, Transactions } from "../transactions.js";
-import type { Workload } from "../workload.js";
+import { isolation, linearizable } from "../../checker/index.js";
+import { fieldOf, type JsonValue, type Random, type TransactionModel } from "../../history/index.js";
+import { stepOptions, Transactions, type Task } from "../../workloads/index.js";
+import { programCheckers } from "../checkers/checkers.js";
+import { calls } from "../cluster/calls.js";
 import { kafka } from "./kafka.js";
-import { once, programWorkload, readsAfterPause } from "./load.js";
+import { once, programWorkload, readsAfterPause, type ProgramWorkload } from "./load.js";
 
 /** A load of one kind of request. `count` numbers them. */
 const only = (task: (count: number) => Task) => () => {
@@ -26,7 +20,7 @@ const echo = programWorkload(
     name: "echo",
     description: "Clients send a text, and expect it back.",
     checker: programCheckers.echo,
-    functions: ["echo"],
+    calls: calls.echo,
   },
   only((count) => once("echo", `Please echo ${count}`)),
 );
@@ -36,7 +30,7 @@ const uniqueIds = programWorkload(
     name: "unique-ids",
     description: "Clients ask for ids, which must all differ.",
     checker: programCheckers.uniqueIds,
-    functions: ["generate"],
+    calls: calls.uniqueIds,
     overlaps: true,
   },
   only(() => once("generate")),
@@ -45,9 +39,14 @@ const uniqueIds = programWorkload(
 /** Each read returns the whole set. Beyond this size reads become rarer, or the history would not fit. */
 const fullyReadElements = 2_000;
 
-const setOf = (name: string, add: string, description: string): Workload =>
+const setOf = (name: string, add: "add" | "broadcast", description: string) =>
   programWorkload(
-    { name, description, checker: programCheckers.eventualSet, functions: [add, "get"] },
+    {
+      name,
+      description,
+      checker: programCheckers.eventualSet,
+      ...(add === "add" ? { calls: calls.set } : { calls: calls.broadcast, needsTopology: true }),
+    },
     ({ options }) => {
       let elements = 0;
       const write = (): Task => once(add, elements++);
@@ -59,9 +58,9 @@ const setOf = (name: string, add: string, description: string): Workload =>
     },
   );
 
-const counterFrom = (least: number, name: string, description: string): Workload =>
+const counterFrom = (least: number, name: string, description: string) =>
   programWorkload(
-    { name, description, checker: programCheckers.eventualCounter, functions: ["add", "get"] },
+    { name, description, checker: programCheckers.eventualCounter, calls: calls.counter },
     ({ options }) => ({
       source: (random) => ({ read: () => once("get"), write: () => once("add", random.integer(least, 4)) }),
       readShare: 0.5,
@@ -98,19 +97,21 @@ const linKv = programWorkload(
     name: "lin-kv",
     description: "Clients read, write and compare-and-set keys, which must be linearizable.",
     checker: linearizable("cas-register"),
-    functions: ["get", "put", "cas"],
+    calls: calls.registers,
+    // Clients of a consensus protocol must give up soon on a lost leader.
+    timeoutMs: 1_000,
     overlaps: true,
   },
   ({ options }) => ({ source: (random) => registers(random, options.keys), readShare: 0.4 }),
 );
 
-const transactionsOver = (model: TransactionModel, action: "append" | "w", description: string): Workload =>
+const transactionsOver = (model: TransactionModel, action: "append" | "w", description: string) =>
   programWorkload(
     {
       name: `txn-${model}`,
       description,
       checker: isolation("planned", model),
-      functions: [transactionFunction],
+      calls: calls[model],
       options: stepOptions,
       overlaps: true,
     },
@@ -121,7 +122,7 @@ const transactionsOver = (model: TransactionModel, action: "append" | "w", descr
   );
 
 /** By Maelstrom's names. `unique-ids` differs from the workload of that name for other systems. */
-export const programWorkloads: ReadonlyMap<string, Workload> = new Map(
+export const programWorkloads: ReadonlyMap<string, ProgramWorkload> = new Map(
   [
     echo,
     uniqueIds,

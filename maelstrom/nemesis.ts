@@ -1,33 +1,7 @@
-// Runs of a program on standard input and output: its system, and its schedule of faults.
-import { createRandom, messageOf, type JsonValue, type Random } from "../history/index.js";
-import type { System } from "../cluster/index.js";
-import { commandOf, isProgramSystem, parseProgramSettings, programSystem } from "./cluster/index.js";
-import { programWorkloads } from "../workloads/index.js";
+// The faults of a program's run.
+import { createRandom, type JsonValue, type Random } from "../history/index.js";
+import { schedule, type Nemesis } from "../nemesis/index.js";
 import { unknownWord, UsageError } from "../run/exit-code.js";
-import type { Plan } from "../run/plan.js";
-
-/** The fields of a plan that choose the system, as words. */
-type Words = Readonly<Partial<Record<string, string>>>;
-
-/** Throws UsageError. */
-export function systemOfProgram(program: string, words: Words): System {
-  const { workload: name = "lin-kv", on = "auto", canary, on_violation: onViolation } = words;
-  if (on !== "auto" && on !== "stdio") throw new UsageError(`--program runs on the cluster stdio, not on ${on}`);
-  if (canary !== undefined || onViolation === "freeze")
-    throw new UsageError("--program does not go with --canary or --on-violation freeze");
-  const workload = programWorkloads.get(name);
-  if (workload === undefined) throw unknownWord("workload", name, programWorkloads.keys(), "for a program: ");
-  const orUsage = <T>(flag: string, read: () => T): T => {
-    try {
-      return read();
-    } catch (error) {
-      throw new UsageError(`${flag}: ${messageOf(error)}`, "see docs/maelstrom.md");
-    }
-  };
-  const command = orUsage("--program", () => commandOf(program));
-  const settings = orUsage("--set", () => parseProgramSettings(words["settings"]));
-  return programSystem({ command, workload: name, model: workload.checker.model ?? name, settings });
-}
 
 const oneNode = { by: "random", count: 1 };
 
@@ -54,12 +28,16 @@ const shortestIntervalMs = 400;
  * Draws faults and calm times in turn, as Maelstrom does. A program's clients wait seconds for an
  * answer, so the presets would fit no fault into a short run. Throws UsageError.
  */
-export function faultsOfProgram(
-  system: System,
-  nemesis: string,
-  { nodes, time_limit_ms: timeLimitMs, seed }: Pick<Plan, "nodes" | "time_limit_ms" | "seed">,
-): readonly JsonValue[] {
-  if (nemesis === "none" || !isProgramSystem(system)) return [];
+export function nemesisOf(name: string, intervalMs: number): Nemesis {
+  const draw: Nemesis["draw"] = (seed, limits) =>
+    schedule(name === "none" ? [] : faultsOf(name, intervalMs, seed, limits.nodes.length, limits.timeLimitMs)).draw(
+      seed,
+      limits,
+    );
+  return { name, draw };
+}
+
+function faultsOf(nemesis: string, intervalMs: number, seed: number, nodes: number, timeLimitMs: number) {
   // Most programs keep their state in memory, so kills must be asked for.
   const asked = nemesis === "standard" ? ["partition", "latency", "packet-loss"] : nemesis.split(",");
   for (const kind of asked) {
@@ -73,8 +51,7 @@ export function faultsOfProgram(
     if (nodes < (kinds[kind]?.leastNodes ?? 1)) throw new UsageError(`--nemesis ${kind} needs two nodes or more`);
   }
   const random = createRandom(seed, "faults of a program");
-  const wantedMs =
-    system.program.settings["fault-interval-ms"] || Math.min(usualIntervalMs, timeLimitMs / (2 * asked.length + 2));
+  const wantedMs = intervalMs || Math.min(usualIntervalMs, timeLimitMs / (2 * asked.length + 2));
   // Even a short run gets a fault.
   const meanMs = Math.max(shortestIntervalMs, Math.min(wantedMs, timeLimitMs / 2.5));
   const drawMs = (): number => Math.round(meanMs * (0.5 + random.unit()));

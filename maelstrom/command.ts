@@ -1,15 +1,17 @@
 // minos maelstrom: `minos run --program`, under the names and units of Maelstrom's command.
 import { Option, type Command } from "commander";
-import { transactionFunction } from "../../history/index.js";
-import { exitCodes, prepareRun, quoted, UsageError, type ExitCode, type PlanRequest } from "../../campaign/index.js";
-import { isolationLevels } from "../../checker/index.js";
-import { commandText, latencyDistributions, topologies } from "../../maelstrom/cluster/index.js";
-import { programWorkloads } from "../../workloads/index.js";
-import type { Session } from "../cli.js";
-import { knobsFrom } from "../knob-options.js";
-import { largestSeed, numberOption } from "../options.js";
-import { announce, runAndPrint } from "../perform-run.js";
-import type { Terminal } from "../terminal.js";
+import { isolationLevels } from "../checker/index.js";
+import { quoted } from "../run/command-line.js";
+import { exitCodes, UsageError } from "../run/exit-code.js";
+import type { CommandHost } from "../run/extension.js";
+import { ranges } from "../run/test.js";
+import { hasTransactions } from "../workloads/index.js";
+import { commandText } from "./cluster/command.js";
+import { latencyDistributions } from "./cluster/settings.js";
+import { topologies } from "./cluster/topologies.js";
+import { programWorkloads } from "./workloads/registry.js";
+
+const largestSeed = ranges.seed.maximum;
 
 type Texts =
   | "workload"
@@ -37,8 +39,8 @@ interface MaelstromWords extends Readonly<
   readonly store: string;
 }
 
-export function registerMaelstrom(program: Command, session: Session): void {
-  program
+export function register(minos: Command, { numberOption, run }: CommandHost): void {
+  minos
     .command("maelstrom")
     .description("test a program that was written for Maelstrom, with the options of `maelstrom test`")
     .argument("[words...]", "the workload, unless -w names it; then arguments for the program")
@@ -86,7 +88,7 @@ export function registerMaelstrom(program: Command, session: Session): void {
     .option("--store <folder>", "the folder of stored runs", "store")
     .action(async (given: readonly string[], _: unknown, command: Command) => {
       const rest = withoutDashedOptions(given, command);
-      session.exitCode = await performTests(rest, command.opts(), command, session.terminal);
+      await performTests(rest, command.opts(), command, run);
     });
 }
 
@@ -106,22 +108,18 @@ async function performTests(
   given: readonly string[],
   words: MaelstromWords,
   command: Command,
-  terminal: Terminal,
-): Promise<ExitCode> {
+  run: CommandHost["run"],
+): Promise<void> {
   // People replace either `./maelstrom` or `./maelstrom test -w`.
   const rest = given.slice(given[0] === "test" ? 1 : 0);
   const [workload = "lin-kv", ...parameters] = words.workload === undefined ? rest : [words.workload, ...rest];
-  for (let test = 0; ; test += 1) {
+  const tail = parameters.length === 0 ? [] : ["--", ...parameters.map(quoted)];
+  const rerun = (seed: number) =>
+    ["minos maelstrom", workload, ...optionsOf(command), `--seed ${seed}`, ...tail].join(" ");
+  for (let test = 0; test < words.testCount; test += 1) {
     const seed = words.seed === undefined ? undefined : (words.seed + test) % (largestSeed + 1);
-    const prepared = await prepareRun(requestOf({ ...words, workload }, parameters, seed), {
-      toxiproxy: null,
-      baseImage: null,
-    });
-    announce(prepared.plan, terminal);
-    const rerun = ["minos maelstrom", workload, ...optionsOf(command), `--seed ${prepared.plan.seed}`];
-    const tail = parameters.length === 0 ? [] : ["--", ...parameters.map(quoted)];
-    const code = await runAndPrint({ ...prepared, rerun: [...rerun, ...tail].join(" ") }, words, terminal);
-    if (code !== exitCodes.valid || test + 1 >= words.testCount) return code;
+    const { flags, workloadOptions } = requestOf({ ...words, workload }, parameters, seed);
+    if ((await run(flags, workloadOptions, rerun)) !== exitCodes.valid) return;
   }
 }
 
@@ -142,7 +140,7 @@ function requestOf(
   words: MaelstromWords & { readonly workload: string },
   parameters: readonly string[],
   seed?: number,
-): PlanRequest {
+) {
   const { workload, nemesis, nemesisInterval, availability, maxTxnLength, maxWritesPerKey } = words;
   const program = words.program ?? words.bin;
   if (program === undefined)
@@ -160,7 +158,8 @@ function requestOf(
     "log-net-recv": words.logNetRecv,
   }).flatMap(([name, value]) => (value === undefined ? [] : [`${name}=${value}`]));
   const definition = programWorkloads.get(workload);
-  const flags = knobsFrom({
+  const flags = {
+    store: words.store,
     program:
       parameters.length === 0
         ? program
@@ -176,16 +175,16 @@ function requestOf(
     timeLimit: withUnit(words.timeLimit),
     recoveryBound: withUnit(words.recoveryBound ?? words.recoveryTime),
     keys: words.keyCount,
-    isolation: definition?.functions.includes(transactionFunction) ? levelOf(words.consistencyModels) : undefined,
+    isolation: definition !== undefined && hasTransactions(definition) ? levelOf(words.consistencyModels) : undefined,
     set: settings.length === 0 ? undefined : settings.join(","),
-  });
+  };
   // Maelstrom ignores the options of other workloads.
   const own = Object.entries({ max_steps: maxTxnLength, retire_after: maxWritesPerKey }).flatMap(([name, value]) =>
     value !== undefined && definition?.ownOptions.some((option) => option.name === name) === true
       ? [[name, value] as const]
       : [],
   );
-  return { flags, file: { knobs: {}, faults: null, floors: {}, workloadOptions: Object.fromEntries(own) } };
+  return { flags, workloadOptions: Object.fromEntries(own) };
 }
 
 function levelOf(model: string | undefined): string | undefined {

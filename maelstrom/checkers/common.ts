@@ -1,9 +1,13 @@
 // What the checkers of Maelstrom's workloads share.
 import type { Operation, Phase } from "../../history/index.js";
-import type { FaultSpan } from "../common/faults.js";
-import type { Recorded } from "../common/judge-input.js";
-import type { UnknownReason, Violation, ViolationClass } from "../common/verdict.js";
-import { seconds } from "../explain/moments.js";
+import {
+  seconds,
+  type FaultSpan,
+  type Recorded,
+  type UnknownReason,
+  type Violation,
+  type ViolationClass,
+} from "../../checker/index.js";
 
 export type ProgramRun = Pick<Recorded, "events" | "operations" | "faults" | "nodes">;
 

@@ -5,8 +5,15 @@
 // - `poll`: the input maps keys to first offsets, and the output to lists of [offset, message].
 // - `commit`, `list-committed`: the input, or the output, maps keys to offsets.
 import { countWhile, type JsonValue, type Operation } from "../../history/index.js";
-import { canonical, getOrCreate, show } from "../common/values.js";
-import { resultOf, type CheckerResult, type Violation, type ViolationClass } from "../common/verdict.js";
+import {
+  canonical,
+  getOrCreate,
+  resultOf,
+  show,
+  type CheckerResult,
+  type Violation,
+  type ViolationClass,
+} from "../../checker/index.js";
 import { answered, endOf, mistake, nodeOf, type ProgramRun } from "./common.js";
 
 type Pair = readonly [offset: number, message: JsonValue];

@@ -1,12 +1,22 @@
 // What Maelstrom's workloads share. Their keys and values are those that its programs expect.
-import { withCauses } from "../../checker/index.js";
 import type { JsonValue, Random } from "../../history/index.js";
-import { finalReads } from "../final-reads.js";
-import { generatedWorkload, type Beginning } from "../generated-workload.js";
-import { burstOption, shapeOptions } from "../load-shape.js";
-import type { OwnOption } from "../options.js";
-import { getOf, TaskLoad, type Task, type TaskSource } from "../task-load.js";
-import type { Workload, WorkloadOptions, WorkloadRun } from "../workload.js";
+import {
+  burstOption,
+  finalReads,
+  generatedWorkload,
+  getOf,
+  shapeOptions,
+  TaskLoad,
+  type Beginning,
+  type OwnOption,
+  type Task,
+  type TaskSource,
+  type Workload,
+  type WorkloadOptions,
+  type WorkloadRun,
+} from "../../workloads/index.js";
+import { withCauses } from "../checkers/checkers.js";
+import type { Calls } from "../cluster/calls.js";
 
 export interface ProgramLoad {
   readonly source: (random: Random) => TaskSource;
@@ -15,23 +25,36 @@ export interface ProgramLoad {
   readonly finalReads?: WorkloadRun["finalReads"];
 }
 
-interface About extends Pick<Workload, "name" | "description" | "checker" | "functions"> {
+export interface ProgramWorkload extends Workload {
+  /** Turns each of its functions into a message. */
+  readonly calls: Calls;
+  /** How long a client waits. Default: Maelstrom's 5,000. */
+  readonly timeoutMs: number;
+  /** Each node is told its neighbours after `init`. */
+  readonly needsTopology: boolean;
+}
+
+interface About
+  extends
+    Pick<ProgramWorkload, "name" | "description" | "checker" | "calls">,
+    Partial<Pick<ProgramWorkload, "timeoutMs" | "needsTopology">> {
   readonly options?: readonly OwnOption[];
   /** Requests start in pairs, because a fast program would never see two at once. */
   readonly overlaps?: boolean;
 }
 
 export function programWorkload(
-  { options = [], overlaps = false, ...about }: About,
+  { options = [], overlaps = false, calls, timeoutMs = 5_000, needsTopology = false, ...about }: About,
   begin: (beginning: Beginning) => ProgramLoad,
-): Workload {
+): ProgramWorkload {
   // The checkers of these models demand their own evidence, so a few answers are enough.
   const floors = ({ ratePerS, timeLimitMs }: WorkloadOptions) => ({
     completedOperations: Math.max(2, Math.min(20, Math.floor((ratePerS * timeLimitMs) / 10_000))),
     operationsPerNode: 0,
   });
   const table = [...options, ...shapeOptions, { ...burstOption, default: overlaps ? 2 : 1 }];
-  return generatedWorkload({ ...about, checker: withCauses(about.checker), floors }, table, (beginning) => {
+  const head = { ...about, functions: Object.keys(calls), checker: withCauses(about.checker), floors };
+  const workload = generatedWorkload(head, table, (beginning) => {
     const { source, readShare, finalReads: last = () => finalReads([], [], 0) } = begin(beginning);
     const { seed, own } = beginning;
     const load = new TaskLoad(
@@ -44,6 +67,7 @@ export function programWorkload(
     );
     return { load, keys: () => [], finalReads: last };
   });
+  return { ...workload, calls, timeoutMs, needsTopology };
 }
 
 /** A task of one request. */

@@ -1,0 +1,106 @@
+// A user's program as a system under test. It has no ports and no status: the cluster talks to it.
+import { createHash } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { basename, isAbsolute } from "node:path";
+import { nodeNames, type Backend, type PlanDefaults } from "../cluster/index.js";
+import { messageOf } from "../history/index.js";
+import { unknownWord, UsageError } from "../run/exit-code.js";
+import type { ProgramKnobs, SystemWithParts } from "../run/extension.js";
+import type { Program } from "./cluster/cluster.js";
+import { commandOf } from "./cluster/command.js";
+import { parseProgramSettings } from "./cluster/settings.js";
+import { nemesisOf } from "./nemesis.js";
+import { programWorkloads } from "./workloads/registry.js";
+
+export { register } from "./command.js";
+
+const stdio = (program: Program): Backend => ({
+  name: "stdio",
+  // Maelstrom counts from `n0`.
+  nodeNames: (count) => nodeNames(count, 0),
+  create: async (options) => new (await import("./cluster/cluster.js")).StdioCluster(options, program),
+  abandonedRuns: async () => (await import("../local/index.js")).abandonedRuns(),
+});
+
+function orUsage<T>(flag: string, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    throw new UsageError(`${flag}: ${messageOf(error)}`, "see docs/maelstrom.md");
+  }
+}
+
+/** Throws UsageError. */
+export function systemOf(text: string, knobs: ProgramKnobs): SystemWithParts {
+  const { workload: name = "lin-kv", canary, on_violation: onViolation } = knobs;
+  if (canary !== undefined || onViolation === "freeze")
+    throw new UsageError("--program does not go with --canary or --on-violation freeze");
+  const workload = programWorkloads.get(name);
+  if (workload === undefined) throw unknownWord("workload", name, programWorkloads.keys(), "for a program: ");
+  const command = orUsage("--program", () => commandOf(text));
+  const settings = orUsage("--set", () => parseProgramSettings(knobs.settings));
+  const program = { command, workload, settings };
+  const files = command.filter((word) => isAbsolute(word) && word !== process.execPath);
+  const hash = createHash("sha256");
+  for (const file of files) hash.update(contentOf(file));
+  return {
+    parts: {
+      isClosed: true,
+      workloads: [workload],
+      backends: [stdio(program)],
+      nemesis: (words) => nemesisOf(words, settings["fault-interval-ms"]),
+    },
+    name: basename(files[0] ?? command[0]),
+    version: "",
+    buildHash: hash.digest("hex"),
+    model: workload.checker.model ?? name,
+    initialValue: null,
+    functions: workload.functions,
+    owesRecovery: false,
+    electsLeaders: false,
+    peerAddressing: "per-observer",
+    ports: { client: 0, peer: 0, admin: 0 },
+    stopSignal: "SIGTERM",
+    // Maelstrom allows 10 s for `init`, too.
+    timing: { electionTimeoutMs: 50, bootTimeoutMs: 10_000, statusEveryMs: 500 },
+    defaults: defaultsOf(program),
+    crashPatterns: [],
+    filesToCollect: [],
+    wipedNodeMayRejoin: false,
+    refuses: (nodes, replication) => (nodes === replication ? null : "the nodes of a program form one group"),
+    groupOfKey: () => 0,
+    launch: noPorts,
+    status: noPorts,
+    connect: noPorts,
+  };
+}
+
+function noPorts(): never {
+  throw new Error("a program on standard input and output runs only on the cluster stdio");
+}
+
+/** On a slow network, the usual limits grow to the time of this many messages in a row. */
+const hopsAtMost = 10;
+
+function defaultsOf({ workload, settings }: Program): PlanDefaults {
+  const slowestMs = hopsAtMost * settings["latency-ms"];
+  return {
+    nodes: 5,
+    workload: workload.name,
+    nemesis: "none",
+    time_limit_ms: 5_000,
+    rate_per_s: 50,
+    keys: 4,
+    operation_timeout_ms: Math.min(Math.max(workload.timeoutMs, slowestMs), 60_000),
+    recovery_bound_ms: Math.max(10_000, slowestMs),
+  };
+}
+
+/** An argument may be a path that does not exist, or a folder. */
+function contentOf(path: string): Buffer | string {
+  try {
+    return readFileSync(path);
+  } catch {
+    return "";
+  }
+}

@@ -1,0 +1,41 @@
+// Flags and stored plans can name what a module exports, and only together with that module.
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { workloadNamed } from "./names.js";
+import { testOf } from "./prepare.js";
+import type { KnobValues } from "./run-flags.js";
+
+function testWith(exports: string, flags: KnobValues = {}) {
+  const folder = mkdtempSync(join(tmpdir(), "minos-parts-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const system = join(folder, "system.mjs");
+  writeFileSync(system, `export default { functions: ["get"], launch() {} };\n${exports}`);
+  return testOf({ flags: { system, ...flags }, file: null });
+}
+
+const workload = (name: string): string =>
+  `export const workloads = [{ name: "${name}", description: "Reads.", functions: ["get"], begin() {} }];`;
+
+test("flags name a module's workload, fault and backend, and no other system gets them", async () => {
+  const { system, ...parts } = await testWith(
+    `${workload("mine")}
+    export const faults = [{ kind: "flood", plan() {} }];
+    export const backends = [{ name: "cloud", create() {} }];`,
+    { workload: "mine", nemesis: "flood" },
+  );
+  expect(parts).toMatchObject({ workload: { name: "mine" }, nemesis: { name: "flood" }, on: { name: "cloud" } });
+  expect(workloadNamed("mine", system)).toBe(parts.workload);
+  expect(() => workloadNamed("mine")).toThrow('unknown workload "mine"');
+});
+
+test.each([
+  [workload("register"), "there is a workload called register already"],
+  ['export const backends = [{ name: "local", create() {} }];', "there is a backend called local already"],
+  ['export const faults = [{ kind: "kill", plan() {} }];', "two kinds of fault are named kill"],
+  ["export const workloads = {};", 'its export "workloads" is not a list'],
+  ['export const backends = ["cloud"];', 'backends[0] has no function "create"'],
+])("%s is refused", async (exports, sentence) => {
+  await expect(testWith(exports)).rejects.toThrow(sentence);
+});

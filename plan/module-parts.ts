@@ -1,0 +1,58 @@
+// A user's module exports a system, and may export `workloads`, `faults` and `backends` beside it.
+import { resolve } from "node:path";
+import type { Backend, System } from "../cluster/index.js";
+import { messageOf } from "../history/index.js";
+import { kindsWith, type FaultDefinition } from "../nemesis/index.js";
+import { UsageError } from "../run/exit-code.js";
+import type { SystemWithParts } from "../run/extension.js";
+import { systemOf, workloadOf } from "../run/module-errors.js";
+import { sha256Of } from "../run/stored-runs/run-files.js";
+import { defineWorkload, type Workload, type WorkloadDefinition } from "../workloads/index.js";
+import { exportsOf } from "./load-module.js";
+import { backendsOf, workloadsOf } from "./names.js";
+
+/** Rejects with ModuleError if the module throws, else with UsageError. */
+export async function systemOfModule(path: string): Promise<SystemWithParts> {
+  const file = resolve(path);
+  const exported = await exportsOf(file, `--system ${path}`);
+  try {
+    return withParts(file, exported);
+  } catch (error) {
+    throw new UsageError(`--system ${path}: ${messageOf(error)}`, "docs/own-system.md shows how a module looks");
+  }
+}
+
+function withParts(file: string, exported: Readonly<Record<string, unknown>>): SystemWithParts {
+  /** One of the `methods` tells a part from other values. */
+  const listOf = <Part>(name: string, ...methods: readonly string[]): readonly Part[] => {
+    const list = exported[name] ?? [];
+    if (!Array.isArray(list)) throw new Error(`its export "${name}" is not a list`);
+    const at = list.findIndex((one) =>
+      methods.every((method) => typeof Reflect.get(Object(one), method) !== "function"),
+    );
+    if (at !== -1) throw new Error(`${name}[${at}] has no function "${methods[0]}"`);
+    return list as readonly Part[];
+  };
+  const { default: given } = exported;
+  if (typeof given !== "object" || given === null || !("deterministic" in given || "launch" in given))
+    throw new Error("its default export is not a system");
+  const loaded = systemOf(file, given as System);
+  const workloads = listOf<Workload | WorkloadDefinition>("workloads", "begin", "create").map((one) =>
+    "create" in one ? one : defineWorkload(workloadOf(file, one)),
+  );
+  const system = {
+    ...loaded,
+    // Plans identify the module by its path, and its version by its content.
+    name: file,
+    buildHash: loaded.buildHash ?? sha256Of(file),
+    faults: [...(loaded.faults ?? []), ...listOf<FaultDefinition>("faults", "plan")],
+    parts: { workloads, backends: listOf<Backend>("backends", "create") },
+  };
+  // A stored plan must mean one value by each name.
+  kindsWith(system.faults);
+  for (const [what, all] of Object.entries({ workload: workloadsOf(system), backend: backendsOf(system) })) {
+    const twice = all.map(({ name }) => name).find((name, at, names) => names.indexOf(name) !== at);
+    if (twice !== undefined) throw new Error(`there is a ${what} called ${twice} already: give yours another name`);
+  }
+  return system;
+}

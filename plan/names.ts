@@ -1,0 +1,51 @@
+// Finds workloads and backends by name: those that ship with Minos, and those that a system brings.
+import type { Backend } from "../cluster/index.js";
+import { unknownWord } from "../run/exit-code.js";
+import type { SystemWithParts } from "../run/extension.js";
+import { workloads, type Workload } from "../workloads/index.js";
+import * as backends from "./backends.js";
+
+/** The options of the command line for all backends. Each takes those that it knows. */
+export interface ClusterSettings {
+  readonly toxiproxy?: string | null;
+  readonly baseImage?: string | null;
+}
+
+export const backendNames = Object.keys(backends);
+
+function withOwn<T>(shipped: Iterable<T>, own: readonly T[] = [], system?: SystemWithParts): readonly T[] {
+  return system?.parts?.isClosed === true ? own : [...shipped, ...own];
+}
+
+export const workloadsOf = (system?: SystemWithParts): readonly Workload[] =>
+  withOwn(workloads.values(), system?.parts?.workloads, system);
+
+export function backendsOf(system?: SystemWithParts, settings: ClusterSettings = {}): readonly Backend[] {
+  const makers: readonly ((settings: ClusterSettings) => Backend)[] = Object.values(backends);
+  const shipped = makers.map((make) => make(settings));
+  return withOwn(shipped, system?.parts?.backends, system);
+}
+
+function named<T extends { readonly name: string }>(what: string, name: string, known: readonly T[], place: string): T {
+  const names = known.map((one) => one.name);
+  const found = known[names.indexOf(name)];
+  if (found === undefined) throw unknownWord(what, name, names, place);
+  return found;
+}
+
+/** Without a name, the system's usual workload. Throws UsageError that begins with `place`. */
+export const workloadNamed = (name: string | undefined, system?: SystemWithParts, place = ""): Workload =>
+  named("workload", name ?? system?.defaults?.workload ?? "register", workloadsOf(system), place);
+
+/** `auto` is the first backend that the system brings, else `local`. Throws UsageError that begins with `place`. */
+export function backendNamed(name: string, system?: SystemWithParts, settings?: ClusterSettings, place = ""): Backend {
+  const wanted = name === "auto" ? (system?.parts?.backends?.[0]?.name ?? "local") : name;
+  return named("backend", wanted, backendsOf(system, settings), place);
+}
+
+/** One note for each killed run that left nodes behind. */
+export async function leftoverNotes(on: Backend): Promise<readonly string[]> {
+  // If the search fails, so does the boot, which gives the better error.
+  const runs = (await on.abandonedRuns?.().catch(() => [])) ?? [];
+  return runs.map((run) => `the killed run ${run} left nodes behind; \`minos clean\` removes them`);
+}

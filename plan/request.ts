@@ -1,0 +1,46 @@
+// What a user asks for: flags, and perhaps a plan file.
+import type { JsonValue } from "../history/index.js";
+import type { Floors, Plan } from "../run/plan.js";
+import { backendNamed, workloadNamed } from "./names.js";
+import { nemesisNamed } from "./nemeses.js";
+import { refuseUnknownBug, settingOfMutant } from "./planted-bugs.js";
+import type { KnobValues } from "./run-flags.js";
+import { isPath } from "./systems.js";
+
+export interface PlanRequest {
+  readonly flags: KnobValues;
+  /** Fields of a plan file, already checked. */
+  readonly file: PlanFile | null;
+}
+
+export interface PlanFile {
+  readonly knobs: KnobValues;
+  /** A validated schedule that replaces the drawn one. The seed decides its random parts. */
+  readonly faults: readonly JsonValue[] | null;
+  readonly floors: Partial<Floors>;
+  readonly workloadOptions: Plan["workload"]["options"];
+}
+
+/** What the flags and the plan file say. Flags win, and `--set` adds to the file's settings. */
+export function givenKnobs({ flags, file }: PlanRequest): KnobValues {
+  const given = { ...file?.knobs, ...flags };
+  const system = given.program ?? given.system ?? "store";
+  const settings = [file?.knobs ?? {}, flags]
+    .flatMap(({ settings: set, mutant }) => [set ?? [], mutant == null ? [] : settingOfMutant(system, mutant)])
+    .flat()
+    .join(",");
+  return { ...given, ...(settings === "" ? {} : { settings }) };
+}
+
+/**
+ * Checks the names without loading anything, because workers may have what this machine lacks.
+ * A module or a program brings names of its own. Throws UsageError that begins with `place`.
+ */
+export function refuseUnknownNames(knobs: KnobValues, place = ""): void {
+  const { system = "store", program, workload, nemesis, on, settings = "" } = knobs;
+  if (program !== undefined || isPath(system)) return;
+  workloadNamed(workload, undefined, place);
+  if (on !== undefined) backendNamed(on, undefined, {}, place);
+  if (nemesis !== undefined) nemesisNamed(nemesis, undefined, place);
+  refuseUnknownBug({ system, settings });
+}

@@ -1,0 +1,66 @@
+// Where each value of a plan came from, and the command that repeats the plan.
+import { relative } from "node:path";
+import { quoted } from "../run/command-line.js";
+import type { Origin, Provenance } from "../run/environment.js";
+import type { Plan } from "../run/plan.js";
+import type { PreparedTest } from "../run/test.js";
+import { allowingCode } from "./foreign-plan.js";
+import { givenKnobs, type PlanRequest } from "./request.js";
+import { knobs, type KnobName, type KnobValue } from "./run-flags.js";
+import { isPath } from "./systems.js";
+
+const knobValuesOf = (plan: Plan): Partial<Record<KnobName, KnobValue>> => ({
+  ...plan,
+  workload: plan.workload.name,
+  nemesis: plan.nemesis.name,
+  checker_time_ms: plan.checker.time_ms,
+  checker_memory_mb: plan.checker.memory_mb,
+});
+
+export function provenanceOf(request: PlanRequest, { plan, system }: PreparedTest): Provenance {
+  const { faults = null, floors = {}, workloadOptions = {}, knobs: ofFile = {} } = request.file ?? {};
+  const [values, given] = [knobValuesOf(plan), givenKnobs(request)];
+  const ofSystem: Partial<Record<KnobName, KnobValue>> = { ...system.defaults };
+  const ofKnobs = knobs.map(({ name, usual }) => {
+    const value = values[name] ?? given[name] ?? usual;
+    let from: Origin = value === usual ? "default" : "derived";
+    if (value === ofSystem[name]) from = "system";
+    if (name in given) from = name in ofFile && !(name in request.flags) ? "plan" : "flag";
+    return [name, { value, from }] as const;
+  });
+  return {
+    ...Object.fromEntries(ofKnobs),
+    "nemesis.faults": { value: plan.nemesis.faults.length, from: faults === null ? "seed" : "plan" },
+    ...(Object.keys(floors).length === 0 ? {} : { floors: { value: floors, from: "plan" } }),
+    ...(Object.keys(workloadOptions).length === 0
+      ? {}
+      : { "workload.options": { value: workloadOptions, from: "plan" } }),
+  };
+}
+
+const beyondFlags = ["nemesis.faults", "floors", "workload.options"];
+
+/** The command that repeats this plan: with flags if possible, else with the file. */
+export function rerunLine(plan: Plan, provenance: Provenance | null, planFile: string): string {
+  // A test in code has no flags.
+  if (provenance?.["seed"] === undefined || beyondFlags.some((name) => provenance[name]?.from === "plan"))
+    return allowingCode(`minos run --plan ${quoted(shortPath(planFile))}`, plan);
+  const values = knobValuesOf(plan);
+  const words = knobs.flatMap(({ name, flag, type }) => {
+    const [value, from] = [values[name], provenance[name]?.from];
+    if (value == null || (plan.program !== undefined && (name === "system" || name === "on"))) return [];
+    // All other values follow from the user's in the same way again.
+    if (from !== "flag" && from !== "plan" && !["on", "seed", "system_version"].includes(name)) return [];
+    const word = type.wordOf(value);
+    return [`--${flag} ${quoted(name === "system" && isPath(word) ? shortPath(word) : word)}`];
+  });
+  return ["minos run", ...words].join(" ");
+}
+
+/** Makes a path relative if it is below the working directory. */
+function shortPath(path: string): string {
+  const short = relative(process.cwd(), path);
+  if (short.startsWith("..")) return path;
+  // The slash distinguishes a path from a system's name.
+  return short.includes("/") ? short : `./${short}`;
+}

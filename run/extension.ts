@@ -1,0 +1,50 @@
+// What a folder can add to the names that Minos knows. A user's module adds parts in the same way.
+import type { Command, Option } from "commander";
+import type { Checker } from "../checker/index.js";
+import type { Backend, System } from "../cluster/index.js";
+import type { Nemesis } from "../nemesis/index.js";
+import type { Workload } from "../workloads/index.js";
+import type { ExitCode } from "./exit-code.js";
+import type { Plan } from "./plan.js";
+
+/** The values that flags and plans can name together with one system. */
+export interface Parts {
+  readonly workloads?: readonly Workload[];
+  readonly backends?: readonly Backend[];
+  /** The system works only with these parts, and not with those that ship with Minos. */
+  readonly isClosed?: boolean;
+  /** Reads the words of `--nemesis` in its own way. Throws UsageError. */
+  readonly nemesis?: (words: string) => Nemesis;
+}
+
+/** The parts travel with their system, so no registry has to remember them. */
+export interface SystemWithParts extends System {
+  readonly parts?: Parts;
+}
+
+/** A kind of test with its own command. `plan/extensions.ts` lists them. */
+export interface Extension {
+  /** These judge its stored histories. `minos check` chooses one by its model. */
+  readonly checkers: readonly Checker[];
+  /** Judges every stored history, and has a result only for the extension's own events. */
+  readonly ofEvents: Checker;
+  /** Imports `./parts.js`. The bundle of `minos check` leaves that file out. */
+  load(): Promise<{
+    /** The system that `--program` names. Throws UsageError. */
+    readonly systemOf: (program: string, knobs: ProgramKnobs) => SystemWithParts;
+    readonly register: (minos: Command, host: CommandHost) => void;
+  }>;
+}
+
+export type ProgramKnobs = Readonly<Partial<Record<"workload" | "settings" | "canary" | "on_violation", string>>>;
+
+/** What the command line lends to the command of an extension. */
+export interface CommandHost {
+  readonly numberOption: (flags: string, help: string, range: readonly [number, number?], usual?: number) => Option;
+  /** Does what `minos run` does with these flags, and sets the exit code. `rerun` repeats the run. */
+  readonly run: (
+    flags: { readonly store: string; readonly [flag: string]: unknown },
+    workloadOptions: Plan["workload"]["options"],
+    rerun: (seed: number) => string,
+  ) => Promise<ExitCode>;
+}
