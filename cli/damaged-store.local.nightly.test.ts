@@ -65,14 +65,12 @@ test.each(vital.flatMap((file) => damages.map(([how, edit]) => [file, how, edit]
     const { minos, page, change, report } = await twoRuns();
     change(file, edit);
     const isUnjudged = file === "verdict.json" && how === "missing";
-    expect(JSON.parse(await page("api/runs"))).toMatchObject([
-      { id: bad, valid: isUnjudged ? null : "damaged" },
-      { id: good, valid: true },
-    ]);
+    const tally = isUnjudged ? "1 no verdict" : "0 no verdict, 1 damaged";
+    expect(await page("")).toContain(`1 valid, 0 violation, 0 unknown, ${tally}`);
     expect(await page("")).toContain(isUnjudged ? "or killed" : file);
     expect(await page(`runs/${bad}`)).toMatch(/<title>(unknown|damaged)/);
     expect(await page("violations")).toContain("left out");
-    for (const path of ["campaigns", `compare?run=${good}&run=${bad}`, `zip/${bad}`]) await page(path);
+    await page("campaigns");
     const triaged = await minos("triage");
     expect([triaged.code, triaged.out]).toEqual([2, expect.stringContaining(bad)]);
 
@@ -105,8 +103,7 @@ test("markup in the counts of a verdict reaches no page", async () => {
   const { page, change } = await twoRuns();
   const counts = { operations: "<b>1", ok: "<b>1", fail: "<b>1", info: "<b>1" };
   change("verdict.json", (text) => JSON.stringify({ ...(JSON.parse(text) as object), counts }));
-  for (const path of ["", `runs/${bad}`, `compare?run=${good}&run=${bad}`])
-    expect(await page(path)).not.toContain("<b>1");
+  for (const path of ["", `runs/${bad}`]) expect(await page(path)).not.toContain("<b>1");
 });
 
 test("a stray plan, an impossible date and a damaged campaign hide nothing", async () => {
@@ -122,7 +119,7 @@ test("a stray plan, an impossible date and a damaged campaign hide nothing", asy
 test("a store that cannot be read is an error, and not an empty list", async () => {
   const { store, page } = await twoRuns();
   rmSync(store, { recursive: true });
-  for (const path of ["", "api/runs", "campaigns", "violations"]) await page(path, 500);
+  for (const path of ["", "campaigns", "violations"]) await page(path, 500);
 });
 
 test("cancelled downloads leave no file open", async () => {
@@ -134,7 +131,7 @@ test("cancelled downloads leave no file open", async () => {
     const status = statSync(`/dev/fd/${descriptor}`, { throwIfNoEntry: false });
     return status?.ino === ino && status.size === size;
   };
-  for (const path of [`zip/${bad}`, `zip/${bad}`, `files/${bad}/a-large-file`])
+  for (const path of [`files/${bad}/a-large-file`, `files/${bad}/a-large-file`])
     await (await fetch(url + path)).body?.cancel();
   await expect.poll(() => readdirSync("/dev/fd").filter(isLarge), { timeout: 20_000 }).toEqual([]);
 });

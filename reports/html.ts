@@ -128,7 +128,7 @@ nav{display:flex;gap:1.2rem;padding:.6rem 1.5rem;border-bottom:1px solid var(--l
 select,input,button,.button{font:inherit;color:var(--text);background:var(--page);border:1px solid var(--line);border-radius:4px;padding:.25rem .5rem}select{max-width:14rem}
 button,.button{cursor:pointer;text-decoration:none;display:inline-block}button:hover,.button:hover,button:focus-visible,.button:focus-visible{border-color:currentColor}
 .links{display:flex;flex-wrap:wrap;gap:.8rem;align-items:center;margin:0 0 .5rem}
-td{white-space:nowrap}.summary,.figures td,ul li{white-space:normal;overflow-wrap:anywhere}.figures td,ul li{max-width:80ch}.summary{min-width:24rem}
-.summary[title]{display:-webkit-box;-webkit-box-orient:vertical;-webkit-line-clamp:2;overflow:hidden}.figures tbody th{white-space:normal;font-weight:400;max-width:40ch}
-.differs td{font-weight:600}code{font-size:.9em;overflow-wrap:anywhere}
+td{white-space:nowrap}.summary,ul li{white-space:normal;overflow-wrap:anywhere}ul li{max-width:80ch}.summary{min-width:24rem}
+.summary[title]{display:-webkit-box;-webkit-box-orient:vertical;-webkit-line-clamp:2;overflow:hidden}
+code{font-size:.9em;overflow-wrap:anywhere}
 `;

@@ -4,9 +4,7 @@
 export { reportPage, writeReport, type ReportInput, type StreamedReport } from "./build.js";
 export {
   campaignsPage,
-  comparePage,
   filterNames,
-  filterRuns,
   messagePage,
   runPage,
   runsPage,

@@ -1,10 +1,8 @@
 // Tests the filters, content and escaping of a store's pages. test/serve.browser.nightly.test.ts
 // opens them in a browser.
 import { expect, test } from "vitest";
-import { boundOf, measurePart, measureRun } from "../checker/index.js";
 import {
   campaignsPage,
-  comparePage,
   filterRuns,
   runPage,
   runsPage,
@@ -33,14 +31,11 @@ function run(id: string, more: Partial<ListedRun> = {}): ListedRun {
     workload: "register",
     nemesis: "standard",
     on: "local",
-    system: "store",
     settings: null,
     canary: null,
     seed: 1,
-    nodes: 6,
-    timeLimitMs: 30_000,
     faults: 9,
-    counts: { operations: 100, ok: 90, fail: 6, info: 4 },
+    answered: 90,
     campaign: null,
     ...more,
   };
@@ -50,7 +45,7 @@ const runs = [
   run("a/1"),
   run("a/2", { valid: false, settings: "bug=M14", seed: 2, summary: "Violation: stale read." }),
   run("b/3", { valid: "unknown", workload: "set", on: "docker", nemesis: "links" }),
-  run("b/4", { valid: null, counts: null, campaign: "campaigns/b/1", summary: "" }),
+  run("b/4", { valid: null, answered: null, campaign: "campaigns/b/1", summary: "" }),
 ];
 
 test.each([
@@ -91,33 +86,13 @@ const page = (more: Partial<ListedRun>) => ({
   violations: [],
   unknown: [],
   warnings: [],
-  strength: [
-    measureRun("completed_operations", 5474, boundOf("at-least", 1500)),
-    measureRun("runner_lag_ms", 12, boundOf("at-most", 2000)),
-    measurePart({ node: "n1" }, "completed_operations", 77),
-    measurePart({ fault: 0 }, "overlapping", 3),
-  ],
-  latencies: { put: { ok: 90, p50_ms: 2.5, p99_ms: 30 } },
   files: [{ path: "report.html", bytes: 10 }],
 });
 
-test("a run shows its floors and latencies, and links to its report if it has one", () => {
+test("a run links to its report if it has one", () => {
   const text = runPage(page({}));
-  expect(text).toContain("5,474 (at least 1,500)");
-  expect(text).toContain("12 (at most 2,000)");
-  expect(text).toContain("put, p99 (ms)");
-  expect(text).toContain("completed operations on n1");
-  expect(text).not.toContain("operations overlapping it");
   expect(text).toContain('href="/files/a/1/report.html">Report<');
   expect(runPage({ ...page({}), files: [] })).not.toContain(">Report<");
-});
-
-test("two runs appear side by side, and only differences are marked", () => {
-  const text = comparePage(page({}), { ...page({ seed: 7 }), latencies: { put: { p50_ms: 2.5, p99_ms: 40 } } });
-  expect(text).toMatch(/<tr class="differs"><th scope="row">seed<\/th><td>1<\/td><td>7<\/td>/);
-  expect(text).toMatch(/<tr class="differs"><th scope="row">put, p99 \(ms\)<\/th><td>30<\/td><td>40<\/td>/);
-  expect(text).toMatch(/<tr><th scope="row">put, p50 \(ms\)<\/th><td>2.5<\/td><td>2.5<\/td>/);
-  expect(text).toMatch(/<tr><th scope="row">workload<\/th>/);
 });
 
 test("no value of a run becomes markup", () => {
@@ -133,11 +108,8 @@ test("no value of a run becomes markup", () => {
       violations: [{ class: evil, sentence: evil }],
       unknown: [{ sentence: evil }],
       warnings: [evil],
-      latencies: { [evil]: { [`${evil}_ms`]: 1 } },
-      strength: [measurePart({ node: evil }, "completed_operations", 1)],
       files: [{ path: evil, bytes: 1 }],
     }),
-    comparePage({ ...page({}), run: hostile }, page({})),
     campaignsPage([{ id: evil, name: evil, startedMs: null, valid: null, runs: 1, hasPage: true }]),
     violationsPage([{ ...violation, sentence: evil, cheapest: evil }]),
   ];

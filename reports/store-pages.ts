@@ -1,7 +1,6 @@
-// The pages of `minos serve`: all runs, one run, a comparison, campaigns and violations. Pure. They
+// The pages of `minos serve`: all runs, one run, campaigns and violations. Pure. They
 // use only forms and links.
-import { measureWords, type Measure, type Verdict } from "../checker/index.js";
-import { htmlPage, looks, markup, section, table, wide, type Content, type Html } from "./html.js";
+import { htmlPage, looks, markup, section, table, type Content, type Html } from "./html.js";
 import { verdictNames } from "./verdict-words.js";
 
 type Valid = boolean | "unknown" | "damaged" | null;
@@ -19,14 +18,11 @@ export interface ListedRun {
   readonly workload: string;
   readonly nemesis: string;
   readonly on: string;
-  readonly system: string;
   readonly settings: string | null;
   readonly canary: string | null;
   readonly seed: number | null;
-  readonly nodes: number | null;
-  readonly timeLimitMs: number | null;
   readonly faults: number | null;
-  readonly counts: Verdict["counts"] | null;
+  readonly answered: number | null;
   /** The path of its campaign in the store. */
   readonly campaign: string | null;
 }
@@ -74,23 +70,19 @@ export function runsPage(runs: readonly ListedRun[], filter: RunFilter, page: nu
     (word) => `${shown.filter((run) => lookOf(run.valid).word === word).length} ${word}`,
   );
   const rows = part.map((run) => [
-    markup`<input type="checkbox" name="run" value="${run.id}" aria-label="compare ${run.id}">`,
     mark(run),
     when(run.startedMs),
     titleOf(run),
-    run.counts?.ok ?? null,
+    run.answered,
     run.faults,
     markup`<div class="summary" title="${run.summary}">${sentenceOf(run)}</div>`,
   ]);
   const none = runs.length === 0 ? "The store holds no run yet." : "No run matches these filters.";
-  const heads = ["two", "", "began (UTC)", "what", "answered", "faults", "in a sentence"];
-  const list = [
-    table(heads, rows),
-    markup`<p><button>Compare the two that are marked</button> ${pager(filter, at, pages)}</p>`,
-  ];
+  const heads = ["", "began (UTC)", "what", "answered", "faults", "in a sentence"];
+  const list = [table(heads, rows), markup`<p>${pager(filter, at, pages)}</p>`];
   return shell("Runs", `${shown.length} of ${runs.length} runs: ${tally.join(", ")}`, [
     markup`<section><form class="filter" method="get" action="/">${filterFields(runs, filter)}<button>Filter</button> <a href="/">all</a></form></section>`,
-    markup`<section><form method="get" action="/compare">${rows.length === 0 ? markup`<p class="muted">${none}</p>` : list}</form></section>`,
+    markup`<section>${rows.length === 0 ? markup`<p class="muted">${none}</p>` : list}</section>`,
   ]);
 }
 
@@ -125,29 +117,19 @@ export interface RunPage {
   readonly violations: readonly { readonly class: string; readonly sentence: string }[];
   readonly unknown: readonly { readonly sentence: string }[];
   readonly warnings: readonly string[];
-  readonly strength: readonly Measure[];
-  readonly latencies: Latencies;
   readonly files: readonly { readonly path: string; readonly bytes: number }[];
 }
 
-type Latencies = Readonly<Record<string, Readonly<Record<string, number>>>>;
-
-/** More files than this are in the zip only. */
-const filesShown = 60;
-
-export function runPage({ run, violations, unknown, warnings, strength, latencies, files }: RunPage): string {
+export function runPage({ run, violations, unknown, warnings, files }: RunPage): string {
   const { word, kind } = lookOf(run.valid);
   const list = (title: string, items: readonly string[]): Content =>
     items.length > 0 && section(title, markup`<ul>${items.map((item) => markup`<li>${item}</li>`)}</ul>`);
-  const rows = files
-    .slice(0, filesShown)
-    .map(({ path, bytes }) => [markup`<a href="${fileLink(run.id, path)}">${path}</a>`, bytes]);
+  const rows = files.map(({ path, bytes }) => [markup`<a href="${fileLink(run.id, path)}">${path}</a>`, bytes]);
   const main = [
     section("", [
       markup`<p class="links">`,
       files.some(({ path }) => path === "report.html" || path === "history.jsonl") &&
         markup`<a class="button" href="${fileLink(run.id, "report.html")}">Report</a> `,
-      markup`<a class="button" href="/zip/${pathOf(run.id)}">Download all as a zip</a> `,
       run.campaign !== null && markup`<a href="${campaignLink(run.campaign)}">its campaign's runs</a>`,
       markup`</p><p><code>minos run --plan ${run.id}/plan.json</code> <span class="muted">in the store's folder runs it again</span></p>`,
     ]),
@@ -160,97 +142,11 @@ export function runPage({ run, violations, unknown, warnings, strength, latencie
       unknown.map(({ sentence }) => sentence),
     ),
     list("Warnings", warnings),
-    section("Figures", figuresOf([{ run, strength, latencies }])),
-    section("Files", [
-      table(["file", "bytes"], rows),
-      files.length > filesShown && markup`<p class="muted">and ${files.length - filesShown} more</p>`,
-    ]),
+    section("Files", table(["file", "bytes"], rows)),
   ];
   const headline = run.summary === "" ? "It is under way, or ended before it was judged." : run.summary;
   return shell(`${word}: ${titleOf(run)}`, headline, main, kind);
 }
-
-export type ComparedRun = Pick<RunPage, "run" | "strength" | "latencies">;
-
-export function comparePage(one: ComparedRun, other: ComparedRun): string {
-  return shell(
-    "Two runs side by side",
-    `${lookOf(one.run.valid).word} and ${lookOf(other.run.valid).word}`,
-    section("", figuresOf([one, other])),
-  );
-}
-
-type Figures = Readonly<Record<string, string>>;
-
-function planFigures({ run }: ComparedRun): Figures {
-  const { counts, timeLimitMs } = run;
-  return {
-    verdict: lookOf(run.valid).word,
-    "began (UTC)": when(run.startedMs),
-    workload: run.workload,
-    nemesis: run.nemesis,
-    cluster: run.on,
-    system: run.system,
-    settings: run.settings ?? "none",
-    lie: run.canary ?? "none",
-    seed: String(run.seed ?? ""),
-    nodes: String(run.nodes ?? ""),
-    load: timeLimitMs === null ? "" : `${timeLimitMs / 1000} s`,
-    faults: String(run.faults ?? ""),
-    answered: shown(counts?.ok),
-    "answered per second": counts === null || timeLimitMs === null ? "" : (counts.ok / (timeLimitMs / 1000)).toFixed(1),
-    failed: shown(counts?.fail),
-    "of unknown outcome": shown(counts?.info),
-  };
-}
-
-function latencyFigures({ latencies }: ComparedRun): Figures {
-  const all = Object.entries(latencies).flatMap(([name, values]) =>
-    Object.entries(values)
-      .filter(([key]) => key.endsWith("_ms"))
-      .map(([key, value]) => [`${name}, ${key.replace(/_ms$/, "").replaceAll("_", " ")} (ms)`, shown(value)]),
-  );
-  return Object.fromEntries(all) as Figures;
-}
-
-/** The measures of test strength, except those of single faults, which differ between runs. */
-function strengthFigures({ strength }: ComparedRun): Figures {
-  return Object.fromEntries(
-    strength
-      .filter(({ subject }) => subject === null || !("fault" in subject))
-      .map((one) => [titleOfMeasure(one), `${shown(one.value)} ${asked(one)}`.trim()]),
-  );
-}
-
-/** A table with one column for each run. Rows that differ are marked. */
-function figuresOf(runs: readonly ComparedRun[]): Html {
-  const body = (title: string, figures: (run: ComparedRun) => Figures): Content => {
-    const all = runs.map(figures);
-    const lines = [...new Set(all.flatMap(Object.keys))].map((name) => {
-      const cells = all.map((one) => one[name] ?? "");
-      const differs = new Set(cells).size > 1 && markup` class="differs"`;
-      return markup`<tr${differs}><th scope="row">${name}</th>${cells.map((cell) => markup`<td>${cell}</td>`)}</tr>`;
-    });
-    const head = markup`<tr><th colspan="${runs.length + 1}" scope="rowgroup" class="muted">${title}</th></tr>`;
-    return lines.length > 0 && markup`<tbody>${head}${lines}</tbody>`;
-  };
-  const heads = runs.map(({ run }) => markup`<th scope="col"><a href="/runs/${pathOf(run.id)}">${run.id}</a></th>`);
-  return wide(
-    "Figures",
-    markup`<table class="figures"><thead><tr><th></th>${heads}</tr></thead>${body("plan and outcome", planFigures)}${body("latency", latencyFigures)}${body("test strength (required value)", strengthFigures)}</table>`,
-  );
-}
-
-const titleOfMeasure = (measure: Measure): string => {
-  const { name } = measureWords(measure);
-  return measure.subject !== null && "node" in measure.subject ? `${name} on ${measure.subject.node}` : name;
-};
-const asked = ({ bound }: Measure): string => {
-  if (bound === null || bound.kind === "not-asked") return "";
-  return `(${bound.kind === "at-least" ? "at least" : "at most"} ${shown(bound.value)})`;
-};
-const shown = (value: number | undefined): string =>
-  typeof value !== "number" || Number.isNaN(value) ? "" : value.toLocaleString("en-US", { maximumFractionDigits: 3 });
 
 export interface ListedCampaign {
   readonly id: string;

@@ -1,14 +1,12 @@
-// Tests `minos serve` in a real browser: filters, comparison, reports, downloads, narrow screens
+// Tests `minos serve` in a real browser: filters, reports, narrow screens
 // and dark mode. It is skipped without Chromium; reports/report.browser.test.ts reports that.
-import { execFileSync } from "node:child_process";
-import { join } from "node:path";
 import { expect, test } from "vitest";
 import { findChromium, launchChromium } from "../reports/testing/browser.js";
 import { minos, startMinos, temporaryFolder } from "./testing/minos.js";
 
 const chromium = findChromium();
 
-test.skipIf(chromium === null)("runs are filtered, compared, opened and downloaded", async () => {
+test.skipIf(chromium === null)("runs are filtered and opened", async () => {
   const cwd = temporaryFolder();
   const run = ["run", "--on", "simulation", "--time-limit", "5s", "--seed"];
   for (const words of [
@@ -33,14 +31,6 @@ test.skipIf(chromium === null)("runs are filtered, compared, opened and download
     expect(await page.locator("header p").innerText()).toMatch(/^1 of 2 runs/);
     await page.getByRole("link", { name: "all" }).click();
 
-    for (const box of await page.getByRole("checkbox").all()) await box.check();
-    await page.getByRole("button", { name: "Compare" }).click();
-    expect(await page.locator("h1").innerText()).toBe("Two runs side by side");
-    expect(await page.locator("tr.differs", { hasText: "workload" }).locator("td").allInnerTexts()).toEqual([
-      "set",
-      "register",
-    ]);
-
     for (const [width, colorScheme] of [
       [400, "dark"],
       [1_200, "light"],
@@ -55,12 +45,8 @@ test.skipIf(chromium === null)("runs are filtered, compared, opened and download
 
     await page.goto(url);
     await page.locator("a.mark").first().click();
-    const download = page.waitForEvent("download");
-    await page.getByRole("link", { name: "Download" }).click();
-    const file = join(cwd, "run.zip");
-    await (await download).saveAs(file);
-    const list = execFileSync("python3", ["-m", "zipfile", "-l", file], { encoding: "utf8" });
-    for (const name of ["plan.json", "verdict.json", "history.jsonl", "report.html"]) expect(list).toContain(name);
+    for (const name of ["plan.json", "verdict.json", "history.jsonl", "report.html"])
+      expect(await page.getByRole("link", { name, exact: true }).count()).toBe(1);
 
     await page.getByRole("link", { name: "Report", exact: true }).click();
     await expect.poll(() => page.locator("h1").innerText()).toMatch(/^(Valid|Unknown|Violation)/);

@@ -14,10 +14,10 @@ test("the runs of a store are served at the address that it prints, and Ctrl-C e
   const line = await new Promise<string>((resolve) => child.stdout?.once("data", (text: string) => resolve(text)));
   const { url } = JSON.parse(line) as { readonly url: string };
   expect(url).toMatch(/^http:\/\/127\.0\.0\.1:\d+\/$/);
-  const runs = (await (await fetch(`${url}api/runs`)).json()) as readonly Record<string, unknown>[];
-  expect(runs.map(({ settings, valid }) => [settings, valid])).toContainEqual([null, true]);
-  expect(runs.map(({ settings }) => settings)).toEqual(["bug=M14", null]);
-  const report = await fetch(`${url}files/${String(runs[0]?.["id"])}/report.html`);
+  const list = await (await fetch(url)).text();
+  expect(list).toMatch(/bug=M14 · seed 2.*aria-label="valid: /s);
+  const [, newest = ""] = /href="\/runs\/([^"]+)"/.exec(list) ?? [];
+  const report = await fetch(`${url}files/${newest}/report.html`);
   expect(await report.text()).toContain("<!doctype html>");
   child.kill("SIGINT");
   expect((await ended).code).toBe(0);

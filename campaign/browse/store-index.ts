@@ -3,10 +3,8 @@ import { createReadStream, type Dirent } from "node:fs";
 import { lstat, readdir } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { Readable } from "node:stream";
-import * as v from "valibot";
 import type { Verdict } from "../../checker/index.js";
 import type { ListedCampaign, ListedRun } from "../../reports/index.js";
-import type { Plan } from "../../run/plan.js";
 import { readReport, type StoredReport } from "../rebuild-report.js";
 import { codeOfDamage, DamagedFile, orDamage } from "../../run/stored-runs/damage.js";
 import { readRunFiles, type RunFiles } from "../../run/stored-runs/run-files.js";
@@ -14,15 +12,9 @@ import { runDirectoryAt, timeOfStamp } from "../../run/stored-runs/store.js";
 import { CampaignProgress } from "./campaign-progress.js";
 import { triagedRun, type TriagedRun } from "./triage.js";
 
-/** One run, as a list shows it. */
-export interface StoredRun extends ListedRun {
-  readonly name: string;
-}
-
-/** Everything about one run: what the list shows, and its plan and verdict. */
+/** Everything about one run: what the list shows, and its verdict. */
 export interface StoredRunDetails {
-  readonly run: StoredRun;
-  readonly plan: Plan | null;
+  readonly run: ListedRun;
   readonly verdict: Verdict | null;
   /** Its files, by path in its folder, with their sizes. */
   readonly files: readonly { readonly path: string; readonly bytes: number }[];
@@ -31,7 +23,7 @@ export interface StoredRunDetails {
 interface Cached {
   /** Time of change and size of the plan, the verdict and the history. */
   readonly state: string;
-  readonly run: StoredRun;
+  readonly run: ListedRun;
   readonly triaged: TriagedRun | null;
 }
 
@@ -54,7 +46,7 @@ export class StoreIndex {
   }
 
   /** All runs, newest first. The list is cached for a second. */
-  async runs(): Promise<readonly StoredRun[]> {
+  async runs(): Promise<readonly ListedRun[]> {
     return (await this.#list()).runs;
   }
 
@@ -76,7 +68,7 @@ export class StoreIndex {
   }
 
   /** The runs with a verdict that counts, and those that are damaged or have none. */
-  async forTriage(): Promise<{ readonly runs: readonly TriagedRun[]; readonly leftOut: readonly StoredRun[] }> {
+  async forTriage(): Promise<{ readonly runs: readonly TriagedRun[]; readonly leftOut: readonly ListedRun[] }> {
     const { runs, triaged } = await this.#list();
     return { runs: triaged, leftOut: runs.filter(({ valid }) => valid === null || valid === "damaged") };
   }
@@ -86,7 +78,7 @@ export class StoreIndex {
     if (!(await this.runs()).some((one) => one.id === id)) return null;
     const path = join(this.#root, id);
     const read = readRunFiles(runDirectoryAt(path));
-    return { run: runOf(id, read), plan: read.plan, verdict: read.verdict, files: await filesBelow(path, "") };
+    return { run: runOf(id, read), verdict: read.verdict, files: await filesBelow(path, "") };
   }
 
   /** Like `run`, but it judges the history if the verdict is missing, damaged or out of date. */
@@ -140,7 +132,7 @@ export class StoreIndex {
 
 interface Listing {
   readonly triaged: readonly TriagedRun[];
-  readonly runs: readonly StoredRun[];
+  readonly runs: readonly ListedRun[];
   readonly campaigns: readonly string[];
 }
 
@@ -178,29 +170,21 @@ async function foldersBelow(root: string): Promise<Found> {
 const entriesOf = (path: string): Promise<readonly Dirent[] | null> =>
   readdir(path, { withFileTypes: true }).catch((error: unknown) => (codeOfDamage(error) === "ENOENT" ? [] : null));
 
-function runOf(id: string, { plan, verdict, damage }: RunFiles): StoredRun {
+function runOf(id: string, { plan, verdict, damage }: RunFiles): ListedRun {
   const parts = id.split("/");
-  const counts = verdict?.counts;
   return {
     id,
-    name: plan?.name ?? "",
     startedMs: timeOfStamp(parts.at(-1) ?? ""),
     valid: damage === null ? (verdict?.valid ?? null) : "damaged",
     summary: damage?.brief ?? verdict?.summary ?? "",
     workload: plan?.workload.name ?? "",
     nemesis: plan?.nemesis.name ?? "",
     on: plan?.on ?? "",
-    system: plan?.system ?? "",
     settings: plan?.settings ?? null,
     canary: plan?.canary ?? null,
     seed: plan?.seed ?? null,
-    nodes: plan?.nodes ?? null,
-    timeLimitMs: plan?.time_limit_ms ?? null,
     faults: plan?.nemesis.faults.length ?? null,
-    counts:
-      counts === undefined
-        ? null
-        : { operations: counts.operations, ok: counts.ok, fail: counts.fail, info: counts.info },
+    answered: verdict?.counts.ok ?? null,
     campaign: parts[0] === "campaigns" ? parts.slice(0, 3).join("/") : null,
   };
 }
@@ -249,10 +233,3 @@ export async function storedFile(root: string, path: string) {
 
 // A name with a backslash or a NUL would mean something else to another system.
 const isPlainName = (part: string): boolean => part !== "" && !part.startsWith(".") && !/[\\\0]/.test(part);
-
-/** Counts and latencies by function, from the checker `stats`. */
-export function latenciesOf(verdict: Verdict | null): Readonly<Record<string, Readonly<Record<string, number>>>> {
-  const details = verdict?.checkers.find(({ checker }) => checker === "stats")?.details;
-  const figures = v.fallback(v.record(v.string(), v.fallback(v.number(), Number.NaN)), {});
-  return v.parse(v.fallback(v.record(v.string(), figures), {}), details);
-}

@@ -1,7 +1,6 @@
 // Shows what the server of a store answers, over a small store written by hand on a real disk and a
 // real socket: lists and pages follow the files, downloads are whole, and nothing outside the
 // store, and no page of another site, gets anything from it.
-import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { request } from "node:http";
 import { tmpdir } from "node:os";
@@ -35,7 +34,7 @@ function plan(more: object = {}): string {
 }
 const verdict = (valid: boolean, summary: string): string =>
   JSON.stringify({
-    version: 1,
+    version: 2,
     valid,
     summary,
     violations: valid ? [] : [{ class: "stale read", fingerprint: "stale read/x", sentence: summary, operations: [] }],
@@ -43,7 +42,7 @@ const verdict = (valid: boolean, summary: string): string =>
     warnings: [],
     cannotSee: [],
     checkers: [{ checker: "stats", valid: true, violations: [], unknown: [], details: { get: { ok: 1, p50_ms: 3 } } }],
-    teeth: [{ name: "completed operations", value: 9, unit: "operations", floor: 1, meaning: "" }],
+    strength: [],
     counts: { operations: 10, ok: 9, fail: 0, info: 1 },
   });
 
@@ -120,7 +119,7 @@ function ask(path: string, options: { readonly method?: string; readonly host?: 
 }
 const textOf = async (path: string): Promise<string> => (await ask(path)).body.toString("utf8");
 const idsOf = async (query: string): Promise<readonly string[]> =>
-  (JSON.parse(await textOf(`/api/runs${query}`)) as readonly { readonly id: string }[]).map(({ id }) => id);
+  [...(await textOf(`/${query}`)).matchAll(/class="mark [^"]*" href="\/runs\/([^"]+)"/g)].map(([, id = ""]) => id);
 
 test("runs are listed newest first, each once, whatever links lead to them", async () => {
   expect(await idsOf("")).toEqual(["register/20260103T000000.000Z", bad, good]);
@@ -128,7 +127,7 @@ test("runs are listed newest first, each once, whatever links lead to them", asy
   expect(page).toContain("3 of 3 runs: 1 valid, 1 violation, 0 unknown, 1 no verdict");
 });
 
-test("the query filters both pages and JSON", async () => {
+test("the query filters the list", async () => {
   expect(await idsOf("?verdict=violation")).toEqual([bad]);
   expect(await idsOf("?settings=none&seed=6")).toEqual(["register/20260103T000000.000Z"]);
   expect(await textOf("/?verdict=violation")).toContain("1 of 3 runs");
@@ -143,11 +142,8 @@ test("a verdict that comes later is seen", async () => {
   await expect.poll(() => idsOf("")).toHaveLength(3);
 });
 
-test("a run has a page, a comparison, and its campaign a place", async () => {
+test("a run has a page, and its campaign a place", async () => {
   expect(await textOf(`/runs/${bad}`)).toContain("Violation: stale read.");
-  expect(await textOf(`/compare?run=${good}&run=${bad}`)).toContain("Two runs side by side");
-  expect((await ask(`/compare?run=${good}`)).status).toBe(400);
-  expect((await ask(`/compare?run=${good}&run=nothing`)).status).toBe(400);
   expect(await textOf("/campaigns")).toContain("/files/campaigns/nightly/20260102T000000.000Z/summary.html");
   expect(await textOf("/violations")).toContain(`/runs/${bad}`);
   expect((await ask("/runs/register/nothing")).status).toBe(404);
@@ -162,19 +158,6 @@ test("a file comes whole, with its type, and may reach nothing", async () => {
   expect((await ask(`/files/${good}/nodes/n1/empty.txt`)).body.length).toBe(0);
   const head = await ask(`/files/${good}/report.html`, { method: "HEAD" });
   expect([head.status, head.headers["content-length"], head.body.length]).toEqual([200, "39", 0]);
-});
-
-test("a zip holds every plain file of the run, and unpacks", async () => {
-  const { status, headers, body } = await ask(`/zip/${good}`);
-  expect([status, headers["content-type"]]).toEqual([200, "application/zip"]);
-  expect(headers["content-disposition"]).toBe('attachment; filename="register-20260101T000000.000Z.zip"');
-  const file = join(root, "run.zip");
-  writeFileSync(file, body);
-  const script =
-    "import sys, zipfile; z = zipfile.ZipFile(sys.argv[1]); assert z.testzip() is None; print(chr(10).join(sorted(z.namelist())))";
-  const names = execFileSync("python3", ["-c", script, file], { encoding: "utf8" }).trim().split("\n");
-  const inside = ["nodes/n1/empty.txt", "nodes/n1/log.txt", "plan.json", "report.html", "verdict.json"];
-  expect(names).toEqual(inside.map((name) => `${good}/${name}`));
 });
 
 test.each([
@@ -193,7 +176,6 @@ test.each([
   "/files/%",
   "/files/a%5c..%5csecret.txt",
   "/runs/out",
-  "/zip/out",
   "/nothing",
 ])("%s leads nowhere", async (path) => {
   const { status, body } = await ask(path);

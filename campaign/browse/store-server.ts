@@ -4,15 +4,11 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { basename, dirname, extname, relative, resolve, sep } from "node:path";
-import type { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
-import { ZipFile } from "yazl";
 import {
   campaignsPage,
-  comparePage,
   filterNames,
-  filterRuns,
   messagePage,
   reportPage,
   runPage,
@@ -20,7 +16,7 @@ import {
   violationsPage,
   type RunFilter,
 } from "../../reports/index.js";
-import { latenciesOf, StoreIndex, storedFile, type StoredRunDetails } from "./store-index.js";
+import { StoreIndex, storedFile } from "./store-index.js";
 import { triage } from "./triage.js";
 import { DamagedFile } from "../../run/stored-runs/damage.js";
 
@@ -92,20 +88,14 @@ async function answer(request: IncomingMessage, response: ServerResponse, contex
   switch (first) {
     case "":
       return send(response, 200, html, await listOf(url, context));
-    case "compare":
-      return compare(response, url, context);
     case "campaigns":
       return send(response, 200, html, campaignsPage(await context.index.campaigns()));
     case "violations":
       return send(response, 200, html, await violationsOf(context));
     case "runs":
-      return withRun(response, path, context, (details) => send(response, 200, html, pageOf(details)));
+      return oneRun(response, path, context);
     case "files":
       return file(response, path, context);
-    case "zip":
-      return zip(response, path, context);
-    case "api":
-      return api(response, path, url, context);
     default:
       return notFound(response);
   }
@@ -130,31 +120,6 @@ async function listOf(url: URL, { index }: Context): Promise<string> {
   return runsPage(await index.runs(), filterOf(url), Number.isInteger(page) ? page : 1);
 }
 
-async function compare(response: ServerResponse, url: URL, { index }: Context): Promise<void> {
-  const ids = url.searchParams.getAll("run");
-  const [one, other] = await Promise.all(ids.slice(0, 2).map((id) => index.judgedRun(id)));
-  if (ids.length !== 2 || one === null || one === undefined || other === null || other === undefined)
-    return send(response, 400, html, messagePage("Mark two runs", "Two runs are compared, no more and no less."));
-  send(response, 200, html, comparePage(figuresOf(one), figuresOf(other)));
-}
-
-const figuresOf = ({ run, verdict }: StoredRunDetails) => ({
-  run,
-  strength: verdict?.strength ?? [],
-  latencies: latenciesOf(verdict),
-});
-
-function pageOf(details: StoredRunDetails): string {
-  const { verdict, files } = details;
-  return runPage({
-    ...figuresOf(details),
-    violations: verdict?.violations ?? [],
-    unknown: verdict?.unknown ?? [],
-    warnings: verdict?.warnings ?? [],
-    files,
-  });
-}
-
 async function violationsOf({ store, index }: Context): Promise<string> {
   const root = resolve(store);
   const { runs, leftOut } = await index.forTriage();
@@ -168,14 +133,11 @@ async function violationsOf({ store, index }: Context): Promise<string> {
   );
 }
 
-async function withRun(
-  response: ServerResponse,
-  id: string,
-  { index }: Context,
-  use: (details: StoredRunDetails) => void | Promise<void>,
-): Promise<void> {
+async function oneRun(response: ServerResponse, id: string, { index }: Context): Promise<void> {
   const details = await index.judgedRun(id.replace(/\/$/, ""));
-  return details === null ? notFound(response) : use(details);
+  if (details === null) return notFound(response);
+  const { violations = [], unknown = [], warnings = [] } = details.verdict ?? {};
+  send(response, 200, html, runPage({ ...details, violations, unknown, warnings }));
 }
 
 async function file(response: ServerResponse, path: string, { store, index }: Context): Promise<void> {
@@ -199,44 +161,6 @@ async function file(response: ServerResponse, path: string, { store, index }: Co
   const input = found.open();
   // `pipeline` may refuse a response that is closed already, and then it leaves the input open.
   await pipeline(input, response).finally(() => input.destroy());
-}
-
-async function zip(response: ServerResponse, id: string, { store, index }: Context): Promise<void> {
-  const details = await index.run(id.replace(/\/$/, ""));
-  if (details === null) return notFound(response);
-  const { run, files } = details;
-  const name = `${run.id.replaceAll("/", "-").replaceAll(/[^\w.-]/g, "_")}.zip`;
-  head(response, 200, "application/zip", policies.file, {
-    "content-disposition": `attachment; filename="${name}"`,
-  });
-  if (response.req.method === "HEAD") return void response.end();
-  const archive = new ZipFile();
-  const output = archive.outputStream as Readable;
-  const sent = pipeline(output, response);
-  const ended = Promise.allSettled([sent]);
-  // yazl neither closes its input when the client leaves, nor listens for the input's errors.
-  const opened = (input: Readable): Readable => {
-    void ended.then(() => input.destroy());
-    return input.on("error", (error) => output.destroy(error));
-  };
-  archive.on("error", (error: Error) => output.destroy(error));
-  const top = run.id.split("/").slice(-2).join("/");
-  for (const { path } of files) {
-    // Apply the same rules as for a single download.
-    const found = await storedFile(store, `${run.id}/${path}`);
-    if (found !== null) archive.addReadStreamLazy(`${top}/${path}`, (use) => use(null, opened(found.open())));
-  }
-  archive.end();
-  await sent;
-}
-
-async function api(response: ServerResponse, path: string, url: URL, context: Context): Promise<void> {
-  const json = (value: unknown): void => send(response, 200, types[".json"] ?? "", `${JSON.stringify(value)}\n`);
-  const [what, ...rest] = path.split("/");
-  if (what === "runs" && rest.length === 0) return json(filterRuns(await context.index.runs(), filterOf(url)));
-  if (what === "campaigns" && rest.length === 0) return json(await context.index.campaigns());
-  if (what === "runs") return withRun(response, rest.join("/"), context, (details) => json(details));
-  notFound(response);
 }
 
 function notFound(response: ServerResponse): void {

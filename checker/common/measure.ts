@@ -193,3 +193,7 @@ function sampleInWords(sample: Sample | undefined): string {
   const rest = undecided === 0 ? "" : `; ${undecided} more were too hard to decide`;
   return `${byKind}${judged} of ${of} judged, drawn with seed ${seed}${rest}`;
 }
+
+/** Reads the test strength from a verdict, `--json` output or a row of a campaign's summary. */
+export const strengthOf = (document: object): readonly Measure[] =>
+  "strength" in document ? (document.strength as readonly Measure[]) : [];

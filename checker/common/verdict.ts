@@ -210,7 +210,7 @@ export function resultOf(
   return { checker, valid, violations, unknown, ...(details === undefined ? {} : { details }) };
 }
 
-/** The format version of `verdict.json`. `read-verdict.ts` reads earlier versions. */
+/** The format version of `verdict.json`. */
 export const verdictVersion = 2;
 
 export interface Verdict {
@@ -227,7 +227,7 @@ export interface Verdict {
   /** What such a run cannot have seen. */
   readonly cannotSee: readonly string[];
   readonly counts: { readonly operations: number; readonly ok: number; readonly fail: number; readonly info: number };
-  /** Why operations failed or are of unknown outcome. Absent in verdicts of earlier versions. */
+  /** Why operations failed or are of unknown outcome. Absent if the history is malformed. */
   readonly errors?: readonly ErrorCount[];
   /** Only in `verdict.json`: the SHA-256 of the `history.jsonl` that was judged, in hex. */
   readonly historySha256?: string;

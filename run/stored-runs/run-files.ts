@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { closeSync, existsSync, openSync, readSync } from "node:fs";
 import * as v from "valibot";
-import { measureWords, readVerdict, strengthOf, verdictVersion, type Verdict } from "../../checker/index.js";
+import { measureWords, strengthOf, verdictVersion, type Verdict } from "../../checker/index.js";
 import { syncToDisk } from "../../history/index.js";
 import type { Plan } from "../plan.js";
 import { DamagedFile, orDamage, readStored, withStoredFile } from "./damage.js";
@@ -65,10 +65,7 @@ const verdictFields = {
   historySha256: v.optional(text),
 };
 const verdictSchema = v.pipe(
-  v.variant("version", [
-    v.looseObject({ version: v.literal(1), ...verdictFields }),
-    v.looseObject({ version: v.literal(verdictVersion), ...verdictFields, strength: measuresSchema }),
-  ]),
+  v.looseObject({ version: v.literal(verdictVersion), ...verdictFields, strength: measuresSchema }),
   v.check((verdict) => (verdict.valid !== true || verdict.violations.length === 0) && v.is(withKnownMeasures, verdict)),
 );
 
@@ -83,7 +80,7 @@ export function storeVerdict({ historyFile, verdictFile }: RunDirectory, verdict
 
 /** Throws DamagedFile, also if the verdict is about another history than the stored one. */
 export function readStoredVerdict({ historyFile, verdictFile }: RunDirectory): Verdict {
-  const verdict = readVerdict(readStored(verdictFile, verdictSchema));
+  const verdict = readStored(verdictFile, verdictSchema) as Verdict;
   if (verdict.historySha256 === undefined) {
     const warning = "verdict.json has no hash of its history, so Minos cannot tell whether the history has changed";
     return { ...verdict, warnings: [...verdict.warnings, warning] };

@@ -96,17 +96,17 @@ export async function brokenLists(store: string): Promise<readonly string[]> {
   }
 }
 
-/** Loads the lists of a server, and the page and archive of each run. */
+/** Loads the lists of a server, and the page of each run. */
 export async function brokenPages(url: string, store: string): Promise<readonly string[]> {
   const problems: string[] = [];
   const runs = historiesIn(store).map((history) => relative(store, dirname(history)));
-  const lists = ["", "campaigns", "violations", "api/runs", "api/campaigns"];
-  for (const page of [...lists, ...runs.flatMap((run) => [`runs/${run}`, `zip/${run}`])]) {
+  const lists = ["", "campaigns", "violations"];
+  for (const page of [...lists, ...runs.map((run) => `runs/${run}`)]) {
     try {
       const answer = await fetch(url + page, { signal: AbortSignal.timeout(patienceMs) });
       const text = await answer.text();
       if (!answer.ok) problems.push(`the page /${page} has status ${answer.status}`);
-      else if (page === "api/runs")
+      else if (page === "" && !text.includes("page 1 of"))
         problems.push(...runs.filter((run) => !text.includes(run)).map((run) => `the list lacks ${run}`));
     } catch (error) {
       problems.push(`the page /${page} does not load: ${String(error)}`);

@@ -187,20 +187,18 @@ class LimitDataStage extends Stage {
 export interface ToxicType {
   /** Attribute names, in the order in which the API shows them. */
   readonly attributes: readonly string[];
-  /** The name of Go's struct, which stands in the error texts. */
-  readonly goName: string;
   readonly stage: new (host: StageHost, attributes: Attributes) => Stage;
 }
 
 /** Every toxic type that the API knows. */
 export const toxicTypes: ReadonlyMap<string, ToxicType> = new Map<string, ToxicType>([
-  ["latency", { attributes: ["latency", "jitter"], goName: "LatencyToxic", stage: LatencyStage }],
-  ["bandwidth", { attributes: ["rate"], goName: "BandwidthToxic", stage: BandwidthStage }],
-  ["slow_close", { attributes: ["delay"], goName: "SlowCloseToxic", stage: SlowCloseStage }],
-  ["timeout", { attributes: ["timeout"], goName: "TimeoutToxic", stage: TimeoutStage }],
-  ["reset_peer", { attributes: ["timeout"], goName: "ResetToxic", stage: ResetPeerStage }],
-  ["slicer", { attributes: ["average_size", "size_variation", "delay"], goName: "SlicerToxic", stage: SlicerStage }],
-  ["limit_data", { attributes: ["bytes"], goName: "LimitDataToxic", stage: LimitDataStage }],
+  ["latency", { attributes: ["latency", "jitter"], stage: LatencyStage }],
+  ["bandwidth", { attributes: ["rate"], stage: BandwidthStage }],
+  ["slow_close", { attributes: ["delay"], stage: SlowCloseStage }],
+  ["timeout", { attributes: ["timeout"], stage: TimeoutStage }],
+  ["reset_peer", { attributes: ["timeout"], stage: ResetPeerStage }],
+  ["slicer", { attributes: ["average_size", "size_variation", "delay"], stage: SlicerStage }],
+  ["limit_data", { attributes: ["bytes"], stage: LimitDataStage }],
   // Toxiproxy registers its placeholder as a type, so a caller may ask for it.
-  ["noop", { attributes: [], goName: "NoopToxic", stage: Stage }],
+  ["noop", { attributes: [], stage: Stage }],
 ]);
