@@ -38,11 +38,12 @@ function rateOf(words: string): number {
   const command = [process.execPath, join(packageRoot(), "dist/cli/main.js"), "maelstrom", "echo", "--program=node.js"];
   const all = ["--cpu-list", "0", ...command, "--time-limit=10", "--json", ...words.split(" ")];
   const out = execFileSync("taskset", all, { cwd: folder, encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] });
-  const { cost, history } = JSON.parse(out) as { readonly cost: { readonly sent: number }; readonly history: string };
+  const { history } = JSON.parse(out) as { readonly history: string };
   const counted = readFileSync(history, "utf8")
     .split("\n")
     .findLast((line) => line.includes('"messages":'));
-  return cost.sent / ((JSON.parse(counted ?? "") as { readonly time: number }).time / 1e9);
+  const { time, detail } = JSON.parse(counted ?? "") as { time: number; detail: { messages: { sent: number } } };
+  return detail.messages.sent / (time / 1e9);
 }
 
 const cases = [

@@ -1,5 +1,5 @@
 // The checkers that a workload can choose from.
-import { transactionModels, type HistoryEvent, type Operation, type TransactionModel } from "../history/index.js";
+import { transactionFunction, transactionModels, type HistoryEvent, type Operation, type TransactionModel } from "../history/index.js";
 import { checkCounter } from "./checkers/counter.js";
 import { checkDelivery } from "./checkers/delivery.js";
 import { checkDurability } from "./checkers/durability.js";
@@ -30,15 +30,17 @@ const set: Checker = { name: "set", check: ({ operations, initial }) => checkSet
 const counter: Checker = { name: "counter", check: ({ operations, initial }) => checkCounter(operations, initial) };
 const monotonic: Checker = { name: "monotonic", check: ({ operations }) => checkMonotonic(operations) };
 
-/** These need no search, so they also judge a history that exhausts the search's budget. */
-const withoutSearch = new Map<AnyModel, readonly Checker[]>([
-  [models.register, [failedButSeen]],
-  [models.casRegister, [failedButSeen]],
-  [models.kv, [failedButSeen]],
-  [models.queue, [queue]],
-  [models.unorderedQueue, [queue]],
-  [models.set, [set, monotonic]],
-  [models.counter, [counter, monotonic]],
+/** The functions of each built-in model, and checkers that need no search and so outlast the search's budget. */
+const ofModel = new Map<AnyModel, readonly [functions: readonly string[], ...further: readonly Checker[]]>([
+  [models.register, [["get", "put"], failedButSeen]],
+  [models.casRegister, [["get", "put", "cas"], failedButSeen]],
+  [models.kv, [["get", "put", "cas", "delete"], failedButSeen]],
+  [models.kvAppend, [["get", "put", "append"]]],
+  [models.queue, [["enqueue", "dequeue"], queue]],
+  [models.unorderedQueue, [["enqueue", "dequeue"], queue]],
+  [models.set, [["add", "remove", "contains", "get"], set, monotonic]],
+  [models.counter, [["add", "get"], counter, monotonic]],
+  [models.mutex, [["acquire", "release"]]],
 ]);
 
 /**
@@ -48,6 +50,7 @@ const withoutSearch = new Map<AnyModel, readonly Checker[]>([
  */
 export function linearizable(model: string | AnyModel): Checker {
   const chosen = models.resolveModel(model);
+  const [functions, ...withoutSearch] = ofModel.get(chosen) ?? [];
   const name = "linearizability";
   const measured = (run: Recorded): Result => {
     const result = search(run, chosen);
@@ -57,7 +60,8 @@ export function linearizable(model: string | AnyModel): Checker {
   return {
     name,
     question: `whether the answers are linearizable for the model \`${chosen.name}\``,
-    ...(models.modelNamed(chosen.name) === chosen ? { model: chosen.name } : {}),
+    functions,
+    ...(ofModel.has(chosen) ? { model: chosen.name } : {}),
     checkPrefix({ operations, initial, budget }) {
       const history = growing.get(operations) ?? new GrowingHistory(chosen, initial);
       growing.set(operations, history);
@@ -67,7 +71,7 @@ export function linearizable(model: string | AnyModel): Checker {
       const searched = resultsOf({ name, check: measured }, run);
       // The further checkers would misread operations that the model rejects.
       const isRejected = searched.some(({ unknown }) => unknown.some(({ code }) => rejections.includes(code)));
-      const further = isRejected ? [] : (withoutSearch.get(chosen) ?? []);
+      const further = isRejected ? [] : withoutSearch;
       const proved = searched.flatMap(({ violations }) => violations);
       return composed([
         ...searched,
@@ -147,6 +151,7 @@ export function isolation(level: IsolationLevel | "planned", model: TransactionM
   return {
     name,
     question: `whether the transactions of the model \`${model}\` satisfy the isolation level`,
+    functions: [transactionFunction],
     model,
     ...(level === "planned" ? {} : { level }),
     checkPrefix: (run) => checkIsolation(atLevel(run), model, true),
@@ -167,6 +172,7 @@ export function isolation(level: IsolationLevel | "planned", model: TransactionM
 export const atLeastOnceQueue: Checker = {
   name: "delivery",
   question: "whether each acknowledged message is delivered at least once",
+  functions: ["enqueue", "dequeue", "is-empty"],
   model: "at-least-once-queue",
   check: (run) => checkDelivery(run.operations, run.initial, run.onlyLeaderServes === true ? [] : run.nodes),
 };

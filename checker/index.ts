@@ -67,7 +67,7 @@ export { isAsBad } from "./common/worst-first.js";
 export { verifyOrder } from "./verifier/transactions/verify-order.js";
 export { verifyCore, type CoreClaim } from "./verifier/verifier-core.js";
 export { registerSpecification, verifyLinearization, type Specification } from "./verifier/verifier.js";
-export { isTransaction, keysOf, keysWritten } from "./common/access.js";
+export { isRefusedCas, isTransaction, keysOf, keysWritten } from "./common/access.js";
 export * from "./common/isolation.js";
 export * from "./transactions/result.js";
 export * from "./check-transactions.js";

@@ -306,8 +306,8 @@ describe("what cannot be judged", () => {
     expect(verdict.checkers.map(({ checker }) => checker)).not.toContain("set");
   });
 
-  test("an unknown model is unknown, naming those there are", () => {
-    expect(judged({ checker: linearizable("cas-regster") }).unknown[0]?.sentence).toMatch(
+  test("an unknown model is refused, naming those there are", () => {
+    expect(() => linearizable("cas-regster")).toThrow(
       /"cas-regster" is not one of register, cas-register, kv, kv-append, set, counter, mutex, queue, unordered-queue$/,
     );
   });

@@ -21,17 +21,7 @@ import { vacuities } from "./strength/vacuity.js";
 import { fieldOf } from "./common/values.js";
 import type { Measure } from "./common/measure.js";
 import { headlineOf, worstFirst } from "./common/worst-first.js";
-import {
-  composeValidity,
-  reasonWith,
-  type CheckerResult,
-  type Result,
-  verdictVersion,
-  type UnknownReason,
-  type Validity,
-  type Verdict,
-  type Violation,
-} from "./common/verdict.js";
+import { composeValidity, countsOf, notJudged, reasonWith, verdictVersion, type CheckerResult, type Result, type UnknownReason, type Validity, type Verdict, type Violation } from "./common/verdict.js";
 
 export interface JudgeInput extends Observed {
   /** The workload's checker, such as `linearizable("cas-register")`. */
@@ -52,7 +42,8 @@ export function judge({ checker, others = [], ...given }: JudgeInput): Verdict {
   try {
     operations = operationsOf(events);
   } catch (error) {
-    return unjudgeable(input, error);
+    const code = error instanceof MalformedHistory ? "malformed" : "checker-threw";
+    return notJudged({ code, sentence: messageOf(error) }, input);
   }
   const logs = logsOf(input);
   const unsettled = notSettled(events);
@@ -89,7 +80,7 @@ export function judge({ checker, others = [], ...given }: JudgeInput): Verdict {
     summary: summarise(run, valid, violations, unknown, checkers),
     violations,
     unknown,
-    warnings: [...(input.warnings ?? []), ...warningsOf(events), ...(logs?.gaps ?? []), ...unverified(violations)],
+    warnings: [...(input.warnings ?? []), ...warningsOf(events), ...(logs?.gaps ?? []), ...unverified(violations), ...checkers.flatMap(({ warnings = [] }) => warnings)],
     checkers,
     strength,
     cannotSee: input.cannotSee ?? (mode === "history" ? unseenInHistories : []),
@@ -242,29 +233,4 @@ function summarise(
   const [what, claim] = level === undefined ? ["operations", "are consistent"] : ["transactions", `satisfy ${level}`];
   const whole = `Valid: ${operations.length} ${what} on ${keys} ${keys === 1 ? "key" : "keys"}${under} ${claim}.`;
   return [whole, ...results.flatMap(({ sentence }) => sentence ?? [])].join(" ");
-}
-
-function countsOf(operations: readonly Operation[]): Verdict["counts"] {
-  const counts = { operations: operations.length, ok: 0, fail: 0, info: 0 };
-  for (const { outcome } of operations) counts[outcome] += 1;
-  return counts;
-}
-
-/** The verdict for a malformed history. */
-function unjudgeable(input: Observed, error: unknown): Verdict {
-  const sentence = messageOf(error);
-  const code = error instanceof MalformedHistory ? "malformed" : "checker-threw";
-  const unknown: readonly UnknownReason[] = [{ code, sentence }];
-  return {
-    version: verdictVersion,
-    valid: "unknown",
-    summary: `Unknown: ${code}: ${sentence}.`,
-    violations: [],
-    unknown,
-    warnings: [...(input.warnings ?? [])],
-    checkers: [],
-    strength: [],
-    cannotSee: input.cannotSee ?? (input.mode === "history" ? unseenInHistories : []),
-    counts: { operations: 0, ok: 0, fail: 0, info: 0 },
-  };
 }

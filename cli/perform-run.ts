@@ -21,7 +21,7 @@ import {
 import { faultSpans } from "../checker/index.js";
 import type { System } from "../cluster/index.js";
 import type { HistoryEvent } from "../history/index.js";
-import { costOf, systemOfPlan } from "../reports/index.js";
+import { figuresOf, systemOfPlan } from "../reports/index.js";
 import { printExplanation } from "./explanation-text.js";
 import { interruptible } from "./interrupt.js";
 import { endOfRun } from "./run-end.js";
@@ -100,13 +100,13 @@ export async function runAndPrint(
     report: fromHere(directory.reportFile),
     again: prepared.rerun ?? rerunLine(prepared.plan, prepared.provenance, directory.planFile),
     isSimulated: prepared.on.isVirtual === true,
+    isOfProgram: prepared.plan.program !== undefined,
   };
   for (const line of endOfRun(end, terminal.colors)) terminal.out(line);
-  const cost = costOf(verdict);
   terminal.document({
     ...resultDocument(result, prepared.plan.seed),
     machine: result.machine,
-    ...(cost === null ? {} : { cost }),
+    figures: figuresOf(verdict),
   });
   return exitCodeOf(verdict);
 }

@@ -2,9 +2,8 @@
 // takes at most eight lines. Any other run first says what happened and what to do next.
 import { formatErrors, type FaultSpan, type UnknownReason, type Verdict } from "../checker/index.js";
 import { quoted, replicasUnseen } from "../campaign/index.js";
-import { fieldOf } from "../history/index.js";
 import { blindSpots } from "../nemesis/index.js";
-import { costOf, costText, isolationOf, meaningOf } from "../reports/index.js";
+import { figuresOf, isolationOf, meaningOf } from "../reports/index.js";
 import { counterexampleLines, levelLines } from "./isolation-text.js";
 import { folded, labelled } from "./labelled.js";
 import type { Terminal } from "./terminal.js";
@@ -19,6 +18,8 @@ export interface EndOfRun {
   /** The command that repeats the run. */
   readonly again: string;
   readonly isSimulated: boolean;
+  /** The nodes are programs, which have a trace of their messages, but neither disks nor a status. */
+  readonly isOfProgram?: boolean;
 }
 
 /** Formats the closing lines. Paths and commands are not wrapped, so that they can be copied. */
@@ -26,30 +27,25 @@ export function endOfRun(end: EndOfRun, colors: Terminal["colors"]): readonly st
   const { verdict, report, again } = end;
   const word = verdictWord(verdict, colors);
   const linesOf = verdict.valid === "unknown" ? unknownLines : verdict.valid ? validLines : brokenLines;
-  return [...linesOf(end, word), ...programLines(verdict), labelled("report", report), labelled("again", again)];
+  return [...linesOf(end, word), ...checkerLines(verdict), labelled("report", report), labelled("again", again)];
 }
 
-const stormPerOperation = 1_000;
-const stormWarning = "The nodes flood each other, which delays everything. Do they pass on what they already know?";
-
-/** For a program: its messages and latencies, and what is odd but allowed. */
-function programLines(verdict: Verdict): readonly string[] {
-  const cost = costOf(verdict);
-  if (cost === null) return [];
-  const warnings = verdict.checkers.flatMap(({ checker, details }) => {
-    const sentences = ["replies", "messages"].includes(checker) ? fieldOf(details, "warnings") : null;
-    return Array.isArray(sentences) ? sentences.flatMap((sentence) => folded("warning", String(sentence))) : [];
-  });
-  const storm = (cost.per_operation ?? 0) >= stormPerOperation ? folded("warning", stormWarning) : [];
-  return [...storm, ...warnings, ...(cost.latency_ms === null ? [] : [labelled("cost", costText(cost))])];
+/** What the checkers measured, and what they find odd but allowed. */
+function checkerLines(verdict: Verdict): readonly string[] {
+  const figures = figuresOf(verdict).map(({ name, value, unit, detail }) =>
+    [`${name}:`, value, unit ?? [], detail === undefined ? [] : `(${detail})`].flat().join(" "),
+  );
+  return [
+    ...verdict.checkers.flatMap(({ warnings = [] }) => warnings).flatMap((sentence) => folded("warning", sentence)),
+    ...(figures.length === 0 ? [] : folded("figures", figures.join("; "))),
+  ];
 }
 
-function validLines({ verdict, faults }: EndOfRun, word: string): readonly string[] {
+function validLines({ verdict, faults, isOfProgram = false }: EndOfRun, word: string): readonly string[] {
   const kinds = faults.flatMap(({ kind, confirmedOn }) => (confirmedOn === null ? [] : [kind]));
   const named = [...blindSpots([]), replicasUnseen].filter(({ sentence }) => verdict.cannotSee.includes(sentence));
   const topics = [...new Set([...blindSpots(kinds), ...named].flatMap(({ topic }) => topic ?? []))];
-  // A program has neither disks nor a status.
-  const unseen = costOf(verdict) === null ? topics : topics.filter((topic) => topic === "partitions");
+  const unseen = isOfProgram ? topics.filter((topic) => topic === "partitions") : topics;
   return [
     ...folded(word, meaningOf(verdict)),
     ...folded("did", whatWasDone(verdict, faults)),
@@ -57,14 +53,14 @@ function validLines({ verdict, faults }: EndOfRun, word: string): readonly strin
   ];
 }
 
-function brokenLines({ verdict, faults, directory, isSimulated }: EndOfRun, word: string): readonly string[] {
+function brokenLines({ verdict, faults, directory, isSimulated, isOfProgram = false }: EndOfRun, word: string): readonly string[] {
   const [first, ...others] = verdict.violations;
   const isolation = isolationOf(verdict);
   const proof = first?.counterexample === undefined ? [] : counterexampleLines(first.counterexample);
   const more = others.length === 0 ? "" : ` And ${others.length} more.`;
   const folder = quoted(directory);
   // The messages of a program explain its mistakes, and its log explains a crash.
-  const isTraced = isSimulated || (costOf(verdict) !== null && first?.class !== "crash");
+  const isTraced = isSimulated || (isOfProgram && first?.class !== "crash");
   const look = isTraced ? `minos trace ${folder}` : `minos logs ${folder} --around violation`;
   return [
     ...folded(word, first === undefined ? verdict.summary : `${violationTitle(first)}: ${first.sentence}${more}`),
@@ -96,7 +92,7 @@ function unknownLines({ verdict, faults }: EndOfRun, word: string): readonly str
     ...(first === undefined ? [] : folded("why", `${first.brief ?? first.sentence}${more}`)),
     ...folded("did", whatWasDone(verdict, faults)),
     ...formatErrors(verdict.errors ?? [], 1).flatMap((line) => folded("", line)),
-    ...(first === undefined ? [] : folded("next", nextSteps[first.code])),
+    ...(first === undefined ? [] : folded("next", first.advice ?? nextSteps[first.code])),
   ];
 }
 
@@ -110,9 +106,9 @@ const nextSteps: Readonly<Record<UnknownReason["code"], string>> = {
   interrupted: "fix the problem above, then run it again",
   infrastructure: "minos doctor shows what works on this machine; then run it again",
   "checker-threw":
-    "correct the workload's judge, if it is yours; else keep the run's folder and report this as a bug of Minos",
+    "correct the checker, if it is yours; else keep the run's folder and report this as a bug of Minos",
   "nothing-to-judge": "find out why no operation was answered: see the reasons above and minos logs --errors",
-  malformed: "keep the run's folder and report this as a bug of Minos",
+  malformed: "correct the workload or the client, if it is yours (docs/checker.md#models); else report a bug of Minos",
   "not-applicable": "choose a workload whose model fits the system",
 };
 

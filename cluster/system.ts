@@ -238,10 +238,9 @@ export interface System {
   readonly settings?: string;
   /** Content hash of the build, where there is one. */
   readonly buildHash: string | null;
-  /** The model it claims, kebab-case, and every key's initial value. */
-  readonly model: string;
+  /** The value of each key before its first write. */
   readonly initialValue: JsonValue;
-  /** Functions that its clients support. */
+  /** The functions that its clients support. A workload that calls another is refused. */
   readonly functions: readonly string[];
   readonly peerAddressing: PeerAddressing;
   readonly ports: Ports;

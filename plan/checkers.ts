@@ -1,4 +1,5 @@
 // The checkers by the model that a history's file names.
+import { ownChecker } from "../run/cluster-records.js";
 import { all, atLeastOnceQueue, isolation, linearizable, modelNames, type Checker } from "../checker/index.js";
 import { transactionModels } from "../history/index.js";
 import type { Extension } from "../run/extension.js";
@@ -6,10 +7,17 @@ import * as listed from "./extensions.js";
 
 export const extensions: readonly Extension[] = Object.values(listed);
 
+const withoutCode = {
+  code: "not-applicable",
+  sentence: "a checker of your own judged this run, and a history does not hold its code",
+  advice: "see the run's verdict.json, or repeat the run",
+} as const;
+
 const checkers: readonly Checker[] = [
   ...modelNames.map((name) => linearizable(name)),
   ...transactionModels.map((model) => isolation("planned", model)),
   atLeastOnceQueue,
+  { name: ownChecker, model: ownChecker, check: () => ({ valid: "unknown", unknown: [withoutCode] }) },
   ...extensions.flatMap((extension) => extension.checkers),
 ];
 

@@ -7,7 +7,7 @@ import type { Provenance } from "../run/environment.js";
 import { UsageError } from "../run/exit-code.js";
 import type { SystemWithParts } from "../run/extension.js";
 import type { Plan } from "../run/plan.js";
-import { functionsOf, nodeCountOf, orRefusal, prepare } from "../run/prepare.js";
+import { nodeCountOf, orRefusal, prepare } from "../run/prepare.js";
 import type { PreparedTest, Test } from "../run/test.js";
 import { hasTransactions } from "../workloads/index.js";
 import { backendNamed, workloadNamed, type ClusterSettings } from "./names.js";
@@ -47,7 +47,7 @@ export async function testOf(request: PlanRequest, cluster: ClusterSettings = {}
   const { program, settings, canary, concurrency, nodes } = given;
   const system = await systemOfRequest(request);
   const workload = workloadNamed(given.workload, system);
-  const why = canary === undefined ? null : whyNotApplicable(canary, functionsOf(workload, system));
+  const why = canary === undefined ? null : whyNotApplicable(canary, workload.functions);
   if (why !== null) throw new UsageError(`--canary ${canary}: ${why} in ${workload.name} on ${system.name}`);
   const onViolation = given.on_violation ?? system.defaults?.on_violation ?? "end";
   const threadsOf = (perNode: string): number => {

@@ -49,40 +49,9 @@ export function meaningOf({ valid, unknown, counts, checkers, summary, strength 
   return [`${counts.operations} ${claim}.`, ...own].join(" ");
 }
 
-type Spread = { readonly median: number; readonly max: number } | null;
-
-/** What a program needs. A stable latency is the time until every read shows a new value. */
-export interface Cost {
-  /** Messages between nodes and services, and how many of them did not arrive. */
-  readonly sent: number;
-  readonly dropped: number;
-  readonly per_operation: number | null;
-  readonly latency_ms: Spread;
-  readonly stable_latency_ms: Spread;
-}
-
-/** Null unless the run was one of a program. */
-export function costOf({
-  checkers,
-}: {
-  readonly checkers: readonly Pick<CheckerResult, "checker" | "details">[];
-}): Cost | null {
-  const of = (name: string) => checkers.find(({ checker }) => checker === name)?.details as Partial<Cost> | undefined;
-  const messages = of("messages") as Cost | undefined;
-  return messages === undefined
-    ? null
-    : { ...messages, stable_latency_ms: of("convergence")?.stable_latency_ms ?? null };
-}
-
-/** The stable latency if the workload has one, else the time until a client has its answer. */
-export function latencyText({ latency_ms: latency, stable_latency_ms: stable }: Cost): string {
-  const [name, spread] = stable === null ? ["latency", latency] : ["stable latency", stable];
-  const ms = (value: number): string => `${value < 10 ? value : Math.round(value)} ms`;
-  return spread === null ? "no request succeeded" : `${name}: median ${ms(spread.median)}, max ${ms(spread.max)}`;
-}
-
-export const costText = (cost: Cost): string =>
-  `${cost.per_operation ?? 0} messages per operation; ${latencyText(cost)}`;
+/** The figures of all checkers. */
+export const figuresOf = ({ checkers }: { readonly checkers: readonly Pick<CheckerResult, "figures">[] }) =>
+  checkers.flatMap(({ figures = [] }) => figures);
 
 /** The verdicts' signs, 48 units wide: a tick, a cross and a question mark, each on a shape. */
 export const signPaths = {

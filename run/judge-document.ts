@@ -1,16 +1,7 @@
 // Judges a recorded history. The file, the user or the operations decide the model. If no model
 // fits, the verdict is unknown and comes with advice.
 import { checkerOfModel } from "../plan/checkers.js";
-import {
-  judge,
-  modelNamed,
-  modelNames,
-  refusedOperation,
-  type BudgetLimits,
-  type EngineName,
-  verdictVersion,
-  type Verdict,
-} from "../checker/index.js";
+import { judge, modelNamed, modelNames, notJudged, refusedOperation, type BudgetLimits, type EngineName, type Verdict } from "../checker/index.js";
 import {
   isTransactionModel,
   jsonToEdn,
@@ -66,7 +57,7 @@ export function judgeDocument(given: HistoryDocument, settings: DocumentSettings
   const chosen = unusedOption(document, settings.asked) ?? chooseModel(document, kind, settings.asked);
   if ("why" in chosen) {
     const { why, advice } = chosen;
-    return { document, verdict: notJudged(document, why), assumed: assumedOf(document, null), advice };
+    return { document, verdict: notJudged({ code: "not-applicable", sentence: why }, document), assumed: assumedOf(document, null), advice };
   }
   const { model } = chosen;
   const isInitialGiven = document.header !== null || settings.asked.initial !== undefined;
@@ -97,7 +88,7 @@ function judgeBy(
   const ended = document.events.some((event) => event.type === "phase" && event.phase === "end");
   const ours = document.format === "jsonl" && document.events.some((event) => event.type === "phase");
   const checker = checkerOfModel(by.model);
-  if (checker === null) return notJudged(document, `Minos has no checker for the model ${by.model}`);
+  if (checker === null) throw new Error(`invariant: the chosen model ${by.model} has a checker`);
   return judge({
     mode: "history",
     events: document.events,
@@ -186,23 +177,6 @@ function withAdds(document: HistoryDocument): HistoryDocument {
     ...document,
     events: document.events.map((event) => ("function" in event ? added(event) : event)),
     operations: document.operations.map(added),
-  };
-}
-
-function notJudged({ operations, warnings }: HistoryDocument, sentence: string): Verdict {
-  const counts = { operations: operations.length, ok: 0, fail: 0, info: 0 };
-  for (const { outcome } of operations) counts[outcome] += 1;
-  return {
-    version: verdictVersion,
-    valid: "unknown",
-    summary: `Unknown: ${sentence}.`,
-    violations: [],
-    unknown: [{ code: "not-applicable", sentence }],
-    warnings,
-    checkers: [],
-    strength: [],
-    cannotSee: ["Nothing was judged."],
-    counts,
   };
 }
 

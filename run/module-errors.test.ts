@@ -1,6 +1,7 @@
 // Uncaught errors are attributed correctly to a module or to Minos.
 import { EventEmitter } from "node:events";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { testOptions } from "../workloads/testing/options.js";
 import type { Client, ClientHooks, System } from "../cluster/index.js";
 import type { WorkloadDefinition } from "../workloads/index.js";
 import {
@@ -112,6 +113,6 @@ test("a workload that throws is its module's error", () => {
     functions: ["get"],
     begin: () => ({ next: boom }),
   };
-  const load = workloadOf(module, definition).begin();
-  expect(() => load.next({} as Parameters<typeof load.next>[0])).toThrow(ModuleError);
+  const load = workloadOf(module, definition).create(testOptions, 1).load;
+  expect(() => load.next({ nowMs: 900, freeThreads: [0] })).toThrow(ModuleError);
 });

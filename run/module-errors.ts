@@ -5,7 +5,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { basename, dirname, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Client, System } from "../cluster/index.js";
-import type { DefinedLoad, WorkloadDefinition } from "../workloads/index.js";
+import { defineWorkload, type Workload, type WorkloadDefinition, type WorkloadRun } from "../workloads/index.js";
 
 /** A user's module failed. The run that it belongs to is unknown: exit code 2. */
 export class ModuleError extends Error {
@@ -73,12 +73,15 @@ function clientOf(module: string, client: Client): Client {
   });
 }
 
-/** Wraps a module's workload. `run/verdict.ts` handles errors of its judge. */
-export function workloadOf(module: string, definition: WorkloadDefinition): WorkloadDefinition {
-  return replaceCalls(definition, (name, call) => {
-    if (name !== "begin") return named(module, call);
-    return () => replaceCalls(blamed(module, call)() as DefinedLoad, (_, inner) => blamed(module, inner));
-  });
+/** Wraps a module's workload, or its definition of one. The judge handles errors of its checker. */
+export function workloadOf(module: string, given: Workload | WorkloadDefinition): Workload {
+  const workload = "create" in given ? given : defineWorkload(given);
+  const create = (...settings: Parameters<Workload["create"]>): WorkloadRun => {
+    const run = blamed(module, () => workload.create(...settings))() as WorkloadRun;
+    // The run's `keys` may be a getter, so it is not copied.
+    return Object.assign(Object.create(run) as WorkloadRun, { load: replaceCalls(run.load, (_, call) => blamed(module, call)) });
+  };
+  return { ...workload, create };
 }
 
 type Call = (...given: readonly unknown[]) => unknown;

@@ -62,6 +62,7 @@ export async function performPhases(options: PhasesOptions) {
     nodes: options.nodes,
     groups,
     groupOfKey: (key) => options.system.groupOfKey(key, groups()),
+    reads: run.setup?.declared?.reads,
     afterReturnMs: options.system.timing.loadAfterReturnMs ?? defaultAfterReturnMs,
   });
   const unsubscribe = recorder.subscribe((event) => settling.see(event));

@@ -170,15 +170,12 @@ export function isolationOf(workload: Workload, system: System, asked?: string):
   return { isolation };
 }
 
-/** The functions that both the workload and the system have. */
-export function functionsOf(workload: Workload, system: System): readonly string[] {
-  return workload.functions.filter((name) => system.functions.includes(name));
-}
-
 /** Throws UsageError if the system cannot run the workload. */
 export function demandFunctions(workload: Workload, system: System): void {
-  if (functionsOf(workload, system).length === 0)
-    throw new UsageError(
-      `${system.name} has no function of the workload ${workload.name}: ${workload.functions.join(", ")}`,
-    );
+  const lacking = workload.functions.filter((name) => !system.functions.includes(name));
+  if (lacking.length === 0) return;
+  throw new UsageError(
+    `the workload ${workload.name} calls ${lacking.join(", ")}, which ${system.name} lacks`,
+    `choose a workload that calls only ${system.functions.join(", ")}`,
+  );
 }

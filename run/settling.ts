@@ -1,7 +1,7 @@
 // Whether the system has settled after its faults. A leader that returns from a pause may serve old
 // values for seconds before it is deposed, and lose what it acknowledged. So clients go on for a
 // while, and only their later requests count.
-import { keysWritten } from "../checker/index.js";
+import { isRefusedCas, keysWritten } from "../checker/index.js";
 import type { GroupLayout, NodeName } from "../cluster/index.js";
 import type { CompleteEvent, HistoryEvent, InvokeEvent, JsonValue, TimeNs } from "../history/index.js";
 
@@ -9,6 +9,8 @@ export interface SettlingOptions {
   readonly nodes: readonly NodeName[];
   readonly groups: () => readonly GroupLayout[];
   readonly groupOfKey: (key: JsonValue) => number;
+  /** The functions that change nothing, if the workload declares them. */
+  readonly reads?: readonly string[] | undefined;
   /** How long clients continue after the last node returns. */
   readonly afterReturnMs: number;
 }
@@ -74,7 +76,7 @@ export class Settling {
     this.#calls.set(call.process, call);
     if (!this.#counts(call)) return;
     if (call.node !== null) this.#nodes.asked.add(call.node as NodeName);
-    for (const key of keysWritten(call)) this.#groups.asked.add(this.options.groupOfKey(key));
+    for (const key of keysWritten(call, this.options.reads)) this.#groups.asked.add(this.options.groupOfKey(key));
   }
 
   #completed({ process, type, output }: CompleteEvent): void {
@@ -82,13 +84,7 @@ export class Settling {
     this.#calls.delete(process);
     if (call === undefined || type !== "ok" || !this.#counts(call)) return;
     if (call.node !== null) this.#nodes.answered.add(call.node as NodeName);
-    if (isAccepted(output))
-      for (const key of keysWritten(call)) this.#groups.answered.add(this.options.groupOfKey(key));
+    if (!isRefusedCas({ ...call, output }))
+      for (const key of keysWritten(call, this.options.reads)) this.#groups.answered.add(this.options.groupOfKey(key));
   }
-}
-
-/** A cas with a mismatch has written nothing. */
-function isAccepted(output: JsonValue): boolean {
-  if (output === null || typeof output !== "object" || !("status" in output)) return true;
-  return output["status"] === "ok";
 }

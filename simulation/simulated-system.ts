@@ -4,8 +4,7 @@ import type { JsonValue } from "../history/index.js";
 
 export interface SimulatedSystemDescription {
   readonly name: string;
-  /** As for `minos check --model`; each key starts with the initial value. */
-  readonly model: string;
+  /** The value of each key before its first write. */
   readonly initialValue: JsonValue;
   /** The functions from docs/workloads.md that its clients support. */
   readonly functions: readonly string[];
@@ -26,14 +25,13 @@ function onlySimulated(name: string): never {
 
 /** The system as `minos hunt --system`, `minos run --on simulation` and `minos replay` take it. */
 export function simulatedSystem(description: SimulatedSystemDescription): System {
-  const { name, model, initialValue, functions, deterministic, hasLog, refuses, groupOfKey } = description;
+  const { name, initialValue, functions, deterministic, hasLog, refuses, groupOfKey } = description;
   const { electionTimeoutMs } = deterministic;
   const { loadAfterReturnMs = electionTimeoutMs } = description;
   return {
     name,
     version: "0",
     buildHash: null,
-    model,
     initialValue,
     functions,
     peerAddressing: "per-observer",

@@ -8,7 +8,7 @@ import { documentOf, minos, patientPlan, startMinos, temporaryFolder, type Ended
 
 const withDocument = (ended: Ended) => ({
   ...ended,
-  ...(documentOf(ended) as { summary: string; directory: string; cost: object }),
+  ...(documentOf(ended) as { summary: string; directory: string; figures: readonly { name: string }[] }),
 });
 
 async function maelstrom(program: string, words: string, cwd = temporaryFolder()) {
@@ -66,7 +66,7 @@ test("the page's node loses messages in a partition, the diagram shows where, an
   expect([again.code, again.err]).toEqual([254, expect.stringContaining("--allow-code")]);
   writeFileSync(join(cwd, "node.js"), blocks.join(""));
   const fixed = await patientRun("./node.js", "--workload broadcast --nemesis partition --recovery-bound 3s", cwd);
-  expect(fixed).toMatchObject({ code: 0, cost: { stable_latency_ms: {} } });
+  expect([fixed.code, fixed.figures[0]?.name]).toEqual([0, "median stable latency"]);
 });
 
 test.each([

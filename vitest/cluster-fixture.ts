@@ -16,7 +16,7 @@ import {
   type PreparedTest,
   type RunDirectory,
 } from "../campaign/index.js";
-import { judge, linearizable } from "../checker/index.js";
+import { judge } from "../checker/index.js";
 import { nodeNames, Readiness, type Cluster, type ClusterEvent, type NodeName } from "../cluster/index.js";
 import { createRandom, FileSink, Recorder, systemClock, type HistoryEvent, type Random } from "../history/index.js";
 import { TestClient } from "./test-client.js";
@@ -188,11 +188,11 @@ class BootedFixture {
 
   /** Judges the history and writes the report. Returns its path, or null on failure. */
   keep(): string | null {
-    const { directory, system, trouble } = this.#input;
+    const { directory, system, workload, trouble } = this.#input;
     const verdict = judge({
       mode: "history",
       events: this.#recorder.events,
-      checker: linearizable(system.model),
+      checker: workload.checker,
       initial: system.initialValue,
       corruptions: { count: 0 },
       warnings: [...trouble, "the clients and faults of this run were a test's own"],

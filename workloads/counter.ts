@@ -1,8 +1,8 @@
 // One counter per key, changed by cas. Totals recur (5 → 6 → 5), so a cas that runs twice, or that
 // two nodes grant, finds the value it expects. Only the sum reveals it.
-import { checkCounter, type CheckerResult, type Recorded } from "../checker/index.js";
+import { checkCounter, countsOf, type CheckerResult, type Recorded } from "../checker/index.js";
 import type { Operation } from "../history/index.js";
-import { countOutcomes, derivedOf, derivedRead, judgeDerived, objectKey } from "./derived.js";
+import { derivedOf, derivedRead, judgeDerived, objectKey } from "./derived.js";
 import { objectText, sightings, swapOf, swapTask, type Change } from "./objects.js";
 import { objectWorkload } from "./object-workload.js";
 import { share, wholeNumber } from "./options.js";
@@ -30,7 +30,7 @@ export function counterHistory(operations: readonly Operation[]): readonly Opera
 
 function check({ operations }: Recorded): CheckerResult {
   const derived = counterHistory(operations);
-  const { ok, info } = countOutcomes(derived.filter((operation) => operation.function === "add"));
+  const { ok, info } = countsOf(derived.filter((operation) => operation.function === "add"));
   const counter = checkCounter(derived, 0);
   const sentence = `${ok} additions to counters were acknowledged and ${info} are of unknown outcome; ${derived.length - ok - info} times a total was seen.`;
   const details = { adds_ok: ok, adds_unknown: info, counter: counter.details ?? null };

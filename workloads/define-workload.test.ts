@@ -1,5 +1,6 @@
 // A user's workload runs like the built-in ones, and a wrong definition is refused with a reason.
 import { expect, test } from "vitest";
+import { all as allOf, linearizable } from "../checker/index.js";
 import { nodeNames } from "../cluster/index.js";
 import { defineWorkload, type WorkloadDefinition } from "./define-workload.js";
 import type { PlannedOperation } from "./generator.js";
@@ -82,9 +83,16 @@ test("a choice must use one of its functions and one of the run's keys", () => {
 
 test.each([
   [{ name: "My workload" }, "lowercase letters, digits and dashes"],
-  [{ description: "" }, "has no description"],
   [{ begin: undefined }, 'has no function "begin"'],
-  [{ functions: ["put"] }, 'needs "get" among its functions'],
+  [{ model: "counter" }, 'has the field "model"; known are name,'],
+  [{ functions: [] }, 'needs a list of "functions"'],
+  [{ functions: ["get", "two words"] }, 'needs a list of "functions"'],
+  [{ functions: ["put"] }, 'needs "reads": the list of those among put that change nothing'],
+  [{ reads: ["look"] }, 'needs "reads"'],
+  [{ finalReads: [] }, 'needs a function as "finalReads"'],
+  [{ checker: "counter" }, 'the "checker" of the workload mine is not a checker'],
+  [{ functions: ["get", "transfer"] }, 'calls "transfer", but its checker judges only get, put, cas'],
+  [{ checker: allOf(linearizable("kv"), linearizable("counter")) }, 'calls "put", but its checker judges only get;'],
 ])("%j is refused", (change, sentence) => {
   expect(() => defineWorkload({ ...definition, ...change } as WorkloadDefinition)).toThrow(sentence);
 });

@@ -1,7 +1,7 @@
 // Workloads that users define. A user chooses the next operation; Minos provides arrivals, keys,
 // pinned threads and final reads.
 import { createRandom, type JsonValue, type Random } from "../history/index.js";
-import { linearizable, type Checker } from "../checker/index.js";
+import { demandChecker, linearizable, type Checker } from "../checker/index.js";
 import type { NodeName } from "../cluster/index.js";
 import { generatedWorkload, nextStep, type Beginning } from "./generated-workload.js";
 import type { Generator, GeneratorUpdate } from "./generator.js";
@@ -24,45 +24,91 @@ export interface Choice {
   readonly count: number;
 }
 
+/** A request that a workload chooses. `input` is null by default. `key` must be one of the run's keys. */
+export interface Chosen {
+  readonly function: string;
+  readonly input?: JsonValue;
+  readonly key?: string;
+}
+
 /** One run's load. */
 export interface DefinedLoad {
-  /** Chooses the next operation from `choice` and earlier answers. `key` may be any of `keys`. */
-  next(choice: Choice): { readonly function: string; readonly input: JsonValue; readonly key?: string };
+  /** Chooses the next operation from `choice` and earlier answers. Its key is the suggested one by default. */
+  next(choice: Choice): Chosen;
   /** Receives each answer, in order of arrival. */
   answered?(update: GeneratorUpdate): void;
 }
 
-/** A custom workload. Export a list of these as `workloads` from your system's module. */
+/** A workload of your own (docs/own-workload.md). */
 export interface WorkloadDefinition {
+  /** Lowercase letters, digits and dashes. */
   readonly name: string;
-  readonly description: string;
-  /** Judges the answers: `linearizable(model)`, your own, or `all` of several. Default: `linearizable("cas-register")`. */
-  readonly checker?: Checker;
-  /** The system's functions that it calls. The final reads need `get`. */
+  readonly description?: string;
+  /** The system's functions that it calls. A run is unknown unless each succeeds at least once. */
   readonly functions: readonly string[];
+  /** Those of them that change nothing. Without `get` among the functions, it is required and may be empty. */
+  readonly reads?: readonly string[];
   /** Called once per run. Keep all state inside, so that the same seed gives the same load. */
   readonly begin: () => DefinedLoad;
+  /** What each node must answer after the faults. Default: the first of `reads`, for each key. */
+  readonly finalReads?: (keys: readonly string[]) => readonly Chosen[];
+  /** `linearizable(model)`, your own checker, or `all` of several. Default: `linearizable("cas-register")`. */
+  readonly checker?: Checker;
 }
 
-/** Creates a workload. Throws an Error that says what the definition lacks. */
+const fields = ["name", "description", "functions", "reads", "begin", "finalReads", "checker"];
+const onlyRegisters = "Minos can plant an older value only in a register";
+
+/**
+ * Creates a workload from your choice of the next operation. Minos adds the times, the keys and the
+ * final reads. Throws an Error that says what is wrong with the definition.
+ */
 export function defineWorkload(definition: WorkloadDefinition): Workload {
-  const { name, description, checker = linearizable("cas-register"), functions } = definition;
-  refuse(definition);
-  const table = [...shapeOptions, burstOption];
-  return generatedWorkload({ name, description, checker, functions }, table, (beginning) => ({
+  const { name, description = name, functions, reads = ["get"], checker = linearizable("cas-register") } = definition;
+  const problem = problemOf(definition, reads, checker);
+  if (problem !== null) throw new Error(`the workload ${name} ${problem}`);
+  const usual = (keys: readonly string[]) => reads.slice(0, 1).flatMap((read) => keys.map((key) => ({ function: read, key })));
+  const readsOf = (given: readonly JsonValue[]) => {
+    const keys = given.map(String);
+    return (definition.finalReads?.(keys) ?? usual(keys)).map((one) => requestOf(definition, one, keys, keys[0] ?? ""));
+  };
+  const floorsBeyond = ["register", "cas-register"].includes(checker.model ?? "")
+    ? {}
+    : { exposing_read_share: onlyRegisters, exposing_reads_near_faults: onlyRegisters };
+  const about = { name, description, functions, reads, checker, readsOf, floorsBeyond };
+  return generatedWorkload(about, [...shapeOptions, burstOption], (beginning) => ({
     load: loadOf(definition, beginning),
+    declared: { functions, reads, finalReads: readsOf(beginning.keys) },
   }));
 }
 
-function refuse({ name, description, functions, begin }: WorkloadDefinition): void {
+/** Checks what the types promise, because a caller in JavaScript has none. */
+function problemOf(definition: WorkloadDefinition, reads: readonly string[], checker: Checker): string | null {
+  const { name, functions, begin, finalReads = begin } = definition;
+  const stranger = Object.keys(definition).find((field) => !fields.includes(field));
+  if (stranger !== undefined) return `has the field "${stranger}"; known are ${fields.join(", ")}`;
   if (typeof name !== "string" || !/^[a-z][a-z0-9-]*$/.test(name))
-    throw new Error(`a workload's name consists of lowercase letters, digits and dashes, not ${JSON.stringify(name)}`);
-  if (typeof description !== "string" || description === "") throw new Error(`the workload ${name} has no description`);
-  if (typeof begin !== "function") throw new Error(`the workload ${name} has no function "begin"`);
-  if (!Array.isArray(functions) || !functions.includes("get"))
-    throw new Error(
-      `the workload ${name} needs "get" among its functions: each key is read through each node in the end`,
-    );
+    return "needs a name of lowercase letters, digits and dashes";
+  if (typeof begin !== "function") return 'has no function "begin"';
+  if (typeof finalReads !== "function") return 'needs a function as "finalReads"';
+  // The history's EDN file writes each name as a keyword.
+  if (!Array.isArray(functions) || functions.length === 0 || !functions.every((one) => /^[a-z][\w-]*$/i.test(one)))
+    return 'needs a list of "functions", with names of letters, digits, - and _';
+  if (!Array.isArray(reads) || !reads.every((read) => functions.includes(read)))
+    return `needs "reads": the list of those among ${functions.join(", ")} that change nothing`;
+  demandChecker(checker, `the "checker" of the workload ${name}`);
+  const foreign = functions.find((one) => checker.functions?.includes(one) === false);
+  if (foreign === undefined) return null;
+  return `calls "${foreign}", but its checker judges only ${checker.functions?.join(", ")}; give it another "checker"`;
+}
+
+function requestOf({ name, functions }: WorkloadDefinition, chosen: Chosen, keys: readonly string[], usualKey: string) {
+  const { key = usualKey, input = null } = chosen;
+  if (!functions.includes(chosen.function))
+    throw new Error(`the workload ${name} chose "${chosen.function}", which is not one of its functions`);
+  if (!keys.includes(key))
+    throw new Error(`the workload ${name} chose the key ${JSON.stringify(key)}, which is not one of the run's keys`);
+  return { function: chosen.function, key, input };
 }
 
 function loadOf(definition: WorkloadDefinition, { keys, options: given, seed, own }: Beginning): Generator {
@@ -85,14 +131,9 @@ function loadOf(definition: WorkloadDefinition, { keys, options: given, seed, ow
     const key = keys.find((one) => asked.get(one) === 0) ?? keyAt(intendedMs);
     const chosen = load.next({ random: choices, key, asked: asked.get(key) ?? 0, keys, thread, node, count });
     count += 1;
-    asked.set(chosen.key ?? key, (asked.get(chosen.key ?? key) ?? 0) + 1);
-    if (!definition.functions.includes(chosen.function))
-      throw new Error(`the workload ${definition.name} chose "${chosen.function}", which is not one of its functions`);
-    if (chosen.key !== undefined && !keys.includes(chosen.key))
-      throw new Error(
-        `the workload ${definition.name} chose the key ${JSON.stringify(chosen.key)}, which is not one of the run's keys`,
-      );
-    return { function: chosen.function, input: chosen.input, key: chosen.key ?? key };
+    const request = requestOf(definition, chosen, keys, key);
+    asked.set(request.key, (asked.get(request.key) ?? 0) + 1);
+    return request;
   };
   return {
     next: (context) =>

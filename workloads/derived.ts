@@ -1,14 +1,7 @@
 // Derives the history of sets, counters and locks from the operations on the store. A derived
 // operation keeps the index of the store operation that decided it, so violations point into the
 // run.
-import {
-  all,
-  linearizable,
-  type Checker,
-  type CheckerResult,
-  type UnknownReason,
-  type Violation,
-} from "../checker/index.js";
+import { all, linearizable, resultOf, type Checker, type CheckerResult, type UnknownReason, type Violation } from "../checker/index.js";
 import type { JsonValue, Operation, Outcome } from "../history/index.js";
 
 /** Checks the registers below the objects too. `minos check` judges only these. */
@@ -86,13 +79,5 @@ export function judgeDerived(
     .map((violation) => ({ ...violation, key: keyOf(violation.key) }));
   const unknown: readonly UnknownReason[] =
     done > 0 ? [] : [{ code: "nothing-to-judge", sentence: `${workload}: no ${what} was acknowledged` }];
-  const valid = violations.length > 0 ? false : unknown.length > 0 ? "unknown" : true;
-  return { checker: workload, valid, violations, unknown, sentence, details };
-}
-
-/** How many derived operations there were by outcome. */
-export function countOutcomes(operations: readonly Operation[]): { ok: number; info: number; fail: number } {
-  const counts = { ok: 0, info: 0, fail: 0 };
-  for (const { outcome } of operations) counts[outcome] += 1;
-  return counts;
+  return { ...resultOf(workload, violations, details, unknown), sentence };
 }

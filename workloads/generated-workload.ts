@@ -1,4 +1,5 @@
 // Shared by all generated workloads: a table of options, spread keys, and final reads.
+import type { WorkloadSetup } from "../checker/index.js";
 import type { JsonValue, Random } from "../history/index.js";
 import type { Arrival, ArrivalSource } from "./arrivals.js";
 import { finalReads, getsOf } from "./final-reads.js";
@@ -17,8 +18,9 @@ export interface Beginning {
 
 interface Begun {
   readonly load: Generator;
-  /** Default: a `get` of each key through each node. */
+  /** Default: the declared ones, or a `get` of each key, through each node. */
   readonly finalReads?: WorkloadRun["finalReads"];
+  readonly declared?: NonNullable<WorkloadSetup["declared"]>;
   /** The final keys, if the load creates new ones. */
   readonly keys?: () => readonly JsonValue[];
 }
@@ -45,16 +47,18 @@ export function generatedWorkload(
       if (wrong.length > 0) throw new Error(wrong.join("; "));
       const spread = spreadKeys(options.keys, options.groups, options.groupOfKey);
       const begun = begin({ keys: spread, options, seed, own: ownOf(options) });
-      const { load, keys = () => spread } = begun;
+      const { load, keys = () => spread, declared } = begun;
+      const reads = () => declared?.finalReads ?? getsOf(keys());
       return {
         get keys() {
           return keys();
         },
         load,
         finalReads:
-          begun.finalReads ?? ((boundMs, without) => finalReads(getsOf(keys()), options.nodes, boundMs, without)),
+          begun.finalReads ?? ((boundMs, without) => finalReads(reads(), options.nodes, boundMs, without)),
         setup: {
           keys: spread,
+          ...(declared === undefined ? {} : { declared }),
           options: Object.fromEntries(table.map(({ name }) => [name, valueOf(table, options.own, name)])),
         },
       };

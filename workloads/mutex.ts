@@ -2,7 +2,7 @@
 // `token,count`. A client takes the lock with the next token, reads it back, writes the counter and
 // releases the lock. Clients break a lock that is held too long, because its owner's answer may be
 // lost. The token then stops an owner that was only slow.
-import { checkCounter, describeAnswers, type CheckerResult, type Recorded, type Violation } from "../checker/index.js";
+import { checkCounter, describeAnswers, violationAt, type CheckerResult, type Recorded, type Violation } from "../checker/index.js";
 import type { ClientReply, JsonValue } from "../cluster/index.js";
 import { countWhile, type Operation } from "../history/index.js";
 import { derivedOf, derivedRead, judgeDerived, objectKey } from "./derived.js";
@@ -96,15 +96,8 @@ function checkLock({ swaps, sights }: LockHistory): readonly Violation[] {
   const violations: Violation[] = [];
   const found = (kind: keyof typeof shapes, operation: Operation, but: string, by: Operation): void => {
     if (violations.length >= shownAtMost) return;
-    violations.push({
-      class: kind,
-      checker: "mutex",
-      sentence: `${describeAnswers(operation, by).join(", though ")} ${but}.`,
-      key: operation.key,
-      operations: [by.index, operation.index],
-      timeNs: operation.returnNs,
-      fingerprint: `${kind}/mutex/${shapes[kind]}`,
-    });
+    const sentence = `${describeAnswers(operation, by).join(", though ")} ${but}.`;
+    violations.push(violationAt(kind, ["mutex", shapes[kind]], [by, operation], sentence));
   };
   const holdings = holdingsOf(swaps);
   const tokens = new Map<number, LockSwap>();

@@ -1,6 +1,6 @@
 // Checks numbers that only rise, such as ids, tokens and versions. An operation must not see less
 // than an answer that came before its call. This takes one pass in time order, and no search.
-import { describeAnswers, type Violation, type ViolationClass } from "../checker/index.js";
+import { describeAnswers, grouped, violationAt, type Violation, type ViolationClass } from "../checker/index.js";
 import type { JsonValue, Operation } from "../history/index.js";
 
 /** During the operation the number went from `low` to `high`. For a read they are equal. */
@@ -30,13 +30,7 @@ export function checkRising(
   what: string,
   observations: readonly Observation[],
 ): RisingResult {
-  const objects = new Map<string, Observation[]>();
-  for (const observation of observations) {
-    const name = JSON.stringify(observation.object);
-    const known = objects.get(name);
-    if (known === undefined) objects.set(name, [observation]);
-    else known.push(observation);
-  }
+  const objects = grouped(observations, ({ object }) => JSON.stringify(object));
   const results = [...objects.values()].map((own) => checkOne(checker, kind, what, own));
   return {
     violations: results.flatMap(({ violations }) => violations),
@@ -73,15 +67,8 @@ function checkOne(
     if (observation.low >= known.high || violations.length >= shownAtMost) continue;
     const { operation } = observation;
     const [answer = "", before = ""] = describeAnswers(operation, known.operation);
-    violations.push({
-      class: kind,
-      checker,
-      sentence: `${answer}, ${what} ${observation.low}, though ${before}: it was ${known.high} by then.`,
-      key: operation.key,
-      operations: [known.operation.index, operation.index],
-      timeNs: operation.returnNs,
-      fingerprint: `${kind}/${checker}/less`,
-    });
+    const sentence = `${answer}, ${what} ${observation.low}, though ${before}: it was ${known.high} by then.`;
+    violations.push(violationAt(kind, [checker, "less"], [known.operation, operation], sentence));
   }
   return { violations, compared };
 }

@@ -1,6 +1,6 @@
 // The three scenarios of the store's original course project, with their expected answers.
 import { overRegisters } from "./derived.js";
-import type { Checker, CheckerResult, Recorded, UnknownReason, Violation, ViolationClass } from "../checker/index.js";
+import { resultOf, violationAt, type Checker, type CheckerResult, type Recorded, type UnknownReason, type Violation } from "../checker/index.js";
 import type { FaultEvent, HistoryEvent, JsonValue, NodeEvent, Operation, TimeNs } from "../history/index.js";
 import { finalReads, getsOf } from "./final-reads.js";
 import { scriptLoad, type ScriptStep } from "./script.js";
@@ -42,20 +42,8 @@ function judgeChains(
   const unknown: UnknownReason[] = [];
   const sameInput = (operation: Operation, step: ScriptStep): boolean =>
     JSON.stringify(operation.input) === JSON.stringify(step.input);
-  const violation = (
-    kind: ViolationClass,
-    step: ScriptStep,
-    sentence: string,
-    operation: Operation | null,
-  ): Violation => ({
-    class: kind,
-    checker,
-    sentence,
-    key: step.key,
-    operations: operation === null ? [] : [operation.index],
-    timeNs: operation?.returnNs ?? null,
-    fingerprint: `${kind}/${checker}/${step.function}`,
-  });
+  const found = (kind: string, step: ScriptStep, shown: readonly Operation[], sentence: string): void =>
+    void violations.push({ ...violationAt(kind, [checker, step.function], shown, sentence), key: step.key });
   for (const step of chains.flat()) {
     // Each chain ends with its only get, so the final reads of the key must answer the same.
     const tries = operations.filter(
@@ -67,21 +55,21 @@ function judgeChains(
     if (wrong !== undefined) {
       const said = `${step.function} of key ${JSON.stringify(step.key)} answered ${JSON.stringify(wrong.output)}`;
       const kind = step.function === "cas" ? "forked CAS" : "stale read";
-      violations.push(violation(kind, step, `${said} where ${JSON.stringify(step.expected)} is right.`, wrong));
+      found(kind, step, [wrong], `${said} where ${JSON.stringify(step.expected)} is right.`);
     } else if (during !== null) {
       const inside = answered.some(
         ({ callNs, returnNs }) => callNs >= during.fromNs && returnNs !== null && returnNs <= during.toNs,
       );
       if (!inside) {
         const said = `${step.function} of key ${JSON.stringify(step.key)} was not answered while the node was dead`;
-        violations.push(violation("unavailable", step, `${said}, although a quorum lived.`, null));
+        found("unavailable", step, [], `${said}, although a quorum lived.`);
       }
     } else if (answered.length === 0) {
       const sentence = `${checker}: ${step.function} of key ${JSON.stringify(step.key)} was never answered (${tries.length} tries).`;
       unknown.push({ code: "nothing-to-judge", sentence });
     }
   }
-  return { checker, valid: violations.length > 0 ? false : unknown.length > 0 ? "unknown" : true, violations, unknown };
+  return resultOf(checker, violations, undefined, unknown);
 }
 
 interface Scenario extends Partial<Pick<Workload, "ownFaults" | "problems">> {
@@ -161,12 +149,7 @@ function deathOf(events: readonly HistoryEvent[]): (Interval & { readonly nodes:
 
 /** Also proves the kill from two sources, because the original scenario silently killed no node. */
 function judgeScenario3(history: Recorded): CheckerResult {
-  const unknown = (sentence: string): CheckerResult => ({
-    checker: "scenario-3",
-    valid: "unknown",
-    violations: [],
-    unknown: [{ code: "vacuous", sentence }],
-  });
+  const unknown = (sentence: string) => resultOf("scenario-3", [], undefined, [{ code: "vacuous", sentence }]);
   const death = deathOf(history.events);
   if (death === null) return unknown("scenario-3: no node was seen to die, so nothing was shown.");
   const exits = history.events.filter((event): event is NodeEvent => event.type === "node" && event.what === "exited");

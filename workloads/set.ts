@@ -1,8 +1,8 @@
 // One grow-only set per key, changed by cas. A lost cas, a stale read, and a cas that two nodes
 // granted each show as a missing element.
-import { checkMonotonic, checkSet, type CheckerResult, type Recorded } from "../checker/index.js";
+import { checkMonotonic, checkSet, countsOf, type CheckerResult, type Recorded } from "../checker/index.js";
 import type { JsonValue, Operation } from "../history/index.js";
-import { countOutcomes, derivedOf, derivedRead, judgeDerived, objectKey, type Attempt } from "./derived.js";
+import { derivedOf, derivedRead, judgeDerived, objectKey, type Attempt } from "./derived.js";
 import { objectText, sightings, swapOf, swapTask, type Change } from "./objects.js";
 import { wholeNumber } from "./options.js";
 import { objectWorkload } from "./object-workload.js";
@@ -41,7 +41,7 @@ export function setHistory(operations: readonly Operation[]): readonly Operation
 
 function check({ operations }: Recorded): CheckerResult {
   const derived = setHistory(operations);
-  const { ok, info, fail } = countOutcomes(derived.filter((operation) => operation.function === "add"));
+  const { ok, info, fail } = countsOf(derived.filter((operation) => operation.function === "add"));
   const set = checkSet(derived, null);
   const sets = new Set(derived.map(({ key }) => JSON.stringify(key))).size;
   const sentence = `${ok} additions to ${sets} sets were acknowledged, ${info} are of unknown outcome and ${fail} were refused; ${derived.length - ok - info - fail} times a set was seen.`;

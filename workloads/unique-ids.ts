@@ -1,6 +1,6 @@
 // One id sequence per key. A client that increments it by cas owns the new id. Nearly every
 // operation is a contended cas, and an id granted twice is an obvious violation.
-import { describeAnswers, type CheckerResult, type Recorded, type Violation } from "../checker/index.js";
+import { describeAnswers, violationAt, type CheckerResult, type Recorded, type Violation } from "../checker/index.js";
 import type { Operation } from "../history/index.js";
 import { judgeDerived, objectKey } from "./derived.js";
 import { numberIn, objectText, sightings, swapOf, swapTask, type Change } from "./objects.js";
@@ -55,15 +55,8 @@ function grantedTwice(granted: readonly Observation[]): { readonly violations: r
       continue;
     }
     if (violations.length >= shownAtMost) continue;
-    violations.push({
-      class: "forked CAS",
-      checker: "unique-ids",
-      sentence: `Id ${id.high} was handed out twice: ${describeAnswers(first.operation, id.operation).join(", and ")}.`,
-      key: id.operation.key,
-      operations: [first.operation.index, id.operation.index],
-      timeNs: id.operation.returnNs,
-      fingerprint: "forked CAS/unique-ids/twice",
-    });
+    const sentence = `Id ${id.high} was handed out twice: ${describeAnswers(first.operation, id.operation).join(", and ")}.`;
+    violations.push(violationAt("forked CAS", ["unique-ids", "twice"], [first.operation, id.operation], sentence));
   }
   return { violations };
 }

@@ -45,6 +45,8 @@ export interface Workload {
   /** Judges its answers. */
   readonly checker: Checker;
   readonly functions: readonly string[];
+  /** The functions that change nothing. Default: `get`. */
+  readonly reads?: readonly string[];
   /** The workload creates keys while it runs, so they are known only at the end. */
   readonly bearsKeys?: boolean;
   /** The requests that read these keys at the end. Default: a `get` of each. */

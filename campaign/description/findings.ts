@@ -1,5 +1,5 @@
 // Finds what is wrong, missing or unused in a system's description, from a trial run. Pure.
-import { faultSpans, isTransaction, keysWritten, type FaultSpan, type Verdict } from "../../checker/index.js";
+import { faultSpans, isRefusedCas, isTransaction, keysWritten, type FaultSpan, type Verdict } from "../../checker/index.js";
 import { brokenContractIn, type StatusSample, type System } from "../../cluster/index.js";
 import { fieldOf, operationsOf, ReasonTally, type HistoryEvent, type Operation } from "../../history/index.js";
 
@@ -12,6 +12,8 @@ export interface Finding {
 
 export interface TriedDescription {
   readonly system: Pick<System, "timing" | "functions" | "electsLeaders" | "onlyLeaderServes">;
+  /** The functions that change nothing, if the workload declares them. */
+  readonly reads?: readonly string[] | undefined;
   readonly nodes: readonly string[];
   readonly operationTimeoutMs: number;
   readonly bootMs: number;
@@ -101,7 +103,7 @@ function* ofStatus(seen: Seen): Generator<Finding> {
 }
 
 /** Checks the reported leaders and logs over the whole run. */
-function* ofGroups({ system, events, samples, operations, verdict }: Seen): Generator<Finding> {
+function* ofGroups({ system, events, samples, operations, verdict, reads }: Seen): Generator<Finding> {
   const views = samples.flatMap(({ node, status }) => (status?.groups ?? []).map((group) => ({ node, ...group })));
   const distinct = (values: readonly unknown[]): number => new Set(values.filter((value) => value != null)).size;
   const leaders = views.map(({ leader }) => leader);
@@ -109,12 +111,7 @@ function* ofGroups({ system, events, samples, operations, verdict }: Seen): Gene
   const lengths = views.map(({ decidedIndex }) => decidedIndex);
   const hashes = views.map(({ logHash }) => (logHash === "" ? undefined : logHash));
   const changes = events.filter((event) => event.type === "node" && event.what === "leader-change").length;
-  const writes = operations.filter(
-    (one) =>
-      one.outcome === "ok" &&
-      keysWritten(one).length > 0 &&
-      (one.function !== "cas" || fieldOf(one.output, "status") === "ok"),
-  ).length;
+  const writes = operations.filter((one) => one.outcome === "ok" && keysWritten(one, reads).length > 0 && !isRefusedCas(one)).length;
   if (distinct(leaders) === 0 && system.electsLeaders !== false)
     yield system.electsLeaders === true
       ? wrong("`electsLeaders` is true, and no status named a `leader`", "name the leader in each group of `status`")
@@ -202,7 +199,7 @@ function* ofOutcomes(
       `answer \`info\` for ${failed?.error == null ? "it" : `\`${failed.error}\``}, unless the system has a bug: \`fail\` says that it certainly did not happen`,
     );
   }
-  const writes = operations.filter(({ function: name }) => name !== "get" && name !== "is-empty");
+  const writes = operations.filter(({ function: name }) => !(reads ?? ["get", "is-empty"]).includes(name));
   // A transaction that ends before its commit is sent has failed for certain, whatever the error.
   // So has a dequeue that ends before its acknowledgement.
   const doubtful = writes

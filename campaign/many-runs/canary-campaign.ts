@@ -4,7 +4,6 @@ import type { CanaryOutcome } from "../../lies/canary.js";
 import { lieNames, whyNotApplicable, type LieName } from "../../lies/lies.js";
 import { exitCodes, type ExitCode } from "../../run/exit-code.js";
 import type { PreparedRun } from "../../plan/prepare.js";
-import { functionsOf } from "../../run/prepare.js";
 import { summariseCanary, type CanaryResult, type CanarySummary, type NotApplicable } from "./canary-summary.js";
 import { runCells, type CellResult, type RunCellsOptions } from "./runs.js";
 
@@ -32,7 +31,7 @@ export async function runCanary(
   before: CanarySummary | null = null,
 ): Promise<CanarySummary> {
   const { runs, notApplicable } = planCanary(options.cells, ({ workload: name }) =>
-    functionsOf(workloadNamed(name ?? plan.workload.name, system), system),
+    workloadNamed(name ?? plan.workload.name, system).functions,
   );
   // Keep the seed, so that a canary run differs from the campaign's run only by the lie.
   const cells = runs.map(({ lie, cell }) => ({ ...cell, seed: cell.seed ?? plan.seed, canary: lie }));

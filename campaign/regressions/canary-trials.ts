@@ -5,7 +5,6 @@ import { lieKinds, lieNames, whyNotApplicable, type LieName } from "../../lies/l
 import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 import { swarmName } from "../../run/simulated/swarm.js";
 import type { Plan } from "../../run/plan.js";
-import { functionsOf } from "../../run/prepare.js";
 import { seedPlan, type SimulatedSystem } from "./seed-trials.js";
 import type { Outcome, Trial } from "./trial.js";
 
@@ -19,7 +18,7 @@ const seeds = [1, 2, 3] as const;
 /** One trial for each lie that the system's functions allow. */
 export function canaryTrials(simulated: SimulatedSystem): readonly Trial[] {
   const plan = planOf(simulated, 1);
-  const functions = functionsOf(workloadNamed(plan.workload.name, simulated.system), simulated.system);
+  const functions = workloadNamed(plan.workload.name, simulated.system).functions;
   return lieNames
     .filter((lie) => whyNotApplicable(lie, functions) === null)
     .map((lie) => ({

@@ -1,6 +1,6 @@
 // Checks that every acknowledged write is in its group's decided log, if the system exposes that
 // log.
-import type { Operation } from "../../history/index.js";
+import { transactionFunction, type Operation } from "../../history/index.js";
 import type { DecidedLogs } from "./decided-logs.js";
 import { inWords } from "../explain/in-words.js";
 import { missingWrites, completeUntilNs, type MissingWrites } from "../explain/log-evidence.js";
@@ -8,6 +8,8 @@ import { byTouchedKey, hasKey, keysWritten } from "../common/access.js";
 import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
 
 const namedAtMost = 20;
+/** A system may answer another function without its log, for example if it changes nothing. */
+const logged: readonly string[] = ["put", "cas", transactionFunction];
 
 /**
  * Reports at most one violation per key.
@@ -33,7 +35,7 @@ export function checkAcknowledged(operations: readonly Operation[], logs: Decide
     compared += 1;
     // List the writes that are certainly missing first: the log has no equal write at all.
     const certain = (one: MissingWrites): number => (one.lacking === one.among.length ? 0 : 1);
-    const writers = own.filter((one) => hasKey(keysWritten(one), key));
+    const writers = own.filter((one) => logged.includes(one.function) && hasKey(keysWritten(one), key));
     const missing = missingWrites(log, writers, untilNs.get(logs.groupOfKey(key))).toSorted(
       (one, other) => certain(one) - certain(other),
     );

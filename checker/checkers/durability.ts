@@ -4,7 +4,7 @@ import type { Operation, TimeNs } from "../../history/index.js";
 import { byTouchedKey, stepsIn } from "../common/access.js";
 import type { Recorded } from "../common/judge-input.js";
 import { canonical, grouped, listOf, show } from "../common/values.js";
-import { resultOf, type CheckerResult, type UnknownReason, type Violation } from "../common/verdict.js";
+import { resultOf, violationAt, type CheckerResult, type UnknownReason, type Violation } from "../common/verdict.js";
 import { secondsOf } from "../explain/moments.js";
 
 type DurabilityInput = Pick<Recorded, "events" | "operations" | "onlyLeaderServes">;
@@ -51,22 +51,16 @@ export function checkDurability({ events, operations, onlyLeaderServes = false }
     }
     const [first, ...others] = appends.filter((one) => !isShown(one));
     if (first === undefined) continue;
-    const { index, node, returnNs } = first.writer;
+    const { node, returnNs } = first.writer;
     const lack = `final reads of ${show(key)} lack ${appendText(first, others.length)}`;
     const proof = reads.find(
       (read) => (onlyLeaderServes || read.node === node) && showsLater(read, returnNs ?? Infinity),
     );
     if (proof === undefined) unknown.push({ code: "not-settled", sentence: `all ${lack}, but they may be stale` });
-    else
-      violations.push({
-        class: "lost write",
-        checker: "durability",
-        sentence: `All ${lack}. They do show appends that began later.`,
-        key,
-        operations: [index, proof.index],
-        timeNs: proof.returnNs,
-        fingerprint: "lost write/durability/missing",
-      });
+    else {
+      const sentence = `All ${lack}. They do show appends that began later.`;
+      violations.push({ ...violationAt("lost write", ["durability", "missing"], [first.writer, proof], sentence), key });
+    }
   }
   return resultOf("durability", violations, undefined, unknown);
 }

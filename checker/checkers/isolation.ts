@@ -28,20 +28,8 @@ export function checkIsolation(run: Recorded, model: TransactionModel, onlyLevel
 /** The answer as a verdict holds it, without the order. */
 export function isolationResult(history: TransactionHistory, options: TransactionOptions): CheckerResult {
   const result = judgeTransactions(history, options);
-  const { checker, valid, violations, unknown, level, levels, allowed, assumed } = result;
-  const words = valid === true ? { sentence: otherLevels(result) } : {};
-  return {
-    checker,
-    valid,
-    violations,
-    unknown,
-    level,
-    levels,
-    allowed,
-    assumed,
-    ...words,
-    details: { class: result.class },
-  };
+  const { order: _, class: worst, ...kept } = result;
+  return { ...kept, ...(kept.valid === true ? { sentence: otherLevels(result) } : {}), details: { class: worst } };
 }
 
 const malformed = (sentence: string): CheckerResult =>

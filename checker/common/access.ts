@@ -1,9 +1,9 @@
 // Which keys an operation reads and writes. Only a transaction has more than one.
 import { transactionFunction, type JsonValue, type Operation } from "../../history/index.js";
 import { splitByKey, type KeyHistory } from "./keys.js";
-import { canonical, getOrCreate, listOf } from "./values.js";
+import { canonical, fieldOf, getOrCreate, listOf } from "./values.js";
 
-type Request = Pick<Operation, "function" | "key" | "input">;
+export type Request = Pick<Operation, "function" | "key" | "input">;
 
 export const isTransaction = ({ function: name }: Pick<Request, "function">): boolean => name === transactionFunction;
 
@@ -21,11 +21,15 @@ export function keysOf(request: Request): readonly JsonValue[] {
   return [...new Map(stepsIn(request.input).map(({ key }) => [canonical(key), key])).values()];
 }
 
-/** The keys into which a request can bring a new value. */
-export function keysWritten(request: Request): readonly JsonValue[] {
+/** The keys into which a request can bring a new value. `reads` are the functions that change nothing. */
+export function keysWritten(request: Request, reads: readonly string[] = ["get", "is-empty"]): readonly JsonValue[] {
   if (isTransaction(request)) return stepsIn(request.input).flatMap(({ isWrite, key }) => (isWrite ? [key] : []));
-  return ["get", "dequeue", "is-empty"].includes(request.function) ? [] : [request.key];
+  return reads.includes(request.function) || request.function === "dequeue" ? [] : [request.key];
 }
+
+/** A cas that answers `mismatch` or `not-found` has written nothing. */
+export const isRefusedCas = ({ function: name, output }: Pick<Operation, "function" | "output">): boolean =>
+  name === "cas" && (fieldOf(output, "status") ?? "ok") !== "ok";
 
 /** The keys whose content a request asks for. */
 export function keysRead(request: Request): readonly JsonValue[] {

@@ -24,6 +24,8 @@ export interface Checker {
    * One run always passes the same list of operations, which grows.
    */
   checkPrefix?(run: Recorded): Result;
+  /** The only functions that it can judge. Default: any. */
+  readonly functions?: readonly string[] | undefined;
   /** Only on checkers of Minos: the model by which `minos check` judges the stored history again. */
   readonly model?: string;
   /** Only on `isolation`: the level, unless the plan chooses it. */
@@ -38,10 +40,12 @@ export function all(...checkers: readonly Checker[]): Checker {
   if (checkers.length === 0) throw new Error("all() needs at least one checker");
   for (const checker of checkers) demandChecker(checker, "an argument of all()");
   const early = checkers.filter((one) => one.checkPrefix !== undefined);
+  const [first, ...others] = checkers.flatMap(({ functions }) => (functions === undefined ? [] : [functions]));
   const checkPrefix = (run: Recorded): Result => composed(early.flatMap((one) => resultsOf(one, run, "checkPrefix")));
   return {
     name: checkers.map(({ name }) => name).join(", "),
     question: checkers.flatMap(({ question }) => question ?? []).join(", and "),
+    functions: first?.filter((name) => others.every((functions) => functions.includes(name))),
     check: (run) => composed(checkers.flatMap((one) => resultsOf(one, run))),
     ...(early.length === 0 ? {} : { checkPrefix }),
   };

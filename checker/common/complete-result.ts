@@ -30,7 +30,7 @@ function nonsenseIn(result: Result | null, count: number): string | null {
     result.catch(() => undefined);
     return "a promise, but a checker must not be async";
   }
-  const { valid, violations = [], unknown = [], sentence = "none", warnings = [] } = result ?? {};
+  const { valid, violations = [], unknown = [], sentence = "none", warnings = [], figures = [] } = result ?? {};
   if (valid !== true && valid !== false && valid !== "unknown") return 'no { valid: true, false or "unknown" }';
   if (!isListOf(violations, (one) => isText(one?.class) && isText(one?.sentence)))
     return "violations that are not a list of { class, sentence }";
@@ -41,6 +41,8 @@ function nonsenseIn(result: Result | null, count: number): string | null {
   if (!isListOf(unknown, (one) => unknownCodes.some((code) => code === one?.code) && isText(one?.sentence)))
     return 'reasons that are not a list of { code: "vacuous", sentence }';
   if (!isText(sentence) || !isListOf(warnings, isText)) return "a sentence or warnings that are not text";
+  if (!isListOf(figures, (one) => isText(one?.name) && Number.isFinite(one?.value)))
+    return "figures that are not a list of { name, value }";
   if (valid === (violations.length > 0 ? false : unknown.length > 0 ? "unknown" : true)) return null;
   return `valid: ${valid} with ${violations.length} violations and ${unknown.length} reasons in "unknown"`;
 }

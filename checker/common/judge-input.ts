@@ -124,6 +124,14 @@ export interface WorkloadSetup {
   readonly keys: readonly string[];
   /** The workload's own options, with their defaults. */
   readonly options: { readonly [name: string]: JsonValue };
+  /** A user's workload says what its functions do, because Minos may not know them. */
+  readonly declared?: {
+    readonly functions: readonly string[];
+    /** Those that change nothing. */
+    readonly reads: readonly string[];
+    /** Each node must answer these in the end. */
+    readonly finalReads: readonly Pick<Operation, "function" | "key" | "input">[];
+  };
 }
 
 /** What a checker judges. */

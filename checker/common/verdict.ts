@@ -1,5 +1,5 @@
 // The results of checkers and the verdict of a run. They combine as false > unknown > true.
-import type { JsonValue } from "../../history/index.js";
+import type { JsonValue, Operation } from "../../history/index.js";
 import type { ErrorCount } from "./errors.js";
 import type { Claim } from "../explain/claims.js";
 import type { Counterexample, IsolationLevel } from "./isolation.js";
@@ -110,6 +110,18 @@ export interface Violation {
   readonly fingerprint: string;
 }
 
+/** A violation that the last of `operations` shows. `shape` tells the violations of one checker apart. */
+export function violationAt(
+  name: ViolationClass,
+  [checker, shape]: readonly [checker: string, shape: string],
+  operations: readonly Operation[],
+  sentence: string,
+): Violation {
+  const { key = null, returnNs = null, callNs = null } = operations.at(-1) ?? {};
+  const shown = { key, operations: [...new Set(operations.map(({ index }) => index))] };
+  return { ...systemViolation(name, checker, shape, returnNs ?? callNs, sentence), ...shown };
+}
+
 /** A violation by a node or a group, which involves no key and no operations. */
 export function systemViolation(
   name: ViolationClass,
@@ -142,6 +154,8 @@ export interface UnknownReason {
   readonly sentence: string;
   /** The sentence without the measurements at its end, where it has some. */
   readonly brief?: string;
+  /** What to do next. Default: the advice for its code. */
+  readonly advice?: string;
 }
 
 /** Builds a reason that ends with recorded evidence, which is text or JSON. */
@@ -165,6 +179,14 @@ export interface KeyResult {
 /** A violation as a checker reports it. Its key and time default to those of its last operation. */
 export type Finding = Pick<Violation, "class" | "sentence"> & Partial<Violation>;
 
+export interface Figure {
+  readonly name: string;
+  readonly value: number;
+  readonly unit?: string;
+  /** A few more words, such as "max 156 ms". */
+  readonly detail?: string;
+}
+
 /** What a checker returns. False needs a violation, and "unknown" needs a reason. */
 export interface Result {
   readonly valid: Validity;
@@ -174,6 +196,8 @@ export interface Result {
   readonly sentence?: string;
   /** What is odd but allowed, one sentence each. */
   readonly warnings?: readonly string[];
+  /** Numbers that people compare between runs. */
+  readonly figures?: readonly Figure[];
   /** Its violations are missed time bounds. On a starved machine they count as unknown. */
   readonly isBoundByTime?: true;
   /** How much the checker could have seen. These join the verdict's `strength`. */
@@ -231,6 +255,31 @@ export interface Verdict {
   readonly errors?: readonly ErrorCount[];
   /** Only in `verdict.json`: the SHA-256 of the `history.jsonl` that was judged, in hex. */
   readonly historySha256?: string;
+}
+
+export function countsOf(operations: readonly Operation[]): Verdict["counts"] {
+  const counts = { operations: operations.length, ok: 0, fail: 0, info: 0 };
+  for (const { outcome } of operations) counts[outcome] += 1;
+  return counts;
+}
+
+/** The verdict on a history that no checker has judged. */
+export function notJudged(
+  reason: UnknownReason,
+  { operations = [], warnings = [] }: { readonly operations?: readonly Operation[]; readonly warnings?: readonly string[] },
+): Verdict {
+  return {
+    version: verdictVersion,
+    valid: "unknown",
+    summary: `Unknown: ${reason.code === "not-applicable" ? "" : `${reason.code}: `}${reason.sentence}.`,
+    violations: [],
+    unknown: [reason],
+    warnings,
+    checkers: [],
+    strength: [],
+    cannotSee: ["Nothing was judged."],
+    counts: countsOf(operations),
+  };
 }
 
 /** Combines validities: false > unknown > true. */

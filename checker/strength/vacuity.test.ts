@@ -4,7 +4,7 @@ import { operationsOf, type HistoryEvent, type JsonValue } from "../../history/i
 import { faultSpans } from "../common/faults.js";
 import { smallCas, smallGet as get, smallPut as put, smallRun, type SmallOperation } from "../testing/small-run.js";
 import { operation } from "../testing/builders.js";
-import { vacuities, writtenBy, type VacuityInput } from "./vacuity.js";
+import { vacuities, type VacuityInput } from "./vacuity.js";
 
 type Others = Parameters<typeof smallRun>[1];
 
@@ -173,14 +173,14 @@ describe("final reads", () => {
   });
 });
 
-test("what an operation certainly wrote", () => {
-  const cas = (output: JsonValue, outcome: "ok" | "info" = "ok", input: JsonValue = { expected: 1, new: 2 }) =>
-    writtenBy(operation(0, "cas", input, output, 0, 1, { outcome }));
-  expect(cas({ status: "ok" })).toBe("2");
-  expect(cas({ status: "mismatch" })).toBeNull();
-  expect(cas({ status: "ok" }, "info")).toBeNull();
-  expect(cas({ status: "ok" }, "ok", 3)).toBeNull();
-  expect(writtenBy(operation(0, "put", "x", null, 0, 1))).toBe('"x"');
-  expect(writtenBy(operation(0, "put", "x", null, 0, null))).toBeNull();
-  expect(writtenBy(operation(0, "get", null, 1, 0, 1))).toBeNull();
+test("only an acknowledged change counts as a write", () => {
+  const isWrite = (name: string, output: JsonValue, outcome: "ok" | "info" = "ok"): boolean => {
+    const one = operation(0, name, null, output, 0, 1, { outcome });
+    const found = vacuities({ events: [], operations: [one], faults: [], keys: [one.key], finalReads: false });
+    return !found.some(({ sentence }) => sentence.endsWith("no completed write"));
+  };
+  expect([isWrite("cas", { status: "ok" }), isWrite("put", null)]).toEqual([true, true]);
+  expect(isWrite("cas", { status: "mismatch" })).toBe(false);
+  expect(isWrite("cas", { status: "ok" }, "info")).toBe(false);
+  expect([isWrite("put", null, "info"), isWrite("get", 1)]).toEqual([false, false]);
 });

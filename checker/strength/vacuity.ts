@@ -1,20 +1,20 @@
 // Vacuity: a run that skipped what it was meant to test is unknown, not valid.
-import type { Operation } from "../../history/index.js";
+import type { JsonValue } from "../../history/index.js";
 import { struckNothing, type FaultSpan } from "../common/faults.js";
 import type { Recorded } from "../common/judge-input.js";
 import { contendedTransactions } from "./floors.js";
 import { OpenOperations } from "./open-operations.js";
-import { canonical, fieldOf, show } from "../common/values.js";
+import { canonical, show } from "../common/values.js";
 import { reasonWith, type UnknownReason } from "../common/verdict.js";
-import { isTransaction, keysOf, keysRead, keysWritten } from "../common/access.js";
+import { isRefusedCas, isTransaction, keysOf, keysRead, keysWritten, type Request } from "../common/access.js";
 
 export type VacuityInput = Pick<
   Recorded,
-  "events" | "operations" | "faults" | "expectedFaults" | "nodes" | "keys" | "finalReads" | "onlyLeaderServes"
+  "events" | "operations" | "faults" | "expectedFaults" | "nodes" | "keys" | "finalReads" | "onlyLeaderServes" | "setup"
 >;
 
 export function vacuities(input: VacuityInput): readonly UnknownReason[] {
-  const sentences = [...keyGaps(input), ...(input.finalReads === false ? [] : finalReadGaps(input))];
+  const sentences = [...functionGaps(input), ...keyGaps(input), ...(input.finalReads === false ? [] : finalReadGaps(input))];
   if (input.operations.some(isTransaction) && contendedTransactions(input) === 0)
     sentences.push("no committed transaction of several steps read a key while another tried to write it");
   return [...faultGaps(input), ...sentences.map(vacuous)];
@@ -48,53 +48,48 @@ function withTrouble(sentence: string, { trouble }: FaultSpan): UnknownReason {
   return trouble === null ? vacuous(sentence) : reasonWith("vacuous", sentence, trouble.why);
 }
 
-/** Text of the value that a completed operation certainly wrote, or null. */
-export function writtenBy(operation: Operation): string | null {
-  const { function: name, input, output, outcome } = operation;
-  if (outcome !== "ok") return null;
-  if (name === "cas") {
-    const replacement = fieldOf(input, "new");
-    return fieldOf(output, "status") === "ok" && replacement !== undefined ? canonical(replacement) : null;
-  }
-  return keysWritten(operation).length > 0 ? canonical(input) : null;
+/** Nothing else would notice that a function of a user's workload always fails. */
+function functionGaps({ setup, operations }: VacuityInput): string[] {
+  return (setup?.declared?.functions ?? [])
+    .filter((name) => !operations.some((one) => one.function === name && one.outcome === "ok"))
+    .map((name) => `no ${name} succeeded`);
 }
 
-function keyGaps({ keys = [], operations }: VacuityInput): string[] {
+function keyGaps({ keys = [], operations, setup }: VacuityInput): string[] {
   const written = new Set<string>();
   const read = new Set<string>();
   for (const operation of operations) {
     if (operation.outcome !== "ok") continue;
-    if (writtenBy(operation) !== null) for (const key of keysWritten(operation)) written.add(canonical(key));
+    if (!isRefusedCas(operation))
+      for (const key of keysWritten(operation, setup?.declared?.reads)) written.add(canonical(key));
     for (const key of keysRead(operation)) read.add(canonical(key));
   }
   return keys.flatMap((key) => {
     const text = canonical(key);
     if (!written.has(text)) return [`key ${show(key)} has no completed write`];
-    return read.has(text) ? [] : [`key ${show(key)} has no completed read`];
+    // One read of a user's workload may show all keys. Its final reads say what it owes.
+    return read.has(text) || setup?.declared !== undefined ? [] : [`key ${show(key)} has no completed read`];
   });
 }
 
 /** Checks that every key was read through every node after the last heal. */
-function finalReadGaps({
-  events,
-  operations,
-  nodes = [],
-  keys = [],
-  onlyLeaderServes = false,
-}: VacuityInput): string[] {
-  const through = (node: string): string => (onlyLeaderServes ? "the leader" : node);
+function finalReadGaps({ events, operations, nodes = [], keys = [], onlyLeaderServes, setup }: VacuityInput): string[] {
+  const through = (node: string): string => (onlyLeaderServes === true ? "the leader" : node);
+  const requests = setup?.declared?.finalReads;
+  const asked = ({ function: name, key, input }: Request): JsonValue => [name, key, input];
   const done = new Set<string>();
   for (const operation of operations) {
     const { outcome, callEvent, node } = operation;
     const call = events[callEvent];
     if (outcome === "ok" && node !== null && call?.type === "invoke" && call.phase === "final-read")
-      for (const key of keysOf(operation)) done.add(`${through(node)} ${canonical(key)}`);
+      for (const one of requests === undefined ? keysOf(operation) : [asked(operation)])
+        done.add(`${through(node)} ${canonical(one)}`);
   }
+  const owed = requests?.map(asked) ?? keys;
   const missing = [...new Set(nodes.map(through))].flatMap((node) =>
-    keys.filter((key) => !done.has(`${node} ${canonical(key)}`)).map((key) => ({ node, key })),
+    owed.filter((one) => !done.has(`${node} ${canonical(one)}`)).map((one) => `${show(one)} through ${node}`),
   );
   if (missing.length === 0) return [];
-  const some = missing.slice(0, 3).map(({ node, key }) => `${show(key)} through ${node}`);
-  const more = missing.length > some.length ? `, and ${missing.length - some.length} more` : "";
-  return [`the final reads are incomplete: ${some.join(", ")}${more}`];
+  const more = missing.length > 3 ? `, and ${missing.length - 3} more` : "";
+  return [`the final reads are incomplete: ${missing.slice(0, 3).join(", ")}${more}`];
 }

@@ -20,7 +20,6 @@ const system: System = {
   name: "mongodb",
   version: "8.3",
   buildHash: null,
-  model: "cas-register",
   initialValue: null,
   functions: ["get", "put", "cas"],
   // All members share one list of addresses, and one port serves everything.

@@ -61,7 +61,6 @@ export function shelf(reads) {
     name: "shelf",
     version: "1",
     buildHash: null,
-    model: "cas-register",
     initialValue: null,
     functions: ["get", "put", "cas"],
     peerAddressing: "per-observer",

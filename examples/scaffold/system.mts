@@ -21,9 +21,8 @@ const system: System = {
   name: "toy",
   version: "1",
   buildHash: null,
-  // The system's model and functions. docs/workloads.md lists what each workload needs.
-  model: "cas-register",
   initialValue: null,
+  // What its client can do. docs/workloads.md lists what each workload needs.
   functions: ["get", "put", "cas"],
   // Each node gets its own address for each peer. Use "shared" if nodes pass addresses on.
   peerAddressing: "per-observer",

@@ -1,13 +1,6 @@
 // What the checkers of Maelstrom's workloads share.
 import type { Operation, Phase } from "../../history/index.js";
-import {
-  seconds,
-  type FaultSpan,
-  type Recorded,
-  type UnknownReason,
-  type Violation,
-  type ViolationClass,
-} from "../../checker/index.js";
+import { seconds, violationAt, type FaultSpan, type Figure, type Recorded, type UnknownReason, type Violation, type ViolationClass } from "../../checker/index.js";
 
 export type ProgramRun = Pick<Recorded, "events" | "operations" | "faults" | "nodes">;
 
@@ -20,24 +13,13 @@ export const answered = (operations: readonly Operation[], name: string): readon
 export const nodeOf = ({ node }: Operation): string => node ?? "a node";
 export const endOf = ({ returnNs, callNs }: Operation): string => seconds(returnNs ?? callNs);
 
-/** The last of `operations` shows the mistake. `shape` tells the mistakes of one checker apart. */
-export function mistake(
-  [checker, shape]: readonly [checker: string, shape: string],
+/** A violation that concerns no single key. */
+export const mistake = (
+  kind: readonly [checker: string, shape: string],
   name: ViolationClass,
   operations: readonly Operation[],
   sentence: string,
-): Violation {
-  const last = operations.at(-1);
-  return {
-    class: name,
-    checker,
-    sentence,
-    key: null,
-    operations: [...new Set(operations.map(({ index }) => index))],
-    timeNs: last?.returnNs ?? last?.callNs ?? null,
-    fingerprint: `${name}/${checker}/${shape}`,
-  };
-}
+): Violation => ({ ...violationAt(name, kind, operations, sentence), key: null });
 
 /** The first fault that may have been in force between two times. */
 export function faultBetween(faults: readonly FaultSpan[], fromNs: number, toNs: number): FaultSpan | undefined {
@@ -63,9 +45,10 @@ export function finalReadsOf(run: ProgramRun) {
   return { reads, doubts };
 }
 
-/** The median and the greatest of some durations, in milliseconds; null without any. */
-export function spreadOf(durationsNs: readonly number[]) {
+/** The median of some durations, with the greatest beside it. Empty without any. */
+export function latencyOf(name: string, durationsNs: readonly number[]): readonly Figure[] {
   const sorted = durationsNs.toSorted((one, other) => one - other);
-  const ms = (ns = 0): number => Math.round(ns / 1e5) / 10;
-  return sorted.length === 0 ? null : { median: ms(sorted[Math.floor(sorted.length / 2)]), max: ms(sorted.at(-1)) };
+  const ms = (ns = 0): number => (ns < 1e7 ? Math.round(ns / 1e5) / 10 : Math.round(ns / 1e6));
+  const [median, most] = [ms(sorted[Math.floor(sorted.length / 2)]), ms(sorted.at(-1))];
+  return sorted.length === 0 ? [] : [{ name: `median ${name}`, value: median, unit: "ms", detail: `max ${most} ms` }];
 }

@@ -20,7 +20,7 @@ import {
   nodeOf,
   readsIn,
   shownAtMost,
-  spreadOf,
+  latencyOf,
   type ProgramRun,
 } from "./common.js";
 
@@ -74,12 +74,10 @@ export function checkEventualSet(run: ProgramRun): CheckerResult {
     return resultOf(checker, strangers, {}, [{ code: "not-settled", sentence }, ...doubts]);
   }
   const latencies = owed.map(({ known, lackedNs }) => Math.max(0, lackedNs - (known?.returnNs ?? 0)));
-  const figures = {
-    stable_latency_ms: spreadOf(latencies),
-  };
   const isWhole = lost.length === 0 && doubts.length === 0;
+  const figures = isWhole ? latencyOf("stable latency", latencies) : [];
   const sentence = `In the end, every node holds all ${owed.length} values.`;
-  return { ...resultOf(checker, [...strangers, ...lost], isWhole ? figures : {}, doubts), sentence };
+  return { ...resultOf(checker, [...strangers, ...lost], {}, doubts), sentence, figures };
 }
 
 /** A final read that shows more than its node had halfway through the wait. Slow gossip is no loss. */

@@ -66,8 +66,8 @@ describe("an eventual set", () => {
   ])("%s", (_, rows, expected) => expect(shapeOf(checkEventualSet(runOf(rows)))).toBe(expected));
 
   test("is stable after the last read that lacks an element", () => {
-    const { details } = checkEventualSet(runOf([add, [1, "get", null, []], [1, "get", null, []], ...last([1], [1])]));
-    expect(details).toMatchObject({ stable_latency_ms: { median: 1999, max: 1999 } });
+    const { figures } = checkEventualSet(runOf([add, [1, "get", null, []], [1, "get", null, []], ...last([1], [1])]));
+    expect(figures).toEqual([{ name: "median stable latency", value: 1999, unit: "ms", detail: "max 1999 ms" }]);
   });
 });
 
@@ -190,7 +190,7 @@ test.each([
   ["unique-ids", 0, 0],
 ] as const)("nodes of %s that send %i messages get %i warnings", (model, sent, count) => {
   const events = [{ type: "runner", detail: { messages: { sent } } }] as unknown as HistoryEvent[];
-  expect(measureMessages({ ...runOf([]), events, model }).details).toHaveProperty("warnings.length", count);
+  expect(measureMessages({ ...runOf([]), events, model })).toHaveProperty("warnings.length", count);
 });
 
 test.each([
@@ -198,6 +198,6 @@ test.each([
   [2, 1],
 ])("a run that sent one request and dropped %i gets %i warnings", (count, warnings) => {
   const events = [{ type: "runner", what: "dropped-arrivals", detail: { count } }] as unknown as HistoryEvent[];
-  const { details } = measureMessages({ ...runOf([[0, "echo", 1, 1]]), events, model: "echo" });
-  expect(details).toHaveProperty("warnings.length", warnings);
+  const result = measureMessages({ ...runOf([[0, "echo", 1, 1]]), events, model: "echo" });
+  expect(result).toHaveProperty("warnings.length", warnings);
 });

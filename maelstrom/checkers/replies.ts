@@ -16,7 +16,7 @@ import {
   type UnknownReason,
   type Violation,
 } from "../../checker/index.js";
-import { endOf, faultBetween, mistake, nodeOf, spreadOf, type ProgramRun } from "./common.js";
+import { endOf, faultBetween, mistake, nodeOf, latencyOf, type ProgramRun } from "./common.js";
 
 function textIn(detail: JsonValue, name: string): string {
   const text = fieldOf(detail, name);
@@ -131,7 +131,7 @@ export function checkReplies(
     const sentence = `${others.length} of ${owed.length} requests did not succeed, and ${share === 1 ? "all" : `${share * 100} %`} must. The first was the ${first.function} through ${nodeOf(first)} at ${endOf(first)}${during}: ${first.error ?? "no reply"}.`;
     violations.push(mistake(["replies", "share"], "unavailable", [first], sentence));
   }
-  return resultOf("replies", violations, { warnings }, doubts);
+  return { ...resultOf("replies", violations, undefined, doubts), warnings };
 }
 
 /** A slow program may stay below `--rate`, but its verdict must not seem to cover that rate. */
@@ -142,6 +142,9 @@ function unsentWarnings(events: ProgramRun["events"], sent: number): readonly st
     ? [`The run stayed far below its --rate: ${unsent} requests were not sent, because all clients waited for answers.`]
     : [];
 }
+
+const floodPerOperation = 1_000;
+const floodWarning = "The nodes flood each other, which delays everything. Do they pass on what they already know?";
 
 /** The figures that learners compare. Messages to and from services count, as in Maelstrom. */
 export function measureMessages({
@@ -157,14 +160,16 @@ export function measureMessages({
   const waits = operations.flatMap(({ outcome, callNs, returnNs }) =>
     outcome === "ok" ? [(returnNs ?? callNs) - callNs] : [],
   );
-  const each = sent === null || operations.length === 0 ? null : Math.round((100 * sent) / operations.length) / 100;
+  const each = sent === null || operations.length === 0 ? 0 : Math.round((100 * sent) / operations.length) / 100;
   // Other workloads have a check that such nodes fail.
   const isAlone = sent === 0 && nodes.length > 1 && transactionModels.some((one) => one === model);
   const warnings = [
+    ...(each >= floodPerOperation ? [floodWarning] : []),
     ...(isAlone
       ? ["The nodes sent no message, so none knows the writes of another. A weak isolation level allows that."]
       : []),
     ...unsentWarnings(events, operations.length),
   ];
-  return resultOf("messages", [], { sent, dropped, per_operation: each, latency_ms: spreadOf(waits), warnings });
+  const figures = waits.length === 0 ? [] : [{ name: "messages per operation", value: each }, ...latencyOf("latency", waits)];
+  return { ...resultOf("messages", [], { sent, dropped }), warnings, figures };
 }

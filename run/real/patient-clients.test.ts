@@ -49,7 +49,7 @@ async function played(silent: readonly [fromMs: number, toMs: number], endMs: nu
   const run = { ended: false };
   const nodes = nodeNames(2);
   const running = runPatientClients(
-    { plan: plan as unknown as Plan, driver, recorder, nodes, keys: () => ["a", "b"] },
+    { plan: plan as unknown as Plan, driver, recorder, nodes, run: { keys: ["a", "b"] } },
     over.signal,
   ).then(() => (run.ended = true));
   while (!run.ended) {

@@ -1,9 +1,9 @@
 // One patient client per node reads through every fault on the same connection. Ordinary clients
 // reconnect, but some systems serve stale values only on old connections, as ZooKeeper does after a
 // pause.
-import type { Driver, NodeName } from "../../cluster/index.js";
-import type { JsonValue, Recorder } from "../../history/index.js";
-import type { Generator } from "../../workloads/index.js";
+import type { ClientRequest, Driver, NodeName } from "../../cluster/index.js";
+import type { Recorder } from "../../history/index.js";
+import { getsOf, type Generator, type WorkloadRun } from "../../workloads/index.js";
 import type { Plan } from "../plan.js";
 import { RunLoop } from "../run-loop.js";
 import type { PreparedTest } from "../test.js";
@@ -16,26 +16,26 @@ const quickForMs = 3_000;
 
 /** One per node, except in scripted, wrapped or simulated runs, which extra threads would alter. */
 export function patientCount({ plan, system, on, workload }: PreparedTest): number {
-  if (!workload.functions.includes("get")) return 0;
+  if (!(workload.reads ?? ["get"]).some((name) => workload.functions.includes(name))) return 0;
   return on.isVirtual === true || system.wrapDriver !== undefined || workload.floors !== undefined ? 0 : plan.nodes;
 }
 
 /** Generates endless reads. An answer slower than `waitedMs` means that the node has returned. */
-function patientReads(keys: () => readonly JsonValue[], waitedMs: number): Generator {
+function patientReads(reads: () => readonly ClientRequest[], waitedMs: number): Generator {
   const due = new Map<number, { readonly atMs: number; readonly quickUntilMs: number }>();
   let turn = 0;
   return {
     next({ nowMs, freeThreads }) {
-      const known = keys();
+      const known = reads();
       const atOf = (thread: number): number => due.get(thread)?.atMs ?? 0;
       const thread = freeThreads.find((one) => atOf(one) <= nowMs);
       if (thread === undefined) return { type: "wait", untilMs: Math.min(...freeThreads.map(atOf)) };
-      const key = known[turn % known.length];
-      if (key === undefined) return { type: "wait", untilMs: nowMs + calmEveryMs };
+      const read = known[turn % known.length];
+      if (read === undefined) return { type: "wait", untilMs: nowMs + calmEveryMs };
       turn += 1;
       return {
         type: "operation",
-        operation: { thread, function: "get", key, input: null, intendedMs: nowMs, phase: "load" },
+        operation: { ...read, thread, intendedMs: nowMs, phase: "load" },
       };
     },
     update({ nowMs, operation: { thread, intendedMs } }) {
@@ -52,12 +52,14 @@ export interface PatientOptions {
   readonly driver: Driver;
   readonly recorder: Recorder;
   readonly nodes: readonly NodeName[];
-  readonly keys: () => readonly JsonValue[];
+  readonly run: Pick<WorkloadRun, "keys" | "setup">;
 }
 
 /** Runs the clients until `signal` aborts. Open reads then get one ordinary time-out. */
 export async function runPatientClients(options: PatientOptions, signal: AbortSignal): Promise<void> {
-  const { plan, driver, recorder, nodes, keys } = options;
+  const { plan, driver, recorder, nodes, run } = options;
+  const { reads = [], finalReads } = run.setup?.declared ?? {};
+  const own = finalReads?.filter((request) => reads.includes(request.function));
   const { concurrency, operation_timeout_ms: waitedMs, recovery_bound_ms: boundMs } = plan;
   const longestFaultMs = Math.max(0, ...plan.nemesis.faults.map((fault) => fault.for_ms));
   const loop = new RunLoop({
@@ -73,6 +75,6 @@ export async function runPatientClients(options: PatientOptions, signal: AbortSi
     hangUp = driver.at(driver.now() + waitedMs * 1e6, () => loop.hangUp());
   };
   signal.addEventListener("abort", onEnd, { once: true });
-  await loop.drive(patientReads(keys, waitedMs), signal);
+  await loop.drive(patientReads(() => own ?? getsOf(run.keys), waitedMs), signal);
   hangUp();
 }

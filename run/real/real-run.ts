@@ -244,7 +244,7 @@ class Execution {
           ? {}
           : {
               beside: (signal: AbortSignal) =>
-                runPatientClients({ plan, driver, recorder, nodes: this.cluster.nodes, keys: () => run.keys }, signal),
+                runPatientClients({ plan, driver, recorder, nodes: this.cluster.nodes, run }, signal),
             }),
         nemesis,
         nowNs: this.#clock,

@@ -36,7 +36,7 @@ test("a planted bug is found, and its invariant names it before the history does
   expect(verdict.valid).toBe(false);
   expect(run.violations[0]?.invariant).toBe("claims are durable");
   expect(
-    judge({ mode: "history", events: run.events, checker: linearizable(system.model), initial: null }).valid,
+    judge({ mode: "history", events: run.events, checker: linearizable("cas-register"), initial: null }).valid,
   ).not.toBe(false);
 });
 

@@ -34,7 +34,6 @@ export const createTable = "CREATE TABLE IF NOT EXISTS items (k VARCHAR(100) PRI
 /** The fields that the descriptions of all SQL databases share. */
 export const sqlSystem = {
   buildHash: null,
-  model: "list-append",
   initialValue: null,
   functions: [transactionFunction],
   filesToCollect: [],

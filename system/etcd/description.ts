@@ -13,7 +13,6 @@ export function describeEtcd(entry: CatalogueEntry, release: Release, settings: 
     name: entry.name,
     version: release.version,
     buildHash: null,
-    model: "cas-register",
     initialValue: null,
     functions: ["get", "put", "cas"],
     // A member's id is a hash of its address, so all members must know it by the same one.

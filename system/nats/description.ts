@@ -14,7 +14,6 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
     name: entry.name,
     version,
     buildHash: null,
-    model: "cas-register",
     initialValue: null,
     functions: ["get", "put", "cas"],
     peerAddressing: "per-observer",

@@ -19,7 +19,6 @@ export function describeRabbitMq(entry: CatalogueEntry, release: Release): Syste
     name: entry.name,
     version: release.version,
     buildHash: null,
-    model: "at-least-once-queue",
     initialValue: null,
     functions: ["enqueue", "dequeue", "is-empty"],
     peerAddressing: "per-observer",

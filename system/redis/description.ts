@@ -25,7 +25,6 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
     name: entry.name,
     version: release.version,
     buildHash: null,
-    model: "cas-register",
     initialValue: null,
     functions: ["get", "put", "cas"],
     // Sentinels tell each other and the replicas where the primary is.

@@ -55,7 +55,7 @@ describe("a build", () => {
     const build = await buildSystem({ outDirectory, name: "M13", version: "0" });
     expect(build).toMatchObject({ name: "M13", version: "0", directory: outDirectory });
     expect(await readBuild(outDirectory)).toEqual(build);
-    expect(await storeSystem(build)).toMatchObject({ name: "M13", buildHash: build.hash, model: "cas-register" });
+    expect(await storeSystem(build)).toMatchObject({ name: "M13", buildHash: build.hash });
   });
 
   it("survives several builders of one directory", async () => {

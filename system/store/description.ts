@@ -48,7 +48,6 @@ export async function storeSystem(
     name: build.name,
     version: build.version,
     buildHash: build.hash,
-    model: "cas-register",
     initialValue: null,
     functions: ["get", "put", "cas", "transaction"],
     peerAddressing: "per-observer",

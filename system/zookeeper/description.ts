@@ -17,7 +17,6 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
     name: entry.name,
     version: release.version,
     buildHash: null,
-    model: "cas-register",
     initialValue: null,
     functions: ["get", "put", "cas"],
     peerAddressing: "per-observer",

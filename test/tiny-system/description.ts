@@ -32,7 +32,6 @@ export function tinySystem(options: TinySystemOptions = {}): System {
     name: "tiny",
     version: "1",
     buildHash: null,
-    model: "cas-register",
     initialValue: null,
     functions: ["get", "put", "cas"],
     peerAddressing: "per-observer",

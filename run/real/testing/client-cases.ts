@@ -91,7 +91,7 @@ async function carryOut(
 ): Promise<Recorded> {
   const clock = systemClock();
   const signal = AbortSignal.timeout(60_000);
-  const header = { model: system.model, initial: null, keyed: true, plan: "p", run: "r", build: null, startedAt: "" };
+  const header = { model: "cas-register", initial: null, keyed: true, plan: "p", run: "r", build: null, startedAt: "" };
   const recorder = new Recorder({ clock, sink: new MemorySink(), header: { ...header, concurrency: 6 } });
   const real = createRealDriver({ system, clientAddress: (node) => cluster.clientAddress(node), now: clock, signal });
   const driver = change(real);
@@ -118,7 +118,7 @@ async function carryOut(
   expect((await nemesis.finalHeal(signal)).problems).toEqual([]);
   real.close();
   const lost = nodes.reduce((sum, node) => sum + loop.clients.counts(node).lost, 0);
-  return { records, outcomes: loop.counts, lost, valid: (await check(recorder.events, system.model)).valid };
+  return { records, outcomes: loop.counts, lost, valid: (await check(recorder.events, "cas-register")).valid };
 }
 
 const stages = ["requested", "confirmed-on", "heal-requested", "confirmed-off"];

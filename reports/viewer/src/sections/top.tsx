@@ -3,9 +3,8 @@ import { useState } from "preact/hooks";
 import type { Validity, Violation } from "../../../../checker/index.js";
 import { isRecorded } from "../../../payload.js";
 import {
-  costOf,
+  figuresOf,
   isolationOf,
-  latencyText,
   kindsOf,
   meaningOf,
   signPaths,
@@ -16,7 +15,7 @@ import {
 import { faultsDuring, isConfirmed, targetText } from "../faults.js";
 import { count, duration, plural, seconds } from "../format.js";
 import { coreOperations, coreSpan } from "../core.js";
-import { isOfProgram, type Run } from "../load.js";
+import type { Run } from "../load.js";
 import { setTheme, type Theme } from "../palette.js";
 import { jumpToTimeline } from "../around.js";
 import { showViolation } from "../show-violation.js";
@@ -102,7 +101,7 @@ function judgedOf(run: Run): Fact {
   return [
     "keys judged",
     count(run.keyRows.length),
-    run.keyRows.length === 0 ? "none" : `${count(invalidKeys)} in violation · ${count(unknownKeys)} unknown`,
+    `${count(invalidKeys)} in violation · ${count(unknownKeys)} unknown`,
     invalidKeys + unknownKeys > 0,
   ];
 }
@@ -110,7 +109,6 @@ function judgedOf(run: Run): Fact {
 function Facts({ run }: { readonly run: Run }) {
   const { plan, verdict, faults } = run.payload;
   const confirmed = faults.filter(isConfirmed).length;
-  const cost = costOf(verdict);
   const weak = verdict.strength.filter(({ enough }) => !enough).length;
   const broken: Fact = [
     "faults confirmed",
@@ -126,10 +124,8 @@ function Facts({ run }: { readonly run: Run }) {
       false,
     ],
     ...(isRecorded(plan) ? [] : [broken]),
-    ...(isOfProgram(run) && run.keyRows.length === 0 && isolationOf(verdict) === undefined ? [] : [judgedOf(run)]),
-    ...(cost === null
-      ? []
-      : [["messages per operation", String(cost.per_operation ?? 0), latencyText(cost), false] as const]),
+    ...(run.keyRows.length === 0 && isolationOf(verdict) === undefined ? [] : [judgedOf(run)]),
+    ...figuresOf(verdict).map(({ name, value, unit = "", detail = "" }): Fact => [name, `${value} ${unit}`, detail, false]),
     [
       "test strength",
       isRecorded(plan)
@@ -198,6 +194,7 @@ function Beside({ run, store, violation }: Viewed & { readonly violation: Violat
   const toNs = violation.timeNs ?? (core.length > 0 ? coreSpan(core).toNs : null);
   const fromNs = last?.callNs ?? toNs;
   const acting = fromNs === null || toNs === null ? [] : faultsDuring(run.faults, fromNs, toNs);
+  const isBoundByTime = verdict.checkers.some((one) => one.checker === violation.checker && one.isBoundByTime);
   const doubts = verdict.unknown.length + verdict.warnings.length;
   return (
     <>
@@ -208,7 +205,7 @@ function Beside({ run, store, violation }: Viewed & { readonly violation: Violat
         {toNs !== null &&
           acting.length === 0 &&
           run.payload.faults.length > 0 &&
-          violation.checker !== "convergence" && <span>No fault acted at that moment. </span>}
+          !isBoundByTime && <span>No fault acted at that moment. </span>}
         {acting.map((fault, index) => (
           <span key={fault.record.fault}>
             {index === 0 ? "Meanwhile: " : "; "}

@@ -12,7 +12,7 @@ import { Orders, Promises } from "./orders.js";
 import { keysOf } from "../../../columns.js";
 import { nameOf } from "../../../verdict-words.js";
 import { Anomaly, LevelSets } from "../transactions/isolation.js";
-import { badgeOf, isOfProgram } from "../load.js";
+import { badgeOf } from "../load.js";
 
 const shownAtFirst = 20;
 
@@ -73,7 +73,7 @@ function One({ run, store, violation, place }: Viewed & { readonly violation: Vi
                 <span class="value-text">{edgeSentence(run, edge)}</span>
               </li>
             ))}
-            {(!isOfProgram(run) || violation.checker === "linearizability") && (
+            {(violation.certificate ?? violation.culprit) !== undefined && (
               <li class="conclusion">
                 No order of {core.length === 1 ? "this operation" : `these ${core.length} operations`} explains every
                 answer: that is the violation.

@@ -1,0 +1,55 @@
+// Describes the bank of server.mjs to Minos. docs/own-system.md explains each field.
+import { once } from "node:events";
+import { connect } from "node:net";
+import { createInterface } from "node:readline";
+import { fileURLToPath } from "node:url";
+import { libraryClient } from "minos-suite";
+
+async function socketTo(address, signal) {
+  const socket = connect(address).on("error", () => socket.destroy());
+  await once(socket, "connect", { signal });
+  return socket;
+}
+
+async function open(address, signal) {
+  const socket = await socketTo(address, signal);
+  const lines = createInterface({ input: socket })[Symbol.asyncIterator]();
+  return {
+    async perform({ function: name, key, input }) {
+      socket.write(`${JSON.stringify({ function: name, key, input })}\n`);
+      const { done, value } = await lines.next();
+      if (done) throw new Error("the connection has ended");
+      return JSON.parse(value);
+    },
+    close: () => socket.destroy(),
+  };
+}
+
+export const bankSystem = ({ losesUpdates }) => ({
+  name: losesUpdates ? "careless-bank" : "bank",
+  version: "1",
+  buildHash: null,
+  initialValue: null,
+  functions: ["transfer", "balances"],
+  peerAddressing: "per-observer",
+  ports: { client: 7001, peer: 7002, admin: 7003 },
+  stopSignal: "SIGTERM",
+  timing: { electionTimeoutMs: 200, bootTimeoutMs: 20_000 },
+  electsLeaders: false,
+  crashPatterns: [/Error:/],
+  filesToCollect: [],
+  wipedNodeMayRejoin: false,
+  refuses: (nodes) => (nodes === 1 ? null : "this bank has one node"),
+  launch: ({ listen }) => ({
+    program: { kind: "node", directory: fileURLToPath(new URL(".", import.meta.url)), entry: "server.mjs" },
+    args: [JSON.stringify({ listen, losesUpdates })],
+    environment: {},
+    files: [],
+  }),
+  async status(admin, signal, { node, nodes }) {
+    (await socketTo(admin, signal)).destroy();
+    return { node, ready: true, groups: [{ group: 0, members: nodes }] };
+  },
+  groupOfKey: () => 0,
+  connect: async (address) => libraryClient({ open: (signal) => open(address, signal), reads: ["balances"] }),
+});
