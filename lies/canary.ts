@@ -14,7 +14,7 @@ export function lying(system: System, lie: LieName): System {
     name: checkerName,
     check: ({ operations, initial }) => {
       const { told, opportunities } = liar;
-      const staleness = lie === "stale-read" ? stalenessOf(told, operations, { model: system.model, initial }) : null;
+      const staleness = lie === "stale-read" ? stalenessOf(told, operations, { model: "cas-register", initial }) : null;
       const warning = `canary: the clients of this run told the lie ${lie} ${told.length} times at ${opportunities} opportunities; a violation here is theirs, not the system's`;
       const details = { lie, opportunities, staleness, lies: told } satisfies Told;
       return { valid: true, warnings: [warning], details };

@@ -53,7 +53,6 @@ export function systemOf(text: string, knobs: ProgramKnobs): SystemWithParts {
     name: basename(files[0] ?? command[0]),
     version: "",
     buildHash: hash.digest("hex"),
-    model: workload.checker.model ?? name,
     initialValue: null,
     functions: workload.functions,
     owesRecovery: false,

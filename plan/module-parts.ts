@@ -7,7 +7,7 @@ import { UsageError } from "../run/exit-code.js";
 import type { SystemWithParts } from "../run/extension.js";
 import { systemOf, workloadOf } from "../run/module-errors.js";
 import { sha256Of } from "../run/stored-runs/run-files.js";
-import { defineWorkload, type Workload, type WorkloadDefinition } from "../workloads/index.js";
+import type { Workload, WorkloadDefinition } from "../workloads/index.js";
 import { exportsOf } from "./load-module.js";
 import { backendsOf, workloadsOf } from "./names.js";
 
@@ -38,7 +38,7 @@ function withParts(file: string, exported: Readonly<Record<string, unknown>>): S
     throw new Error("its default export is not a system");
   const loaded = systemOf(file, given as System);
   const workloads = listOf<Workload | WorkloadDefinition>("workloads", "begin", "create").map((one) =>
-    "create" in one ? one : defineWorkload(workloadOf(file, one)),
+    workloadOf(file, one),
   );
   const system = {
     ...loaded,

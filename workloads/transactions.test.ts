@@ -48,7 +48,7 @@ describe.each([listAppend, rwRegister])("$name", (workload) => {
 
   test("reads each key through each node in the end, also a retired one", () => {
     const run = create({ retire_after: 5 });
-    const written = new Set(drive(run.load).flatMap(keysWritten));
+    const written = new Set(drive(run.load).flatMap((one) => keysWritten(one)));
     expect(new Set(run.keys)).toEqual(written);
     const reads = drive(run.finalReads(1000));
     for (const node of testOptions.nodes.keys())

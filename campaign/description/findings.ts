@@ -147,7 +147,7 @@ function* ofGroups({ system, events, samples, operations, verdict, reads }: Seen
 }
 
 function* ofClients(seen: Seen): Generator<Finding> {
-  const { nodes, operations, faults, verdict, system, operationTimeoutMs } = seen;
+  const { nodes, operations, faults, verdict, system } = seen;
   for (const node of nodes) {
     const own = operations.filter((operation) => operation.node === node);
     const reasons = new ReasonTally();
@@ -179,17 +179,14 @@ function* ofClients(seen: Seen): Generator<Finding> {
           : "let `invoke` catch what goes wrong, and answer `fail` only where nothing can have happened",
       );
   }
-  yield* ofOutcomes(operations, verdict, operationTimeoutMs);
+  yield* ofOutcomes(seen);
   yield* ofFunctions(operations, system);
 }
 
 const aboutTime = /time[ds]?[ -]?out|deadline|socket hang up|ECONNRESET|EPIPE|closed|aborted/i;
 
-function* ofOutcomes(
-  operations: readonly Operation[],
-  { violations, unknown }: Seen["verdict"],
-  timeoutMs: number,
-): Generator<Finding> {
+function* ofOutcomes({ operations, verdict, operationTimeoutMs: timeoutMs, reads }: Seen): Generator<Finding> {
+  const { violations, unknown } = verdict;
   const happened = violations.filter(({ class: name }) => name === "read of a failed write" || name === "G1a");
   for (const violation of happened.slice(0, 1)) {
     const named = [...violation.operations, ...(violation.related ?? [])].map((index) => operations[index]);

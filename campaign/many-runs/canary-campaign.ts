@@ -27,7 +27,7 @@ export function planCanary<Cell>(cells: readonly Cell[], usedBy: (cell: Cell) =>
 /** Runs the canary. Skips lies that are finished in `before`, an earlier session's summary. */
 export async function runCanary(
   options: RunCellsOptions,
-  { plan, system }: Pick<PreparedRun, "plan" | "system">,
+  { plan }: Pick<PreparedRun, "plan">,
   before: CanarySummary | null = null,
 ): Promise<CanarySummary> {
   const { runs, notApplicable } = planCanary(options.cells, ({ workload: name }) =>

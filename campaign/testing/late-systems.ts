@@ -209,7 +209,6 @@ class LateClient implements DeterministicClient {
 export function lateSystem(late: Lateness, loadAfterReturnMs: number): System {
   const system = simulatedSystem({
     name: "late",
-    model: "cas-register",
     initialValue: null,
     functions: ["get", "put", "cas"],
     loadAfterReturnMs,

@@ -37,7 +37,7 @@ export function registerCheckSystem(program: Command, session: Session): void {
         `testing ${file} on ${plan.nodes} nodes: about ${seconds} seconds, with ${plan.nemesis.faults.length} faults`,
       );
       const result = await performRun(prepared, words.store, terminal);
-      const { valid, findings } = tryDescription(prepared.system, plan, result);
+      const { valid, findings } = tryDescription(prepared, result);
       for (const finding of findings) printFinding(finding, terminal);
       terminal.out(`\n${conclusionOf(findings, valid, result.verdict.summary)}`);
       terminal.out(`report   ${result.directory.reportFile}`);

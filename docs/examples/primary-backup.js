@@ -102,7 +102,6 @@ class Client {
 
 export default simulatedSystem({
   name: "primary-backup",
-  model: "cas-register",
   initialValue: null,
   functions: ["get", "put", "cas"],
   refuses: (nodes, replication) => (nodes === replication ? null : "there is one group only"),

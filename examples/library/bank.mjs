@@ -1,6 +1,6 @@
 // A workload and a checker of your own: transfers must not change a bank's total.
 // Run it: node examples/library/bank.mjs
-import { defineWorkload, local, nemesis, run } from "minos-suite";
+import { defineWorkload, faults, local, run } from "minos-suite";
 import { bankSystem } from "./bank/system.mjs";
 
 const sum = (balances) => balances.reduce((total, balance) => total + balance, 0);
@@ -38,7 +38,7 @@ for (const losesUpdates of [false, true]) {
     system: bankSystem({ losesUpdates }),
     on: local(),
     workload: bank,
-    nemesis: nemesis("none"),
+    nemesis: faults("none"),
     nodes: 1,
     replication: 1,
     load: { keys: 4, timeLimitMs: 1_500, ratePerS: 100, operationTimeoutMs: 5_000 },

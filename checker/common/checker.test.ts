@@ -1,0 +1,67 @@
+// A checker may be a user's code. Whatever it does wrong, the verdict is not valid.
+import { expect, test } from "vitest";
+import { isolation, linearizable } from "../built-in.js";
+import { judged, names, simple } from "../testing/judged.js";
+import { all, type Checker } from "./checker.js";
+import type { Result } from "./verdict.js";
+
+const saying = (result: unknown, name = "mine"): Checker => ({ name, check: () => result as Result });
+const violations = [{ class: "odd", sentence: "It is odd." }];
+const unknown = [{ code: "vacuous", sentence: "nothing was odd" }];
+
+test.each([
+  [undefined, "nothing"],
+  [null, "no { valid"],
+  [true, "no { valid"],
+  [{ valid: "yes" }, "no { valid"],
+  [Promise.resolve({ valid: true }), "a promise"],
+  [{ valid: false }, "valid: false with 0 violations"],
+  [{ valid: false, parts: [] }, "valid: false with 0 violations"],
+  [{ valid: true, violations }, "valid: true with 1 violations"],
+  [{ valid: true, unknown }, "valid: true with 0 violations and 1 reasons"],
+  [{ valid: "unknown" }, "valid: unknown with 0 violations and 0 reasons"],
+  [{ valid: false, violations: ["odd"] }, "violations that are not a list"],
+  [{ valid: false, violations: [{ ...violations[0], operations: [99] }] }, "a violation whose operations"],
+  [{ valid: "unknown", unknown: [{ code: "odd", sentence: "odd" }] }, "reasons that are not a list"],
+  [{ valid: true, sentence: 7 }, "a sentence or warnings"],
+  [{ valid: true, figures: [{ name: "speed" }] }, "figures that are not a list"],
+])("a checker that returns %j makes the verdict unknown", (result, words) => {
+  const { valid, summary } = judged(simple, { checker: saying(result) });
+  expect([valid, summary]).toEqual(["unknown", expect.stringContaining(`the mine checker returned ${words}`)]);
+});
+
+test("a checker that throws hides no violation of another", () => {
+  const throwing: Checker = { name: "mine", check: ({ keys }) => ({ valid: (keys as unknown[]).length > 0 }) };
+  expect(judged(simple, { checker: throwing }).summary).toMatch(/^Unknown: checker-threw: the mine checker threw: /);
+  expect(judged(simple, { checker: all(throwing, saying({ valid: false, violations })) }).valid).toBe(false);
+});
+
+test("all ranks a violation above unknown above valid, and the verdict lists each part", () => {
+  const [good, open, bad] = [{ valid: true }, { valid: "unknown", unknown }, { valid: false, violations }];
+  const verdictOf = (...results: readonly object[]) =>
+    judged(simple, { checker: all(...results.map((result, at) => all(saying(result, `c${at}`)))) });
+  expect([verdictOf(good, good).valid, verdictOf(good, open).valid]).toEqual([true, "unknown"]);
+  expect(verdictOf(open, bad, good).summary).toBe("Violation: odd. It is odd.");
+  expect(names(verdictOf(good, bad)).slice(0, 2)).toEqual(["c0", "c1"]);
+});
+
+test("a checker may overrule the result of another", () => {
+  const inner = linearizable("cas-register");
+  const checker: Checker = { name: "mine", check: (run) => ({ ...inner.check(run), valid: false, violations }) };
+  expect(judged(simple, { checker }).violations).toMatchObject([{ checker: "mine", class: "odd" }]);
+});
+
+test("all judges a prefix only by the checkers that can", () => {
+  expect(all(saying({ valid: true }))).not.toHaveProperty("checkPrefix");
+  const mixed = all(saying({ valid: false, violations }), linearizable("register"));
+  const run = { mode: "run", events: [], operations: [], faults: [], initial: null } as const;
+  expect(mixed.checkPrefix?.(run).violations).toEqual([]);
+});
+
+test("what is no checker, model or level is refused at once", () => {
+  expect(() => all()).toThrow("needs at least one checker");
+  expect(() => all(linearizable as never)).toThrow("an argument of all() is not a checker");
+  expect(() => linearizable("nonsense")).toThrow('model "nonsense" is not one of register,');
+  expect(() => linearizable({ name: "raw" } as never)).toThrow("does not come from defineModel()");
+  expect(() => isolation("strict" as never)).toThrow('isolation level "strict" is not one of');
+});
