@@ -1,5 +1,11 @@
 // The checkers that a workload can choose from.
-import { transactionFunction, transactionModels, type HistoryEvent, type Operation, type TransactionModel } from "../history/index.js";
+import {
+  transactionFunction,
+  transactionModels,
+  type HistoryEvent,
+  type Operation,
+  type TransactionModel,
+} from "../history/index.js";
 import { checkCounter } from "./checkers/counter.js";
 import { checkDelivery } from "./checkers/delivery.js";
 import { checkDurability } from "./checkers/durability.js";

@@ -21,7 +21,19 @@ import { vacuities } from "./strength/vacuity.js";
 import { fieldOf } from "./common/values.js";
 import type { Measure } from "./common/measure.js";
 import { headlineOf, worstFirst } from "./common/worst-first.js";
-import { composeValidity, countsOf, notJudged, reasonWith, verdictVersion, type CheckerResult, type Result, type UnknownReason, type Validity, type Verdict, type Violation } from "./common/verdict.js";
+import {
+  composeValidity,
+  countsOf,
+  notJudged,
+  reasonWith,
+  verdictVersion,
+  type CheckerResult,
+  type Result,
+  type UnknownReason,
+  type Validity,
+  type Verdict,
+  type Violation,
+} from "./common/verdict.js";
 
 export interface JudgeInput extends Observed {
   /** The workload's checker, such as `linearizable("cas-register")`. */
@@ -80,7 +92,13 @@ export function judge({ checker, others = [], ...given }: JudgeInput): Verdict {
     summary: summarise(run, valid, violations, unknown, checkers),
     violations,
     unknown,
-    warnings: [...(input.warnings ?? []), ...warningsOf(events), ...(logs?.gaps ?? []), ...unverified(violations), ...checkers.flatMap(({ warnings = [] }) => warnings)],
+    warnings: [
+      ...(input.warnings ?? []),
+      ...warningsOf(events),
+      ...(logs?.gaps ?? []),
+      ...unverified(violations),
+      ...checkers.flatMap(({ warnings = [] }) => warnings),
+    ],
     checkers,
     strength,
     cannotSee: input.cannotSee ?? (mode === "history" ? unseenInHistories : []),

@@ -53,7 +53,10 @@ function validLines({ verdict, faults, isOfProgram = false }: EndOfRun, word: st
   ];
 }
 
-function brokenLines({ verdict, faults, directory, isSimulated, isOfProgram = false }: EndOfRun, word: string): readonly string[] {
+function brokenLines(
+  { verdict, faults, directory, isSimulated, isOfProgram = false }: EndOfRun,
+  word: string,
+): readonly string[] {
   const [first, ...others] = verdict.violations;
   const isolation = isolationOf(verdict);
   const proof = first?.counterexample === undefined ? [] : counterexampleLines(first.counterexample);
@@ -105,8 +108,7 @@ const nextSteps: Readonly<Record<UnknownReason["code"], string>> = {
   budget: "raise the checker's limits: --checker-time 10m, --checker-memory 4096",
   interrupted: "fix the problem above, then run it again",
   infrastructure: "minos doctor shows what works on this machine; then run it again",
-  "checker-threw":
-    "correct the checker, if it is yours; else keep the run's folder and report this as a bug of Minos",
+  "checker-threw": "correct the checker, if it is yours; else keep the run's folder and report this as a bug of Minos",
   "nothing-to-judge": "find out why no operation was answered: see the reasons above and minos logs --errors",
   malformed: "correct the workload or the client, if it is yours (docs/checker.md#models); else report a bug of Minos",
   "not-applicable": "choose a workload whose model fits the system",

@@ -78,6 +78,7 @@ const shapes: Readonly<Record<Timed["type"], Readonly<Record<string, Check>>>> =
 const headerShape: Readonly<Record<string, Check>> = {
   model: isString,
   isolation: optional(isString),
+  systemChecker: optional(isString),
   initial: isPresent,
   keyed: isBoolean,
   plan: isString,

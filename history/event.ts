@@ -10,6 +10,8 @@ export interface HeaderEvent {
   readonly model: string;
   /** The isolation level that the run asked of its transactions. */
   readonly isolation?: string;
+  /** The name of the system's own checker, without which the run cannot be valid. */
+  readonly systemChecker?: string;
   /** Initial value of every key. */
   readonly initial: JsonValue;
   /** Whether operations carry keys that are judged apart. */

@@ -11,7 +11,8 @@ export const ownChecker = "own-checker";
 export function historyHeader(test: PreparedTest, run: string, startedAt: Date): HeaderRecord {
   const { plan, system } = test;
   return {
-    model: (system.checker === undefined ? test.workload.checker.model : undefined) ?? ownChecker,
+    model: test.workload.checker.model ?? ownChecker,
+    ...(system.checker === undefined ? {} : { systemChecker: system.checker.name }),
     ...(plan.isolation === undefined ? {} : { isolation: plan.isolation }),
     initial: system.initialValue,
     keyed: true,

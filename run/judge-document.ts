@@ -1,7 +1,17 @@
 // Judges a recorded history. The file, the user or the operations decide the model. If no model
 // fits, the verdict is unknown and comes with advice.
+import { ownChecker } from "./cluster-records.js";
 import { checkerOfModel } from "../plan/checkers.js";
-import { judge, modelNamed, modelNames, notJudged, refusedOperation, type BudgetLimits, type EngineName, type Verdict } from "../checker/index.js";
+import {
+  judge,
+  modelNamed,
+  modelNames,
+  notJudged,
+  refusedOperation,
+  type BudgetLimits,
+  type EngineName,
+  type Verdict,
+} from "../checker/index.js";
 import {
   isTransactionModel,
   jsonToEdn,
@@ -57,7 +67,12 @@ export function judgeDocument(given: HistoryDocument, settings: DocumentSettings
   const chosen = unusedOption(document, settings.asked) ?? chooseModel(document, kind, settings.asked);
   if ("why" in chosen) {
     const { why, advice } = chosen;
-    return { document, verdict: notJudged({ code: "not-applicable", sentence: why }, document), assumed: assumedOf(document, null), advice };
+    return {
+      document,
+      verdict: notJudged({ code: "not-applicable", sentence: why }, document),
+      assumed: assumedOf(document, null),
+      advice,
+    };
   }
   const { model } = chosen;
   const isInitialGiven = document.header !== null || settings.asked.initial !== undefined;
@@ -89,10 +104,12 @@ function judgeBy(
   const ours = document.format === "jsonl" && document.events.some((event) => event.type === "phase");
   const checker = checkerOfModel(by.model);
   if (checker === null) throw new Error(`invariant: the chosen model ${by.model} has a checker`);
+  const isOwed = document.header?.systemChecker !== undefined && asked.model === undefined;
   return judge({
     mode: "history",
     events: document.events,
     checker,
+    others: isOwed && by.model !== ownChecker ? [checkerOfModel(ownChecker) ?? undefined] : [],
     initial: by.initial,
     isolation: asked.isolation,
     clock: document.reading.clock,

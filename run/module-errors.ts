@@ -79,7 +79,9 @@ export function workloadOf(module: string, given: Workload | WorkloadDefinition)
   const create = (...settings: Parameters<Workload["create"]>): WorkloadRun => {
     const run = blamed(module, () => workload.create(...settings))() as WorkloadRun;
     // The run's `keys` may be a getter, so it is not copied.
-    return Object.assign(Object.create(run) as WorkloadRun, { load: replaceCalls(run.load, (_, call) => blamed(module, call)) });
+    return Object.assign(Object.create(run) as WorkloadRun, {
+      load: replaceCalls(run.load, (_, call) => blamed(module, call)),
+    });
   };
   return { ...workload, create };
 }

@@ -10,7 +10,9 @@ const example = resolve("examples/library/bank.mjs");
 test("the bank's own checker passes the correct bank, and finds the lost update of the other", async () => {
   const text = readFileSync(example, "utf8");
   expect(text.trimEnd().split("\n").length).toBeLessThanOrEqual(60);
-  expect(readFileSync("docs/own-workload.md", "utf8")).toContain(text.slice(text.indexOf("const sum"), text.indexOf("\nfor (")));
+  expect(readFileSync("docs/own-workload.md", "utf8")).toContain(
+    text.slice(text.indexOf("const sum"), text.indexOf("\nfor (")),
+  );
   const cwd = temporaryFolder();
   const { status, stdout, stderr } = spawnSync(process.execPath, [example], { cwd, encoding: "utf8" });
   const [valid, validReport = "", violation = "", report = ""] = stdout.split("\n");

@@ -67,7 +67,8 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
   const { name, description = name, functions, reads = ["get"], checker = linearizable("cas-register") } = definition;
   const problem = problemOf(definition, reads, checker);
   if (problem !== null) throw new Error(`the workload ${name} ${problem}`);
-  const usual = (keys: readonly string[]) => reads.slice(0, 1).flatMap((read) => keys.map((key) => ({ function: read, key })));
+  const usual = (keys: readonly string[]) =>
+    reads.slice(0, 1).flatMap((read) => keys.map((key) => ({ function: read, key })));
   const readsOf = (given: readonly JsonValue[]) => {
     const keys = given.map(String);
     return (definition.finalReads?.(keys) ?? usual(keys)).map((one) => requestOf(definition, one, keys, keys[0] ?? ""));

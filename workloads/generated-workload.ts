@@ -54,8 +54,7 @@ export function generatedWorkload(
           return keys();
         },
         load,
-        finalReads:
-          begun.finalReads ?? ((boundMs, without) => finalReads(reads(), options.nodes, boundMs, without)),
+        finalReads: begun.finalReads ?? ((boundMs, without) => finalReads(reads(), options.nodes, boundMs, without)),
         setup: {
           keys: spread,
           ...(declared === undefined ? {} : { declared }),

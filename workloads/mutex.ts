@@ -2,7 +2,14 @@
 // `token,count`. A client takes the lock with the next token, reads it back, writes the counter and
 // releases the lock. Clients break a lock that is held too long, because its owner's answer may be
 // lost. The token then stops an owner that was only slow.
-import { checkCounter, describeAnswers, violationAt, type CheckerResult, type Recorded, type Violation } from "../checker/index.js";
+import {
+  checkCounter,
+  describeAnswers,
+  violationAt,
+  type CheckerResult,
+  type Recorded,
+  type Violation,
+} from "../checker/index.js";
 import type { ClientReply, JsonValue } from "../cluster/index.js";
 import { countWhile, type Operation } from "../history/index.js";
 import { derivedOf, derivedRead, judgeDerived, objectKey } from "./derived.js";

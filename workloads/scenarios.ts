@@ -1,6 +1,14 @@
 // The three scenarios of the store's original course project, with their expected answers.
 import { overRegisters } from "./derived.js";
-import { resultOf, violationAt, type Checker, type CheckerResult, type Recorded, type UnknownReason, type Violation } from "../checker/index.js";
+import {
+  resultOf,
+  violationAt,
+  type Checker,
+  type CheckerResult,
+  type Recorded,
+  type UnknownReason,
+  type Violation,
+} from "../checker/index.js";
 import type { FaultEvent, HistoryEvent, JsonValue, NodeEvent, Operation, TimeNs } from "../history/index.js";
 import { finalReads, getsOf } from "./final-reads.js";
 import { scriptLoad, type ScriptStep } from "./script.js";

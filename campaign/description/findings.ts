@@ -1,5 +1,12 @@
 // Finds what is wrong, missing or unused in a system's description, from a trial run. Pure.
-import { faultSpans, isRefusedCas, isTransaction, keysWritten, type FaultSpan, type Verdict } from "../../checker/index.js";
+import {
+  faultSpans,
+  isRefusedCas,
+  isTransaction,
+  keysWritten,
+  type FaultSpan,
+  type Verdict,
+} from "../../checker/index.js";
 import { brokenContractIn, type StatusSample, type System } from "../../cluster/index.js";
 import { fieldOf, operationsOf, ReasonTally, type HistoryEvent, type Operation } from "../../history/index.js";
 
@@ -111,7 +118,9 @@ function* ofGroups({ system, events, samples, operations, verdict, reads }: Seen
   const lengths = views.map(({ decidedIndex }) => decidedIndex);
   const hashes = views.map(({ logHash }) => (logHash === "" ? undefined : logHash));
   const changes = events.filter((event) => event.type === "node" && event.what === "leader-change").length;
-  const writes = operations.filter((one) => one.outcome === "ok" && keysWritten(one, reads).length > 0 && !isRefusedCas(one)).length;
+  const writes = operations.filter(
+    (one) => one.outcome === "ok" && keysWritten(one, reads).length > 0 && !isRefusedCas(one),
+  ).length;
   if (distinct(leaders) === 0 && system.electsLeaders !== false)
     yield system.electsLeaders === true
       ? wrong("`electsLeaders` is true, and no status named a `leader`", "name the leader in each group of `status`")

@@ -27,11 +27,12 @@ export function planCanary<Cell>(cells: readonly Cell[], usedBy: (cell: Cell) =>
 /** Runs the canary. Skips lies that are finished in `before`, an earlier session's summary. */
 export async function runCanary(
   options: RunCellsOptions,
-  { plan }: Pick<PreparedRun, "plan">,
+  { plan, system }: Pick<PreparedRun, "plan" | "system">,
   before: CanarySummary | null = null,
 ): Promise<CanarySummary> {
-  const { runs, notApplicable } = planCanary(options.cells, ({ workload: name }) =>
-    workloadNamed(name ?? plan.workload.name, system).functions,
+  const { runs, notApplicable } = planCanary(
+    options.cells,
+    ({ workload: name }) => workloadNamed(name ?? plan.workload.name, system).functions,
   );
   // Keep the seed, so that a canary run differs from the campaign's run only by the lie.
   const cells = runs.map(({ lie, cell }) => ({ ...cell, seed: cell.seed ?? plan.seed, canary: lie }));

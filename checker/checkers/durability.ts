@@ -59,7 +59,10 @@ export function checkDurability({ events, operations, onlyLeaderServes = false }
     if (proof === undefined) unknown.push({ code: "not-settled", sentence: `all ${lack}, but they may be stale` });
     else {
       const sentence = `All ${lack}. They do show appends that began later.`;
-      violations.push({ ...violationAt("lost write", ["durability", "missing"], [first.writer, proof], sentence), key });
+      violations.push({
+        ...violationAt("lost write", ["durability", "missing"], [first.writer, proof], sentence),
+        key,
+      });
     }
   }
   return resultOf("durability", violations, undefined, unknown);

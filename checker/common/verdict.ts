@@ -266,7 +266,10 @@ export function countsOf(operations: readonly Operation[]): Verdict["counts"] {
 /** The verdict on a history that no checker has judged. */
 export function notJudged(
   reason: UnknownReason,
-  { operations = [], warnings = [] }: { readonly operations?: readonly Operation[]; readonly warnings?: readonly string[] },
+  {
+    operations = [],
+    warnings = [],
+  }: { readonly operations?: readonly Operation[]; readonly warnings?: readonly string[] },
 ): Verdict {
   return {
     version: verdictVersion,

@@ -14,7 +14,11 @@ export type VacuityInput = Pick<
 >;
 
 export function vacuities(input: VacuityInput): readonly UnknownReason[] {
-  const sentences = [...functionGaps(input), ...keyGaps(input), ...(input.finalReads === false ? [] : finalReadGaps(input))];
+  const sentences = [
+    ...functionGaps(input),
+    ...keyGaps(input),
+    ...(input.finalReads === false ? [] : finalReadGaps(input)),
+  ];
   if (input.operations.some(isTransaction) && contendedTransactions(input) === 0)
     sentences.push("no committed transaction of several steps read a key while another tried to write it");
   return [...faultGaps(input), ...sentences.map(vacuous)];

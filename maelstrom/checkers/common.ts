@@ -1,6 +1,15 @@
 // What the checkers of Maelstrom's workloads share.
 import type { Operation, Phase } from "../../history/index.js";
-import { seconds, violationAt, type FaultSpan, type Figure, type Recorded, type UnknownReason, type Violation, type ViolationClass } from "../../checker/index.js";
+import {
+  seconds,
+  violationAt,
+  type FaultSpan,
+  type Figure,
+  type Recorded,
+  type UnknownReason,
+  type Violation,
+  type ViolationClass,
+} from "../../checker/index.js";
 
 export type ProgramRun = Pick<Recorded, "events" | "operations" | "faults" | "nodes">;
 

@@ -170,6 +170,7 @@ export function measureMessages({
       : []),
     ...unsentWarnings(events, operations.length),
   ];
-  const figures = waits.length === 0 ? [] : [{ name: "messages per operation", value: each }, ...latencyOf("latency", waits)];
+  const figures =
+    waits.length === 0 ? [] : [{ name: "messages per operation", value: each }, ...latencyOf("latency", waits)];
   return { ...resultOf("messages", [], { sent, dropped }), warnings, figures };
 }

@@ -75,6 +75,9 @@ export async function runPatientClients(options: PatientOptions, signal: AbortSi
     hangUp = driver.at(driver.now() + waitedMs * 1e6, () => loop.hangUp());
   };
   signal.addEventListener("abort", onEnd, { once: true });
-  await loop.drive(patientReads(() => own ?? getsOf(run.keys), waitedMs), signal);
+  await loop.drive(
+    patientReads(() => own ?? getsOf(run.keys), waitedMs),
+    signal,
+  );
   hangUp();
 }

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { deterministicOf } from "../../plan/systems.js";
 import { all, defineModel, linearizable, type Checker, type Result } from "../../checker/index.js";
 import type { DeterministicClient, System } from "../../cluster/index.js";
-import { formatEdn, readHistory, type JsonValue } from "../../history/index.js";
+import { formatEdn, readHistory, type HistoryEvent, type JsonValue } from "../../history/index.js";
 import { faults } from "../../nemesis/index.js";
 import { simulation } from "../../simulation/index.js";
 import { store } from "../../system/index.js";
@@ -81,6 +81,13 @@ async function runOf(definition: WorkloadDefinition, more: Partial<Test> = {}) {
   return { run, verdict: verdictOf(run, test, run.events, { corruptions: { count: 0 } }) };
 }
 
+/** What `minos check` says. */
+function checked(events: readonly HistoryEvent[]) {
+  const document = readHistory(jsonLines(events), { format: "jsonl" });
+  if (document instanceof Error) throw document;
+  return judgeDocument(document, { asked: {}, budget: {}, engine: null }).verdict;
+}
+
 test.each<[string, WorkloadDefinition]>([
   ["a built-in model", { ...mixOf("add", "get"), checker: linearizable("counter") }],
   ["a model of the user's", { ...own, checker: linearizable(tally) }],
@@ -119,15 +126,27 @@ test("the checkers of the workload and of the system join those that nobody can 
 test.each<[string, WorkloadDefinition, true | "unknown"]>([
   ["a checker", own, "unknown"],
   ["a model", { ...own, checker: linearizable(tally) }, "unknown"],
-  ["a checker beside a built-in model", { ...mixOf("add", "get"), checker: all(linearizable("counter"), fine) }, "unknown"],
+  [
+    "a checker beside a built-in model",
+    { ...mixOf("add", "get"), checker: all(linearizable("counter"), fine) },
+    "unknown",
+  ],
   ["only a load", { ...mixOf("add", "get"), checker: linearizable("counter") }, true],
-])("the stored history of a run with %s of the user's is valid only if no code is missing", async (_, definition, valid) => {
-  const { run, verdict } = await runOf(definition);
-  const document = readHistory(jsonLines(run.events), { format: "jsonl" });
-  if (document instanceof Error) throw document;
-  const again = judgeDocument(document, { asked: {}, budget: {}, engine: null }).verdict;
-  expect([verdict.valid, again.valid]).toEqual([true, valid]);
-  if (valid !== true) expect(again.summary).toContain("a checker of your own judged this run");
+])(
+  "the stored history of a run with %s of the user's is valid only if no code is missing",
+  async (_, definition, valid) => {
+    const { run, verdict } = await runOf(definition);
+    const again = checked(run.events);
+    expect([verdict.valid, again.valid]).toEqual([true, valid]);
+    if (valid !== true) expect(again.summary).toContain("a checker of your own judged this run");
+  },
+);
+
+test("without the system's checker, a stored history is never valid, but its model still convicts", async () => {
+  const definition = { ...mixOf("add", "get"), checker: linearizable("counter") };
+  const validOf = async (isStuck: boolean) =>
+    checked((await runOf(definition, { system: { ...(await counters(isStuck)), checker: fine } })).run.events).valid;
+  expect([await validOf(false), await validOf(true)]).toEqual(["unknown", false]);
 });
 
 test("a function that the system lacks, and an unknown option, are refused before anything starts", async () => {

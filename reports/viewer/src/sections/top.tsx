@@ -125,7 +125,12 @@ function Facts({ run }: { readonly run: Run }) {
     ],
     ...(isRecorded(plan) ? [] : [broken]),
     ...(run.keyRows.length === 0 && isolationOf(verdict) === undefined ? [] : [judgedOf(run)]),
-    ...figuresOf(verdict).map(({ name, value, unit = "", detail = "" }): Fact => [name, `${value} ${unit}`, detail, false]),
+    ...figuresOf(verdict).map(({ name, value, unit = "", detail = "" }): Fact => [
+      name,
+      `${value} ${unit}`,
+      detail,
+      false,
+    ]),
     [
       "test strength",
       isRecorded(plan)
@@ -202,10 +207,9 @@ function Beside({ run, store, violation }: Viewed & { readonly violation: Violat
         {verdict.violations.length > 1 && (
           <span>{plural(verdict.violations.length, "violation")} in all; this is the first. </span>
         )}
-        {toNs !== null &&
-          acting.length === 0 &&
-          run.payload.faults.length > 0 &&
-          !isBoundByTime && <span>No fault acted at that moment. </span>}
+        {toNs !== null && acting.length === 0 && run.payload.faults.length > 0 && !isBoundByTime && (
+          <span>No fault acted at that moment. </span>
+        )}
         {acting.map((fault, index) => (
           <span key={fault.record.fault}>
             {index === 0 ? "Meanwhile: " : "; "}
