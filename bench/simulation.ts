@@ -83,7 +83,6 @@ async function measure(load: Load, checked: Checked, runs: number): Promise<Figu
         : await simulate({
             ...storedTest(plan, system),
             deterministic,
-            sink: null,
             invariants: checked === whileItRuns,
             live: checked !== "nothing",
           });

@@ -86,7 +86,7 @@ export { measureNames } from "./regressions/measures.js";
 export { chosenRegressions, readRegressions, type RegressionFile } from "./regressions/regressions.js";
 export { allowingCode, refuseCode } from "../plan/foreign-plan.js";
 export { readReplayFile, replayOf, rerunOfReplay, unpackPlan, type ReplayFile } from "./hunt/replay-file.js";
-export type { RunAddresses } from "../run/real/real-run.js";
+export type { RunAddresses } from "../run/real/runtime.js";
 export { historyHeader } from "../run/cluster-records.js";
 export { run, runIdOf, type Run, type RunOptions, type RunResult } from "../run/run.js";
 export { prepare } from "../run/prepare.js";

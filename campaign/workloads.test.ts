@@ -12,8 +12,8 @@ describe.each([...workloads.keys()].filter((name) => name !== "queue"))("%s", (n
     expect(verdict.violations.map(({ sentence }) => sentence)).toEqual([]);
     expect(verdict).toMatchObject({ valid: true, unknown: [] });
     expect(plan.on).toBe("simulation");
-    const { load } = run.workload;
-    expect(load.droppedArrivals()).toBeGreaterThanOrEqual(0);
+
+    expect(run.workload?.load.droppedArrivals()).toBeGreaterThanOrEqual(0);
     if (own !== null) expect(own).toMatchObject({ valid: true, unknown: [] });
     const threads = new Map<number, Set<string | null>>();
     for (const event of run.events)

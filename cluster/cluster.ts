@@ -1,8 +1,10 @@
 // The contract of a cluster: where a system runs and what can be done to it there.
 import type { Checker } from "../checker/index.js";
+import type { JsonValue } from "../history/index.js";
 import type { CapabilityName } from "./capabilities.js";
 import type { Address, NodeName } from "./names.js";
 import type * as parts from "./parts.js";
+import type { Runtime } from "./runtime.js";
 import type { NodeStatus, System } from "./system.js";
 
 /**
@@ -13,7 +15,9 @@ export interface Cluster extends Partial<Parts> {
   readonly nodes: readonly NodeName[];
   readonly processes: parts.Processes;
   /** Judges what only this cluster can see, such as the messages between nodes. */
-  readonly checker?: Checker;
+  readonly checker?: Checker | undefined;
+  /** A clock of its own, with its clients. Default: the real clock, and the addresses below. */
+  readonly runtime?: Runtime;
   /**
    * Why the cluster cannot do something, or null. It limits a part that cannot do everything, or
    * explains a missing one.
@@ -137,6 +141,13 @@ export interface ClusterOptions {
   readonly directory: string;
   /** What the run's faults need. A cluster sets up libraries, disks and sidecars only for these. */
   readonly prepare?: readonly CapabilityName[];
+  /** The fields of the run's plan from which a simulation draws its world. */
+  readonly plan?: {
+    readonly seed: number;
+    readonly settings?: string;
+    readonly time_limit_ms: number;
+    readonly nemesis: { readonly options: Readonly<Record<string, JsonValue>> };
+  };
 }
 
 /** The signal of `boot` was aborted. Neither the system nor the machine has failed. */

@@ -32,6 +32,7 @@ export * from "./programs.js";
 export * from "./real-refusals.js";
 export * from "./real-cluster.js";
 export * from "./ownership.js";
+export * from "./runtime.js";
 export * from "./status-sampler.js";
 export * from "./system.js";
 export * from "./topology.js";

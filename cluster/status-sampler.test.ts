@@ -63,15 +63,13 @@ test("every answer and every silence is a line with the run's time, CPU time and
   });
   await inVirtualTime(eventually(() => members.every((node) => (counts.get(node) ?? 0) >= 5)));
   stop.abort();
-  await sampler.done;
+  await sampler;
   for (const node of members) expect(linesOf(node)).toHaveLength(counts.get(node) ?? -1);
   expect(linesOf(n1)[0]).toMatchObject({ node: "n1", status: { ready: true }, error: null });
   expect(linesOf(n1)[0]).toMatchObject({ cpu_time_ms: 30, resident_bytes: 4096 });
   expect(linesOf(n2)[0]).toMatchObject({ status: null, error: "connect ECONNREFUSED" });
   const times = linesOf(n1).map((line) => line.time_ns);
   expect(times).toEqual([...times].sort((a, b) => a - b));
-  expect(sampler.latest(n2)?.status).toBeNull();
-  expect([...sampler.leaders()]).toEqual([[0, "n1"]]);
 });
 
 test("a sample has the time of its answer, however long it takes to observe the process", async () => {
@@ -86,8 +84,8 @@ test("a sample has the time of its answer, however long it takes to observe the 
     nowNs: () => now,
     onSample: () => stop.abort(),
   });
-  await sampler.done;
-  expect(sampler.latest(n1)?.time_ns).toBe(1);
+  await sampler;
+  expect(linesOf(n1).at(-1)?.time_ns).toBe(1);
 });
 
 test("a sample names the process that answered only where it ran before and after the answer", async () => {
@@ -117,7 +115,7 @@ test("a sample names the process that answered only where it ran before and afte
   });
   await inVirtualTime(eventually(() => samples.length >= 6));
   stop.abort();
-  await sampler.done;
+  await sampler;
   expect(samples.slice(0, 6).map(({ process }) => process)).toEqual([null, "1", "1", null, "2", "2"]);
 });
 
@@ -138,7 +136,7 @@ test("a node that never answers delays no other, is recorded as silent, and does
   // A sampler that waited for n2 would never get this far ahead.
   await inVirtualTime(eventually(() => (counts.get(n1) ?? 0) > (counts.get(n2) ?? 0) + 20));
   stop.abort();
-  await sampler.done;
+  await sampler;
   expect(linesOf(n2)[0]).toMatchObject({ status: null, error: expect.stringContaining("1000 ms") as unknown });
 });
 
@@ -160,7 +158,7 @@ test("a file that cannot be written is reported once and stops nothing", async (
   });
   await inVirtualTime(eventually(() => samples > 20));
   stop.abort();
-  await sampler.done;
+  await sampler;
   expect(troubles).toEqual([expect.stringMatching(/^status of n1: EISDIR/)]);
   expect(linesOf(n2).length).toBeGreaterThan(0);
 });
@@ -189,7 +187,6 @@ test("a leader is believed when a majority of the group says so under one ballot
     { timeNs: 5, group: 0, leader: "n2", ballot: "2", previous: { leader: "n1", ballot: "1" } },
     { timeNs: 8, group: 0, leader: "n2", ballot: "3", previous: { leader: "n2", ballot: "2" } },
   ]);
-  expect([...watch.current()]).toEqual([[0, "n2"]]);
 });
 
 test("if nodes report no ballot, a change of leader is seen by the name alone", () => {

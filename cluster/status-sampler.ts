@@ -1,5 +1,4 @@
-// Polls the status of every node, writes it to `nodes/<n>/status.jsonl`, and reports leader
-// changes.
+// Polls the status of every node, and writes it to `nodes/<n>/status.jsonl`.
 import { createWriteStream, mkdirSync, type WriteStream } from "node:fs";
 import { join } from "node:path";
 import { finished } from "node:stream/promises";
@@ -43,26 +42,16 @@ export interface StatusSamplerOptions {
   /** The run's clock; safe integers. */
   readonly nowNs: () => number;
   readonly onSample?: (sample: StatusSample) => void;
-  readonly onLeaderChange?: (change: LeaderChange) => void;
   /** Called once per node if its file cannot be written. Sampling continues. */
   readonly onTrouble?: (detail: string) => void;
-}
-
-export interface StatusSampler {
-  latest(node: NodeName): StatusSample | null;
-  /** For each group, the last leader that a majority agreed on, if there was one. */
-  leaders(): ReadonlyMap<number, NodeName>;
-  /** Resolves when sampling has ended and all lines are written. Never rejects. */
-  readonly done: Promise<void>;
 }
 
 /** A node that does not answer within this time is recorded as silent, and asked again. */
 const answerTimeoutMs = 1_000;
 
-export function sampleStatus(options: StatusSamplerOptions): StatusSampler {
+/** Resolves when sampling has ended and all lines are written. Never rejects. */
+export async function sampleStatus(options: StatusSamplerOptions): Promise<void> {
   const { cluster, everyMs = 100, signal } = options;
-  const latest = new Map<NodeName, StatusSample>();
-  const leaders = new LeaderWatch((change) => options.onLeaderChange?.(change));
   const files = new Map(cluster.nodes.map((node) => [node, openFile(node, options)]));
   const processes = new Map<NodeName, string | null>();
 
@@ -72,10 +61,8 @@ export function sampleStatus(options: StatusSamplerOptions): StatusSampler {
     const sample = { ...taken, process: processes.get(node) === observed ? observed : null };
     processes.set(node, observed);
     if (signal.aborted) return;
-    latest.set(node, sample);
     files.get(node)?.write(`${JSON.stringify(sample)}\n`);
     options.onSample?.(sample);
-    leaders.update(sample.time_ns, latest);
   }
 
   async function loop(node: NodeName): Promise<void> {
@@ -90,11 +77,7 @@ export function sampleStatus(options: StatusSamplerOptions): StatusSampler {
     if (file !== undefined) await finished(file.end()).catch(() => undefined);
   }
 
-  return {
-    latest: (node) => latest.get(node) ?? null,
-    leaders: () => leaders.current(),
-    done: Promise.all(cluster.nodes.map(loop)).then(() => undefined),
-  };
+  await Promise.all(cluster.nodes.map(loop));
 }
 
 function openFile(node: NodeName, { directory, onTrouble }: StatusSamplerOptions): WriteStream {
@@ -139,10 +122,6 @@ export class LeaderWatch {
   readonly #believed = new Map<number, NonNullable<LeaderChange["previous"]>>();
 
   constructor(private readonly onChange: (change: LeaderChange) => void) {}
-
-  current(): ReadonlyMap<number, NodeName> {
-    return new Map([...this.#believed].map(([group, { leader }]) => [group, leader]));
-  }
 
   update(timeNs: number, latest: ReadonlyMap<NodeName, StatusSample>): void {
     const views = new Map<number, { readonly node: NodeName; readonly view: GroupStatus }[]>();

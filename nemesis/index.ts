@@ -23,3 +23,4 @@ export { fitsFewElections } from "./schedule.js";
 export { createTimetable, type Timetable, type TimetableStep, type TimetableUpdate } from "./timetable.js";
 export { agreedLeader, type ClusterView } from "./view.js";
 export * from "./words.js";
+export { delayWithTimer } from "./delay.js";

@@ -3,14 +3,13 @@
 import * as v from "valibot";
 import { messageOf } from "../history/index.js";
 import { parseFaults } from "../nemesis/index.js";
-import { parseSettings } from "../simulation/index.js";
+import { parseSettings, settingsOption } from "../simulation/index.js";
 import { bugOf } from "../system/index.js";
 import { UsageError } from "../run/exit-code.js";
 import { scenesIn, triggersIn } from "../campaign/hunt/plan-lists.js";
 import { planFileOf } from "./plan-file.js";
 import type { Plan } from "../run/plan.js";
 import { listOption, parseOperations } from "../run/listed-load.js";
-import { settingsOption } from "../run/simulated/simulate.js";
 import { isPath } from "./systems.js";
 
 type NamesCode = Partial<Readonly<Record<"system" | "settings" | "mutant" | "program", unknown>>>;

@@ -31,7 +31,6 @@ export async function simulateAndJudge(
   const run = await simulate({
     ...storedTest(plan, system),
     deterministic,
-    sink: null,
     ...(trace === undefined ? {} : { trace }),
   });
   return { plan, run, verdict: judgeSimulated(run, plan, system) };

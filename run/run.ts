@@ -1,18 +1,23 @@
 // Runs a test. All results go to its directory, so it can be judged even if this process dies.
+import { join } from "node:path";
 import type { Verdict } from "../checker/index.js";
-import { messageOf } from "../history/index.js";
+import { ClusterError, nodesOn, steadyUnixMs, type BootReport } from "../cluster/index.js";
+import { FileSink, messageOf } from "../history/index.js";
+import { kindsWith, needsOf } from "../nemesis/index.js";
 import { quoted } from "./command-line.js";
 import type { Plan } from "./plan.js";
-import { createRunDirectory, writeJson, type RunDirectory } from "./stored-runs/store.js";
+import { createRunDirectory, jsonLines, writeJson, writeText, type RunDirectory } from "./stored-runs/store.js";
 import type { Coverage } from "./coverage.js";
-import { describeEnvironment, type Provenance } from "./environment.js";
+import { describeEnvironment, type Environment, type Provenance } from "./environment.js";
+import { Execution, type Executed, type Folder } from "./execution.js";
 import { untilInterrupted } from "./interrupt.js";
+import { judgeRun, type JudgedParts } from "./judge-run.js";
 import { watchMachine, type MachineLoad } from "./machine-load.js";
 import { prepare } from "./prepare.js";
-import { silentObserver, type RunObserver } from "./progress.js";
+import { noProgress, silentObserver, type RunObserver } from "./progress.js";
+import { explainBootFailure } from "./real/boot-failure.js";
 import type { FrozenReport } from "./real/freeze.js";
-import { realRun } from "./real/real-run.js";
-import { simulatedRun } from "./simulated/simulated-run.js";
+import { isDiskFull } from "./recording.js";
 import type { PreparedTest, Test } from "./test.js";
 import { trimData } from "./trim-data.js";
 
@@ -56,13 +61,6 @@ export interface RunResult {
   readonly frozen?: FrozenReport | null;
 }
 
-/** A run that has its directory and nothing else yet. */
-export interface BegunRun {
-  readonly id: string;
-  readonly directory: RunDirectory;
-  readonly startedAt: Date;
-}
-
 export function runIdOf(directory: RunDirectory, seed: number): string {
   const stamp = directory.path.split(/[/\\]/).at(-1) ?? "";
   return `${stamp.toLowerCase().replaceAll(/[^a-z0-9]/g, "")}-${seed.toString(36)}-${process.pid.toString(36)}`;
@@ -84,16 +82,26 @@ export async function run(test: Test | PreparedTest, options: RunOptions = {}): 
     provenance: options.provenance ?? {},
     rerun: options.rerun ?? ((planFile) => `minos run --plan ${quoted(planFile)}`),
   };
-  const { plan, system, provenance, observer } = input;
-  const startedAt = new Date();
-  const directory = createRunDirectory(input.store, plan.name, startedAt);
-  const id = runIdOf(directory, plan.seed);
-  writeJson(directory.planFile, plan);
-  writeJson(directory.environmentFile, describeEnvironment(input, null, provenance));
-  observer.note(`run ${id} in ${directory.path}`);
-  const perform = input.on.isVirtual === true ? simulatedRun : realRun;
+  const { plan, system, on, observer } = input;
+  const folder = new RunFolder(input);
+  const { directory } = folder;
+  observer.note(`run ${folder.id} in ${directory.path}`);
   const loadSoFar = watchMachine();
-  const result = await perform(input, { id, directory, startedAt });
+  observer.progress(noProgress(plan, "boot"));
+  const cluster = await on.create({
+    system,
+    nodes: nodesOn(on, plan.nodes),
+    replication: plan.replication,
+    runId: folder.id,
+    directory: directory.path,
+    prepare: plan.nemesis.faults.flatMap((fault) => needsOf(fault, kindsWith(system.faults))),
+    plan,
+  });
+  const executed = await new Execution(input, cluster, folder).perform().catch(async (error: unknown) => {
+    throw await explainBootFailure(directory.path, error);
+  });
+  const { bootMs, teardownMs, leftBehind, frozen } = executed;
+  const result = { directory, ...judgeUnlessFull(input, folder, executed), bootMs, teardownMs, leftBehind, frozen };
   const machine = loadSoFar();
   if (result.verdict.valid === true) await trimData(directory.path, system.filesToCollect);
   try {
@@ -103,4 +111,58 @@ export async function run(test: Test | PreparedTest, options: RunOptions = {}): 
     observer.note(`the machine's load was not stored: ${messageOf(error)}`);
   }
   return { ...result, plan, report: directory.reportFile, machine };
+}
+
+/** Judges the run. Throws ClusterError if the disk was full, because the nodes share it. */
+function judgeUnlessFull(input: RunInput, { directory, environment }: RunFolder, recorded: Executed): JudgedParts {
+  let { diskFull } = recorded;
+  try {
+    for (const { node, decisions } of diskFull === null ? recorded.decisions : [])
+      writeText(join(directory.path, "nodes", node, "decisions.jsonl"), jsonLines(decisions));
+    const judged = judgeRun(input, directory, { recorded, environment });
+    if (diskFull === null) return judged;
+  } catch (error) {
+    if (diskFull === null && !isDiskFull(error)) throw error;
+    diskFull ??= messageOf(error);
+  }
+  throw new ClusterError(
+    `the disk is full: ${diskFull}`,
+    `make room, then judge what was recorded with: minos check ${quoted(directory.path)}`,
+  );
+}
+
+/** The folder of a run under way. It has the plan before anything starts. */
+class RunFolder implements Folder {
+  readonly startedAt = new Date();
+  readonly directory: RunDirectory;
+  readonly path: string;
+  readonly id: string;
+  environment: Environment;
+
+  constructor(private readonly input: RunInput) {
+    const { plan, store, provenance } = input;
+    this.directory = createRunDirectory(store, plan.name, this.startedAt);
+    this.path = this.directory.path;
+    this.id = runIdOf(this.directory, plan.seed);
+    this.environment = describeEnvironment(input, null, provenance);
+    writeJson(this.directory.planFile, plan);
+    writeJson(this.directory.environmentFile, this.environment);
+  }
+
+  booted(report: BootReport): void {
+    const { plan, observer, provenance } = this.input;
+    this.environment = describeEnvironment(this.input, report, provenance);
+    writeJson(this.directory.environmentFile, this.environment);
+    observer.note(`${plan.nodes} nodes up in ${(report.bootMs / 1000).toFixed(1)} s`);
+    const { nodes_run_in: image, settings } = report.details;
+    if (image !== undefined) observer.note(`they run in ${image}`);
+    if (settings !== undefined) observer.note(settings);
+  }
+
+  begin(): FileSink {
+    if (!this.environment.virtual_time) this.environment = { ...this.environment, clock_zero_unix_ms: steadyUnixMs() };
+    // The run's clock has started, so a slow disk must not delay the load.
+    writeJson(this.directory.environmentFile, this.environment, { durable: false });
+    return new FileSink(this.directory.historyFile);
+  }
 }

@@ -1,15 +1,22 @@
 // The backend `simulation`.
-import type { Backend } from "../cluster/index.js";
-import { SimulatedCluster } from "./cluster.js";
+import { ClusterError, type Backend } from "../cluster/index.js";
+import { Trace } from "./trace.js";
+import { WorldCluster } from "./world-cluster.js";
 
 /**
- * Runs all nodes in this process, in virtual time. The seed decides the whole history, and a run of
- * 30 s takes less than a second. The system needs `deterministic` nodes (docs/simulation.md).
+ * Runs all nodes in this process, in virtual time. The seed decides the whole history. The system
+ * needs `deterministic` nodes (docs/simulation.md).
  */
 export function simulation(): Backend {
   return {
     name: "simulation",
     isVirtual: true,
-    create: async ({ system, nodes }) => new SimulatedCluster({ system, nodes, world: null }),
+    async create(options) {
+      const { system } = options;
+      const deterministic = await system.deterministic?.();
+      if (deterministic === undefined)
+        throw new ClusterError(`${system.name} cannot be simulated`, "its description has no `deterministic` nodes");
+      return new WorldCluster({ ...options, deterministic, trace: new Trace(deterministic) });
+    },
   };
 }

@@ -10,4 +10,5 @@ export { simulatedSystem, type SimulatedSystemDescription } from "./simulated-sy
 export { diskTroubles, type DiskTrouble } from "./disk.js";
 export { SimulatedNode } from "./node.js";
 export { Trace } from "./trace.js";
+export * from "./world-cluster.js";
 export * from "./world.js";

@@ -48,7 +48,6 @@ async function sizeUnstopped(plan: Plan, system: System, deterministic: Determin
   const run = await simulate({
     ...storedTest(plan, system),
     deterministic,
-    sink: null,
     live: false,
     invariants: false,
   });

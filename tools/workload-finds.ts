@@ -56,7 +56,7 @@ async function play(workload: string, mutant: string, seed: number, timeLimitMs:
   const { plan, system } = await prepareRun({ flags, file: null }, { toxiproxy: null, baseImage: null });
   const deterministic = await deterministicOf(system);
   // Neither invariants nor the nodes' own logs: only what the clients saw.
-  const run = await simulate({ ...storedTest(plan, system), deterministic, sink: null, invariants: false });
+  const run = await simulate({ ...storedTest(plan, system), deterministic, invariants: false });
   const { violations } = judgeSimulated({ ...run, samples: [], decisions: [] }, plan, system);
   const operations = operationsOf(run.events);
   if (violations.length === 0) return null;

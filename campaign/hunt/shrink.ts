@@ -9,7 +9,7 @@ import type { DeterministicSystem, System } from "../../cluster/index.js";
 import type { Plan } from "../../run/plan.js";
 import { finalReadsOption, listOperations, type ListedOperation } from "../../run/listed-load.js";
 import { isConnectivity } from "../../run/simulated/scenes.js";
-import { settingsOption } from "../../run/simulated/simulate.js";
+import { settingsOption } from "../../simulation/index.js";
 import { simulateAndJudge, type JudgedSimulation } from "../../plan/simulate-and-judge.js";
 import {
   faultsIn,

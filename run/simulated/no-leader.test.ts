@@ -39,7 +39,7 @@ test("a group without a leader before the first fault is a violation: unavailabl
 
 test("without invariants the run fails with an error", async () => {
   const { system, silent, plan } = await leaderless();
-  await expect(
-    simulate({ ...storedTest(plan, system), deterministic: silent, sink: null, invariants: false }),
-  ).rejects.toThrow("had no leader");
+  await expect(simulate({ ...storedTest(plan, system), deterministic: silent, invariants: false })).rejects.toThrow(
+    "had no leader",
+  );
 });

@@ -77,7 +77,7 @@ async function runOf(definition: WorkloadDefinition, more: Partial<Test> = {}) {
     load: { timeLimitMs: 1_000, ratePerS: 30, keys: 2 },
     ...more,
   });
-  const run = await simulate({ ...test, deterministic: await deterministicOf(test.system), sink: null });
+  const run = await simulate({ ...test, deterministic: await deterministicOf(test.system) });
   return { run, verdict: verdictOf(run, test, run.events, { corruptions: { count: 0 } }) };
 }
 

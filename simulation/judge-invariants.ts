@@ -1,6 +1,6 @@
 // Converts the invariant violations of a simulated world to a checker.
-import type { Checker, Result, ViolationClass } from "../../checker/index.js";
-import type { InvariantName, InvariantViolation } from "../../simulation/index.js";
+import type { Checker, Result, ViolationClass } from "../checker/index.js";
+import type { InvariantName, InvariantViolation } from "./invariants.js";
 
 const classes: Readonly<Record<InvariantName, ViolationClass>> = {
   "one leader per ballot": "replica divergence",
@@ -20,7 +20,6 @@ const classes: Readonly<Record<InvariantName, ViolationClass>> = {
 export function judgeInvariants(
   violations: readonly InvariantViolation[],
   checks: Readonly<Record<InvariantName, number>>,
-  groups: number,
 ): Checker {
   const result: Result = {
     valid: violations.length === 0,
@@ -30,7 +29,9 @@ export function judgeInvariants(
       timeNs,
       fingerprint: `${classes[invariant]}/invariants/${invariant}`,
     })),
-    details: { checks: { ...checks }, groups },
   };
-  return { name: "invariants", check: () => result };
+  return {
+    name: "invariants",
+    check: ({ groups = [] }) => ({ ...result, details: { checks: { ...checks }, groups: groups.length } }),
+  };
 }

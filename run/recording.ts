@@ -1,7 +1,8 @@
 // Records a run, and why it ended early. A full disk ends the run without a crash.
-import { messageOf, SinkError, type Recorder } from "../../history/index.js";
-import type { ClusterEvent } from "../../cluster/index.js";
-import { recordOfClusterEvent } from "../cluster-records.js";
+import { setMaxListeners } from "node:events";
+import { messageOf, SinkError, type Recorder } from "../history/index.js";
+import type { ClusterEvent } from "../cluster/index.js";
+import { recordOfClusterEvent } from "./cluster-records.js";
 
 /** Why a run ended early. Unless it has a violation, its verdict is unknown. */
 export type CutShort = { readonly reason: string; readonly cause: "interrupted" | "infrastructure" | "violation" };
@@ -17,7 +18,10 @@ export class Recording {
   #cutShort: CutShort | null = null;
   #diskFull: string | null = null;
 
-  constructor(private readonly note: (text: string) => void) {}
+  constructor(readonly note: (text: string) => void) {
+    // Every fault of a swarm waits on it.
+    setMaxListeners(0, this.stop.signal);
+  }
 
   /** Why the run is incomplete; null if it finished or a violation ended it. */
   get brokenOff(): string | null {

@@ -1,0 +1,300 @@
+// The one execution of a test: boots the cluster, loads it under faults, and takes it down again.
+// Time and clients come from the cluster's runtime, so a real and a simulated run differ only there.
+import type { NodeDecisions, Violation } from "../checker/index.js";
+import {
+  DescriptionError,
+  type BootReport,
+  type Cluster,
+  type Driver,
+  type NodeName,
+  type Runtime,
+} from "../cluster/index.js";
+import { createRandom, messageOf, Recorder, type AppendSink } from "../history/index.js";
+import { createExecutor, kindsWith, limitsOf, type Executor, type HealReport } from "../nemesis/index.js";
+import type { WorkloadRun } from "../workloads/index.js";
+import { historyHeader } from "./cluster-records.js";
+import { DecisionCollector } from "./collect-decisions.js";
+import { frozenNote } from "./frozen-note.js";
+import { createLoad } from "./listed-load.js";
+import { isLoadedModule, ModuleError, onModuleError } from "./module-errors.js";
+import { performPhases } from "./phases.js";
+import type { RunObserver } from "./progress.js";
+import { Freeze } from "./real/freeze.js";
+import { patientCount, runPatientClients } from "./real/patient-clients.js";
+import { realRuntime } from "./real/runtime.js";
+import { Recording } from "./recording.js";
+import { RunLoop } from "./run-loop.js";
+import { swarmOf } from "./simulated/swarm-of.js";
+import { StatusWatch } from "./status-watch.js";
+import type { PreparedTest } from "./test.js";
+import { watchRun } from "./watch-run.js";
+
+export interface ExecutionInput extends PreparedTest {
+  readonly signal: AbortSignal;
+  readonly observer: RunObserver;
+  readonly freezeForMs?: number | null;
+  /** Check the history during the run, and end the run at a violation. Default: true. */
+  readonly live?: boolean;
+}
+
+/** The folder of a stored run. Only a run in virtual time can do without one. */
+export interface Folder {
+  readonly path: string;
+  readonly id: string;
+  readonly startedAt: Date;
+  booted(report: BootReport): void;
+  /** The history's clock has just started. Returns where the history goes. */
+  begin(): AppendSink;
+}
+
+export type Executed = Awaited<ReturnType<Execution["perform"]>>;
+
+/** Load after a violation. Later reads distinguish stale reads from lost or resurrected writes. */
+const evidenceNs = 3e9;
+const byViolation = { reason: "a violation was seen", cause: "violation" } as const;
+
+/** The state of one run under way. */
+export class Execution {
+  readonly #recording: Recording;
+  readonly #runtime: Runtime;
+  readonly #isVirtual: boolean;
+  readonly #watch: StatusWatch;
+  readonly #collector: DecisionCollector | null;
+  readonly #freeze: Freeze | null;
+  /** How many patient clients there are beside the load. */
+  readonly #patient: number;
+  #decisions: readonly NodeDecisions[] = [];
+  #run: WorkloadRun | null = null;
+  #executor: (Executor & { readonly carriedOut?: number; readonly skipped?: number }) | null = null;
+  #seenLive: Violation | null = null;
+
+  constructor(
+    private readonly input: ExecutionInput,
+    private readonly cluster: Cluster,
+    private readonly folder: Folder | null,
+  ) {
+    const { system, signal, observer, freezeForMs: waitMs = null } = input;
+    const note = (text: string): void => observer.note(text);
+    const recording = (this.#recording = new Recording(note));
+    const directory = folder?.path;
+    const runtime =
+      cluster.runtime ?? (directory === undefined ? null : realRuntime(cluster, system, directory, recording));
+    if (runtime === null) throw new Error("a run on the real clock needs a folder");
+    this.#runtime = runtime;
+    this.#isVirtual = runtime.inside !== undefined;
+    this.#patient = patientCount(input);
+    // An empty log in place of a missing one would make every write look lost.
+    this.#collector = system.decisions === undefined ? null : new DecisionCollector(runtime);
+    this.#watch = new StatusWatch({
+      runtime,
+      recording,
+      onSample: (sample) => this.#collector?.see(sample),
+      onDivergence: () => this.#endByViolation(),
+    });
+    this.#freeze =
+      waitMs === null || directory === undefined || this.#isVirtual
+        ? null
+        : new Freeze({ cluster, directory, waitMs, signal, statusOf: this.#watch.latest, note });
+    cluster.onEvent((event) => recording.see(event));
+    runtime.inside?.onViolation(({ invariant, sentence }) => {
+      recording.record({ type: "runner", what: "note", detail: { violated_invariant: invariant, sentence } });
+      this.#endByViolation();
+    });
+  }
+
+  /** Returns what the run has recorded. It always tears the cluster down. */
+  async perform() {
+    const { plan, system } = this.input;
+    const recording = this.#recording;
+    let failed: ModuleError | null = null;
+    // An error ends a simulated run by itself.
+    const release = this.#isVirtual
+      ? null
+      : onModuleError((error) => {
+          failed ??= error;
+          recording.cutByError(error);
+        });
+    let loaded, teardown;
+    try {
+      loaded = await this.#bootAndLoad();
+    } catch (error) {
+      // A broken description is the module's error.
+      if (error instanceof DescriptionError && isLoadedModule(system.name))
+        failed ??= new ModuleError(system.name, error);
+      throw failed ?? error;
+    } finally {
+      await this.#runtime.end?.();
+      teardown = await this.cluster.teardown();
+      for (const thing of teardown.leftBehind) recording.note(`left behind: ${thing}`);
+      release?.();
+    }
+    return {
+      ...loaded,
+      ...teardown,
+      groups: this.#watch.groups(),
+      samples: this.#watch.samples,
+      workload: this.#run,
+      decisions: this.#decisions,
+      faults: this.#executor?.carriedOut ?? plan.nemesis.faults.length,
+      /** Faults of a swarm that found no target; `faults` does not count them. */
+      skippedFaults: this.#executor?.skipped ?? 0,
+      checker: this.cluster.checker,
+      seenLive: this.#seenLive,
+      cutShort: recording.brokenOff,
+      endedByViolation: recording.endedByViolation,
+      diskFull: recording.diskFull,
+      frozen: this.#freeze?.report ?? null,
+    };
+  }
+
+  async #bootAndLoad() {
+    const { input, folder } = this;
+    const { plan, system, signal } = input;
+    const recording = this.#recording;
+    const report = await this.cluster.boot(signal);
+    folder?.booted(report);
+    const logs = folder === null ? null : `see the nodes' logs in ${folder.path}/nodes`;
+    const leaderless = await this.#watch.start(input, signal, logs);
+    const driver = this.#runtime.begin();
+    // An id or a date would make two equal simulated runs differ.
+    const { id, startedAt } = (this.#isVirtual ? null : folder) ?? {
+      id: `simulation-${plan.seed}`,
+      startedAt: new Date(0),
+    };
+    const header = { ...historyHeader(input, id, startedAt), concurrency: plan.concurrency + this.#patient };
+    const recorder = new Recorder({ clock: () => driver.now(), sink: folder?.begin() ?? null, header });
+    recording.begin(recorder);
+    const onInterrupt = (): void => {
+      recording.record({ type: "runner", what: "interrupted", detail: "asked to stop" });
+      recording.cut({ reason: "interrupted", cause: "interrupted" });
+    };
+    if (signal.aborted) onInterrupt();
+    else signal.addEventListener("abort", onInterrupt, { once: true });
+    try {
+      const limit = `${system.timing.bootTimeoutMs} ms after boot`;
+      for (const { group } of leaderless)
+        recording.note(`group ${group} had no leader ${limit}; the load begins without one`);
+      if (leaderless[0] !== undefined) this.#runtime.inside?.leaderless(leaderless[0]);
+      await this.#runtime.drive(() => this.#phases(recorder, driver));
+      recording.record({ type: "phase", phase: "end" });
+    } finally {
+      signal.removeEventListener("abort", onInterrupt);
+      recording.end();
+      recorder.close();
+    }
+    return { bootMs: report.bootMs, events: recorder.events };
+  }
+
+  async #phases(recorder: Recorder, driver: Driver): Promise<void> {
+    const { plan, system, signal } = this.input;
+    const { nodes } = this.cluster;
+    const [recording, runtime, freeze] = [this.#recording, this.#runtime, this.#freeze];
+    const run = (this.#run = createLoad(this.input, this.#watch.groups()));
+    const loop = new RunLoop({
+      driver: system.wrapDriver?.(driver, plan) ?? driver,
+      recorder,
+      nodes,
+      concurrency: plan.concurrency,
+      among: { firstThread: 0, threads: plan.concurrency + this.#patient },
+      operationTimeoutMs: plan.operation_timeout_ms,
+    });
+    const nemesis = (this.#executor = this.#createExecutor(loop, recorder));
+    const onViolation = (seen: Violation): void => this.#sawViolation(seen, driver);
+    const stopWatching = watchRun(this.input, { recorder, loop, nemesis, driver, setup: run.setup, onViolation });
+    const patients = { plan, driver, recorder, nodes, run };
+    const end = await performPhases({
+      plan,
+      system,
+      nodes,
+      groups: this.#watch.groups,
+      statusOf: this.#watch.statusOf,
+      recorder,
+      record: (record) => recording.record(record),
+      loop,
+      run,
+      ...(this.#patient === 0 ? {} : { beside: (over: AbortSignal) => runPatientClients(patients, over) }),
+      nemesis,
+      nowNs: () => driver.now(),
+      pause: (ms) => runtime.delay(ms, new AbortController().signal),
+      noMoreFaults: recording.stop.signal,
+      noMoreLoad: recording.stopLoad.signal,
+      // After a violation, the final reads still show which conflicting value survived.
+      isBrokenOff: () => recording.brokenOff !== null,
+      isDecided: () => recording.decided.signal.aborted,
+      interrupted: AbortSignal.any([signal, recording.decided.signal]),
+      failed: (error) => recording.cutByError(error),
+      ...(freeze === null ? {} : { faultsOver: () => freeze.done() }),
+      healed: (report) => this.#healed(report),
+      loadOver: () => runtime.loadOver?.(),
+    }).finally(stopWatching);
+    if (end === null) return;
+    if (!end.caughtUp) recording.note("a replica did not catch up with its group");
+    this.#decisions = (await this.#collector?.finish(end.groups, recording.note)) ?? [];
+  }
+
+  #sawViolation(seen: Violation, driver: Driver): void {
+    const { key, sentence } = (this.#seenLive = seen);
+    this.#recording.note(`a violation was seen: ${sentence}`);
+    this.#recording.record({ type: "runner", what: "note", detail: { live_violation: { key, sentence } } });
+    if (this.#freeze !== null) void this.#freezeAndEnd(this.#freeze);
+    else if (this.#isVirtual) this.#endByViolation();
+    else driver.at(driver.now() + evidenceNs, () => this.#endByViolation());
+  }
+
+  /** Ends the faults, unless the plan wants to go on or to freeze. */
+  #endByViolation(): void {
+    if (this.input.plan.on_violation === "continue" || this.#freeze !== null) return;
+    // A simulated run can be repeated, and a short one reads better.
+    if (this.#isVirtual) this.#recording.cutLoad(byViolation);
+    this.#recording.cut(byViolation);
+  }
+
+  /** Freezes the cluster until its release, then ends the run as after any violation. */
+  async #freezeAndEnd(freeze: Freeze): Promise<void> {
+    const frozen = freeze.begin();
+    this.#recording.cutLoad(byViolation);
+    try {
+      const { all_paused_after_ms, held_ms } = await frozen;
+      this.#recording.record({ type: "runner", what: "note", detail: { frozen: { all_paused_after_ms, held_ms } } });
+    } catch (error) {
+      this.#recording.note(`${frozenNote}${messageOf(error)}`);
+    }
+    this.#recording.cut(byViolation);
+  }
+
+  /** Returns the nodes that correctly refuse to serve after disk damage. */
+  #healed({ problems, linksHealed, refused: reported }: HealReport): ReadonlySet<NodeName> {
+    const recording = this.#recording;
+    for (const problem of problems) recording.note(`heal: ${problem}`);
+    // Simulated links always heal, so silence on them is the system's.
+    if (!linksHealed && !this.#isVirtual)
+      recording.cut({ reason: `the links were not seen to heal: ${problems.join("; ")}`, cause: "infrastructure" });
+    const refused = this.#runtime.inside?.refused() ?? reported;
+    for (const { node, reason } of refused)
+      recording.record({ type: "node", node, what: "refused", expected: true, detail: { reason } });
+    return new Set(refused.map(({ node }) => node));
+  }
+
+  #createExecutor(loop: RunLoop, recorder: Recorder): Executor {
+    const { plan, system } = this.input;
+    const { in_flight_at_fault: inFlight, called_during_fault: leastCalled = 0 } = plan.floors;
+    const load = { underWay: () => loop.operationsUnderWay, called: () => loop.counts.called, leastCalled };
+    const { nowMs, delay } = this.#freeze ?? this.#runtime;
+    const options: Parameters<typeof createExecutor>[0] = {
+      cluster: this.#freeze?.guarded(this.cluster) ?? this.cluster,
+      nowMs,
+      delay,
+      faults: plan.nemesis.faults,
+      kinds: kindsWith(system.faults),
+      random: createRandom(plan.seed, "nemesis"),
+      limits: limitsOf(system.timing),
+      groups: this.#watch.groups,
+      leaderOf: this.#watch.leaderOf,
+      record: (event) => this.#recording.record(event),
+      clients: loop.clients,
+      // A schedule without such floors keeps to its times: a script may count on them.
+      ...(inFlight === undefined && leastCalled === 0 ? {} : { load }),
+    };
+    return swarmOf(this.input, options, recorder, this.#watch) ?? createExecutor(options);
+  }
+}

@@ -1,0 +1,77 @@
+// The runtime of every cluster on the real clock: timers, clients over sockets, and the admin ports.
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { sampleStatus, type Address, type Cluster, type Runtime, type System } from "../../cluster/index.js";
+import { systemClock } from "../../history/index.js";
+import { delayWithTimer } from "../../nemesis/index.js";
+import type { Recording } from "../recording.js";
+import { writeJson } from "../stored-runs/store.js";
+import { createRealDriver } from "./real-driver.js";
+import { recordLag } from "./runner-lag.js";
+
+/** `addresses.json` of a run under way: where its nodes listen for clients. */
+export interface RunAddresses {
+  readonly client: Readonly<Record<string, Address>>;
+}
+
+const usualEveryMs = 100;
+/** `ClusterView` ignores a status after a second. */
+const longestEveryMs = 500;
+const idleMs = 20;
+const pageTimeoutMs = 5000;
+
+export function realRuntime(cluster: Cluster, system: System, directory: string, recording: Recording): Runtime {
+  const { messages } = cluster;
+  const addressesFile = join(directory, "addresses.json");
+  const stop = new AbortController();
+  let clock = systemClock();
+  let sampling = Promise.resolve();
+  let lag: ReturnType<typeof recordLag> | null = null;
+  const driver = createRealDriver({
+    system,
+    clientAddress: (node) => cluster.clientAddress(node),
+    connect: messages?.clientOf.bind(messages),
+    now: () => clock(),
+    signal: new AbortController().signal,
+  });
+  return {
+    nowMs: () => performance.now(),
+    delay: delayWithTimer,
+    sample(take) {
+      const client = Object.fromEntries(cluster.nodes.map((node) => [node, cluster.clientAddress(node)]));
+      writeJson(addressesFile, { client } satisfies RunAddresses);
+      sampling = sampleStatus({
+        cluster,
+        directory,
+        everyMs: Math.min(longestEveryMs, system.timing.statusEveryMs ?? usualEveryMs),
+        signal: stop.signal,
+        nowNs: () => clock(),
+        onSample: (sample) => take([sample]),
+        onTrouble: recording.note,
+      });
+    },
+    idle: () => delayWithTimer(idleMs, stop.signal),
+    begin() {
+      clock = systemClock();
+      messages?.loadBegins(clock);
+      return driver;
+    },
+    async drive(phases) {
+      lag = recordLag((record) => recording.record(record));
+      // A real run cannot be repeated, so what it has recorded is judged even after an error.
+      await phases().catch((error: unknown) => recording.cutByError(error));
+      driver.close();
+      lag.stop();
+      if (messages !== undefined)
+        recording.record({ type: "runner", what: "note", detail: { messages: messages.counts() } });
+    },
+    loadOver: () => lag?.loadOver(),
+    decisions: async (node, group, from) =>
+      (await system.decisions?.(cluster.adminAddress(node), group, from, AbortSignal.timeout(pageTimeoutMs))) ?? [],
+    async end() {
+      rmSync(addressesFile, { force: true });
+      stop.abort();
+      await sampling;
+    },
+  };
+}
