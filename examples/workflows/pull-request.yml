@@ -9,8 +9,6 @@ jobs:
     timeout-minutes: 10
     steps:
       - uses: actions/checkout@v4
-        with:
-          fetch-depth: 0 # so that a violation can be run on the commit that the change began from
       - uses: actions/setup-node@v4
         with:
           node-version: 20
