@@ -120,7 +120,7 @@ export {
   type BisectReport,
   type CommitEntry,
 } from "./bisect/bisect.js";
-export { lookAtCommits, SeedThreads } from "./bisect/seed-threads.js";
+export { lookAtCommits } from "./bisect/look-at-commit.js";
 export { wilson, type Interval } from "./bisect/rates.js";
 export { readFailure } from "./bisect/failure.js";
 export { Repository, short, type Commit } from "./bisect/repository.js";

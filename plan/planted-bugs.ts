@@ -27,6 +27,10 @@ export function withKnownBad<Choice extends BuildChoice>(plan: Choice, knownBad:
   return (settings === "" ? rest : { ...rest, settings }) as Choice;
 }
 
+/** The options of `minos run` that choose a known-bad build; none for null. */
+export const flagsOfKnownBad = (knownBad: string | null): readonly string[] =>
+  knownBad === null ? [] : [isModule(knownBad) ? "--system" : "--mutant", knownBad];
+
 /** The planted bug or the patch that a plan names, or null. */
 export const knownBadOf = ({ system, settings }: BuildChoice): string | null =>
   system === "store" ? bugOf(settings) : null;

@@ -38,6 +38,9 @@ export function isPath(word: string): boolean {
 /** Whether the word is the path of a system's module, not of a patch. */
 export const isModule = (word: string): boolean => isPath(word) && !word.endsWith(".json");
 
+/** Whether a stored plan runs in virtual time. */
+export const isSimulated = ({ on }: { readonly on: string }): boolean => on === "simulation";
+
 /** The system's simulated nodes. Throws UsageError if it has none. */
 export async function deterministicOf(system: System): Promise<DeterministicSystem> {
   const deterministic = await system.deterministic?.();

@@ -4,20 +4,23 @@ import { dirname, join, relative } from "node:path";
 import { describe, test, type TestContext } from "vitest";
 import {
   allowingCode,
+  batch,
   campaignOf,
+  classesOf,
   cellFlags,
   cellTitle,
+  exitCodes,
   parseDuration,
   type CampaignFile,
   type Cell,
   type PlanFields,
-  type RunDocument,
+  readPlanFields,
+  type RunSummary,
   asTyped,
   quoted,
 } from "../campaign/index.js";
 import { scratchFolder } from "../cluster/index.js";
 import { attachmentLines, type RunAttachment } from "./attach.js";
-import { runMinos, type MinosEnded } from "./minos-process.js";
 
 /** The fields of a campaign file (`docs/campaigns.md`) that vitest does not control itself. */
 export interface CampaignTests extends Pick<CampaignFile, "plan" | "matrix" | "exclude"> {
@@ -52,37 +55,35 @@ async function performCell(cell: Cell, plan: PlanFields, store: string, context:
   try {
     const planFile = join(folder, "plan.json");
     writeFileSync(planFile, JSON.stringify(plan));
-    const words = ["run", "--plan", planFile, "--allow-code", ...cellFlags(cell), "--store", store, "--json"];
-    const ended = await runMinos(words, context.signal);
-    const attachment = attachmentOf(ended.document, { ...plan, mutant: cell.mutant ?? plan["mutant"] });
-    if (attachment !== null) context.task.meta.minos = attachment;
-    const why = whyNotValid(ended);
-    if (why === null) return;
-    throw new Error([...why, "", ...(attachment === null ? [] : attachmentLines(attachment))].join("\n"));
+    const words = ["--plan", planFile, "--allow-code", ...cellFlags(cell), "--store", store];
+    for await (const [, run] of batch([{ words }], { workers: 1, signal: context.signal })) {
+      const attachment = attachmentOf(run);
+      if (attachment !== null) context.task.meta.minos = attachment;
+      const why = whyNotValid(run);
+      if (why === null) return;
+      throw new Error([...why, "", ...(attachment === null ? [] : attachmentLines(attachment))].join("\n"));
+    }
+    throw new Error("the test ended before its run began");
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
 }
 
 /** Null: there was no run. */
-function attachmentOf(document: RunDocument | null, plan: PlanFields): RunAttachment | null {
-  if (document?.seed === undefined || document.report === undefined) return null;
-  const { seed, report } = document;
+function attachmentOf({ seed, report }: RunSummary): RunAttachment | null {
+  if (seed === undefined || report === undefined) return null;
   // The stored plan holds everything that was drawn from the seed.
   const planFile = relative(process.cwd(), join(dirname(report), "plan.json"));
-  return { seed, report, again: asTyped(allowingCode(`minos run --plan ${quoted(planFile)}`, plan)) };
+  const again = allowingCode(`minos run --plan ${quoted(planFile)}`, readPlanFields(planFile));
+  return { seed, report, again: asTyped(again) };
 }
 
-/** The lines of a failure; null only if both the verdict and the exit code say valid. */
-export function whyNotValid({ exitCode, document, stderrTail }: MinosEnded): readonly string[] | null {
-  if (document?.valid === true && exitCode === 0) return null;
-  if (document?.error !== undefined) return [`minos did not run: ${document.error.message}`];
-  if (document?.valid === undefined || document.valid === true)
-    return [`minos crashed (exit code ${exitCode ?? "none"}); the end of what it said:`, stderrTail];
-  const { summary = "", violations = [], unknown = [] } = document;
-  if (document.valid === false) {
-    const classes = [...new Set(violations.map((violation) => violation.class))].join(", ");
-    return [`violation: ${classes}`, summary];
-  }
-  return [`unknown: ${summary}`, ...unknown.map(({ code, sentence }) => `  ${code}: ${sentence}`)];
+/** The lines of a failure; null for a valid run. */
+export function whyNotValid(run: RunSummary): readonly string[] | null {
+  const { valid, summary, unknown = [], stderr_tail: tail } = run;
+  if (run.exit_code === exitCodes.usage) return [`minos did not run: ${summary}`];
+  if (valid === undefined) return [`minos crashed: ${summary}`, String(tail)];
+  if (valid === "unknown")
+    return [`unknown: ${summary}`, ...unknown.map(({ code, sentence }) => `  ${code}: ${sentence}`)];
+  return valid ? null : [`violation: ${classesOf(run).join(", ")}`, summary];
 }

@@ -1,6 +1,7 @@
 // Tests the matchers on valid, violating and undecidable histories, also negated.
 import { expect, test } from "vitest";
-import { quoted, type RunDocument } from "../campaign/index.js";
+import { summaryOfAnswer } from "../campaign/batch/process.js";
+import { quoted, type RunSummary } from "../campaign/index.js";
 import { checkSet, type RecordedOperation } from "../checker/index.js";
 import { whyNotValid } from "./campaign.js";
 import { quotedPattern } from "./attach.js";
@@ -81,11 +82,11 @@ test("a value that is not a history is an error", () => {
 });
 
 test("a run counts only when its verdict is true and its exit code says so", () => {
-  const of = (exitCode: number | null, document: RunDocument | null): readonly string[] | null =>
-    whyNotValid({ exitCode, document, stderrTail: "the end" });
+  const of = (code: number | null, document: Partial<RunSummary> | null): readonly string[] | null =>
+    whyNotValid(summaryOfAnswer({ code, document, stderrTail: "the end" }, 1));
   expect(of(0, { valid: true })).toBeNull();
   expect(of(255, { valid: true })?.[0]).toMatch(/crashed/);
-  expect(of(null, null)).toEqual(["minos crashed (exit code none); the end of what it said:", "the end"]);
+  expect(of(null, null)).toEqual([expect.stringMatching(/^minos crashed: .*a signal/), "the end"]);
   expect(
     of(1, {
       valid: false,

@@ -6,7 +6,7 @@ import { tickAtEachLook } from "../../test/testing/clock.js";
 import { bisect, type BisectReport, type LookAtCommit } from "./bisect.js";
 import type { Failure } from "./failure.js";
 import type { Commit } from "./repository.js";
-import type { SeedResult } from "./seed-messages.js";
+import type { SeedResult } from "./tally.js";
 import { cases, isNightly } from "../../test/testing/cases.js";
 
 interface World {
@@ -40,11 +40,11 @@ function search(random: Random, world: World, budgetMs = 600_000): Promise<Bisec
     known.set(name, result);
     return result;
   };
-  const lookAt: LookAtCommit = async ({ hash }, { nextSeed, onResult, untilMs }) => {
+  const lookAt: LookAtCommit = async ({ hash }, look) => {
     const commit = Number(hash);
-    if (world.broken?.has(commit) === true) return { kind: "unfit", reason: "it does not build" };
-    while (performance.now() < untilMs) if (onResult(resultOf(commit, nextSeed() ?? null)) !== false) break;
-    return { kind: "done" };
+    if (world.broken?.has(commit) === true) return "it does not build";
+    for (const seed of look.seeds) if (look.isDecidedBy(resultOf(commit, seed))) break;
+    return null;
   };
   const observer = { progress: () => undefined, decided: () => undefined };
   const { signal } = new AbortController();

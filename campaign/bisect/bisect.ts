@@ -3,10 +3,8 @@
 // answer is wrong with a probability of at most 1 %. Finally, the two neighbours are checked again.
 import { nextStep, rangeOf, type CommitState } from "./commit-search.js";
 import type { Failure } from "./failure.js";
-import type { Looked, LookOptions } from "./seed-threads.js";
 import { chanceOfSilence, silenceNeeded, surelyAtLeast, wilson, type Interval, type Shown } from "./rates.js";
 import { short, type Commit } from "./repository.js";
-import type { SeedResult } from "./seed-messages.js";
 import {
   isBad,
   isHopeless,
@@ -16,6 +14,7 @@ import {
   tallyOf,
   withFingerprints,
   withResult,
+  type SeedResult,
   type Tally,
 } from "./tally.js";
 
@@ -32,8 +31,15 @@ export interface BisectInput {
   readonly observer: BisectObserver;
 }
 
-/** Runs seeds on the system of a commit. `unfit`: it cannot be built or run. */
-export type LookAtCommit = (commit: Commit, options: Omit<LookOptions, "system">) => Promise<Looked>;
+/** Runs seeds on the system of a commit. Resolves with the reason if it cannot be built or run, else with null. */
+export type LookAtCommit = (commit: Commit, look: Look) => Promise<string | null>;
+
+export interface Look {
+  /** Null stands for the recorded run. The list ends when the results so far are enough. */
+  readonly seeds: Iterable<number | null>;
+  /** Receives each result. True: do not wait for the runs under way. */
+  isDecidedBy(result: SeedResult): boolean;
+}
 
 export interface BisectObserver {
   progress(progress: BisectProgress): void;
@@ -286,18 +292,19 @@ class Bisection {
     const beganMs = performance.now();
     this.#tried.add(suspect);
     this.#progress(suspect, "building");
-    let tryRecorded = isSimulated && suspect.tally.recorded === null;
-    const looked = await lookAt(suspect.commit, {
-      untilMs: this.#beganMs + budgetMs,
-      nextSeed: () => {
-        if (!tryRecorded) return nextSeed();
-        tryRecorded = false;
-        return null;
-      },
-      onResult: (result) => {
+    const untilMs = this.#beganMs + budgetMs;
+    let isEnough: boolean | "at once" = false;
+    const seeds = function* () {
+      if (isSimulated && suspect.tally.recorded === null && performance.now() <= untilMs) yield null;
+      while (isEnough === false && performance.now() <= untilMs) yield nextSeed();
+    };
+    const reason = await lookAt(suspect.commit, {
+      seeds: seeds(),
+      isDecidedBy: (result) => {
         suspect.add(result, this.#failure);
         this.#progress(suspect, what);
-        return enough(result);
+        isEnough = enough(result) || isEnough;
+        return isEnough === "at once";
       },
     });
     suspect.tookMs += performance.now() - beganMs;
@@ -305,9 +312,9 @@ class Bisection {
       this.#failure = withFingerprints(this.#failure, suspect.results);
       suspect.countAgain(this.#failure);
     }
-    if (looked.kind === "done") return true;
+    if (reason === null) return true;
     suspect.state = "untestable";
-    suspect.reason = looked.reason;
+    suspect.reason = reason;
     this.#report(suspect);
     return false;
   }

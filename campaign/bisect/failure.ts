@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { UsageError } from "../../run/exit-code.js";
 import { checkedPlan } from "../../plan/foreign-plan.js";
+import { classesOf } from "../batch/run-summary.js";
 import { readReplayFile } from "../hunt/replay-file.js";
 import type { Plan } from "../../run/plan.js";
 import { readJson, runDirectoryAt } from "../../run/stored-runs/store.js";
@@ -18,11 +19,6 @@ export interface RecordedFailure {
   readonly plan: Plan;
   readonly failure: Failure;
   readonly summary: string;
-}
-
-export interface SeenViolation {
-  readonly class: string;
-  readonly fingerprint: string;
 }
 
 /** Reads a replay file, or the folder of a stored run or regression. Throws UsageError. */
@@ -50,12 +46,6 @@ function ofStoredRun(path: string): RecordedFailure {
   const { valid, violations, summary } = readStoredVerdict(runDirectoryAt(path));
   if (valid !== false) throw new UsageError(`${path} holds no violation: there is nothing to look for`, summary);
   if (plan.canary !== undefined) throw new UsageError(`${path}: its clients lied, and the system is not to blame`);
-  return { plan, summary, failure: failureOf(violations) };
-}
-
-export function failureOf(violations: readonly SeenViolation[]): Failure {
-  return {
-    classes: [...new Set(violations.map((one) => one.class))],
-    fingerprints: [...new Set(violations.map(({ fingerprint }) => fingerprint))],
-  };
+  const fingerprints = [...new Set(violations.map(({ fingerprint }) => fingerprint))];
+  return { plan, summary, failure: { classes: classesOf({ violations }), fingerprints } };
 }

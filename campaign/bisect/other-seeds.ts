@@ -8,46 +8,42 @@ import { backendNamed } from "../../plan/names.js";
 import { withKnownBad } from "../../plan/planted-bugs.js";
 import { nemesisNamed } from "../../plan/nemeses.js";
 import { scheduleLimits } from "../../run/prepare.js";
-import { deterministicOf } from "../../plan/systems.js";
+import { deterministicOf, isSimulated } from "../../plan/systems.js";
 
 /** Runs on busy machines count despite their lag. */
 const floors: Plan["floors"] = { ...noFloors, max_runner_lag_ms: 600_000 };
 
-/** The recorded plan for the given system, without a planted bug. */
-export function sameSeed(plan: Plan, system: System): Plan {
+/**
+ * Gives the plan of a seed on this system, or for null the recorded plan itself, without a planted bug.
+ * Rejects if the system cannot run the recorded plan.
+ */
+export async function plansLike(plan: Plan, system: System): Promise<(seed: number | null) => Plan> {
+  const refusal = system.refuses(plan.nodes, plan.replication);
+  if (refusal !== null) throw new Error(refusal);
   const { floors_not_asked: _, ...rest } = withKnownBad(plan, null);
-  return { ...rest, system: system.name, build: system.buildHash, floors };
-}
-
-export async function otherSeed(plan: Plan, seed: number, system: System): Promise<Plan> {
-  const same = sameSeed(plan, system);
-  if (plan.nemesis.name !== swarmName)
-    return { ...same, seed, nemesis: { ...plan.nemesis, faults: await scheduleOf(plan, seed, system) } };
-  // A replay file was shrunk, so other seeds use full hunt plans again.
-  const deterministic = await deterministicOf(system);
-  const timeLimitMs = Math.max(usualLoad.timeLimitMs, plan.time_limit_ms);
-  return huntPlan(seed, {
-    system,
-    deterministic,
-    timeLimitMs,
-    ratePerS: plan.rate_per_s,
-    ...loadOf(plan),
-  });
-}
-
-/** Redraws the schedule if the old seed generated it. Keeps a schedule that the user wrote. */
-async function scheduleOf(plan: Plan, seed: number, system: System): Promise<Plan["nemesis"]["faults"]> {
-  const { faults, name } = plan.nemesis;
-  const limits = await scheduleLimits({ plan, system, on: backendNamed(plan.on, system) });
-  try {
-    const nemesis = nemesisNamed(name, system);
-    return isDeepStrictEqual(plain(nemesis.draw(plan.seed, limits)), plain(faults))
-      ? nemesis.draw(seed, limits)
-      : faults;
-  } catch {
-    // The name draws nothing here, so the schedule was written.
-    return faults;
+  const same = { ...rest, system: system.name, build: system.buildHash, floors };
+  const deterministic = isSimulated(plan) ? await deterministicOf(system) : null;
+  if (deterministic !== null && plan.nemesis.name === swarmName) {
+    // A replay file was shrunk, so other seeds use full hunt plans again.
+    const timeLimitMs = Math.max(usualLoad.timeLimitMs, plan.time_limit_ms);
+    const base = { system, deterministic, timeLimitMs, ratePerS: plan.rate_per_s, ...loadOf(plan) };
+    return (seed) => (seed === null ? same : huntPlan(seed, base));
   }
+  const limits = await scheduleLimits({ plan, system, on: backendNamed(plan.on, system) });
+  const { faults, name } = plan.nemesis;
+  /** Redraws the schedule if the old seed generated it. Keeps a schedule that the user wrote. */
+  const faultsOf = (seed: number): typeof faults => {
+    try {
+      const nemesis = nemesisNamed(name, system);
+      return isDeepStrictEqual(plain(nemesis.draw(plan.seed, limits)), plain(faults))
+        ? nemesis.draw(seed, limits)
+        : faults;
+    } catch {
+      // The name draws nothing here, so the schedule was written.
+      return faults;
+    }
+  };
+  return (seed) => (seed === null ? same : { ...same, seed, nemesis: { ...plan.nemesis, faults: faultsOf(seed) } });
 }
 
 const plain = (value: unknown): unknown => JSON.parse(JSON.stringify(value));

@@ -64,18 +64,17 @@ test("a module is rebuilt from its commit with the working copy's packages, and 
   const build = <T>(prepare: string, use: (at: SystemAtCommit) => T): Promise<T> =>
     withSystemAt({ repository: made, commit, system, prepare, signal }, async (at) => use(at));
   const path = await build("ls node_modules/dependency && cp src/system.txt built.js", (at) => {
-    if (at.kind !== "system" || at.reference.kind !== "named") throw new Error(JSON.stringify(at));
-    expect(readFileSync(at.reference.name, "utf8")).toBe("old");
-    return at.reference.name;
+    if ("reason" in at) throw new Error(JSON.stringify(at));
+    expect(readFileSync(at.system, "utf8")).toBe("old");
+    return at.system;
   });
   expect(existsSync(dirname(path))).toBe(false);
   expect(git("status", "--porcelain")).toBe(before);
   const failed = await build("echo its last words; exit 3", (at) => at);
   expect(failed).toEqual({
-    kind: "does not build",
     reason: expect.stringMatching(/ended with 3\nits last words/) as unknown,
   });
-  expect(await build("true", (at) => at)).toEqual({ kind: "does not build", reason: "it has no built.js" });
+  expect(await build("true", (at) => at)).toEqual({ reason: "it has no built.js" });
 });
 
 test("a commit finds no package in the temporary folder, and cleaning finds the commits of dead processes", async () => {

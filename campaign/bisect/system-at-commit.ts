@@ -3,24 +3,15 @@ import { spawn } from "node:child_process";
 import { existsSync, mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { dirname, join, relative, sep } from "node:path";
 import { messageOf } from "../../history/index.js";
-import { projectFolder, scratchFolder, type System } from "../../cluster/index.js";
+import { projectFolder, scratchFolder } from "../../cluster/index.js";
 import { UsageError } from "../../run/exit-code.js";
-import type { Plan } from "../../run/plan.js";
-import { withKnownBad } from "../../plan/planted-bugs.js";
-import { buildSystem, storeBuiltIn } from "../../system/index.js";
-import { isPath, systemNamed } from "../../plan/systems.js";
+import { buildSystem } from "../../system/index.js";
+import { isPath } from "../../plan/systems.js";
+import type { Build } from "../batch/build.js";
 import type { Commit, Repository } from "./repository.js";
 
-/** What a thread needs to load a system. */
-export type SystemReference =
-  /** The value of `--system`: the shipped store, or the path of a module. */
-  | { readonly kind: "named"; readonly name: string }
-  /** Our store, built from the sources of a commit. */
-  | { readonly kind: "build"; readonly directory: string };
-
-export type SystemAtCommit =
-  | { readonly kind: "system"; readonly reference: SystemReference }
-  | { readonly kind: "does not build"; readonly reason: string };
+/** `reason` says why the commit does not build. */
+export type SystemAtCommit = Build | { readonly reason: string };
 
 export interface SystemAtCommitInput {
   readonly repository: Repository;
@@ -36,13 +27,6 @@ export interface SystemAtCommitInput {
 const storeSources = "system";
 const prepareTimeoutMs = 15 * 60_000;
 const tailLength = 2_000;
-
-export function loadSystem(reference: SystemReference, plan: Plan): Promise<System> {
-  const { on, settings } = withKnownBad(plan, null);
-  return reference.kind === "build"
-    ? storeBuiltIn(reference.directory, { settings })
-    : systemNamed(reference.name, { on, settings });
-}
 
 /**
  * Calls `use` with the system of a commit, then removes its files. Throws UsageError if the system
@@ -70,19 +54,19 @@ async function make(input: SystemAtCommitInput, folder: string): Promise<SystemA
       const directory = join(folder, "build");
       const moved = join(tree, "store");
       await buildSystem({ sourceDirectory: existsSync(moved) ? moved : tree, outDirectory: directory });
-      return { kind: "system", reference: { kind: "build", directory } };
+      return { system, directory };
     }
     const path = pathWithin(repository, system);
     await repository.checkOut(commit, tree, null);
     linkPackages(repository.root, tree, dirname(path));
     if (prepare !== null) await perform(prepare, tree, signal);
-    if (!existsSync(join(tree, path))) return { kind: "does not build", reason: `it has no ${path}` };
-    return { kind: "system", reference: { kind: "named", name: join(tree, path) } };
+    if (!existsSync(join(tree, path))) return { reason: `it has no ${path}` };
+    return { system: join(tree, path) };
   } catch (error) {
     signal.throwIfAborted();
     if (error instanceof UsageError) throw error;
     const message = messageOf(error);
-    return { kind: "does not build", reason: firstLines(message.replaceAll(join(tree, "/"), "")) };
+    return { reason: firstLines(message.replaceAll(join(tree, "/"), "")) };
   }
 }
 

@@ -1,18 +1,17 @@
 // Tests how runs are counted, and how a failure gets its fingerprints.
 import { expect, test } from "vitest";
 import type { Failure } from "./failure.js";
-import type { SeedResult } from "./seed-messages.js";
-import { isBad, isHopeless, tallyOf, withFingerprints } from "./tally.js";
+import { isBad, isHopeless, tallyOf, withFingerprints, type SeedResult } from "./tally.js";
 
 const ran = (seed: number | null, valid: SeedResult["valid"], ...fingerprints: readonly string[]): SeedResult => {
   const violations = fingerprints.map((fingerprint) => ({ class: "stale read" as const, fingerprint }));
-  return { seed, valid, violations, summary: "" };
+  return { seed, ...(valid === undefined ? {} : { valid }), violations, summary: "" };
 };
 const byFingerprint: Failure = { classes: ["stale read"], fingerprints: ["get"] };
 const byClass: Failure = { classes: ["stale read"], fingerprints: null };
 
 test("another failure of the same class, an unknown verdict and a crash are inconclusive", () => {
-  const results = [ran(1, false, "get"), ran(2, false, "cas"), ran(3, "unknown"), ran(4, "threw"), ran(5, true)];
+  const results = [ran(1, false, "get"), ran(2, false, "cas"), ran(3, "unknown"), ran(4, undefined), ran(5, true)];
   expect(tallyOf(results, byFingerprint)).toEqual({ shown: 1, silent: 1, other: 1, unknown: 2, recorded: null });
   const others = Array.from({ length: 40 }, (_, seed) => ran(seed, false, "cas"));
   expect(isBad(tallyOf(others, byFingerprint))).toBe(false);

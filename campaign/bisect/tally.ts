@@ -1,7 +1,13 @@
 // Counts the results of one commit. Pure.
+import type { RunSummary, SeenViolation } from "../batch/run-summary.js";
 import type { Failure } from "./failure.js";
 import type { Shown } from "./rates.js";
-import type { SeedResult } from "./seed-messages.js";
+
+/** The result of one seed, or of the recorded run for null. */
+export interface SeedResult extends Pick<RunSummary, "valid" | "summary"> {
+  readonly seed: number | null;
+  readonly violations?: readonly Pick<SeenViolation, "class" | "fingerprint">[];
+}
 
 export interface Tally {
   readonly shown: number;
@@ -20,7 +26,7 @@ export interface Tally {
 export const nothingSeen: Tally = { shown: 0, silent: 0, other: 0, unknown: 0, recorded: null };
 
 /** Whether a run shows this particular failure. */
-export function shows({ valid, violations }: SeedResult, { classes, fingerprints }: Failure): boolean {
+export function shows({ valid, violations = [] }: SeedResult, { classes, fingerprints }: Failure): boolean {
   if (valid !== false) return false;
   return violations.some((one) => fingerprints?.includes(one.fingerprint) ?? classes.includes(one.class));
 }
@@ -55,7 +61,7 @@ export function isHopeless({ shown, silent, other, unknown }: Tally, patience: n
  */
 export function withFingerprints(failure: Failure, results: readonly SeedResult[]): Failure {
   if (failure.fingerprints !== null) return failure;
-  const ofClasses = ({ violations }: SeedResult): Failure => {
+  const ofClasses = ({ violations = [] }: SeedResult): Failure => {
     const ours = violations.filter((one) => failure.classes.includes(one.class));
     return { ...failure, fingerprints: [...new Set(ours.map(({ fingerprint }) => fingerprint))] };
   };

@@ -7,12 +7,12 @@ import { UsageError } from "../../run/exit-code.js";
 import { checkedPlan, refuseCode } from "../../plan/foreign-plan.js";
 import { readReplayFile, unpackPlan } from "../hunt/replay-file.js";
 import type { Plan } from "../../run/plan.js";
-import { isModule, isPath } from "../../plan/systems.js";
+import { isModule, isPath, isSimulated } from "../../plan/systems.js";
 import { readJson, writeJson } from "../../run/stored-runs/store.js";
 import { makeCampaign } from "./campaign-regression.js";
 import { makePerformance } from "./performance-regression.js";
 import type { MeasureName } from "./measures.js";
-import type { CiSurroundings } from "./regression-run.js";
+import type { CiSurroundings } from "./cluster-runs.js";
 import { regressionFolder, writeRegression, type MadeRegression, type RegressionFile } from "./regressions.js";
 import { makeSchedule } from "./schedule-regression.js";
 
@@ -60,9 +60,7 @@ async function makeOfPlan(source: Plan, knownBad: string, folder: string, input:
   const stored = isPatch ? basename(knownBad) : isPath(knownBad) ? relative(folder, knownBad) : knownBad;
   const patches = isPatch ? [{ name: stored, from: knownBad }] : [];
   const plan: Plan = { ...withKnownBad(source, null), build: null };
-  const { on, seed } = plan;
-  if (on === "stdio") throw new UsageError("a run of a program cannot be a regression");
-  if (measure === null && on === "simulation") {
+  if (measure === null && isSimulated(plan)) {
     const { file, beside } = await makeSchedule(from, plan, { knownBad, stored });
     return { file, beside: [...patches, ...beside] };
   }
@@ -72,9 +70,9 @@ async function makeOfPlan(source: Plan, knownBad: string, folder: string, input:
     const planFile = join(temporary, "plan.json");
     writeJson(planFile, plan);
     const file =
-      measure === null && on !== "simulation"
-        ? await makeCampaign(from, { on: on as "local" | "docker", seed, planFile, knownBad }, input)
-        : await makePerformance(from, { plan, planFile, knownBad, measure: measure ?? "latency" }, input);
+      measure === null
+        ? await makeCampaign(from, { seed: plan.seed, planFile, knownBad }, input)
+        : await makePerformance(from, { plan, planFile, knownBad, measure }, input);
     return {
       file: { ...file, known_bad: stored } as RegressionFile,
       beside: [...patches, { name: "plan.json", json: plan }],

@@ -2,8 +2,8 @@
 // valid. Real runs depend on chance, so the known-bad build must fail only once.
 import { join } from "node:path";
 import { UsageError } from "../../run/exit-code.js";
-import { runOnCluster, type ClusterRun } from "./cluster-runs.js";
-import type { CiSurroundings } from "./regression-run.js";
+import { classesOf } from "../batch/run-summary.js";
+import { runOnCluster, type CiSurroundings, type ClusterRun } from "./cluster-runs.js";
 import { knownBadIn, type CampaignRegression, type RegressionFile } from "./regressions.js";
 import { reasonOf, type Outcome } from "./trial.js";
 
@@ -11,18 +11,17 @@ export async function performCampaignRegression(
   regression: CampaignRegression,
   surroundings: CiSurroundings,
 ): Promise<Outcome> {
-  const { folder, on, seeds, known_bad: name, classes } = regression;
+  const { folder, seeds, known_bad: name, classes } = regression;
   const planFile = join(folder, "plan.json");
   const now: Outcome[] = [];
-  for (const seed of seeds)
-    now.push((await runOnCluster({ planFile, on, seed, knownBad: null }, surroundings)).outcome);
+  for (const seed of seeds) now.push((await runOnCluster({ planFile, seed, knownBad: null }, surroundings)).outcome);
   const current = outcomeOfCurrent(now);
   if (current !== null) return current;
   const bad: Outcome[] = [];
   for (const seed of seeds) {
-    const ended = await runOnCluster({ planFile, on, seed, knownBad: knownBadIn(regression) }, surroundings);
+    const ended = await runOnCluster({ planFile, seed, knownBad: knownBadIn(regression) }, surroundings);
     bad.push(ended.outcome);
-    if (ended.classes.some((one) => classes.includes(one)))
+    if (classesOf(ended.run).some((one) => classes.includes(one)))
       return { kind: "held", why: `${name} is still convicted, in run ${bad.length}`, runs: now.length };
   }
   const starved = bad.find(({ kind }) => kind === "starved");
@@ -61,7 +60,7 @@ export async function makeCampaign(
   { seed: first, ...run }: ClusterRun & { readonly knownBad: string },
   surroundings: CiSurroundings,
 ): Promise<RegressionFile> {
-  const { on, knownBad } = run;
+  const { knownBad } = run;
   const seeds = Array.from({ length: tries }, (_, place) => first + place);
   const beganMs = performance.now();
   const classes = new Set<string>();
@@ -70,11 +69,11 @@ export async function makeCampaign(
   for (const seed of seeds) {
     const now = await runOnCluster({ ...run, seed, knownBad: null }, surroundings);
     if (now.outcome.kind !== "held") throw new UsageError(...whyCurrentFails(from, now.outcome));
-    const { outcome, classes: shown } = await runOnCluster({ ...run, seed }, surroundings);
+    const { outcome, run: ended } = await runOnCluster({ ...run, seed }, surroundings);
     if (outcome.kind !== "violated") continue;
     convicted += 1;
     title ||= outcome.violation.sentence;
-    for (const one of shown) classes.add(one);
+    for (const one of classesOf(ended)) classes.add(one);
   }
   const tookMs = Math.ceil(performance.now() - beganMs);
   if (convicted < leastConvicted)
@@ -88,7 +87,6 @@ export async function makeCampaign(
     kind: "campaign",
     title,
     took_ms: tookMs,
-    on,
     known_bad: knownBad,
     classes: [...classes],
     seeds,

@@ -5,7 +5,7 @@ import { lieKinds, lieNames, whyNotApplicable, type LieName } from "../../lies/l
 import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 import { swarmName } from "../../run/simulated/swarm.js";
 import type { Plan } from "../../run/plan.js";
-import { seedPlan, type SimulatedSystem } from "./seed-trials.js";
+import { huntPlan, type HuntBase } from "../hunt/hunt-plan.js";
 import type { Outcome, Trial } from "./trial.js";
 
 /** Duration of one run, measured with the store. */
@@ -16,32 +16,32 @@ const ratePerS = 100;
 const seeds = [1, 2, 3] as const;
 
 /** One trial for each lie that the system's functions allow. */
-export function canaryTrials(simulated: SimulatedSystem): readonly Trial[] {
-  const plan = planOf(simulated, 1);
-  const functions = workloadNamed(plan.workload.name, simulated.system).functions;
+export function canaryTrials(base: HuntBase): readonly Trial[] {
+  const plan = planOf(base, 1);
+  const { functions } = workloadNamed(plan.workload.name, base.system);
   return lieNames
     .filter((lie) => whyNotApplicable(lie, functions) === null)
     .map((lie) => ({
       part: "canary",
-      name: `canary ${lie}${simulated.suffix}`,
+      name: `canary ${lie}`,
       title: `a client lies: ${lieKinds[lie].meaning}`,
       file: null,
       needMs,
-      perform: () => injectLie(simulated, lie),
+      perform: () => injectLie(base, lie),
     }));
 }
 
 /** A plan without faults, so that only the lie can cause a violation. */
-function planOf(simulated: SimulatedSystem, seed: number): Plan {
-  const drawn = seedPlan(simulated, seed, { timeLimitMs: loadMs, ratePerS });
+function planOf(base: HuntBase, seed: number): Plan {
+  const drawn = huntPlan(seed, { ...base, timeLimitMs: loadMs, ratePerS });
   return { ...drawn, nemesis: { name: swarmName, options: {}, faults: [] } };
 }
 
-async function injectLie(simulated: SimulatedSystem, lie: LieName): Promise<Outcome> {
+async function injectLie(base: HuntBase, lie: LieName): Promise<Outcome> {
   let told = 0;
   for (const seed of seeds) {
-    const system = lying(simulated.system, lie);
-    const { verdict } = await simulateAndJudge(planOf(simulated, seed), system, simulated.deterministic);
+    const system = lying(base.system, lie);
+    const { verdict } = await simulateAndJudge(planOf(base, seed), system, base.deterministic);
     const outcome = canaryOf(verdict);
     if (outcome?.caught === true) return { kind: "held", why: `found by ${outcome.caught_by}` };
     told += outcome?.told ?? 0;

@@ -155,7 +155,7 @@ function redLines(result: CiResult, outcome: Extract<Outcome, { kind: "violated"
   return [
     `VIOLATION  ${violation.class} (${violation.fingerprint}) in ${trial.name}: ${trial.title}`,
     violation.sentence,
-    ...(good === null ? [] : [`fault    ${faultLine(violation.timeNs, good)}`]),
+    ...(good === null ? [] : [`fault    ${faultLine(violation.timeNs ?? null, good)}`]),
     `${result.replayFile === null ? "again   " : "replay  "} ${againOf(result) ?? ""}`,
     ...(reportFile === null && good === null
       ? []

@@ -1,59 +1,42 @@
 // Runs a regression's plan on a real cluster, in a separate process.
-import type { Violation } from "../../checker/index.js";
+import { flagsOfKnownBad } from "../../plan/planted-bugs.js";
 import { exitCodes } from "../../run/exit-code.js";
-import { fixedParallel, isStarved } from "../batch/parallel.js";
-import { runCells, type CellResult } from "../many-runs/runs.js";
-import { isModule } from "../../plan/systems.js";
-import type { CiSurroundings } from "./regression-run.js";
+import { batch } from "../batch/batch.js";
+import { isStarved } from "../batch/parallel.js";
+import type { RunSummary } from "../batch/run-summary.js";
 import type { Outcome } from "./trial.js";
+
+/** What runs on real clusters need. */
+export interface CiSurroundings {
+  /** The `minos` program's file: each run is a process of its own. */
+  readonly program: string;
+  readonly storeRoot: string;
+  readonly signal: AbortSignal;
+}
 
 export interface ClusterRun {
   readonly planFile: string;
-  readonly on: "local" | "docker";
   readonly seed: number;
-  /** A value of `--mutant`, or the path of a module; null: the current build. */
+  /** Null: the current build. */
   readonly knownBad: string | null;
 }
 
-export interface EndedRun {
-  /** `held`: it was valid. */
-  readonly outcome: Outcome;
-  /** The classes of the run's violations. */
-  readonly classes: readonly string[];
-  readonly history: string | null;
-}
-
-export async function runOnCluster(run: ClusterRun, surroundings: CiSurroundings): Promise<EndedRun> {
-  const { planFile, on, seed, knownBad } = run;
-  const build = knownBad === null ? [] : [isModule(knownBad) ? "--system" : "--mutant", knownBad];
+/** The outcome `held` means that the run was valid. */
+export async function runOnCluster(
+  { planFile, seed, knownBad }: ClusterRun,
+  { program, storeRoot, signal }: CiSurroundings,
+): Promise<{ readonly outcome: Outcome; readonly run: Partial<RunSummary> }> {
   // A regression is part of the project, like a test.
-  const words = ["--plan", planFile, "--allow-code", ...build];
-  const [result] = await runCells({
-    cells: [{ workload: null, nemesis: null, mutant: null, seed, on }],
-    parallel: fixedParallel(1),
-    program: surroundings.program,
-    flags: () => [...words, "--store", surroundings.storeRoot],
-    signal: surroundings.signal,
-    onResult: () => undefined,
-  });
-  if (result === undefined) return { outcome: { kind: "crashed", why: "interrupted" }, classes: [], history: null };
-  const { violations = [], history } = result.document ?? {};
-  return {
-    outcome: outcomeOf(result, ["minos run", ...words, "--seed", seed, "--on", on].join(" ")),
-    classes: violations.map((one) => one.class),
-    history: typeof history === "string" ? history : null,
-  };
+  const words = ["--plan", planFile, "--allow-code", ...flagsOfKnownBad(knownBad), "--seed", String(seed)];
+  for await (const [, run] of batch([{ words: [...words, "--store", storeRoot] }], { workers: 1, program, signal }))
+    return { outcome: outcomeOf(run, `minos run ${words.join(" ")}`), run };
+  return { outcome: { kind: "crashed", why: "interrupted" }, run: {} };
 }
 
-function outcomeOf({ exitCode, document, stderrTail }: CellResult, again: string): Outcome {
-  const [violation] = (document?.violations ?? []) as readonly Violation[];
-  if (exitCode === exitCodes.violation && violation !== undefined) {
-    const { report } = document ?? {};
+function outcomeOf(run: RunSummary, again: string): Outcome {
+  const { exit_code: exitCode, summary: why, violations: [violation] = [], report } = run;
+  if (exitCode === exitCodes.violation && violation !== undefined)
     return { kind: "violated", violation, good: null, again, ...(report === undefined ? {} : { report }) };
-  }
   if (exitCode === exitCodes.valid) return { kind: "held", why: "valid" };
-  if (exitCode === exitCodes.unknown)
-    return { kind: isStarved(document) ? "starved" : "undecided", why: document?.summary ?? "no verdict" };
-  const lastLine = stderrTail.trim().split("\n").at(-1);
-  return { kind: "crashed", why: document?.error?.message ?? lastLine ?? "it said nothing" };
+  return { kind: exitCode !== exitCodes.unknown ? "crashed" : isStarved(run) ? "starved" : "undecided", why };
 }

@@ -84,7 +84,7 @@ test("one violating run on a cluster fails the regression; the others give its r
     remarks: ["in 1 of 3 runs on a real cluster"],
     report: "report.html",
   });
-  expect(once).toMatchObject({ again: expect.stringMatching(/^minos run --plan .* --seed 6 --on local$/) as unknown });
+  expect(once).toMatchObject({ again: expect.stringMatching(/^minos run --plan .* --seed 6$/) as unknown });
   expect(await perform(cluster(() => "valid").program)).toMatchObject({ kind: "ineffective" });
   const starved = cluster((seed) => (seed === 7 ? "starved" : "valid"));
   expect(await perform(starved.program)).toMatchObject({ kind: "starved", share: 1 / 3 });

@@ -8,11 +8,10 @@ import { UsageError } from "../../run/exit-code.js";
 import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 import type { Plan } from "../../run/plan.js";
 import { withKnownBad } from "../../plan/planted-bugs.js";
-import { deterministicOf, systemNamed } from "../../plan/systems.js";
+import { deterministicOf, isSimulated, systemNamed } from "../../plan/systems.js";
 import { outcomeOfCurrent } from "./campaign-regression.js";
-import { runOnCluster, type ClusterRun } from "./cluster-runs.js";
+import { runOnCluster, type CiSurroundings, type ClusterRun } from "./cluster-runs.js";
 import { figureOf, measures, type MeasuredRun, type MeasureName } from "./measures.js";
-import type { CiSurroundings } from "./regression-run.js";
 import { knownBadIn, processorMsSince, type PerformanceRegression, type RegressionFile } from "./regressions.js";
 import { reasonOf, type Outcome } from "./trial.js";
 import { readJson } from "../../run/stored-runs/store.js";
@@ -34,7 +33,6 @@ interface Figures {
 }
 
 interface Comparison {
-  readonly on: Plan["on"];
   readonly measure: MeasureName;
   readonly seeds: readonly number[];
   readonly plan: Plan;
@@ -44,17 +42,18 @@ interface Comparison {
 
 /** Measures both builds. Returns an outcome instead if a run gives no figure. */
 async function figuresOf(comparison: Comparison, surroundings: CiSurroundings): Promise<Figures | Outcome> {
-  const { on, measure, seeds, knownBad } = comparison;
+  const { plan, planFile, measure, seeds, knownBad } = comparison;
   const now: MeasuredRun[] = [];
   const bad: MeasuredRun[] = [];
-  const runner = await runnerOf(comparison, surroundings);
   // Alternate the builds, so that other load affects both.
   for (const seed of seeds)
     for (const [runs, build] of [
       [now, null],
       [bad, knownBad],
     ] as const) {
-      const run = await runner(seed, build);
+      const run = isSimulated(plan)
+        ? await simulated(withKnownBad({ ...plan, seed }, build))
+        : await real({ planFile, seed, knownBad: build }, surroundings);
       if ("kind" in run) return build === null ? run : ofKnownBad(run, build);
       runs.push(run);
     }
@@ -62,23 +61,13 @@ async function figuresOf(comparison: Comparison, surroundings: CiSurroundings): 
   if (costNow === null || costBad === null)
     return { kind: "undecided", why: "no operation was answered that could be measured" };
   // On a real cluster the slow build is the unit.
-  return on === "simulation" ? { now: costNow, bad: costBad } : { now: costNow / costBad, bad: 1 };
+  return isSimulated(plan) ? { now: costNow, bad: costBad } : { now: costNow / costBad, bad: 1 };
 }
 
 /** A failure of the known-bad build says nothing about the current build. */
 function ofKnownBad(outcome: Outcome, knownBad: string): Outcome {
   const kind = outcome.kind === "starved" ? "starved" : "ineffective";
   return { kind, why: `the known-bad build ${knownBad}: ${reasonOf(outcome)}` };
-}
-
-type Runner = (seed: number, knownBad: string | null) => Promise<MeasuredRun | Outcome>;
-
-async function runnerOf(comparison: Comparison, surroundings: CiSurroundings): Promise<Runner> {
-  const { on, plan, planFile } = comparison;
-  if (on === "stdio") throw new UsageError("a run of a program cannot be a regression");
-  if (on !== "simulation")
-    return (seed, build) => real({ planFile, on: on as "local" | "docker", seed, knownBad: build }, surroundings);
-  return (seed, build) => simulated(withKnownBad({ ...plan, seed }, build));
 }
 
 async function simulated(plan: Plan): Promise<MeasuredRun | Outcome> {
@@ -93,7 +82,8 @@ async function real(run: ClusterRun, surroundings: CiSurroundings): Promise<Meas
   const ended = await runOnCluster(run, surroundings);
   const bad = outcomeOfCurrent([ended.outcome]);
   if (bad !== null) return bad;
-  const document = ended.history === null ? null : readHistory(readFileSync(ended.history));
+  const { history } = ended.run;
+  const document = typeof history === "string" ? readHistory(readFileSync(history)) : null;
   if (document === null || document instanceof Error)
     return { kind: "crashed", why: "a run left no history that can be read" };
   return { operations: document.operations, counts: null };
@@ -103,19 +93,19 @@ export async function performPerformance(
   regression: PerformanceRegression,
   surroundings: CiSurroundings,
 ): Promise<Outcome> {
-  const { folder, on, measure, seeds, baseline, band } = regression;
+  const { folder, measure, seeds, baseline, band } = regression;
   const planFile = join(folder, "plan.json");
   const plan = readJson(planFile) as Plan;
-  const compared = { on, measure, seeds, plan, planFile, knownBad: knownBadIn(regression) };
+  const compared = { measure, seeds, plan, planFile, knownBad: knownBadIn(regression) };
   const figures = await figuresOf(compared, surroundings);
   if ("kind" in figures) return figures;
   const { now, bad } = figures;
-  const comparison = `${words(now, on, measure)}, and was ${words(baseline, on, measure)}: ${percent(now / baseline - 1)}`;
+  const comparison = `${words(now, plan, measure)}, and was ${words(baseline, plan, measure)}: ${percent(now / baseline - 1)}`;
   const change = changeOf(now, baseline, band);
   if (change === "slower")
     return {
       kind: "violated",
-      violation: { class: "slower", fingerprint: `slower/${measure}`, sentence: `It is ${comparison}.`, timeNs: null },
+      violation: { class: "slower", fingerprint: `slower/${measure}`, sentence: `It is ${comparison}.` },
       good: null,
       remarks: [`the band is ${percent(band)}, and ${percent(2 * band)} or more is slower`],
       runs: seeds.length,
@@ -128,19 +118,19 @@ export async function performPerformance(
   if (changeOf(bad, baseline, band) !== "slower")
     return {
       kind: "ineffective",
-      why: `its known-bad build ${regression.known_bad} is not slower any more: ${words(bad, on, measure)}`,
+      why: `its known-bad build ${regression.known_bad} is not slower any more: ${words(bad, plan, measure)}`,
     };
   return { kind: "held", why: comparison, runs: seeds.length };
 }
 
 const percent = (share: number): string => `${share > 0 ? "+" : ""}${(share * 100).toFixed(1)} %`;
-const words = (figure: number, on: Plan["on"], measure: MeasureName): string =>
-  on === "simulation"
+const words = (figure: number, plan: Plan, measure: MeasureName): string =>
+  isSimulated(plan)
     ? `${figure.toFixed(2)} ${measures[measure].unit}`
     : `${figure.toFixed(2)} times what the slow build takes`;
 
 /** Even in simulation, code changes shift elections. Several seeds average that out. */
-const bands = { simulation: 0.05, real: 0.25 } as const;
+const bands = { simulated: 0.05, real: 0.25 } as const;
 const seedCount = 5;
 
 /** Creates a performance regression. Throws UsageError if it would not detect its bug. */
@@ -149,27 +139,25 @@ export async function makePerformance(
   { plan, planFile, knownBad, measure }: Pick<Comparison, "plan" | "planFile" | "knownBad" | "measure">,
   surroundings: CiSurroundings,
 ): Promise<RegressionFile> {
-  const where = plan.on === "simulation" ? "simulation" : "real";
-  const band = bands[where];
+  const band = isSimulated(plan) ? bands.simulated : bands.real;
   const seeds = Array.from({ length: seedCount }, (_, place) => plan.seed + place);
   const [cpu, beganMs] = [process.cpuUsage(), performance.now()];
-  const compared = { on: plan.on, measure, seeds, plan, planFile, knownBad };
+  const compared = { measure, seeds, plan, planFile, knownBad };
   const figures = await figuresOf(compared, surroundings);
-  const tookMs = where === "simulation" ? processorMsSince(cpu) : Math.ceil(performance.now() - beganMs);
+  const tookMs = isSimulated(plan) ? processorMsSince(cpu) : Math.ceil(performance.now() - beganMs);
   if ("kind" in figures) throw new UsageError(`${from} gives no figure: ${reasonOf(figures)}`);
   const { now, bad } = figures;
   if (changeOf(bad, now, band) !== "slower")
     throw new UsageError(
-      `${knownBad} is not clearly slower: ${words(bad, plan.on, measure)}, and the system ${words(now, plan.on, measure)}`,
+      `${knownBad} is not clearly slower: ${words(bad, plan, measure)}, and the system ${words(now, plan, measure)}`,
       `it has to be ${percent(2 * band)} or more, or a regression could not see such a bug`,
     );
   return {
     format: "minos-regression",
     version: 1,
     kind: "performance",
-    title: `An operation takes ${words(now, plan.on, measure)}, and with ${basename(knownBad)} ${words(bad, plan.on, measure)}.`,
+    title: `An operation takes ${words(now, plan, measure)}, and with ${basename(knownBad)} ${words(bad, plan, measure)}.`,
     took_ms: tookMs,
-    on: plan.on as "simulation" | "local" | "docker",
     measure,
     baseline: Number(now.toPrecision(5)),
     band,

@@ -1,20 +1,16 @@
 // The trials of `minos ci`, in order: regressions, canary, fixed seeds, and the commit's seeds.
 import { join } from "node:path";
+import { subjectOf } from "../../plan/planted-bugs.js";
+import { systemNamed } from "../../plan/systems.js";
+import { usualLoad, type HuntBase } from "../hunt/hunt-plan.js";
 import { canaryTrials } from "./canary-trials.js";
 import { performCampaignRegression } from "./campaign-regression.js";
+import type { CiSurroundings } from "./cluster-runs.js";
 import { performPerformance } from "./performance-regression.js";
 import type { Regression } from "./regressions.js";
 import { performSchedule } from "./schedule-regression.js";
-import { commitSeedsTrial, fixedSeedsTrial, simulatedSystems, type SimulatedSystem } from "./seed-trials.js";
-import { parts, type Outcome, type Part, type Trial } from "./trial.js";
-
-/** What runs on real clusters need. */
-export interface CiSurroundings {
-  /** The `minos` program's file: each run is a process of its own. */
-  readonly program: string;
-  readonly storeRoot: string;
-  readonly signal: AbortSignal;
-}
+import { commitSeedsTrial, fixedSeedsTrial } from "./seed-trials.js";
+import type { Outcome, Part, Trial } from "./trial.js";
 
 export function regressionTrial(regression: Regression, surroundings: CiSurroundings): Trial {
   const { name, title, folder, took_ms: needMs } = regression;
@@ -51,16 +47,21 @@ export async function trialsOf(choice: TrialChoice, surroundings: CiSurroundings
   const { regressions, commit } = choice;
   const { signal } = surroundings;
   const names = new Set(regressions.flatMap((one) => (one.kind === "schedule" ? [one.replay.plan.system] : [])));
-  const systems = await simulatedSystems([...names]);
-  const all: Readonly<Record<Part, readonly Trial[]>> = {
-    regressions: regressions.map((one) => regressionTrial(one, surroundings)),
-    canary: systems.flatMap((system) => canaryTrials(system)),
-    "fixed seeds": systems.map((system) => fixedSeedsTrial(system, signal)),
-    "seeds of this commit": systems.map((system, place) =>
-      commitSeedsTrial(system, commit ?? buildOf(system), 1 / (systems.length - place), signal),
-    ),
-  };
-  return parts.filter((part) => choice.parts.includes(part)).flatMap((part) => all[part]);
+  const bases: HuntBase[] = [];
+  for (const name of names) {
+    const system = await systemNamed(name);
+    const deterministic = await system.deterministic?.();
+    if (deterministic !== undefined) bases.push({ system, deterministic, ...usualLoad });
+  }
+  const simulated = bases.flatMap((base, place) => {
+    const seedsOf = commit ?? `build ${base.system.buildHash ?? "without a hash"}`;
+    const last = commitSeedsTrial(base, seedsOf, 1 / (bases.length - place), signal);
+    const suffix = names.size === 1 ? "" : ` of ${subjectOf({ system: base.system.name })}`;
+    return [...canaryTrials(base), fixedSeedsTrial(base, signal), last].map((one) => ({
+      ...one,
+      name: one.name + suffix,
+    }));
+  });
+  const all = [...regressions.map((one) => regressionTrial(one, surroundings)), ...simulated];
+  return choice.parts.flatMap((wanted) => all.filter(({ part }) => part === wanted));
 }
-
-const buildOf = ({ system }: SimulatedSystem): string => `build ${system.buildHash ?? "without a hash"}`;

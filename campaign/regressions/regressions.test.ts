@@ -72,7 +72,7 @@ test("a known-bad build that is not convicted, one of another class, and an even
     [{ known_bad: "C1" }, /its known-bad build C1 is not convicted any more/],
     [{ classes: ["forked CAS"] }, /shows replica divergence, and not forked CAS/],
     [{ events: { "receive Prepare": 1, "crash, batch torn": 1 } }, /"crash, batch torn" 0 of 1 times/],
-    [{ known_bad: "gone.json" }, /its known-bad build gone.json cannot be made/],
+    [{ known_bad: "gone.json" }, /its known-bad build gone.json cannot be made or run/],
   ];
   for (const [change, why] of weak) {
     const result = await performed({ ...m13(), ...change });

@@ -44,7 +44,6 @@ const schedule = v.object({
 const campaign = v.object({
   ...common,
   kind: v.literal("campaign"),
-  on: v.picklist(["local", "docker"]),
   known_bad: text,
   classes: strings,
   /** The current build must pass all seeds. The known-bad build must fail at least one. */
@@ -55,8 +54,6 @@ const campaign = v.object({
 const performance = v.object({
   ...common,
   kind: v.literal("performance"),
-  /** In simulation there is no noise. */
-  on: v.picklist(["simulation", "local", "docker"]),
   measure: v.picklist(measureNames),
   /**
    * The figure at creation. In simulation it has the measure's unit. On real clusters it is the

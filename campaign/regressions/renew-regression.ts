@@ -1,13 +1,15 @@
 // Renews a regression that no longer detects its bug, by hunting the known-bad build again.
-import { availableParallelism } from "node:os";
 import { UsageError } from "../../run/exit-code.js";
-import { hunt } from "../hunt/hunt.js";
-import { huntPlan, loadOf, usualLoad } from "../hunt/hunt-plan.js";
+import type { Plan } from "../../run/plan.js";
+import { classesOf, type RunSummary } from "../batch/run-summary.js";
+import { loadOf, usualLoad } from "../hunt/hunt-plan.js";
 import { shrink } from "../hunt/shrink.js";
 import { withKnownBad, type BuildChoice } from "../../plan/planted-bugs.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
 import { knownBadIn, writeRegression, type RegressionFile, type ScheduleRegression } from "./regressions.js";
 import { makeSchedule, performSchedule } from "./schedule-regression.js";
+import { mostSeeds, simulatedSeeds } from "./seed-trials.js";
+import { seconds } from "./trial.js";
 
 interface RenewOptions {
   readonly huntMs: number;
@@ -29,37 +31,28 @@ export async function renewRegression(regression: ScheduleRegression, options: R
   const knownBad = knownBadIn(regression);
   const bad = withKnownBad<BuildChoice>({ system: replay.plan.system }, knownBad);
   const system = await systemNamed(bad.system, bad);
-  const load = { ...usualLoad, ...loadOf(replay.plan), settings: bad.settings };
-  const report = await hunt({
-    system: bad.system,
-    ...load,
-    firstSeed: replay.plan.seed + 1,
-    seeds: null,
-    limitMs: huntMs,
-    threads: availableParallelism(),
-    keepGoing: false,
-    signal,
-    onResult: (_, { runs }) => onProgress(`${name}: ${runs} runs`),
-  });
-  const [found] = report.violated;
-  if (found === undefined)
-    throw new UsageError(
-      `${name}: ${stored} is not convicted in ${report.runs} simulated runs`,
-      "give it more --search-time",
-    );
   const deterministic = await deterministicOf(system);
-  const plan = huntPlan(found.seed, { system, deterministic, ...load });
-  const { classes } = found;
+  const base = { system, deterministic, ...usualLoad, ...loadOf(replay.plan), settings: bad.settings };
+  let found: { readonly plan: Plan; readonly run: RunSummary } | undefined;
+  for await (const ended of simulatedSeeds(base, { first: replay.plan.seed + 1, count: mostSeeds }, huntMs, signal)) {
+    onProgress(`${name}: ${ended.runs} runs`);
+    if (ended.run.valid !== false) continue;
+    found = ended;
+    break;
+  }
+  if (found === undefined)
+    throw new UsageError(`${name}: ${stored} is not convicted in ${seconds(huntMs)}`, "give it more --search-time");
+  const { plan } = found;
   const shrunk = await shrink({
     plan,
     system,
     deterministic,
-    classes,
+    classes: classesOf(found.run),
     limitMs: shrinkMs,
-    onProgress: ({ tried }) => onProgress(`${name}: seed ${found.seed} shows it; made smaller in ${tried} tries`),
+    onProgress: ({ tried }) => onProgress(`${name}: seed ${plan.seed} shows it; made smaller in ${tried} tries`),
   });
   const small = { ...(shrunk?.hunted.plan ?? plan), system: replay.plan.system };
-  const made = await makeSchedule(`seed ${found.seed}`, small, { knownBad, stored });
+  const made = await makeSchedule(`seed ${plan.seed}`, small, { knownBad, stored });
   const file = { ...made.file, title };
   writeRegression(folder, { ...made, file });
   return file;

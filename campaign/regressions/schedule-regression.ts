@@ -75,11 +75,11 @@ function describe(event: TraceEvent): Omit<CountedEvent, "count"> & { readonly n
 }
 
 /** Reasons for an unknown verdict that only mean that the run is small. */
-export const smallRunCodes: readonly UnknownReason["code"][] = ["vacuous", "nothing-to-judge"];
+export const smallRunCodes: ReadonlySet<string> = new Set<UnknownReason["code"]>(["vacuous", "nothing-to-judge"]);
 
 /** Whether the verdict is unknown only because the run is small. */
 function isOnlySmall({ valid, unknown }: Pick<Verdict, "valid" | "unknown">): boolean {
-  return valid === "unknown" && unknown.length > 0 && unknown.every(({ code }) => smallRunCodes.includes(code));
+  return valid === "unknown" && unknown.length > 0 && unknown.every(({ code }) => smallRunCodes.has(code));
 }
 
 export async function performSchedule(regression: ScheduleRegression): Promise<Outcome> {
@@ -101,13 +101,8 @@ export async function performSchedule(regression: ScheduleRegression): Promise<O
 
 async function whyNotRed(regression: ScheduleRegression): Promise<string | null> {
   const { known_bad: name, replay, classes, events } = regression;
-  let bad: TriedPlan;
-  try {
-    bad = await tryPlan(replay.plan, knownBadIn(regression));
-  } catch (error) {
-    const reason = messageOf(error);
-    return `its known-bad build ${name} cannot be made: ${reason}`;
-  }
+  const bad = await tryPlan(replay.plan, knownBadIn(regression)).catch(messageOf);
+  if (typeof bad === "string") return `its known-bad build ${name} cannot be made or run: ${bad}`;
   const { valid, violations, summary } = bad.hunted.verdict;
   if (valid !== false) return `its known-bad build ${name} is not convicted any more: ${summary}`;
   if (!violations.some((violation) => classes.includes(violation.class)))

@@ -22,7 +22,7 @@ export interface Trial {
 }
 
 /** A reported violation. `minos ci` adds its own classes, such as "slower". */
-export type FoundViolation = Pick<Violation, "sentence" | "fingerprint" | "timeNs"> & { readonly class: string };
+export type FoundViolation = Pick<Violation, "sentence" | "fingerprint" | "class"> & Partial<Pick<Violation, "timeNs">>;
 
 export type Outcome =
   /** `leftOut`: what there was no time for. */

@@ -9,7 +9,6 @@ import {
   readFailure,
   refuseCode,
   Repository,
-  SeedThreads,
   type ExitCode,
 } from "../../campaign/index.js";
 import { bisectDocument, bisectLines, bisectProgressLine, entryLine } from "../bisect-text.js";
@@ -59,7 +58,6 @@ async function performBisect(path: string, words: BisectWords, terminal: Termina
   const { plan } = recorded;
   if (words.allowCode !== true && words.system === undefined) refuseCode({ system: plan.system }, path);
   const report = await interruptible(terminal, "removing what was checked out", async (signal) => {
-    const threads = new SeedThreads({ plan, threads: words.threads, signal });
     try {
       const repository = await Repository.at(words.repository, signal);
       const [good, bad] = [await repository.commit(words.good, "--good"), await repository.commit(words.bad, "--bad")];
@@ -70,7 +68,14 @@ async function performBisect(path: string, words: BisectWords, terminal: Termina
       return await bisect({
         line: await repository.line(good, bad),
         failure: recorded.failure,
-        lookAt: lookAtCommits(threads, { repository, system, prepare: words.prepare ?? null, signal }),
+        lookAt: lookAtCommits({
+          plan,
+          threads: words.threads,
+          repository,
+          system,
+          prepare: words.prepare ?? null,
+          signal,
+        }),
         isSimulated: plan.on === "simulation",
         firstSeed: words.seed ?? plan.seed + 1,
         budgetMs: words.budget,
@@ -83,8 +88,6 @@ async function performBisect(path: string, words: BisectWords, terminal: Termina
     } catch (error) {
       if (!signal.aborted) throw error;
       return null;
-    } finally {
-      await threads.close();
     }
   });
   if (report === null) {

@@ -129,7 +129,7 @@ function requirementsOf(regression: RegressionFile): readonly string[] {
       ];
     case "campaign":
       return [
-        `known bad ${regression.known_bad}: ${regression.classes.join(", ")}, on ${regression.on}, seeds ${regression.seeds.join(", ")}`,
+        `known bad ${regression.known_bad}: ${regression.classes.join(", ")}, seeds ${regression.seeds.join(", ")}`,
       ];
     case "performance":
       return [`known bad ${regression.known_bad}: slower; more than ${regression.band * 100} % counts as a regression`];
