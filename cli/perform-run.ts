@@ -16,7 +16,6 @@ import {
   type Run,
   type RunDirectory,
   type RunObserver,
-  type RunResult,
 } from "../campaign/index.js";
 import { faultSpans } from "../checker/index.js";
 import type { System } from "../cluster/index.js";
@@ -80,7 +79,7 @@ export async function performRun(
 export function runReplay(
   file: string,
   { plan, system, storeRoot, observer }: { plan: Plan; system: System; storeRoot: string; observer: RunObserver },
-): Promise<RunResult> {
+): Promise<Run> {
   return run(storedTest(plan, system), { store: storeRoot, observer, rerun: () => rerunOfReplay(file, plan) });
 }
 
@@ -111,7 +110,7 @@ export async function runAndPrint(
   return exitCodeOf(verdict);
 }
 
-function explain({ verdict, directory }: RunResult, terminal: Terminal): void {
+function explain({ verdict, directory }: Run, terminal: Terminal): void {
   if (terminal.json) return;
   printVerdict(verdict, terminal);
   printExplanation(verdict, readStoredHistory(directory), terminal);

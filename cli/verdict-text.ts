@@ -1,5 +1,5 @@
 // Formats a verdict for the terminal.
-import { canaryOf, type RunResult } from "../campaign/index.js";
+import { canaryOf, type Run } from "../campaign/index.js";
 import { measureWords, type MeasureBound, type MeasureId, type Verdict, type Violation } from "../checker/index.js";
 import { isolationOf } from "../reports/index.js";
 import { counterexampleLines, levelLines } from "./isolation-text.js";
@@ -73,7 +73,7 @@ function asked(bound: MeasureBound | null): string {
 }
 
 /** The --json document of a run. Paths are absolute. */
-export function resultDocument(result: RunResult, seed: number): Readonly<Record<string, unknown>> {
+export function resultDocument(result: Run, seed: number): Readonly<Record<string, unknown>> {
   const { verdict, directory } = result;
   const canary = canaryOf(verdict);
   const isolation = isolationOf(verdict);

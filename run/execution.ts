@@ -1,15 +1,8 @@
 // The one execution of a test: boots the cluster, loads it under faults, and takes it down again.
 // Time and clients come from the cluster's runtime, so a real and a simulated run differ only there.
 import type { NodeDecisions, Violation } from "../checker/index.js";
-import {
-  DescriptionError,
-  type BootReport,
-  type Cluster,
-  type Driver,
-  type NodeName,
-  type Runtime,
-} from "../cluster/index.js";
-import { createRandom, messageOf, Recorder, type AppendSink } from "../history/index.js";
+import { DescriptionError, type Cluster, type Driver, type NodeName, type Runtime } from "../cluster/index.js";
+import { createRandom, messageOf, Recorder } from "../history/index.js";
 import { createExecutor, kindsWith, limitsOf, type Executor, type HealReport } from "../nemesis/index.js";
 import type { WorkloadRun } from "../workloads/index.js";
 import { historyHeader } from "./cluster-records.js";
@@ -24,6 +17,7 @@ import { patientCount, runPatientClients } from "./real/patient-clients.js";
 import { realRuntime } from "./real/runtime.js";
 import { Recording } from "./recording.js";
 import { RunLoop } from "./run-loop.js";
+import type { RunFolder } from "./run.js";
 import { swarmOf } from "./simulated/swarm-of.js";
 import { StatusWatch } from "./status-watch.js";
 import type { PreparedTest } from "./test.js";
@@ -35,16 +29,6 @@ export interface ExecutionInput extends PreparedTest {
   readonly freezeForMs?: number | null;
   /** Check the history during the run, and end the run at a violation. Default: true. */
   readonly live?: boolean;
-}
-
-/** The folder of a stored run. Only a run in virtual time can do without one. */
-export interface Folder {
-  readonly path: string;
-  readonly id: string;
-  readonly startedAt: Date;
-  booted(report: BootReport): void;
-  /** The history's clock has just started. Returns where the history goes. */
-  begin(): AppendSink;
 }
 
 export type Executed = Awaited<ReturnType<Execution["perform"]>>;
@@ -71,12 +55,13 @@ export class Execution {
   constructor(
     private readonly input: ExecutionInput,
     private readonly cluster: Cluster,
-    private readonly folder: Folder | null,
+    /** Only a run in virtual time can do without one. */
+    private readonly folder: RunFolder | null,
   ) {
     const { system, signal, observer, freezeForMs: waitMs = null } = input;
     const note = (text: string): void => observer.note(text);
     const recording = (this.#recording = new Recording(note));
-    const directory = folder?.path;
+    const directory = folder?.directory.path;
     const runtime =
       cluster.runtime ?? (directory === undefined ? null : realRuntime(cluster, system, directory, recording));
     if (runtime === null) throw new Error("a run on the real clock needs a folder");
@@ -153,7 +138,7 @@ export class Execution {
     const recording = this.#recording;
     const report = await this.cluster.boot(signal);
     folder?.booted(report);
-    const logs = folder === null ? null : `see the nodes' logs in ${folder.path}/nodes`;
+    const logs = folder === null ? null : `see the nodes' logs in ${folder.directory.path}/nodes`;
     const leaderless = await this.#watch.start(input, signal, logs);
     const driver = this.#runtime.begin();
     // An id or a date would make two equal simulated runs differ.

@@ -3,18 +3,26 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
 import { CertificateMismatch, type Verdict } from "../checker/index.js";
-import { type StatusSample, type TraceDocument, type TraceEvent, type TraceHeader } from "../cluster/index.js";
-import { formatEdn, readHistory, type HistoryDocument } from "../history/index.js";
+import {
+  ClusterError,
+  type StatusSample,
+  type TraceDocument,
+  type TraceEvent,
+  type TraceHeader,
+} from "../cluster/index.js";
+import { formatEdn, messageOf, readHistory, type HistoryDocument } from "../history/index.js";
 import { writeReport, type ReportInput } from "../reports/index.js";
-import { asTyped } from "./command-line.js";
+import { asTyped, quoted } from "./command-line.js";
 import type { Plan } from "./plan.js";
 import { logExcerpt } from "./stored-runs/log-excerpts.js";
 import { jsonLines, readJsonLines, storedNodes, writeText, type RunDirectory } from "./stored-runs/store.js";
 import { coverageOf } from "./coverage.js";
 import type { Environment } from "./environment.js";
 import { noProgress } from "./progress.js";
-import type { RunInput, RunResult } from "./run.js";
-import { demandAgreement, verdictOf, type RecordedRun } from "./verdict.js";
+import type { Executed } from "./execution.js";
+import { isDiskFull } from "./recording.js";
+import type { RunFolder, RunInput } from "./run.js";
+import { demandAgreement, verdictOf } from "./verdict.js";
 import { DamagedFile, orDamage, readStoredText } from "./stored-runs/damage.js";
 import { storeVerdict } from "./stored-runs/run-files.js";
 
@@ -23,33 +31,44 @@ export interface JudgedRun {
   readonly document: HistoryDocument;
 }
 
-/** What the judge adds to a run's result. */
-export type JudgedParts = Pick<RunResult, "verdict" | "coverage">;
-
-export interface RunToJudge {
-  readonly recorded: RecordedRun;
-  readonly environment: Environment | null;
+/**
+ * Judges the stored history, and writes the verdict, decided logs, faults, EDN history and report.
+ * Throws ClusterError if the disk was full, because the nodes share it.
+ */
+export function judgeRun(input: RunInput, folder: RunFolder, executed: Executed) {
+  let { diskFull } = executed;
+  try {
+    const judged = judgeAndStore(input, folder, executed);
+    if (diskFull === null) return judged;
+  } catch (error) {
+    if (diskFull === null && !isDiskFull(error))
+      // If the verifier contradicts the verdict, the error names the history file.
+      throw error instanceof CertificateMismatch ? error.keptAt(folder.directory.historyFile) : error;
+    diskFull ??= messageOf(error);
+  }
+  throw new ClusterError(
+    `the disk is full: ${diskFull}`,
+    `make room, then judge what was recorded with: minos check ${quoted(folder.directory.path)}`,
+  );
 }
 
-/** Judges the stored history, and writes the verdict, faults, EDN history and report. */
-export function judgeRun(input: RunInput, directory: RunDirectory, run: RunToJudge): JudgedParts {
+function judgeAndStore(input: RunInput, { directory, environment }: RunFolder, recorded: Executed) {
   const { plan, system, observer } = input;
-  const { recorded, environment } = run;
+  for (const { node, decisions } of recorded.decisions)
+    writeText(join(directory.path, "nodes", node, "decisions.jsonl"), jsonLines(decisions));
   observer.progress(noProgress(plan, "check"));
   const document = readStoredHistory(directory);
   const { events, torn } = document;
-  const verdict = withHistoryKept(directory, () =>
-    verdictOf(recorded, input, events, {
-      initial: document.initial,
-      ...(plan.floors_not_asked === undefined ? {} : { floorsNotAsked: plan.floors_not_asked }),
-      corruptions: { seed: plan.seed },
-      nearFaultNs: 5 * system.timing.electionTimeoutMs * 1e6,
-      warnings: [
-        ...document.warnings,
-        ...(torn === null ? [] : [`line ${torn.line} of history.jsonl is torn and was dropped`]),
-      ],
-    }),
-  );
+  const verdict = verdictOf(recorded, input, events, {
+    initial: document.initial,
+    ...(plan.floors_not_asked === undefined ? {} : { floorsNotAsked: plan.floors_not_asked }),
+    corruptions: { seed: plan.seed },
+    nearFaultNs: 5 * system.timing.electionTimeoutMs * 1e6,
+    warnings: [
+      ...document.warnings,
+      ...(torn === null ? [] : [`line ${torn.line} of history.jsonl is torn and was dropped`]),
+    ],
+  });
   writeText(directory.faultsFile, jsonLines(events.filter((event) => event.type === "fault")));
   writeText(directory.ednFile, formatEdn(events));
   storeVerdict(directory, verdict);
@@ -61,15 +80,6 @@ export function judgeRun(input: RunInput, directory: RunDirectory, run: RunToJud
   const { samples } = recorded;
   writeReport(directory.reportFile, reportInputOf({ directory, plan, environment, judged, samples, rerun }));
   return { verdict, coverage };
-}
-
-/** If the verifier contradicts the verdict, the error names the history file. */
-function withHistoryKept(directory: RunDirectory, judge: () => Verdict): Verdict {
-  try {
-    return judge();
-  } catch (error) {
-    throw error instanceof CertificateMismatch ? error.keptAt(directory.historyFile) : error;
-  }
 }
 
 /** Throws DamagedFile. */

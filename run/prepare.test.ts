@@ -1,6 +1,6 @@
 // A test in code gets its defaults, and a wrong one is refused before anything starts.
 import { expect, test } from "vitest";
-import { faults, prepare, simulation, store, workloads, type Test } from "../library/index.js";
+import { faults, prepare, run, simulation, store, workloads, type Test } from "../library/index.js";
 import { prepareRun } from "../plan/prepare.js";
 
 const usual: Test = { system: await store(), on: simulation(), workload: workloads.register, seed: 4 };
@@ -38,4 +38,9 @@ test.each<readonly [object, string]>([
   const refused = prepare({ ...usual, ...change });
   await expect(refused).rejects.toThrow(message);
   await expect(refused).rejects.toHaveProperty("name", "UsageError");
+});
+
+test("run refuses an unknown option, and a field that a prepared test would ignore", async () => {
+  await expect(run(usual, { folder: "runs" } as object)).rejects.toThrow('unknown option of a run "folder"');
+  await expect(run({ ...(await prepare(usual)), seed: 5 })).rejects.toThrow("test.seed: a test with a plan runs as");
 });

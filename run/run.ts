@@ -1,24 +1,23 @@
 // Runs a test. All results go to its directory, so it can be judged even if this process dies.
-import { join } from "node:path";
 import type { Verdict } from "../checker/index.js";
-import { ClusterError, nodesOn, steadyUnixMs, type BootReport } from "../cluster/index.js";
+import { nodesOn, steadyUnixMs, type BootReport } from "../cluster/index.js";
 import { FileSink, messageOf } from "../history/index.js";
 import { kindsWith, needsOf } from "../nemesis/index.js";
 import { quoted } from "./command-line.js";
 import type { Plan } from "./plan.js";
-import { createRunDirectory, jsonLines, writeJson, writeText, type RunDirectory } from "./stored-runs/store.js";
+import { createRunDirectory, writeJson, type RunDirectory } from "./stored-runs/store.js";
 import type { Coverage } from "./coverage.js";
 import { describeEnvironment, type Environment, type Provenance } from "./environment.js";
-import { Execution, type Executed, type Folder } from "./execution.js";
+import { Execution } from "./execution.js";
+import { unknownWord } from "./exit-code.js";
 import { untilInterrupted } from "./interrupt.js";
-import { judgeRun, type JudgedParts } from "./judge-run.js";
+import { judgeRun } from "./judge-run.js";
 import { watchMachine, type MachineLoad } from "./machine-load.js";
 import { prepare } from "./prepare.js";
 import { noProgress, silentObserver, type RunObserver } from "./progress.js";
 import { explainBootFailure } from "./real/boot-failure.js";
 import type { FrozenReport } from "./real/freeze.js";
-import { isDiskFull } from "./recording.js";
-import type { PreparedTest, Test } from "./test.js";
+import { isPrepared, type PreparedTest, type Test } from "./test.js";
 import { trimData } from "./trim-data.js";
 
 export interface RunOptions {
@@ -38,27 +37,24 @@ export interface RunOptions {
 
 export type RunInput = PreparedTest & Required<RunOptions>;
 
-export interface Run extends RunResult {
-  /** The complete plan, with the seed and the drawn faults. */
-  readonly plan: Plan;
+export interface Run {
+  readonly verdict: Verdict;
   /** The path of the HTML report. */
   readonly report: string;
-  /** How busy the machine was meanwhile. */
-  readonly machine: MachineLoad;
-}
-
-export interface RunResult {
   /** The run's folder is `directory.path`. The other fields are the paths of its files. */
   readonly directory: RunDirectory;
-  readonly verdict: Verdict;
+  /** The complete plan, with the seed and the drawn faults. */
+  readonly plan: Plan;
   readonly bootMs: number;
   readonly teardownMs: number;
   /** What teardown could not remove. */
   readonly leftBehind: readonly string[];
   /** Which faults struck which operations. */
   readonly coverage: Coverage;
+  /** How busy the machine was meanwhile. */
+  readonly machine: MachineLoad;
   /** Set if a violation froze the cluster. */
-  readonly frozen?: FrozenReport | null;
+  readonly frozen: FrozenReport | null;
 }
 
 export function runIdOf(directory: RunDirectory, seed: number): string {
@@ -73,8 +69,7 @@ export function runIdOf(directory: RunDirectory, seed: number): string {
  */
 export async function run(test: Test | PreparedTest, options: RunOptions = {}): Promise<Run> {
   if (options.signal === undefined) return untilInterrupted((signal) => run(test, { ...options, signal }));
-  const input: RunInput = {
-    ...("plan" in test ? test : await prepare(test)),
+  const chosen: Required<RunOptions> = {
     store: options.store ?? "store",
     signal: options.signal,
     observer: options.observer ?? silentObserver,
@@ -82,6 +77,9 @@ export async function run(test: Test | PreparedTest, options: RunOptions = {}): 
     provenance: options.provenance ?? {},
     rerun: options.rerun ?? ((planFile) => `minos run --plan ${quoted(planFile)}`),
   };
+  const unknown = Object.keys(options).find((name) => !(name in chosen));
+  if (unknown !== undefined) throw unknownWord("option of a run", unknown, Object.keys(chosen));
+  const input: RunInput = { ...(isPrepared(test) ? test : await prepare(test)), ...chosen };
   const { plan, system, on, observer } = input;
   const folder = new RunFolder(input);
   const { directory } = folder;
@@ -101,48 +99,39 @@ export async function run(test: Test | PreparedTest, options: RunOptions = {}): 
     throw await explainBootFailure(directory.path, error);
   });
   const { bootMs, teardownMs, leftBehind, frozen } = executed;
-  const result = { directory, ...judgeUnlessFull(input, folder, executed), bootMs, teardownMs, leftBehind, frozen };
+  const { verdict, coverage } = judgeRun(input, folder, executed);
   const machine = loadSoFar();
-  if (result.verdict.valid === true) await trimData(directory.path, system.filesToCollect);
+  if (verdict.valid === true) await trimData(directory.path, system.filesToCollect);
   try {
     writeJson(directory.machineFile, machine, { durable: false });
   } catch (error) {
     // A full disk must not cost the verdict.
     observer.note(`the machine's load was not stored: ${messageOf(error)}`);
   }
-  return { ...result, plan, report: directory.reportFile, machine };
-}
-
-/** Judges the run. Throws ClusterError if the disk was full, because the nodes share it. */
-function judgeUnlessFull(input: RunInput, { directory, environment }: RunFolder, recorded: Executed): JudgedParts {
-  let { diskFull } = recorded;
-  try {
-    for (const { node, decisions } of diskFull === null ? recorded.decisions : [])
-      writeText(join(directory.path, "nodes", node, "decisions.jsonl"), jsonLines(decisions));
-    const judged = judgeRun(input, directory, { recorded, environment });
-    if (diskFull === null) return judged;
-  } catch (error) {
-    if (diskFull === null && !isDiskFull(error)) throw error;
-    diskFull ??= messageOf(error);
-  }
-  throw new ClusterError(
-    `the disk is full: ${diskFull}`,
-    `make room, then judge what was recorded with: minos check ${quoted(directory.path)}`,
-  );
+  return {
+    verdict,
+    report: directory.reportFile,
+    directory,
+    plan,
+    bootMs,
+    teardownMs,
+    leftBehind,
+    coverage,
+    machine,
+    frozen,
+  };
 }
 
 /** The folder of a run under way. It has the plan before anything starts. */
-class RunFolder implements Folder {
+export class RunFolder {
   readonly startedAt = new Date();
   readonly directory: RunDirectory;
-  readonly path: string;
   readonly id: string;
   environment: Environment;
 
   constructor(private readonly input: RunInput) {
     const { plan, store, provenance } = input;
     this.directory = createRunDirectory(store, plan.name, this.startedAt);
-    this.path = this.directory.path;
     this.id = runIdOf(this.directory, plan.seed);
     this.environment = describeEnvironment(input, null, provenance);
     writeJson(this.directory.planFile, plan);
@@ -159,6 +148,7 @@ class RunFolder implements Folder {
     if (settings !== undefined) observer.note(settings);
   }
 
+  /** The history's clock has just started. Returns where the history goes. */
   begin(): FileSink {
     if (!this.environment.virtual_time) this.environment = { ...this.environment, clock_zero_unix_ms: steadyUnixMs() };
     // The run's clock has started, so a slow disk must not delay the load.

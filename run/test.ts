@@ -131,3 +131,13 @@ export function checkTest(test: Test): void {
     "see docs/library.md",
   );
 }
+
+/** Throws UsageError if a test has a plan, and also a field that the plan would overrule. */
+export function isPrepared(test: Test | PreparedTest): test is PreparedTest {
+  if (!("plan" in Object(test))) return false;
+  const idle = Object.keys(testSchema.entries).find(
+    (name) => name in test && !["system", "on", "workload"].includes(name),
+  );
+  if (idle !== undefined) throw new UsageError(`test.${idle}: a test with a plan runs as that plan says`);
+  return true;
+}

@@ -1,22 +1,10 @@
-// Gives the run loop a world's time and clients, in the shape of `cluster/driver.ts`.
-import type { ClientInvocation, NodeName } from "../cluster/index.js";
-import type { InvocationHooks, SimulatedClient } from "./clients.js";
+// Gives the run loop a world's time and clients.
+import type { Driver } from "../cluster/index.js";
+import type { SimulatedClient } from "./clients.js";
 import type { World } from "./world.js";
 
-export interface SimulatedInvocation extends ClientInvocation {
-  readonly thread: number;
-  readonly node: NodeName;
-}
-
-export interface SimulatedDriver {
-  now(): number;
-  at(timeNs: number, callback: () => void): () => void;
-  invoke(invocation: SimulatedInvocation, hooks: InvocationHooks): void;
-  retire(thread: number): void;
-}
-
 /** Creates a driver whose time starts now. Each thread gets a client on demand, until `retire`. */
-export function createSimulatedDriver(world: World): SimulatedDriver {
+export function createSimulatedDriver(world: World): Driver {
   const originNs = world.queue.nowNs;
   const clients = new Map<number, SimulatedClient>();
   return {

@@ -5,11 +5,11 @@ import { sinceLoad } from "../../reports/index.js";
 import type { Validity } from "../../checker/index.js";
 import { readStoredHistory } from "../../run/judge-run.js";
 import { readStatuses } from "../rebuild-report.js";
-import type { RunResult } from "../../run/run.js";
+import type { Run } from "../../run/run.js";
 import { findingsOf } from "./findings.js";
 
 /** Judges a trial run. A wrong description makes it unknown, even with a violation. */
-export function tryDescription({ system, workload, plan }: PreparedTest, result: RunResult) {
+export function tryDescription({ system, workload, plan }: PreparedTest, result: Run) {
   const { directory, verdict, bootMs } = result;
   const findings = findingsOf({
     reads: workload.reads,

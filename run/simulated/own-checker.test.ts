@@ -8,7 +8,7 @@ import { faults } from "../../nemesis/index.js";
 import { simulation } from "../../simulation/index.js";
 import { store } from "../../system/index.js";
 import { defineWorkload, type WorkloadDefinition } from "../../workloads/index.js";
-import { judgeDocument } from "../judge-document.js";
+import { judgeDocument } from "../../campaign/recorded/judge-document.js";
 import { prepare } from "../prepare.js";
 import type { Test } from "../test.js";
 import { jsonLines } from "../stored-runs/store.js";

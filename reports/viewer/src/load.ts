@@ -31,6 +31,10 @@ export interface Run {
 /** Whether the nodes were programs on standard input and output. They have no leaders and no disks. */
 export const isOfProgram = ({ payload }: Pick<Run, "payload">): boolean => "program" in payload.plan;
 
+/** Whether the run was simulated. */
+export const isVirtual = ({ payload }: Pick<Run, "payload">): boolean =>
+  Reflect.get(Object(payload.environment), "virtual_time") === true;
+
 function keyRows(
   checkers: readonly PayloadChecker[],
   section: Uint8Array,

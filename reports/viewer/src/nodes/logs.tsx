@@ -1,7 +1,7 @@
 // The nodes' log lines around the violation, between the faults and marks of that time.
 import { useMemo, useState } from "preact/hooks";
 import { duration, plural, seconds } from "../format.js";
-import type { Run } from "../load.js";
+import { isVirtual, type Run } from "../load.js";
 import { logEntries } from "./log-entries.js";
 
 /** Lines shown at first, before and after the violation. */
@@ -15,7 +15,7 @@ export function Logs({ run, onMoment }: { readonly run: Run; readonly onMoment: 
   if (logs.length === 0)
     return (
       <p class="muted">
-        {run.payload.plan.on === "simulation"
+        {isVirtual(run)
           ? "Nodes of a simulated run write no logs; its messages show what happened inside."
           : "No logs of this run's nodes."}
       </p>

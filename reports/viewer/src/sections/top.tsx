@@ -15,7 +15,7 @@ import {
 import { faultsDuring, isConfirmed, targetText } from "../faults.js";
 import { count, duration, plural, seconds } from "../format.js";
 import { coreOperations, coreSpan } from "../core.js";
-import type { Run } from "../load.js";
+import { isVirtual, type Run } from "../load.js";
 import { setTheme, type Theme } from "../palette.js";
 import { jumpToTimeline } from "../around.js";
 import { showViolation } from "../show-violation.js";
@@ -86,7 +86,7 @@ function Copy({ text }: { readonly text: string }) {
 function whenOf(run: Run): string {
   const { plan } = run.payload;
   if (isRecorded(plan)) return plan.clock.unit === "times" ? "by the file's clock" : "the file has no times";
-  if (plan.on === "simulation") return "of virtual time";
+  if (isVirtual(run)) return "of virtual time";
   return run.payload.run.startedAt.replace("T", " ").replace(/\.\d+Z$/, " UTC");
 }
 

@@ -1,7 +1,7 @@
 // Judges a recorded history. The file, the user or the operations decide the model. If no model
 // fits, the verdict is unknown and comes with advice.
-import { ownChecker } from "./cluster-records.js";
-import { checkerOfModel } from "../plan/checkers.js";
+import { ownChecker } from "../../run/cluster-records.js";
+import { checkerOfModel } from "../../plan/checkers.js";
 import {
   judge,
   modelNamed,
@@ -11,7 +11,7 @@ import {
   type BudgetLimits,
   type EngineName,
   type Verdict,
-} from "../checker/index.js";
+} from "../../checker/index.js";
 import {
   isTransactionModel,
   jsonToEdn,
@@ -19,11 +19,11 @@ import {
   type JsonValue,
   type Operation,
   type ReadOptions,
-} from "../history/index.js";
-import { assumedOf, type Assumed } from "./recorded/assumed.js";
-import { optionWords, type Asked } from "./recorded/check-command.js";
-import { valueBefore } from "./recorded/first-reads.js";
-import { nameInFile, objectKind, type ModelChoice, type ObjectKind } from "./recorded/object-kind.js";
+} from "../../history/index.js";
+import { assumedOf, type Assumed } from "./assumed.js";
+import { optionWords, type Asked } from "./check-command.js";
+import { valueBefore } from "./first-reads.js";
+import { nameInFile, objectKind, type ModelChoice, type ObjectKind } from "./object-kind.js";
 
 export interface DocumentSettings {
   /** The user's read options. They override any guess. */

@@ -1,10 +1,10 @@
 // The report of a recorded history.
 import { basename } from "node:path";
-import type { ReadOptions } from "../history/index.js";
-import { reportOfHistory, type ReportInput } from "../reports/index.js";
+import type { ReadOptions } from "../../history/index.js";
+import { reportOfHistory, type ReportInput } from "../../reports/index.js";
 import type { JudgedDocument } from "./judge-document.js";
-import { describeAssumed } from "./recorded/assumed.js";
-import { checkCommand } from "./recorded/check-command.js";
+import { describeAssumed } from "./assumed.js";
+import { checkCommand } from "./check-command.js";
 
 /** Builds the report's input. `asked` holds the user's read options. */
 export function documentReport(file: string, asked: ReadOptions, judged: JudgedDocument): ReportInput {

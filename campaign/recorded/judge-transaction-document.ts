@@ -1,11 +1,11 @@
 // Judges another tool's history of transactions.
-import { transactionVerdict, type Verdict } from "../checker/index.js";
+import { transactionVerdict, type Verdict } from "../../checker/index.js";
 import {
   eventsOfTransactions,
   operationsOfTransactions,
   type TransactionDocument,
   type TransactionHistory,
-} from "../history/index.js";
+} from "../../history/index.js";
 import type { Advice, DocumentSettings, JudgedDocument } from "./judge-document.js";
 
 /** In a longer history, the levels that the user did not ask for may take too much time. */

@@ -2,9 +2,9 @@
 // history of a kind that public projects record, with what must come of it: a verdict, or a reason
 // and the options that help.
 import { describe, expect, test } from "vitest";
-import { readHistory, type ReadOptions } from "../history/index.js";
+import { readHistory, type ReadOptions } from "../../history/index.js";
 import { judgeDocument, type JudgedDocument } from "./judge-document.js";
-import { checkCommand, optionWords } from "./recorded/check-command.js";
+import { checkCommand, optionWords } from "./check-command.js";
 
 /**
  * `0 write 5 -> 5`: process, function, value of the call, and of its answer; `->` alone: it answers
