@@ -1,32 +1,39 @@
 // Measures how soon a run sees a violation, and what the checks cost until then.
 //   npm run bench:live-delay -- [operations, default 1000000]
-// Each row feeds a generated history of one key, with a stale read in its last quarter, to the code
-// that watches a real run. The clock skips the pauses, but the checks take their true time.
+// Each row feeds a generated history of one key to the code that watches a real run. One of its last
+// reads is wrong. The clock skips the pauses, and the checks take the processor time that they need.
 import { linearizable } from "../checker/index.js";
 import type { HistoryEvent } from "../history/index.js";
 import { watchPrefix } from "../run/watch-prefix.js";
 import { eventsOf, registerHistory, type RegisterHistoryOptions } from "./checker-histories.js";
 import { quantile } from "./results.js";
 
+function cpuMs(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
+}
+
 function measure(options: RegisterHistoryOptions): string {
-  const operations = registerHistory({ ...options, staleRead: true });
-  const correct = registerHistory(options);
-  const staleNs = operations.find(
-    ({ output }, at) => JSON.stringify(output) !== JSON.stringify(correct[at]?.output),
-  )?.returnNs;
+  const operations = [...registerHistory({ ...options, operations: options.operations + 50_000 })];
+  const readFrom = (from: number) =>
+    operations.find((one) => one.index >= from && one.function === "get" && one.outcome === "ok");
+  const wrong = readFrom(options.operations);
+  // With few values, an old one may be right again.
+  const output = options.values === "unique" ? (readFrom(options.operations - 500)?.output ?? null) : -1;
+  if (wrong !== undefined) operations[wrong.index] = { ...wrong, output };
   const events: HistoryEvent[] = [];
   const checksMs: number[] = [];
   const state: { listener?: (event: HistoryEvent) => void; timer?: { atNs: number; look: () => void }; end?: string } =
     {};
   let [eventNs, lookBeganMs] = [0, NaN];
-  const now = (): number => eventNs + (Number.isNaN(lookBeganMs) ? 0 : (performance.now() - lookBeganMs) * 1e6);
+  const now = (): number => eventNs + (Number.isNaN(lookBeganMs) ? 0 : (cpuMs() - lookBeganMs) * 1e6);
   watchPrefix({
     checkers: [linearizable("cas-register")],
     known: { initial: null },
     recorder: { events, subscribe: (listener) => ((state.listener = listener), () => undefined) },
     clock: { now, at: (atNs, look) => ((state.timer = { atNs, look }), () => undefined) },
     isVirtual: false,
-    onViolation: () => (state.end = `${((now() - (staleNs ?? NaN)) / 1e9).toFixed(2)} s`),
+    onViolation: () => (state.end = `${((now() - (wrong?.returnNs ?? NaN)) / 1e9).toFixed(2)} s`),
     onGivenUp: (why) => (state.end = why),
   });
   for (const event of eventsOf(operations)) {
@@ -36,9 +43,9 @@ function measure(options: RegisterHistoryOptions): string {
     const { timer } = state;
     if (timer === undefined || timer.atNs > eventNs) continue;
     delete state.timer;
-    lookBeganMs = performance.now();
+    lookBeganMs = cpuMs();
     timer.look();
-    checksMs.push(performance.now() - lookBeganMs);
+    checksMs.push(cpuMs() - lookBeganMs);
     lookBeganMs = NaN;
     if (state.end !== undefined) break;
   }

@@ -22,8 +22,10 @@ export interface PrefixWatch {
 const realBudget = { timeMs: 250 };
 const virtualBudget = { timeMs: Infinity, memoryMb: Infinity };
 const leastRealPauseNs = 50e6;
+/** A longer pause would only leave more for the next check. */
+const mostRealPauseNs = 1e9;
 /** A pause is this many times as long as the check before it. */
-const pausePerCheck = 19;
+const pausePerCheck = 12;
 /** A simulated run can be repeated, so it need not end promptly. Few checks keep a hunt fast. */
 const leastVirtualPauseNs = 1e9;
 /** The clients wait during a check. So the checks end after a few slow ones in a row. */
@@ -79,7 +81,7 @@ export function watchPrefix(watch: PrefixWatch): () => void {
     const tookNs = Math.min(nowNs - beganNs, (user + system) * 1e3);
     const pauseNs = isVirtual
       ? Math.max(leastVirtualPauseNs, nowNs / 2)
-      : Math.max(leastRealPauseNs, pausePerCheck * tookNs);
+      : Math.max(leastRealPauseNs, Math.min(mostRealPauseNs, pausePerCheck * tookNs));
     dueNs = nowNs + Math.round(pauseNs);
     slowChecks = tookNs > slowMs * 1e6 ? slowChecks + 1 : 0;
     return slowChecks < mostSlowChecks ? null : `a check takes more than ${slowMs} ms, and would delay the clients`;
