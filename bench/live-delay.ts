@@ -13,8 +13,13 @@ function cpuMs(): number {
   return (user + system) / 1000;
 }
 
-function measure(options: RegisterHistoryOptions): string {
-  const operations = [...registerHistory({ ...options, operations: options.operations + 50_000 })];
+/** `slowdown` stretches the times of the history. */
+function measure(options: RegisterHistoryOptions, slowdown: number): string {
+  const operations = registerHistory({ ...options, operations: options.operations + 50_000 }).map((one) => ({
+    ...one,
+    callNs: one.callNs * slowdown,
+    returnNs: one.returnNs === null ? null : one.returnNs * slowdown,
+  }));
   const readFrom = (from: number) =>
     operations.find((one) => one.index >= from && one.function === "get" && one.outcome === "ok");
   const wrong = readFrom(options.operations);
@@ -65,10 +70,12 @@ function measure(options: RegisterHistoryOptions): string {
 const operations = Number(process.argv[2] ?? 1_000_000);
 console.log("| values | operations | each second | seen after | of a core | median check | longest | the last |");
 console.log("| --- | --: | --: | --: | --: | --: | --: | --: |");
-for (const [values, unknownShare] of [
-  ["unique", 0],
-  ["unique", 0.01],
-  [8, 0],
-  [8, 0.001],
-] as const)
-  console.log(measure({ seed: 1, operations, clients: 12, values, unknownShare }));
+const rows = [
+  ["unique", 0, 1],
+  ["unique", 0.01, 1],
+  [8, 0, 1],
+  [8, 0, 10],
+  [8, 0.001, 10],
+] as const;
+for (const [values, unknownShare, slowdown] of rows)
+  console.log(measure({ seed: 1, operations, clients: 12, values, unknownShare }, slowdown));

@@ -32,7 +32,7 @@ const minos = [process.execPath, "dist/cli/main.js"];
 /** Calls the built library several times, and prints the same lines as the command for Elle. */
 const libraryCalls = `
 import { checkTransactions } from "minos-suite/checker";
-import { readTransactions } from "minos-suite/history";
+import { readTransactions } from "minos-suite/checker";
 const [file, level, calls] = process.argv.slice(1);
 for (let call = 0; call < calls; call++) {
   const before = process.cpuUsage();

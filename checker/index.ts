@@ -1,7 +1,8 @@
 // Pure functions from a history to a verdict. They know nothing about clusters, files or how faults
 // work. `judge` combines all checkers. `check` judges linearizability for any history and model,
 // and `checkLinearizability` is its synchronous form. The verifier checks their answers.
-export { Budget, BudgetExhausted, type BudgetLimits, type BudgetName, type BudgetWatch } from "./common/budget.js";
+export { MalformedHistory, readHistory, readTransactions } from "../history/index.js";
+export type { BudgetLimits } from "./common/budget.js";
 export { atLeastOnceQueue, isolation, linearizable } from "./built-in.js";
 export { all, composed, demandChecker, resultsOf, withResults, type Checker } from "./common/checker.js";
 export { seconds } from "./explain/moments.js";
@@ -47,28 +48,13 @@ export {
   type Step,
 } from "./models/define-model.js";
 export type { AnyModel, Model } from "./common/model.js";
-export {
-  casRegister,
-  counter,
-  kv,
-  kvAppend,
-  modelNamed,
-  modelNames,
-  mutex,
-  queue,
-  register,
-  set,
-  unorderedQueue,
-} from "./models/index.js";
+export { modelNamed, modelNames } from "./models/index.js";
 export { canonical, getOrCreate, grouped, listOf, numberIn, show } from "./common/values.js";
 export { transactionVerdict } from "./transaction-verdict.js";
 export * from "./common/verdict.js";
 export { isAsBad } from "./common/worst-first.js";
-export { verifyOrder } from "./verifier/transactions/verify-order.js";
-export { verifyCore, type CoreClaim } from "./verifier/verifier-core.js";
-export { registerSpecification, verifyLinearization, type Specification } from "./verifier/verifier.js";
+export { registerSpecification, verifyLinearization } from "./verifier/verifier.js";
 export { isRefusedCas, isTransaction, keysOf, keysWritten } from "./common/access.js";
 export * from "./common/isolation.js";
 export * from "./transactions/result.js";
 export * from "./check-transactions.js";
-export { judgeTransactions } from "./transactions/judge-transactions.js";

@@ -2,20 +2,19 @@
 // folder knows nothing about systems, faults or checkers.
 export { canonical } from "./canonical.js";
 export { countWhile } from "./count-while.js";
-export { decodeHistory } from "./decode.js";
 export * from "./document.js";
 export { jsonToEdn } from "./edn/values.js";
 export { formatEdn } from "./edn/write-edn.js";
 export * from "./event.js";
 export { fieldOf } from "./field-of.js";
-export { formatEvent, parseJsonLines, type JsonLines } from "./jsonl.js";
+export { formatEvent } from "./jsonl.js";
 export * from "./malformed.js";
 export { messageOf } from "./message-of.js";
 export * from "./operation.js";
 export { operationsOf, Pairing } from "./operations.js";
 export * from "./random.js";
 export { InputTooLarge, InputTooSlow, maxBytesOf, readBounded, readWithin } from "./read-file.js";
-export { detectFormat, readHistory } from "./read-history.js";
+export { readHistory } from "./read-history.js";
 export { holdsCobraLogs, readTransactions } from "./read-transactions.js";
 export * from "./recorder.js";
 export * from "./sink.js";

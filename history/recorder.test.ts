@@ -4,7 +4,8 @@ import { describe, expect, test, vi } from "vitest";
 import { parseJsonLines } from "./jsonl.js";
 import { operationsOf } from "./operations.js";
 import { Recorder, RecorderMisuse, systemClock, type HeaderRecord } from "./recorder.js";
-import { MemorySink, SinkError } from "./sink.js";
+import { SinkError } from "./sink.js";
+import { MemorySink } from "./testing/memory-sink.js";
 
 const header: HeaderRecord = {
   model: "cas-register",
@@ -98,8 +99,9 @@ describe("the recorder", () => {
     room = false;
     const call = () => recorder.call({ process: 0, thread: 0, node: null, function: "get", key: null, input: null });
     expect(call).toThrow(SinkError);
-    expect(recorder.openOperations).toBe(0);
     expect(recorder.events).toHaveLength(1);
+    room = true;
+    expect(call).not.toThrow();
   });
 
   test("a busy process cannot call", () => {

@@ -81,11 +81,6 @@ export class Recorder {
     return this.#sink?.bytesWritten ?? 0;
   }
 
-  /** Operations called and not yet completed. */
-  get openOperations(): number {
-    return this.#open.size;
-  }
-
   /**
    * Records a call. Send the request directly afterwards, and only if this does not throw.
    * Throws RecorderMisuse if the process is busy or ended with an `info`, and SinkError if writing

@@ -23,20 +23,6 @@ export interface AppendSink {
   close(): void;
 }
 
-/** Keeps the text in memory: for simulation and tests. */
-export class MemorySink implements AppendSink {
-  readonly #chunks: string[] = [];
-  bytesWritten = 0;
-  append(text: string): void {
-    this.#chunks.push(text);
-    this.bytesWritten += Buffer.byteLength(text);
-  }
-  close(): void {}
-  text(): string {
-    return this.#chunks.join("");
-  }
-}
-
 export interface FileSinkOptions {
   /** The size limit of the file. Reaching it ends the run with an error. Default 2 GiB. */
   readonly maxBytes?: number;

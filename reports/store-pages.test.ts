@@ -69,7 +69,7 @@ test.each([
 test("a long list has pages whose links keep the filters", () => {
   const many = Array.from({ length: 250 }, (_, at) => run(`a/${at}`));
   const page = runsPage(many, { ...anything, workload: "register" }, 2);
-  expect(page.match(/<input type="checkbox"/g)).toHaveLength(100);
+  expect(page.match(/<a class="mark /g)).toHaveLength(100);
   expect(page).toContain("page 2 of 3");
   expect(page).toContain("workload=register");
   expect(page).toContain("250 of 250 runs: 250 valid, 0 violation, 0 unknown, 0 no verdict");

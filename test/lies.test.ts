@@ -11,7 +11,6 @@ import { judge, linearizable, registerSpecification, verifyLinearization, type V
 import { simulateRegister } from "../checker/testing/simulated-register.js";
 import {
   formatEvent,
-  MemorySink,
   operationsOf,
   readHistory,
   Recorder,
@@ -80,7 +79,7 @@ describe("lies of the recording", () => {
     const header = { model: "cas-register", initial: null, keyed: true, plan: "p", run: "r", build: null };
     const recorder = new Recorder({
       clock: () => 0,
-      sink: new MemorySink(),
+      sink: null,
       header: { ...header, concurrency: 1, startedAt: "" },
     });
     const call = { process: 0, thread: 0, node: null, function: "get", key: "k", input: null };

@@ -1,7 +1,6 @@
 // The built-in server as one file, for a container image and for tests that run from sources.
 import { existsSync } from "node:fs";
-import { mkdir, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 
 /** The compiled entry; null when Minos runs from its sources. */
 export function compiledEntry(): string | null {
@@ -26,10 +25,4 @@ export async function bundleProxyServer(): Promise<string> {
   const [file] = outputFiles;
   if (file === undefined) throw new Error("the bundler wrote nothing");
   return file.text;
-}
-
-/** Writes the bundled server to an `.mjs` file. It takes the flags of `main.ts`. */
-export async function buildProxyServer(outFile: string): Promise<void> {
-  await mkdir(dirname(outFile), { recursive: true });
-  await writeFile(outFile, await bundleProxyServer());
 }

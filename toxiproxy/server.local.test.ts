@@ -1,13 +1,13 @@
 // Tests the built-in server's limits, lifecycle and deliberate differences from Toxiproxy. It runs
 // in this process, except in the lifecycle tests.
 import { execFile, spawn } from "node:child_process";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { buildProxyServer } from "./build.js";
+import { bundleProxyServer } from "./build.js";
 import { drawPort } from "./ports.js";
 import { ProxyServer } from "./server/api.js";
 import type { CountersReport } from "./server/counters.js";
@@ -215,7 +215,7 @@ describe("the server's own process", () => {
   beforeEach(async () => {
     directory = await mkdtemp(join(tmpdir(), "minos-proxy-test-"));
     bundle = join(directory, "server.mjs");
-    await buildProxyServer(bundle);
+    await writeFile(bundle, await bundleProxyServer());
   });
   afterEach(() => rm(directory, { recursive: true }));
 

@@ -39,7 +39,7 @@ describe("the guide to the checker", () => {
   test("holds the code that this test is about", () => {
     expect(named.length).toBe([...guide.matchAll(/^```ts$/gm)].length);
     expect(named.length).toBeGreaterThanOrEqual(7);
-    expect(guide.match(/minos-suite\/\w+/g)?.every((name) => /\/(checker|history)$/.test(name))).toBe(true);
+    expect(guide.match(/minos-suite\/\w+/g)?.every((name) => name.endsWith("/checker"))).toBe(true);
   });
 
   test("all of it compiles", () => {

@@ -6,7 +6,6 @@ import {
   operationsOf,
   readHistory,
   Recorder,
-  MemorySink,
   type CompleteEvent,
   type HistoryEvent,
 } from "../../history/index.js";
@@ -67,7 +66,7 @@ describe("lies of the harness", () => {
       concurrency: 1,
       startedAt: "",
     };
-    const recorder = new Recorder({ clock: () => time.now, sink: new MemorySink(), header });
+    const recorder = new Recorder({ clock: () => time.now, sink: null, header });
     const stale = recorder.ticket();
     time.now = 1;
     recorder.call({ process: 0, thread: 0, node: null, function: "get", key: null, input: null });
@@ -129,7 +128,7 @@ describe("lies of the harness", () => {
       concurrency: 1,
       startedAt: "",
     };
-    const recorder = new Recorder({ clock: () => 0, sink: new MemorySink(), header });
+    const recorder = new Recorder({ clock: () => 0, sink: null, header });
     const call = () => recorder.call({ process: 0, thread: 0, node: null, function: "get", key: null, input: null });
     call();
     recorder.complete({ type: "info", process: 0, function: "get", key: null, output: null });

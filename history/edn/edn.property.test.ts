@@ -8,7 +8,6 @@ import type { JsonValue, Operation } from "../operation.js";
 import { operationsOf } from "../operations.js";
 import { readHistory } from "../read-history.js";
 import { Recorder } from "../recorder.js";
-import { MemorySink } from "../sink.js";
 import { parseEdn } from "./parse.js";
 import { ednToJson, jsonToEdn } from "./values.js";
 import { formatEdn } from "./write-edn.js";
@@ -34,7 +33,7 @@ function record(keyed: boolean, values: readonly JsonValue[], seed: number, step
     concurrency: 3,
     startedAt: "now",
   };
-  const recorder = new Recorder({ clock, sink: new MemorySink(), header: { ...header, keyed } });
+  const recorder = new Recorder({ clock, sink: null, header: { ...header, keyed } });
   const open = new Map<number, { readonly function: string; readonly key: JsonValue }>();
   let next = 3;
   const processes = [0, 1, 2];

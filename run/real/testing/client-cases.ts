@@ -8,7 +8,7 @@ import { setTimeout } from "node:timers/promises";
 import { expect } from "vitest";
 import { check } from "../../../checker/index.js";
 import { nodeNames, type Cluster, type ClusterOptions, type Driver, type System } from "../../../cluster/index.js";
-import { createRandom, MemorySink, Recorder, systemClock } from "../../../history/index.js";
+import { createRandom, Recorder, systemClock } from "../../../history/index.js";
 import { builtInKinds, createExecutor, type Fault, type FaultRecord } from "../../../nemesis/index.js";
 import type { Generator } from "../../../workloads/index.js";
 import { createRealDriver } from "../real-driver.js";
@@ -92,7 +92,7 @@ async function carryOut(
   const clock = systemClock();
   const signal = AbortSignal.timeout(60_000);
   const header = { model: "cas-register", initial: null, keyed: true, plan: "p", run: "r", build: null, startedAt: "" };
-  const recorder = new Recorder({ clock, sink: new MemorySink(), header: { ...header, concurrency: 6 } });
+  const recorder = new Recorder({ clock, sink: null, header: { ...header, concurrency: 6 } });
   const real = createRealDriver({ system, clientAddress: (node) => cluster.clientAddress(node), now: clock, signal });
   const driver = change(real);
   const loop = new RunLoop({ driver, recorder, nodes, concurrency: 6, operationTimeoutMs: 30_000 });
