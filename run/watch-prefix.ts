@@ -54,7 +54,11 @@ export function watchPrefix(watch: PrefixWatch): () => void {
   let cancel: (() => void) | null = null;
   // Only an answer can make a history wrong.
   const unsubscribe = recorder.subscribe(({ type }) => {
-    if (type === "ok" || type === "fail") cancel ??= clock.at(Math.max(dueNs, clock.now()), look);
+    if ((type !== "ok" && type !== "fail") || cancel !== null) return;
+    if (!isVirtual) cancel = clock.at(Math.max(dueNs, clock.now()), () => end(judge()));
+    // A virtual timer is an event of the world, and would change the history of a correct system.
+    const found = isVirtual && clock.now() >= dueNs ? judge() : null;
+    if (found !== null) cancel = clock.at(clock.now(), () => end(found));
   });
 
   function stop(): void {
@@ -87,9 +91,8 @@ export function watchPrefix(watch: PrefixWatch): () => void {
     return slowChecks < mostSlowChecks ? null : `a check takes more than ${slowMs} ms, and would delay the clients`;
   }
 
-  function look(): void {
+  function end(found: ReturnType<typeof judge>): void {
     cancel = null;
-    const found = judge();
     if (found === null) return;
     stop();
     if (typeof found === "string") watch.onGivenUp(found);
