@@ -1,50 +1,60 @@
 // Tests each lie on handmade replies: it is rare, and changes only what it should. The last test
 // runs a simulated store under all seven lies.
 import { expect, test } from "vitest";
-import { nodeNames, type ClientReply, type JsonValue } from "../cluster/index.js";
-import { createRandom } from "../history/index.js";
+import { nodeNames, type ClientReply, type Driver, type JsonValue } from "../cluster/index.js";
+import type { Phase } from "../history/index.js";
 import { canaryOf, stalenessOf } from "./canary.js";
-import { createLie, lieKinds, lieNames, type Lie, type LieEffect, type LiedCall, type LieName } from "./lies.js";
+import { lieKinds, lieNames, type LieName } from "./lies.js";
+import { lyingDriver, type LyingDriver } from "./lying-driver.js";
 import { prepareRun } from "../plan/prepare.js";
 import { simulateAndJudge } from "../plan/simulate-and-judge.js";
 
 const [node] = nodeNames(1);
 const reply = (output: JsonValue): ClientReply => ({ outcome: "ok", output, error: null, attempts: 1, systemIndex: 7 });
 
-/** A client of one key of a register that is always right; returns what callers heard, in order. */
+/** Lying clients of one register that is always right. */
 class Clients {
-  readonly lie: Lie;
+  readonly liar: LyingDriver;
   value: JsonValue = "v0";
   nowMs = 0;
-  #id = 0;
-  readonly told: Extract<LieEffect, { type: "told" }>[] = [];
   readonly secrets: JsonValue[] = [];
+  readonly timers: { readonly atMs: number; readonly fire: () => void }[] = [];
+  /** Replies to the latest request, by default as the register does. */
+  #reply: (given?: ClientReply) => void = () => undefined;
   constructor(name: LieName) {
-    this.lie = createLie(name, createRandom(5, name));
+    const driver: Driver = {
+      now: () => this.nowMs * 1e6,
+      at: (time, fire) => {
+        this.timers.push({ atMs: time / 1e6, fire });
+        return () => undefined;
+      },
+      retire: () => undefined,
+      invoke: (request, events) => {
+        if (request.thread > 0) this.secrets.push(request.input);
+        events.called();
+        this.#reply = (given) => events.done(given ?? this.#system(request));
+      },
+    };
+    this.liar = lyingDriver(driver, name, 5, 1);
   }
-  call(asked: string, input: JsonValue): LiedCall {
-    this.#id += 1;
+  get told(): LyingDriver["told"] {
+    return this.liar.told;
+  }
+  /** Begins an operation. `heard` gets what its caller hears. */
+  call(asked: string, input: JsonValue = null, phase: Phase = "load") {
     if (node === undefined) throw new Error("a cluster has a node");
-    return { id: this.#id, thread: 0, node, function: asked, key: "k1", input };
+    const heard: ClientReply[] = [];
+    const events = { called: () => undefined, returned: () => undefined, done: (one: ClientReply) => heard.push(one) };
+    this.liar.invoke({ thread: 0, node, function: asked, key: "k1", input, timeoutMs: 1, phase }, events);
+    return { heard, reply: this.#reply };
   }
-  /** Performs one operation; null: the answer is held back. */
-  does(asked: string, input: JsonValue = null): ClientReply | null {
-    const call = this.call(asked, input);
+  /** Performs one operation; undefined: the answer is held back. */
+  does(asked: string, input: JsonValue = null, phase: Phase = "load"): ClientReply | undefined {
     this.nowMs += 1;
-    const [effect] = this.lie.handle({ type: "call", call }, this.nowMs);
-    if (effect?.type !== "ask") throw new Error("nothing was asked");
+    const call = this.call(asked, input, phase);
     this.nowMs += 1;
-    return this.heard(call, this.lie.handle({ type: "reply", call, reply: this.#system(effect.request) }, this.nowMs));
-  }
-  heard(call: LiedCall, effects: readonly LieEffect[]): ClientReply | null {
-    let heard: ClientReply | null = null;
-    for (const effect of effects) {
-      if (effect.type === "answer" && effect.call.id === call.id) heard = effect.reply;
-      if (effect.type === "told") this.told.push(effect);
-      if (effect.type === "wake") this.heard(call, this.lie.handle({ type: "wake", token: effect.token }, effect.atMs));
-      if (effect.type === "ask-in-secret") this.secrets.push(effect.request.input);
-    }
-    return heard;
+    call.reply();
+    return call.heard[0];
   }
   #system({ function: asked, input }: { readonly function: string; readonly input: JsonValue }): ClientReply {
     if (asked === "get") return reply(this.value);
@@ -72,7 +82,7 @@ test("a stale read answers the version before the current one, and says how long
     if (heard?.output === `v${round}`) continue;
     wrong.push(heard?.output ?? null);
     expect(heard?.output).toBe(`v${round - 1}`);
-    expect(clients.told.at(-1)).toMatchObject({ truth: `v${round}`, staleMs: 1 });
+    expect(clients.told.at(-1)).toMatchObject({ truth: `v${round}`, stale_ms: 1 });
   }
   expect(wrong).toHaveLength(clients.told.length);
   expect(clients.told.length).toBeGreaterThan(rounds / lieKinds["stale-read"].oneIn / 2);
@@ -82,15 +92,12 @@ test("a stale read answers the version before the current one, and says how long
 test("a read concurrent with a write is not made stale, because that would be legal", () => {
   const clients = new Clients("stale-read");
   for (let round = 1; round <= rounds; round += 1) {
-    const read = clients.call("get", null);
-    clients.lie.handle({ type: "call", call: read }, clients.nowMs);
+    const read = clients.call("get");
     clients.does("put", `v${round}`);
-    const answer = reply(clients.value);
-    expect(clients.lie.handle({ type: "reply", call: read, reply: answer }, clients.nowMs)).toEqual([
-      { type: "answer", call: read, reply: answer },
-    ]);
+    read.reply();
+    expect(read.heard).toEqual([reply(clients.value)]);
   }
-  expect([clients.told.length, clients.lie.opportunities]).toEqual([0, 0]);
+  expect([clients.told.length, clients.liar.opportunities]).toEqual([0, 0]);
 });
 
 test("a dropped put gets a normal answer and never reaches the system", () => {
@@ -108,9 +115,19 @@ test("a dropped put gets a normal answer and never reaches the system", () => {
 test("a late put is sent again by an unrecorded client", () => {
   const clients = new Clients("late-put");
   for (let round = 1; round <= rounds; round += 1) clients.does("put", `v${round}`);
-  expect(clients.secrets).toHaveLength(clients.told.length);
+  expect(clients.secrets).toEqual([]);
+  const [last, ...others] = clients.timers.toReversed();
+  for (const { fire } of others) fire();
   expect(clients.secrets.length).toBeGreaterThan(0);
-  expect(clients.told.map(({ call }) => call.input)).toEqual(clients.secrets);
+  expect(clients.told.map(({ operation }) => `v${operation + 1}`)).toEqual(clients.secrets);
+  clients.does("get", null, "final-read");
+  last?.fire();
+  expect([clients.secrets.length, clients.told.length]).toEqual([others.length, others.length]);
+});
+
+test("the final reads are honest", () => {
+  const clients = new Clients("read-from-nowhere");
+  for (let round = 1; round <= rounds; round += 1) expect(clients.does("get", null, "final-read")?.output).toBe("v0");
 });
 
 test("a forked cas acknowledges a second cas that expects what another took away", () => {
@@ -152,41 +169,27 @@ test("a read from nowhere answers what was never written, of the same type", () 
 
 test("two concurrent reads swap answers; a read without a partner gets its own later", () => {
   const clients = new Clients("swapped-replies");
-  const { lie } = clients;
   let swapped = 0;
   for (let round = 1; round <= rounds; round += 1) {
-    const [first, second] = [clients.call("get", null), clients.call("get", null)];
-    for (const call of [first, second]) lie.handle({ type: "call", call }, round);
-    const effects = [
-      ...lie.handle({ type: "reply", call: first, reply: reply("one") }, round),
-      ...lie.handle({ type: "reply", call: second, reply: reply("two") }, round),
-    ];
-    const heard = effects.flatMap((effect) =>
-      effect.type === "answer" ? [[effect.call.id, effect.reply.output]] : [],
-    );
-    expect(heard).toHaveLength(2);
-    if (heard[0]?.[1] === "two") {
-      swapped += 1;
-      expect(heard).toEqual([
-        [first.id, "two"],
-        [second.id, "one"],
-      ]);
-    }
+    const [first, second] = [clients.call("get"), clients.call("get")];
+    first.reply(reply("one"));
+    second.reply(reply("two"));
+    const isSwapped = first.heard[0]?.output === "two";
+    if (isSwapped) swapped += 1;
+    expect([...first.heard, ...second.heard]).toEqual((isSwapped ? ["two", "one"] : ["one", "two"]).map(reply));
   }
   expect(swapped).toBeGreaterThan(0);
   const alone = new Clients("swapped-replies");
-  const waiting = alone.call("get", null);
-  const effects: LieEffect[] = [];
-  for (let round = 0; round < rounds && effects.length === 0; round += 1) {
-    const call = alone.call("get", null);
-    for (const one of [waiting, call]) alone.lie.handle({ type: "call", call: one }, round);
-    const [effect] = alone.lie.handle({ type: "reply", call, reply: reply("one") }, round);
-    if (effect?.type !== "wake") continue;
-    expect(effect.atMs).toBe(round + 50);
-    effects.push(...alone.lie.handle({ type: "wake", token: effect.token }, effect.atMs));
-    expect(effects).toEqual([{ type: "answer", call, reply: reply("one") }]);
-  }
-  expect(effects).toHaveLength(1);
+  alone.call("get");
+  const reads = Array.from({ length: rounds }, () => {
+    const read = alone.call("get");
+    read.reply();
+    return read.heard;
+  });
+  expect(alone.timers.map(({ atMs }) => atMs)).toEqual([50]);
+  expect(reads.flat()).toHaveLength(rounds - 1);
+  alone.timers[0]?.fire();
+  expect(reads).toEqual(reads.map(() => [reply("v0")]));
 });
 
 test("each stale answer is judged as if it were the only lie", () => {

@@ -1,7 +1,7 @@
 // Wraps a driver so that its clients lie. The history records what they report.
-import type { ClientReply, ClientRequest, Driver, Invocation, InvocationEvents } from "../cluster/index.js";
+import type { Driver, Invocation, InvocationEvents } from "../cluster/index.js";
 import { createRandom, type JsonValue, type TimeNs } from "../history/index.js";
-import { createLie, type Lie, type LieEffect, type LieName, type LiedCall } from "./lies.js";
+import { lieKinds, type Call, type LieName } from "./lies.js";
 
 export type InjectedLie = {
   /** Operation.index in the run's history. */
@@ -18,111 +18,82 @@ export type InjectedLie = {
 };
 
 export interface LyingDriver extends Driver {
+  /** Chances to lie so far, taken or not. */
   readonly opportunities: number;
   readonly told: readonly InjectedLie[];
 }
 
-interface Open {
-  readonly call: LiedCall;
-  readonly invocation: Invocation;
-  readonly events: InvocationEvents;
-  /** The client stamped the return, and the answer has not been delivered yet. */
-  returned: boolean;
-}
-
+/** The first lie comes within this many opportunities. */
+const firstWithin = 10;
 const secretTimeoutMs = 1_000;
 
-/** Wraps a driver. It lies until the final reads begin. `secretThread` is the first thread number that the load does not use. */
+/** It lies until the final reads begin. `secretThread` is the first thread number that the load does not use. */
 export function lyingDriver(driver: Driver, name: LieName, seed: number, secretThread: number): LyingDriver {
-  const lie: Lie = createLie(name, createRandom(seed, `canary ${name}`));
-  const open = new Map<number, Open>();
-  /** The history index of each call. */
-  const indexes = new Map<number, number>();
+  const { oneIn, begin } = lieKinds[name];
+  const random = createRandom(seed, `canary ${name}`);
   const told: InjectedLie[] = [];
-  let calls = 0;
-  let honest = false;
-  let secrets = secretThread;
-  const nowMs = (): number => driver.now() / 1e6;
+  let [operations, opportunities, secrets] = [0, 0, secretThread];
+  let nextLie = random.integer(1, firstWithin);
+  let isHonest = false;
 
-  function carryOut(effects: readonly LieEffect[]): void {
-    for (const effect of effects) {
-      if (effect.type === "answer") pass(openOf(effect.call), effect.reply);
-      else if (honest) continue;
-      else if (effect.type === "ask") ask(openOf(effect.call), effect.request);
-      else if (effect.type === "told") recordLie(effect);
-      else if (effect.type === "wake") {
-        const { token } = effect;
-        driver.at(Math.ceil(effect.atMs * 1e6), () => carryOut(lie.handle({ type: "wake", token }, nowMs())));
-      } else askInSecret(effect);
-    }
-  }
+  const lie = begin({
+    random,
+    nowMs: () => driver.now() / 1e6,
+    after: (ms, callback) => driver.at(Math.ceil((driver.now() / 1e6 + ms) * 1e6), callback),
+    isDue() {
+      if (++opportunities < nextLie) return false;
+      // The gaps between lies are uniform between 1 and twice the mean.
+      nextLie += random.integer(1, 2 * oneIn - 1);
+      return true;
+    },
+    askInSecret({ node, function: asked, key, input }) {
+      if (isHonest) return false;
+      const thread = secrets++;
+      const hooks = { called: () => undefined, returned: () => undefined, done: () => driver.retire(thread) };
+      driver.invoke({ function: asked, key, input, thread, node, timeoutMs: secretTimeoutMs }, hooks);
+      return true;
+    },
+  });
 
-  function openOf(call: LiedCall): Open {
-    const found = open.get(call.id);
-    if (found === undefined) throw new Error(`invariant: operation ${call.id} is not open`);
-    return found;
-  }
-
-  function ask(one: Open, { function: asked, key, input }: ClientRequest): void {
-    driver.invoke(
-      { ...one.invocation, function: asked, key, input },
-      {
-        called: () => {
-          indexes.set(one.call.id, indexes.size);
-          one.events.called();
-        },
-        returned: () => {
-          one.returned = true;
-        },
-        done: (reply) => {
-          if (honest) pass(one, reply);
-          else carryOut(lie.handle({ type: "reply", call: one.call, reply }, nowMs()));
-        },
+  function callOf(invocation: Invocation, events: InvocationEvents): Call {
+    const { thread, node, function: asked, key } = invocation;
+    let [index, hasReturned]: [number | null, boolean] = [null, false];
+    // The history numbers an operation at its call, or at its answer if it was never sent.
+    const numbered = (): number => (index ??= operations++);
+    const called = (): void => {
+      numbered();
+      events.called();
+    };
+    return {
+      ...invocation,
+      ask: (done, request) =>
+        driver.invoke({ ...invocation, ...request }, { ...events, called, returned: () => (hasReturned = true), done }),
+      answer(reply) {
+        numbered();
+        // The return is stamped only now, when the caller gets its answer.
+        if (hasReturned) events.returned();
+        events.done(reply);
       },
-    );
-  }
-
-  /** Delivers an answer and stamps its return only now, when the caller gets it. */
-  function pass(one: Open, reply: ClientReply): void {
-    open.delete(one.call.id);
-    if (!indexes.has(one.call.id)) indexes.set(one.call.id, indexes.size);
-    if (one.returned) one.events.returned();
-    one.events.done(reply);
-  }
-
-  function recordLie({ call, truth, staleMs }: Extract<LieEffect, { type: "told" }>): void {
-    const operation = indexes.get(call.id);
-    if (operation === undefined) throw new Error("invariant: a lie about no operation");
-    const { thread, node, function: asked, key } = call;
-    const time_ns = driver.now();
-    told.push({ operation, time_ns, thread, node, function: asked, key, truth, stale_ms: staleMs });
-  }
-
-  function askInSecret({ node, request }: Extract<LieEffect, { type: "ask-in-secret" }>): void {
-    const thread = secrets;
-    secrets += 1;
-    const hooks = { called: () => undefined, returned: () => undefined, done: () => driver.retire(thread) };
-    driver.invoke({ ...request, thread, node, timeoutMs: secretTimeoutMs }, hooks);
+      told(truth, staleMs = null) {
+        const time_ns = driver.now();
+        told.push({ operation: numbered(), time_ns, thread, node, function: asked, key, truth, stale_ms: staleMs });
+      },
+    };
   }
 
   return {
     told,
     get opportunities() {
-      return lie.opportunities;
+      return opportunities;
     },
     now: () => driver.now(),
     at: (time, callback) => driver.at(time, callback),
     ...(driver.soon === undefined ? {} : { soon: (callback: () => void) => driver.soon?.(callback) }),
     retire: (thread) => driver.retire(thread),
     invoke(invocation, events) {
-      const { thread, node, function: asked, key, input } = invocation;
-      const call: LiedCall = { id: calls, thread, node, function: asked, key, input };
-      calls += 1;
-      const one: Open = { call, invocation, events, returned: false };
-      open.set(call.id, one);
-      honest ||= invocation.phase === "final-read";
-      if (honest) ask(one, call);
-      else carryOut(lie.handle({ type: "call", call }, nowMs()));
+      isHonest ||= invocation.phase === "final-read";
+      if (isHonest) driver.invoke(invocation, events);
+      else lie(callOf(invocation, events));
     },
   };
 }
