@@ -89,6 +89,8 @@ export interface FaultEvent {
   readonly targets: readonly string[];
   /** What was observed at the target. */
   readonly evidence: JsonValue;
+  /** On a fault's first event: a few words for a table, and sentences for its start and its end. */
+  readonly words?: { readonly title: string; readonly begins: string; readonly ends: string };
 }
 
 /**

@@ -10,7 +10,6 @@ import type { PlannedFault } from "./planning.js";
 import {
   defaultExecutorLimits,
   type ActiveFault,
-  type FaultRecord,
   type HealReport,
   type LoadWatch,
   type Executor,
@@ -27,6 +26,7 @@ import { createTimetable, type Timetable } from "./timetable.js";
 import { watchFlowing, type Sight, type Watcher } from "./watcher.js";
 import { watchUsed } from "./unused-links.js";
 import type { ClusterView } from "./view.js";
+import { wordsOf } from "./words.js";
 
 /** How often the load is polled. Many operations take hardly longer. */
 const loadPollMs = 1;
@@ -132,24 +132,19 @@ class ConfirmingExecutor implements Executor {
     await this.#delay(untilMs === null ? 3_600_000 : untilMs - this.#sinceStartMs(), waking.signal);
   }
 
-  #record(event: Omit<FaultRecord, "type">): void {
+  #record({ fault, spec, targets }: Pick<OpenFault, "fault" | "spec" | "targets">, stage: FaultStage, evidence: JsonValue): void {
+    const { kinds, record } = this.#options;
+    const words = stage === "requested" || stage === "void" ? { words: wordsOf(spec, targets, kinds) } : {};
     try {
-      this.#options.record({ type: "fault", ...event });
+      record({ type: "fault", fault, stage, kind: spec.kind, spec, targets, evidence, ...words });
     } catch (error) {
       // A failed write must not prevent healing, so `run` rejects only at its end.
       this.#failure ??= asError(error);
     }
   }
 
-  #recordStage(open: OpenFault, stage: FaultStage, evidence: JsonValue): void {
-    const { fault, spec, targets } = open;
-    this.#record({ fault, stage, kind: spec.kind, spec, targets, evidence });
-  }
-
   #recordVoid(fault: number, reason: string): void {
-    const spec = this.#fault(fault);
-    const evidence = { reason };
-    this.#record({ fault, stage: "void", kind: spec.kind, spec, targets: [], evidence });
+    this.#record({ fault, spec: this.#fault(fault), targets: [] }, "void", { reason });
   }
 
   #fault(index: number): Fault {
@@ -172,7 +167,7 @@ class ConfirmingExecutor implements Executor {
     const open: OpenFault = { ...about, stage: "requested", calledBefore: 0 };
     this.#open.set(index, open);
     for (const link of linksOf(action)) this.#touched.set(linkName(link), link);
-    this.#recordStage(open, "requested", null);
+    this.#record(open, "requested", null);
     const problem = await this.#call("the fault", () => action.begin(this.#cluster, this.#control), action.hasSteps);
     const watched = await this.#confirm(
       this.#watchLinks(action, false, action.watchOn(this.#seen(before))),
@@ -183,7 +178,7 @@ class ConfirmingExecutor implements Executor {
     const sight = isUndone ? { ...watched, confirmed: false } : watched;
     if (sight.confirmed) open.stage = "confirmed-on";
     open.calledBefore = this.#options.load?.called() ?? 0;
-    this.#recordStage(open, sight.confirmed ? "confirmed-on" : "unconfirmed", withProblem(problem, sight.evidence));
+    this.#record(open, sight.confirmed ? "confirmed-on" : "unconfirmed", withProblem(problem, sight.evidence));
     this.#timetable.update({
       type: sight.confirmed ? "on" : "not-seen",
       fault: index,
@@ -287,7 +282,7 @@ class ConfirmingExecutor implements Executor {
   async #healOpen(open: OpenFault, signal: AbortSignal): Promise<string | null> {
     const beforeHeal = await this.#observer.look(looksBefore(open.action));
     open.stage = "heal-requested";
-    this.#recordStage(open, "heal-requested", null);
+    this.#record(open, "heal-requested", null);
     const { action } = open;
     const problem = await this.#call("the heal", () => action.end(this.#cluster, this.#control), action.hasSteps);
     const watcher = action.watchOff(this.#seen(open.before), beforeHeal);
@@ -298,7 +293,7 @@ class ConfirmingExecutor implements Executor {
       action.startsNodes === true ? this.#limits.bootMs : 0,
     );
     this.#open.delete(open.fault);
-    this.#recordStage(open, sight.confirmed ? "confirmed-off" : "unconfirmed", withProblem(problem, sight.evidence));
+    this.#record(open, sight.confirmed ? "confirmed-off" : "unconfirmed", withProblem(problem, sight.evidence));
     return sight.confirmed ? null : `fault ${open.fault} (${open.spec.kind}) was not seen to end`;
   }
 

@@ -60,7 +60,7 @@ export const schedule = (list: readonly JsonValue[], ...kinds: readonly FaultDef
 export function faults(...asked: readonly (string | FaultDefinition)[]): Nemesis {
   const names = asked.map((one) => (typeof one === "string" ? one : one.kind));
   const name = names.join(",");
-  const preset = presetNames.find((one) => names.includes(one));
+  const preset = presetNames.find((one) => asked.includes(one));
   if (names.length === 0 || (preset !== undefined && names.length > 1))
     throw new Error(`faults(${name}): expected one preset, such as "none", or kinds of faults`);
   if (preset !== undefined) return ofPreset(preset, presets[preset]);

@@ -1,6 +1,7 @@
 // Tests how reports describe faults and blind spots.
 import { expect, test } from "vitest";
-import { blindSpots, faultStory, faultTitle } from "./words.js";
+import { builtInKinds } from "./faults/index.js";
+import { blindSpots, wordsOf } from "./words.js";
 
 const sentences = (...kinds: readonly string[]) => blindSpots(kinds).map(({ sentence }) => sentence);
 
@@ -33,15 +34,15 @@ test.each([
   expect([says(), says(kind)]).toEqual([true, false]);
 });
 
-test("a story describes a fault's start and end, even for a deleted kind", () => {
-  const times = { at_ms: 0, for_ms: 1 };
-  const kill = { kind: "kill", target: { by: "all" }, ...times };
-  expect(faultStory("kill", kill, ["n1", "n2"])).toEqual({ begins: "kill n1, n2", ends: "Started again: n1, n2" });
-  expect(faultStory("flood", {}, ["n1"])).toEqual({ begins: "flood n1", ends: "The flood ends" });
-  const cut = { kind: "partition", shape: "halves", mode: "drop", group: 0, scope: "group", ...times };
-  expect(faultStory("partition", cut, ["n1>n2", "n2>n1"])).toEqual({
+test("a fault has a title and words for its start and end, even if its kind gives none", () => {
+  const common = { target: { by: "all" }, at_ms: 0, for_ms: 1 } as const;
+  const words = (kind: string, ...targets: string[]) => wordsOf({ kind, ...common }, targets, builtInKinds);
+  expect(words("kill", "n1", "n2")).toEqual({ title: "kill", begins: "kill n1, n2", ends: "Started again: n1, n2" });
+  expect(words("flood", "n1")).toEqual({ title: "flood", begins: "flood n1", ends: "The flood ends" });
+  const cut = { kind: "partition", shape: "halves", mode: "drop", group: 0, scope: "group" } as const;
+  expect(wordsOf({ ...cut, at_ms: 0, for_ms: 1 }, ["n1>n2", "n2>n1"], builtInKinds)).toEqual({
+    title: "partition halves, drop",
     begins: "a partition (halves: n1 | n2), which discards messages",
     ends: "The partition ends",
   });
-  expect([faultTitle("partition", cut), faultTitle("flood", {})]).toEqual(["partition halves, drop", "flood"]);
 });

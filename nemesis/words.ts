@@ -1,33 +1,17 @@
-// Describes faults for reports, using their definitions.
-import * as v from "valibot";
+// Describes faults with the words of their definitions. The history keeps these, so reports need none.
+import type { FaultEvent } from "../history/index.js";
 import type { BlindSpot } from "./faults/definition.js";
-import { builtInKinds, type Fault } from "./faults/index.js";
+import { builtInKinds, type Fault, type FaultKinds } from "./faults/index.js";
 
 const definitions = [...builtInKinds.values()];
 
-/** Parses a stored fault; null if its kind or fields no longer exist. */
-function storedFault(kind: string, spec: unknown): Fault | null {
-  const definition = definitions.find((one) => one.kind === kind);
-  const read = definition === undefined ? null : v.safeParse(definition.schema, spec);
-  return read?.success === true ? read.output : null;
-}
-
-/** A few words for a table. */
-export function faultTitle(kind: string, spec: unknown): string {
-  const fault = storedFault(kind, spec);
-  return (fault && builtInKinds.get(kind)?.title?.(fault)) ?? kind;
-}
-
-/** Describes the start and end of a fault for the story of a violation. */
-export function faultStory(
-  kind: string,
-  spec: unknown,
-  targets: readonly string[],
-): { readonly begins: string; readonly ends: string } {
-  const fault = storedFault(kind, spec);
+export function wordsOf(fault: Fault, targets: readonly string[], kinds: FaultKinds): NonNullable<FaultEvent["words"]> {
+  const { kind } = fault;
+  const definition = kinds.get(kind);
   return {
-    begins: (fault && builtInKinds.get(kind)?.begins?.(fault, targets)) ?? `${kind} ${targets.slice(0, 4).join(", ")}`,
-    ends: (fault && builtInKinds.get(kind)?.ends?.(fault, targets)) ?? `The ${kind} ends`,
+    title: definition?.title?.(fault) ?? kind,
+    begins: definition?.begins?.(fault, targets) ?? `${kind} ${targets.slice(0, 4).join(", ")}`,
+    ends: definition?.ends?.(fault, targets) ?? `The ${kind} ends`,
   };
 }
 

@@ -2,12 +2,12 @@
 import type { System } from "../cluster/index.js";
 import { lying, onViolationOf } from "../lies/canary.js";
 import { whyNotApplicable } from "../lies/lies.js";
-import { kindsWith, parseFaults, schedule, type Nemesis } from "../nemesis/index.js";
+import { schedule, type Nemesis } from "../nemesis/index.js";
 import type { Provenance } from "../run/environment.js";
 import { UsageError } from "../run/exit-code.js";
 import type { SystemWithParts } from "../run/extension.js";
 import type { Plan } from "../run/plan.js";
-import { nodeCountOf, orRefusal, prepare } from "../run/prepare.js";
+import { nodeCountOf, prepare, preparedAgain } from "../run/prepare.js";
 import type { PreparedTest, Test } from "../run/test.js";
 import { hasTransactions } from "../workloads/index.js";
 import { backendNamed, workloadNamed, type ClusterSettings } from "./names.js";
@@ -23,8 +23,7 @@ export interface PreparedRun extends PreparedTest {
 
 /** A stored plan with the values that it names. Throws UsageError for an unknown name. */
 export function storedTest(plan: Plan, system: System): PreparedTest {
-  orRefusal(() => parseFaults(plan.nemesis.faults, kindsWith(system.faults)));
-  return { plan, system, on: backendNamed(plan.on, system), workload: workloadNamed(plan.workload.name, system) };
+  return preparedAgain({ plan, system, on: backendNamed(plan.on, system), workload: workloadNamed(plan.workload.name, system) });
 }
 
 /** Loads the system that the flags and the plan file name, in their version and settings. */

@@ -2,7 +2,6 @@
 // on the time axis. Pure.
 import type { FaultEvent, HistoryEvent, TimeNs } from "../history/index.js";
 import { grouped } from "../checker/index.js";
-import { faultTitle } from "../nemesis/index.js";
 import type { ReportStatusSample } from "./nodes.js";
 import { byName } from "./order.js";
 import type { FaultRecord, GroupRecord, LeaderRecord, MarkRecord, PhaseRecord } from "./payload.js";
@@ -30,10 +29,14 @@ export function gatherFaults(events: readonly HistoryEvent[]): readonly FaultRec
     const time = (stage: FaultEvent["stage"]): TimeNs | null =>
       own.find((event) => event.stage === stage)?.time ?? null;
     const { kind = "", spec = null } = own.at(-1) ?? {};
+    // Histories of other tools have no words.
+    const { title = kind, begins = kind, ends = `The ${kind} ends` } = own[0]?.words ?? {};
     return {
       fault: Number(fault),
       kind,
-      title: faultTitle(kind, spec),
+      title,
+      begins,
+      ends,
       spec,
       targets: [...new Set(own.flatMap((event) => event.targets))],
       requestedNs: time("requested") ?? own[0]?.time ?? null,

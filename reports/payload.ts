@@ -70,6 +70,9 @@ export interface FaultRecord {
   readonly kind: string;
   /** `partition isolate-leader, stall`, `kill`, `latency 40 ± 15 ms`. */
   readonly title: string;
+  /** Its start and its end, for the story of a violation. */
+  readonly begins: string;
+  readonly ends: string;
   readonly spec: JsonValue;
   readonly targets: readonly string[];
   readonly requestedNs: TimeNs | null;

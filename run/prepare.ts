@@ -3,7 +3,7 @@ import { randomInt } from "node:crypto";
 import { defaultIsolation, isolationLevels } from "../checker/index.js";
 import { capabilitiesOf, nodesOn, sparesOf, type GroupLayout, type System } from "../cluster/index.js";
 import { messageOf } from "../history/index.js";
-import { drawSchedule, faults, kindsWith, schedule, type Nemesis, type ScheduleLimits } from "../nemesis/index.js";
+import { builtInKinds, drawSchedule, faults, kindsWith, parseFaults, schedule, type Nemesis, type ScheduleLimits } from "../nemesis/index.js";
 import { hasTransactions, type Workload, type WorkloadOptions } from "../workloads/index.js";
 import { unknownWord, UsageError } from "./exit-code.js";
 import { floorsOf } from "./floors.js";
@@ -63,8 +63,15 @@ export async function prepare(test: Test): Promise<PreparedTest> {
   return { system, on, workload, plan };
 }
 
+/** Readies a test that has its plan already. Throws UsageError if a kind of its faults is not loaded. */
+export function preparedAgain(test: PreparedTest & Pick<Test, "nemesis">): PreparedTest {
+  const [system, planned] = [withKindsOf(test), test.plan.nemesis.faults];
+  if (planned.some(({ kind }) => !builtInKinds.has(kind))) orRefusal(() => parseFaults(planned, kindsWith(system.faults)));
+  return { ...test, system };
+}
+
 /** From here on, the system has all kinds of faults that are not built in. */
-function withKindsOf({ system, nemesis }: Test): System {
+function withKindsOf({ system, nemesis }: Pick<Test, "system" | "nemesis">): System {
   const { kinds = [] } = nemesis ?? {};
   return kinds.length === 0 ? system : { ...system, faults: [...(system.faults ?? []), ...kinds] };
 }
@@ -75,7 +82,7 @@ function usualNemesis({ defaults }: System, own: Parameters<typeof schedule>[0] 
 }
 
 /** Turns an error about faults into a UsageError. */
-export function orRefusal<T>(read: () => T): T {
+function orRefusal<T>(read: () => T): T {
   try {
     return read();
   } catch (error) {

@@ -13,7 +13,7 @@ import { unknownWord } from "./exit-code.js";
 import { untilInterrupted } from "./interrupt.js";
 import { judgeRun } from "./judge-run.js";
 import { watchMachine, type MachineLoad } from "./machine-load.js";
-import { prepare } from "./prepare.js";
+import { prepare, preparedAgain } from "./prepare.js";
 import { noProgress, silentObserver, type RunObserver } from "./progress.js";
 import { explainBootFailure } from "./real/boot-failure.js";
 import type { FrozenReport } from "./real/freeze.js";

@@ -40,7 +40,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   local: { may: value("cluster", "toxiproxy") },
   docker: { may: value("cluster", "toxiproxy") },
   campaign: { may: value(...allButCliAndBench) },
-  reports: { may: { ...value("history", "checker", "nemesis"), ...type("cluster") } },
+  reports: { may: { ...value("history", "checker"), ...type("cluster", "nemesis") } },
   cli: { may: value(...allButCliAndBench, "campaign") },
   vitest: { may: value("history", "checker", "cluster", "campaign") },
   library: { may: value(...allButCliAndBench, "campaign") },

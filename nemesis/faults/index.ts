@@ -48,6 +48,7 @@ export type FaultKinds = ReadonlyMap<string, FaultDefinition<Fault>>;
 export function kindsWith(more: readonly FaultDefinition[] = []): FaultKinds {
   const kinds = new Map<string, FaultDefinition>();
   for (const one of [...definitions, ...more]) {
+    if (typeof Object(one).plan !== "function") throw new Error("expected a kind of fault that defineFault() has made");
     if ((kinds.get(one.kind) ?? one) !== one) throw new Error(`two kinds of fault are named ${one.kind}; rename yours`);
     kinds.set(one.kind, one);
   }

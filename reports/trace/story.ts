@@ -2,7 +2,6 @@
 // (`breaches.ts`) and adds the clients' operations, the elections and the active faults.
 import type { TracedCommand, TraceEvent } from "../../cluster/index.js";
 import type { Violation } from "../../checker/index.js";
-import { faultStory } from "../../nemesis/index.js";
 import type { Pair } from "../columns.js";
 import type { FaultRecord } from "../payload.js";
 import type { Membership } from "./quorums.js";
@@ -261,7 +260,7 @@ function faultSteps(faults: readonly FaultRecord[], fromNs: number, toNs: number
       : [{ record, onNs, offNs }];
   });
   return acting.slice(-faultsMax).flatMap(({ record, onNs, offNs }): Step[] => {
-    const { begins, ends } = faultStory(record.kind, record.spec, record.targets);
+    const { begins, ends } = record;
     const at = { node: null, kind: "fault", messages: [] } as const;
     const steps: Step[] = [{ ...at, timeNs: onNs, text: `Fault: ${begins}.` }];
     return offNs > toNs ? steps : [...steps, { ...at, timeNs: offNs, text: `${ends}.` }];

@@ -1,7 +1,7 @@
 // A swarm's changes of members. Unlike its other faults they take time, and may wait for a heal.
 import { partOf, type NodeName } from "../../cluster/index.js";
 import type { FaultStage, JsonValue } from "../../history/index.js";
-import { MemberChanges, type Fault, type FaultRecord } from "../../nemesis/index.js";
+import { builtInKinds, MemberChanges, wordsOf, type Fault, type FaultRecord } from "../../nemesis/index.js";
 import type { SimulatedCluster, World } from "../../simulation/index.js";
 import type { WorldAction } from "./strike.js";
 
@@ -92,6 +92,7 @@ export class SwarmMembers {
     if (stage === "confirmed-off" || stage === "unconfirmed") this.#stages.delete(change);
     else this.#stages.set(change, stage);
     const { fault, spec, targets } = change;
-    this.options.record({ type: "fault", fault, stage, kind: spec.kind, spec, targets, evidence });
+    const words = stage === "requested" ? { words: wordsOf(spec, targets, builtInKinds) } : {};
+    this.options.record({ type: "fault", fault, stage, kind: spec.kind, spec, targets, evidence, ...words });
   }
 }

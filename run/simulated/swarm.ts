@@ -5,6 +5,7 @@ import {
   definitionOf,
   Planner,
   whyNotHarmed,
+  wordsOf,
   type ActiveFault,
   type ClusterView,
   type Fault,
@@ -294,7 +295,8 @@ export class SwarmNemesis implements Executor {
   }
 
   #record({ fault, spec, targets }: OpenFault, stage: FaultStage, evidence: JsonValue): void {
-    this.options.record({ type: "fault", fault, stage, kind: spec.kind, spec, targets, evidence });
+    const words = stage === "requested" ? { words: wordsOf(spec, targets, this.options.kinds) } : {};
+    this.options.record({ type: "fault", fault, stage, kind: spec.kind, spec, targets, evidence, ...words });
   }
 
   async finalHeal(): Promise<HealReport> {
