@@ -192,7 +192,7 @@ function troubleOf(input: Observed): readonly UnknownReason[] {
   for (const event of input.events) {
     if (event.type !== "runner") continue;
     if (event.what === "interrupted" && interrupted === null)
-      reasons.push(reasonWith("interrupted", "the run was cut short", JSON.stringify(event.detail)));
+      reasons.push(reasonWith("interrupted", "the run was cut short", textOf(event.detail)));
     if (event.what === "proxy-died")
       reasons.push(reasonWith("infrastructure", "the proxy died in mid-run", JSON.stringify(event.detail)));
   }
@@ -200,6 +200,8 @@ function troubleOf(input: Observed): readonly UnknownReason[] {
     reasons.push({ code: "interrupted", sentence: "the history ends in mid-run" });
   return reasons;
 }
+
+const textOf = (detail: unknown): string => (typeof detail === "string" ? detail : JSON.stringify(detail));
 
 function endsProperly({ events }: Observed): boolean {
   return events.some((event) => event.type === "phase" && event.phase === "end");

@@ -17,6 +17,8 @@ const isBoolean: Check = (value) => (typeof value === "boolean" ? null : "true o
 const isPresent: Check = (value) => (value === undefined ? "a value (null where there is none)" : null);
 const isStrings: Check = (value) =>
   Array.isArray(value) && value.every((item) => typeof item === "string") ? null : "a list of strings";
+const isWords: Check = (value) =>
+  ["title", "begins", "ends"].every((name) => typeof Object(value)[name] === "string") ? null : "title, begins and ends";
 const oneOf =
   (...names: readonly string[]): Check =>
   (value) =>
@@ -61,6 +63,7 @@ const shapes: Readonly<Record<Timed["type"], Readonly<Record<string, Check>>>> =
     spec: isPresent,
     targets: isStrings,
     evidence: isPresent,
+    words: optional(isWords),
   },
   node: {
     time: isTime,

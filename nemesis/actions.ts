@@ -40,6 +40,8 @@ export interface Action {
   readonly harmsDisks?: true;
   /** It is confirmed only if the call succeeded. */
   readonly callMustSucceed?: true;
+  /** The final heal cannot undo it. So unless it is seen to end, nobody may demand recovery. */
+  readonly outlastsFinalHeal?: true;
   /** Whether its start, or its end, can be confirmed on unused links too. */
   isSeenOnUnusedLinks?(healed: boolean): boolean;
 }

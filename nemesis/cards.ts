@@ -3,7 +3,7 @@
 import type { CapabilityName, NodeName } from "../cluster/index.js";
 import type { Random } from "../history/index.js";
 import { confirmationMs } from "./check-schedule.js";
-import { moments } from "./compositions.js";
+import { repeated } from "./compositions.js";
 import { oneNode, type Draw, type Role } from "./faults/definition.js";
 import { definitionOf, type Fault, type FaultKinds, type PartitionShape } from "./faults/index.js";
 import { partitionShapes } from "./faults/partition-shapes.js";
@@ -97,7 +97,7 @@ export const again = (card: Card): Card => ({
     const { random, atMs, forMs, series } = place;
     const [onMs, offMs] = [random.integer(150, 400), random.integer(150, 400)];
     const room = Math.floor((forMs + confirmationMs) / (onMs + offMs + repeatAllowanceMs));
-    const times = moments(atMs, onMs, offMs, Math.min(mostRepeats, Math.max(2, room)));
-    return card.play(place).flatMap((fault) => times.map((timed) => ({ ...fault, ...timed, glitch: true, series })));
+    const timing = { at_ms: atMs, on_ms: onMs, off_ms: offMs, times: Math.min(mostRepeats, Math.max(2, room)) };
+    return card.play(place).flatMap((fault) => repeated(timing, () => fault, series));
   },
 });

@@ -1,6 +1,6 @@
 // Tests which links each shape cuts, how targets resolve, and when a fault is void.
 import { describe, expect, test } from "vitest";
-import { linkName, nodeNames, type NodeName } from "../cluster/index.js";
+import { linkName, nodeNames, type DirectedLink, type LinkShape, type NodeName } from "../cluster/index.js";
 import { createRandom } from "../history/index.js";
 import { planFault } from "./testing/schedule-limits.js";
 import { provedDelayMs, watchDelayed } from "./faults/latency.js";
@@ -187,21 +187,16 @@ describe("targets", () => {
     ]);
   });
 
-  test("sent_limit_bytes applies only to the links from the target", () => {
+  test("sent_limit_bytes applies only to the links from the target", async () => {
     const target = { by: "name", nodes: ["n1"] } as const;
     const planned = plan({ kind: "latency", target, latency_ms: 100, jitter_ms: 0, sent_limit_bytes: 300, ...timed });
-    expect(planned).toMatchObject({
-      action: {
-        shape: { latencyMs: 100, jitterMs: 0 },
-        also: {
-          shape: { limitBytes: 300 },
-          links: [
-            { from: "n1", to: "n2" },
-            { from: "n1", to: "n3" },
-          ],
-        },
-      },
-    });
+    const shaped: unknown[] = [];
+    const shape = (links: readonly DirectedLink[], how: LinkShape) => void shaped.push([links.map(linkName), how]);
+    if (planned.type === "planned") await planned.action.begin({ links: { shape } } as never, null as never);
+    expect(shaped).toEqual([
+      [["n2>n1", "n3>n1"], { latencyMs: 100, jitterMs: 0 }],
+      [["n1>n2", "n1>n3"], { latencyMs: 100, jitterMs: 0, limitBytes: 300 }],
+    ]);
   });
 
   test("a link that is cut already, or whose end is down, makes a link fault void", () => {

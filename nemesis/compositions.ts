@@ -13,54 +13,54 @@ import {
   type Surroundings,
 } from "./composition.js";
 import { any, drawInner, mix } from "./drawn-compositions.js";
-import { name, names, oneOf, read, target } from "./faults/fields.js";
+import { name, names, oneOf, read, target, type Frozen } from "./faults/fields.js";
 import { cutModes } from "./faults/partitions.js";
-
-/** `count` moments, each `onMs` long and `offMs` after the end of the one before. */
-export const moments = (
-  atMs: number,
-  onMs: number,
-  offMs: number,
-  count: number,
-): readonly { at_ms: number; for_ms: number }[] =>
-  Array.from({ length: count }, (_, index) => ({ at_ms: atMs + index * (onMs + offMs), for_ms: onMs }));
 
 const repeats = { at_ms: start, on_ms: length, off_ms: length, times };
 
-/** `faultOf` gives the fault of each time, counted from 0. */
-const repeated = (
+/** Repeats `times` short faults. `faultOf` gives the fault of each time, counted from 0. */
+export const repeated = <F extends object>(
   { at_ms, on_ms, off_ms, times }: { readonly [name in keyof typeof repeats]: number },
-  faultOf: (time: number) => Item,
+  faultOf: (time: number) => F,
   series: string | null,
-): readonly JsonValue[] =>
-  moments(at_ms, on_ms, off_ms, times).map((timed, time) => ({
+) =>
+  Array.from({ length: times }, (_, time) => ({
     ...faultOf(time),
-    ...timed,
+    at_ms: at_ms + time * (on_ms + off_ms),
+    for_ms: on_ms,
     glitch: true,
     ...(series === null ? {} : { series }),
   }));
+
+/** Stops and restarts the nodes one by one. */
+export const rolling = (
+  { kind, nodes, ...timing }: Omit<Parameters<typeof repeated>[0], "times"> & { kind: string; nodes: readonly string[] },
+  series: string,
+) => {
+  const faultOf = (time: number) => ({ kind, target: { by: "name" as const, nodes: nodes.slice(time, time + 1) } });
+  return repeated({ ...timing, times: nodes.length }, faultOf, series);
+};
 
 /** Returns the nested fault, or draws one if it is an `any`. */
 const innerFault = (fault: Item, where: string, around: Surroundings, time: number): Item =>
   isComposition(fault) ? drawInner(fault, `${where}.fault`, around, time) : fault;
 
-export interface Swizzle {
-  readonly mode: "reset" | "drop" | "stall";
-  readonly among: readonly string[];
-  /** In the order in which they are cut off; some of `among`. */
-  readonly nodes: readonly string[];
-  /** The same, in the order in which they come back. */
-  readonly release: readonly string[];
-  readonly atMs: number;
-  readonly stepMs: number;
-  readonly holdMs: number;
-}
+const swizzle = {
+  mode: oneOf(cutModes),
+  among: names(),
+  nodes: names(),
+  release: names(),
+  at_ms: start,
+  step_ms: length,
+  hold_ms: length,
+};
+type Swizzle = Frozen<v.InferOutput<v.ObjectSchema<typeof swizzle, undefined>>>;
 
 /**
  * Cuts nodes off one by one and reconnects them in another order (FoundationDB's swizzle-clogging).
  * A link between two such nodes belongs to the first, because a link cannot be cut twice.
  */
-export function swizzled({ mode, among, nodes, release, atMs, stepMs, holdMs }: Swizzle) {
+export function swizzled({ mode, among, nodes, release, at_ms: atMs, step_ms: stepMs, hold_ms: holdMs }: Swizzle) {
   return nodes.flatMap((node, index) => {
     const before = nodes.slice(0, index);
     const others = among.filter((other) => other !== node && !before.includes(other));
@@ -145,14 +145,7 @@ export const compositions: readonly Composition[] = [
         on_ms: 500,
         off_ms: 500,
       },
-      expand: ({ kind, nodes, at_ms, on_ms, off_ms }, _, { series }) =>
-        moments(at_ms, on_ms, off_ms, nodes.length).map((timed, index) => ({
-          kind,
-          target: { by: "name", nodes: nodes.slice(index, index + 1) },
-          ...timed,
-          glitch: true,
-          series,
-        })),
+      expand: (fields, _, { series }) => rolling(fields, series),
     },
   ),
   defineComposition(
@@ -168,15 +161,7 @@ export const compositions: readonly Composition[] = [
   ),
   defineComposition(
     "swizzle",
-    {
-      mode: oneOf(cutModes),
-      among: names(),
-      nodes: names(),
-      release: names(),
-      at_ms: start,
-      step_ms: length,
-      hold_ms: length,
-    },
+    swizzle,
     {
       description:
         "Cuts `nodes` off from the others in `among`, one every `step_ms`. Then reconnects them at the same pace, in the order of `release`.",
@@ -190,13 +175,14 @@ export const compositions: readonly Composition[] = [
         step_ms: 400,
         hold_ms: 1000,
       },
-      expand: ({ mode, among, nodes, release, at_ms: atMs, step_ms: stepMs, hold_ms: holdMs }, where) => {
+      expand: (fields, where) => {
+        const { nodes, release } = fields;
         if (new Set(nodes).size !== nodes.length) throw new Error(`${where}.nodes: a node is named twice`);
         if (release.toSorted().join() !== nodes.toSorted().join())
           throw new Error(
             `${where}.release: expected the same nodes as in "nodes", in the order in which they come back`,
           );
-        return swizzled({ mode, among, nodes, release, atMs, stepMs, holdMs });
+        return swizzled(fields);
       },
     },
   ),

@@ -101,6 +101,8 @@ export interface HealReport {
   readonly problems: readonly string[];
   /** All touched links deliver again. If not, the network may be why the system does not serve. */
   readonly linksHealed: boolean;
+  /** One sentence for each fault that may still be on, and so may be why the system does not serve. */
+  readonly stillOn?: readonly string[];
   /** Nodes that rightly stopped serving after disk damage. The final reads skip them. */
   readonly refused: readonly RefusedNode[];
 }

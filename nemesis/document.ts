@@ -12,8 +12,8 @@ function table(head: readonly string[], rows: readonly (readonly string[])[]): s
 }
 const code = (text: string): string => `\`${text}\``;
 
-/** Builds the page. `clusters` is the section on which cluster supports which fault. */
-export function faultsDocument(clusters: string): string {
+/** Builds the page. `clusters` is the section on which cluster supports which fault; `example` a module. */
+export function faultsDocument(clusters: string, example: string): string {
   const { confirmMs, observationMs, resolveMs, unusedMs } = defaultExecutorLimits;
   const kinds = [...builtInKinds.values()];
   const asking = kinds.filter(({ needsOfSystem }) => needsOfSystem !== undefined);
@@ -141,6 +141,24 @@ ${table(
 - If one link has proved a latency, the list may also hold busy links whose counts were too slow or inexact to prove it.
 - A link that has shown the opposite of the fault is never listed there. After the fault, a listed link must
   accept a connection and hold no bytes back.
+
+## A fault of your own
+
+\`defineFault\` makes a kind that Minos draws, confirms and reports like its own:
+
+\`\`\`js
+${example}\`\`\`
+
+- The seed draws each of the \`fields\`: a whole number from \`{ min, max }\`, or a word from a list.
+- It strikes one member of a group. \`target: "leader"\`, or another [target](#targets) of a group, changes that.
+- \`start\` gets the cluster, the nodes and the fields. Minos then calls \`seenOn\` until it confirms, later \`heal\`,
+  and then \`seenOff\` until it confirms. Both give \`true\`, \`false\` or \`{ confirmed, evidence }\`.
+- Each of these four steps has ${confirmMs / 1000} s. If one fails or takes longer, the verdict is unknown. Minos cannot undo your
+  fault, so it demands no recovery unless the fault is seen off.
+- In a simulation, use only the cluster's parts: virtual time does not wait for files or sockets.
+
+For the command line, add the kind to [your system](own-system.md) as \`faults: [flood]\`. Then \`--nemesis kill,flood\` and
+plan files can name it, and \`minos run --plan RUN/plan.json --allow-code\` repeats a run.
 
 This page is made by \`tools/generated-docs.ts\`.
 `;

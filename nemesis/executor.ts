@@ -43,6 +43,8 @@ interface OpenFault {
   stage: ActiveFault["stage"];
   /** Operations called before it was confirmed. */
   calledBefore: number;
+  /** The error of the call that was to start it. */
+  problem?: string | null;
 }
 
 class ConfirmingExecutor implements Executor {
@@ -57,6 +59,7 @@ class ConfirmingExecutor implements Executor {
   readonly #open = new Map<number, OpenFault>();
   /** Links that any fault has touched: each must deliver in the end. */
   readonly #touched = new Map<string, DirectedLink>();
+  readonly #stillOn: string[] = [];
   readonly #control: NodeControl;
   readonly #planner: Planner;
   /** A failed history write, or a bug. The schedule stops, faults are healed, `run` rejects. */
@@ -176,6 +179,7 @@ class ConfirmingExecutor implements Executor {
     );
     const isUndone = action.callMustSucceed === true && problem !== null;
     const sight = isUndone ? { ...watched, confirmed: false } : watched;
+    open.problem = problem;
     if (sight.confirmed) open.stage = "confirmed-on";
     open.calledBefore = this.#options.load?.called() ?? 0;
     this.#record(open, sight.confirmed ? "confirmed-on" : "unconfirmed", withProblem(problem, sight.evidence));
@@ -294,7 +298,12 @@ class ConfirmingExecutor implements Executor {
     );
     this.#open.delete(open.fault);
     this.#record(open, sight.confirmed ? "confirmed-off" : "unconfirmed", withProblem(problem, sight.evidence));
-    return sight.confirmed ? null : `fault ${open.fault} (${open.spec.kind}) was not seen to end`;
+    if (sight.confirmed) return null;
+    const sentence = `fault ${open.fault} (${open.spec.kind}) was not seen to end`;
+    const why = open.problem ?? problem ?? sight.evidence;
+    if (action.outlastsFinalHeal === true)
+      this.#stillOn.push(`${sentence}, and may still be on: ${typeof why === "string" ? why : JSON.stringify(why)}`);
+    return sentence;
   }
 
   async finalHeal(signal: AbortSignal): Promise<HealReport> {
@@ -320,9 +329,9 @@ class ConfirmingExecutor implements Executor {
     await back;
     if (!sight.confirmed) note(`the cluster is not whole: ${JSON.stringify(sight.evidence)}`);
     if (this.#failure !== null) note(`the nemesis failed: ${this.#failure.message}`);
-    const refused = await this.#refused();
+    const [refused, stillOn] = [await this.#refused(), this.#stillOn];
     const linksHealed = problem === null && fieldOf(sight.evidence, "links") === undefined;
-    return { healed: problems.length === 0, problems, linksHealed, refused };
+    return { healed: problems.length === 0, problems, linksHealed, refused, ...(stillOn.length === 0 ? {} : { stillOn }) };
   }
 
   /** Finds the nodes with damaged disks that exit or never get ready after their restart. */

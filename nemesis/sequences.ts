@@ -1,7 +1,7 @@
 // Cards that play several faults in a fixed order on one group. Independent draws would hardly ever
 // produce these combinations. In most of them the group briefly loses its majority.
 import { one, type Place, type Play } from "./cards.js";
-import { moments, swizzled } from "./compositions.js";
+import { repeated, rolling, swizzled } from "./compositions.js";
 import type { Fault } from "./faults/index.js";
 import { cutModes } from "./faults/partitions.js";
 import { roleName } from "./roles.js";
@@ -213,13 +213,10 @@ export function restartsBetweenTwoLeaders(place: Place): readonly Fault[] {
  * must notice that by themselves. No fault follows, because an election could hide that they did
  * not.
  */
-export const briefResets: Play = ({ group, random, atMs, series }) =>
-  moments(atMs, random.integer(5, 20), random.integer(400, 700), 3).map((timed) => ({
-    ...isolation(group, "reset"),
-    ...timed,
-    glitch: true,
-    series,
-  }));
+export const briefResets: Play = ({ group, random, atMs, series }) => {
+  const timing = { at_ms: atMs, on_ms: random.integer(5, 20), off_ms: random.integer(400, 700), times: 3 };
+  return repeated(timing, () => isolation(group, "reset"), series);
+};
 
 /** Loses messages like `briefResets`: a connection ends after at most a second of traffic. */
 export const shortLives: Play = ({ group, random, atMs: at_ms, forMs: for_ms }) => [
@@ -229,12 +226,8 @@ export const shortLives: Play = ({ group, random, atMs: at_ms, forMs: for_ms }) 
 /** Restarts every member in turn, in random order. */
 export const rollingRestart: Play = ({ members, random, atMs, series }) => {
   const kind = random.pick(["kill", "terminate"] as const);
-  const [onMs, offMs] = [random.integer(100, 300), random.integer(100, 300)];
-  const at = moments(atMs, onMs, offMs, members.length);
-  return random.shuffle(members).flatMap((node, index) => {
-    const timed = at[index];
-    return timed === undefined ? [] : [{ kind, target: { by: "name", nodes: [node] }, ...timed, glitch: true, series }];
-  });
+  const timing = { at_ms: atMs, on_ms: random.integer(100, 300), off_ms: random.integer(100, 300) };
+  return rolling({ kind, nodes: random.shuffle(members), ...timing }, series);
 };
 
 /**
@@ -244,15 +237,8 @@ export const rollingRestart: Play = ({ members, random, atMs, series }) => {
 export const swizzle: Play = ({ members, random, atMs, forMs }) => {
   const nodes = random.shuffle(members).slice(0, 2);
   const stepMs = Math.floor(forMs / 5);
-  return swizzled({
-    mode: random.pick(cutModes),
-    among: members,
-    nodes,
-    release: random.shuffle(nodes),
-    atMs,
-    stepMs,
-    holdMs: 2 * stepMs,
-  });
+  const timing = { at_ms: atMs, step_ms: stepMs, hold_ms: 2 * stepMs };
+  return swizzled({ mode: random.pick(cutModes), among: members, nodes, release: random.shuffle(nodes), ...timing });
 };
 
 /** Long enough for a cut to be confirmed, and for most groups to elect another leader. */

@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import { linkName, nodeName, nodeNames, type LinkObservation } from "../cluster/index.js";
 import { createRandom } from "../history/index.js";
 import type { Action } from "./actions.js";
+import { delaying } from "./faults/latency.js";
 import { planFault } from "./testing/schedule-limits.js";
 import type { Sample } from "./observe.js";
 import { watchUsed } from "./unused-links.js";
@@ -131,7 +132,7 @@ test("a link that always holds bytes but is read too rarely needs another link's
 });
 
 test("a delayed link that exceeds its byte limit is noticed, even if it falls silent afterwards", () => {
-  const limited = { ...delay, also: { shape: { limitBytes: 100 }, links: links.slice(1) } };
+  const limited = delaying({ shape: { latencyMs: 150, jitterMs: 0 }, links, also: { limitBytes: 100, links: links.slice(1) } });
   const delayed = messages({ everyMs: 10, delayMs: 150 });
   const burst: Traffic = (atMs) => ({
     ...delayed(Math.min(atMs, 1_000)),

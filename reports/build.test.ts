@@ -7,9 +7,7 @@ import { afterEach, expect, test } from "vitest";
 import type { HistoryEvent } from "../history/index.js";
 import { fillViewer, type ReportInput } from "./build.js";
 import { decodeOperations } from "./decode-operations.js";
-import { bytesOfLetters } from "./letters.js";
-import { unpackSections } from "./pack-sections.js";
-import type { Payload } from "./payload.js";
+import { payloadOf } from "./testing/payload-of.js";
 import { sampleRun } from "./testing/sample-run.js";
 
 const shell = "<html><head><title>stub</title></head><body><script>const a = '</body>'.length;</script></body></html>";
@@ -20,12 +18,6 @@ afterEach(() => {
   if (directory !== null) rmSync(directory, { recursive: true });
   directory = null;
 });
-
-function payloadOf(html: string): { readonly payload: Payload; readonly sections: readonly Uint8Array[] } {
-  const [, data = ""] = /<script type="application\/octet-stream" id="minos-data">([^<]*)<\/script>/.exec(html) ?? [];
-  const [json = new Uint8Array(), , ...sections] = unpackSections(bytesOfLetters(data));
-  return { payload: JSON.parse(new TextDecoder().decode(json)) as Payload, sections };
-}
 
 /** The hostile text in every place that a run's words can come from. */
 function hostileRun(): ReportInput {

@@ -118,6 +118,8 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
   // Never interrupt healing: it must not leave paused nodes or cut links.
   const report = options.isDecided?.() === true ? notNeeded : await nemesis.finalHeal(new AbortController().signal);
   const quiet = { sinceNs: nowNs(), refused: options.healed(report) };
+  // The checkers demand no recovery of a run that was interrupted.
+  for (const detail of report.stillOn ?? []) record({ type: "runner", what: "interrupted", detail });
   // Whatever was still broken is back only now.
   if (!report.healed) settling.returned(quiet.sinceNs);
   record({ type: "phase", phase: "quiet" });

@@ -149,7 +149,7 @@ export const generatedDocs: Readonly<Record<string, () => string>> = {
   "docs/commands.md": commandsDocument,
   "docs/plans.md": plansDocument,
   "docs/mutants.md": mutantsDocument,
-  "docs/faults.md": () => faultsDocument(faultTableSection()),
+  "docs/faults.md": () => faultsDocument(faultTableSection(), readFileSync("examples/library/own-fault.mjs", "utf8")),
   "docs/schemas/campaign.schema.json": campaignSchemaText,
   "docs/schemas/fault.schema.json": faultSchemaText,
   "docs/schemas/composition.schema.json": compositionSchemaText,

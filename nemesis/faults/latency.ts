@@ -50,7 +50,7 @@ export const latencyFaults = [
   ),
 ] as const;
 
-const delaying = (delay: Delay): Action => ({
+export const delaying = (delay: Delay): Action => ({
   ...shaping(delay.links, delay.shape),
   begin: async (cluster) => {
     const { links, shape, also } = delay;

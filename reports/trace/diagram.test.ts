@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import type { TraceEvent } from "../../cluster/index.js";
 import type { Violation } from "../../checker/index.js";
+import { builtInKinds, wordsOf } from "../../nemesis/index.js";
 import type { FaultRecord } from "../payload.js";
 import { command, lateAccept, TraceWriter } from "../testing/sample-trace.js";
 import { drawTrace, isChatter, select } from "./diagram.js";
@@ -18,12 +19,14 @@ const violation = (operations: readonly number[]): Violation => ({
   fingerprint: "x",
 });
 
+const spec = { kind: "partition", shape: "isolate-leader", mode: "stall", group: 0, scope: "group", at_ms: 5, for_ms: 54 } as const;
+const targets = ["n1>n2", "n2>n1", "n1>n3", "n3>n1"];
 const cut: FaultRecord = {
   fault: 0,
   kind: "partition",
-  title: "partition isolate-leader, stall",
-  spec: { kind: "partition", shape: "isolate-leader", mode: "stall", group: 0, scope: "group", at_ms: 5, for_ms: 54 },
-  targets: ["n1>n2", "n2>n1", "n1>n3", "n3>n1"],
+  ...wordsOf(spec, targets, builtInKinds),
+  spec,
+  targets,
   requestedNs: 5e6,
   confirmedOnNs: 5e6,
   healRequestedNs: 59e6,
