@@ -18,18 +18,7 @@ export function floorsOf(test: Test, options: WorkloadOptions, replication: numb
   const own = workload.floors?.(options);
   const further =
     nemesis?.floorsBeyond !== undefined && workload.ownFaults == null && own === undefined
-      ? floorsOfPreset({
-          beyondFaults: nemesis.floorsBeyond,
-          cutsLinks: faults.some(({ kind }) => kind === "partition"),
-          faults: faults.length,
-          deposingFaults,
-          isVirtual,
-          timeLimitMs: options.timeLimitMs,
-          ratePerS: options.ratePerS,
-          electsLeaders,
-          electionTimeoutMs: system.timing.electionTimeoutMs,
-          beyondLoad: workload.floorsBeyond ?? {},
-        })
+      ? floorsOfPreset(test, options, faults, deposingFaults)
       : null;
   // If only leaders serve, they get their share of the load, and a node may complete nothing.
   const onlyLeaders = system.onlyLeaderServes === true;

@@ -2,10 +2,11 @@
 import { expect, test } from "vitest";
 import { faults, presetFloors, presetNames } from "../nemesis/index.js";
 import { workloads } from "../workloads/index.js";
-import { floorsOfPreset, type PresetRun } from "./preset-floors.js";
+import * as further from "./preset-floors.js";
+import type { Test } from "./test.js";
 
 const under = (...words: readonly string[]) => ({ beyondFaults: faults(...words).floorsBeyond ?? {} });
-const usual: PresetRun = {
+const usual = {
   ...under("standard"),
   cutsLinks: true,
   faults: 9,
@@ -17,6 +18,17 @@ const usual: PresetRun = {
   electionTimeoutMs: 500,
   beyondLoad: {},
 };
+type PresetRun = typeof usual;
+function floorsOfPreset(run: PresetRun) {
+  const test = {
+    system: { electsLeaders: run.electsLeaders, timing: run },
+    on: run,
+    workload: { floorsBeyond: run.beyondLoad },
+    nemesis: { floorsBeyond: run.beyondFaults },
+  };
+  const drawn = Array.from({ length: run.faults }, () => ({ kind: run.cutsLinks ? "partition" : "kill" }));
+  return further.floorsOfPreset(test as unknown as Test, run, drawn, run.deposingFaults);
+}
 const every = Object.keys(presetFloors).toSorted();
 
 test.each(["standard", "brutal"] as const)(

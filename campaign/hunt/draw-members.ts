@@ -1,9 +1,9 @@
 // Draws the changes of members of a seed, with partitions and triggers around them. A separate
 // random stream keeps the rest of the seed unchanged.
-import { createRandom, type Random } from "../../history/index.js";
+import { createRandom } from "../../history/index.js";
 import type { BuiltInFault, Fault } from "../../nemesis/index.js";
 import { modes, type Trigger } from "../../run/simulated/triggers.js";
-import type { SwarmInput } from "./draw-swarm.js";
+import { logUniform, timedUntil, type SwarmInput } from "./draw-swarm.js";
 
 const changeChance = 0.5;
 
@@ -13,8 +13,6 @@ export function drawSpares(seed: number): number | null {
   return random.chance(changeChance) ? random.pick([0, 1, 1, 2]) : null;
 }
 
-const logUniform = (random: Random, low: number, high: number): number => low * (high / low) ** random.unit();
-
 /** Draws one to four moments for each 10 s. Each has one change or two, and often a partition. */
 export function drawChanges(input: SwarmInput, spares: number): readonly BuiltInFault[] {
   const { seed, groups, timeLimitMs, electionTimeoutMs } = input;
@@ -23,8 +21,7 @@ export function drawChanges(input: SwarmInput, spares: number): readonly BuiltIn
   if (endMs < 2 * electionTimeoutMs) return [];
   const timed = (atMs: number) => {
     const at_ms = Math.round(Math.min(Math.max(0, atMs), endMs - 1));
-    const lastsMs = logUniform(random, 0.05, 10) * electionTimeoutMs;
-    return { at_ms, for_ms: Math.max(1, Math.round(Math.min(lastsMs, endMs - at_ms))), glitch: true };
+    return timedUntil(endMs, at_ms, logUniform(random, 0.05, 10) * electionTimeoutMs);
   };
   const change = (group: number, atMs: number): BuiltInFault => {
     // Spares join the groups in turn.

@@ -28,13 +28,23 @@ export function leastFaultsOf(timeLimitMs: number): number {
   return Math.floor(timeLimitMs / 60_000) * leastFaultsPerMinute;
 }
 
+/** A number from `low` to `high`. Each order of magnitude is as likely as another. */
+export const logUniform = (random: Random, low: number, high: number): number => low * (high / low) ** random.unit();
+
+/** The times of a fault that ends by `endMs`. */
+export const timedUntil = (endMs: number, atMs: number, lastsMs: number) => ({
+  at_ms: Math.round(atMs),
+  for_ms: Math.max(1, Math.round(Math.min(lastsMs, endMs - atMs))),
+  glitch: true,
+});
+
 /** Draws the schedule. A fault lasts from 0.1 to 20 election timeouts, log-uniformly. */
 export function drawSwarm(input: SwarmInput): readonly BuiltInFault[] {
   const { seed, groups, timeLimitMs, electionTimeoutMs } = input;
   const random = createRandom(seed, "swarm");
   const meanGapMs = electionTimeoutMs * 0.4 * 40 ** random.unit();
   const weights = [
-    ["crash", random.pick([0, 1, 3])],
+    ["kill", random.pick([0, 1, 3])],
     ["pause", random.pick([0, 1, 2])],
     ["partition", random.pick([1, 3])],
     ["latency", random.pick([0, 0, 1])],
@@ -43,30 +53,33 @@ export function drawSwarm(input: SwarmInput): readonly BuiltInFault[] {
   const leaderBias = random.pick([0.2, 0.5, 0.8]);
   const modes = random.pick([["reset", "drop", "stall"], ["stall"], ["drop"], ["reset"]] as const);
   const faults: BuiltInFault[] = [];
-  const drawSpec = (): Timeless<BuiltInFault> => {
+  function drawFault(timed: ReturnType<typeof timedUntil>): BuiltInFault {
     const group = random.integer(0, groups - 1);
-    return drawKind(random, random.pickWeighted(weights), group, leaderBias, modes);
-  };
-  const endMs = timeLimitMs - electionTimeoutMs;
-  for (
-    let atMs = random.exponential(meanGapMs);
-    atMs < endMs && faults.length < faultsMax;
-    atMs += random.exponential(meanGapMs)
-  ) {
-    const lasts = 0.1 * 200 ** random.unit() * electionTimeoutMs;
-    const timed = {
-      at_ms: Math.round(atMs),
-      for_ms: Math.max(1, Math.round(Math.min(lasts, endMs - atMs))),
-      glitch: true,
-    };
-    faults.push({ ...timed, ...drawSpec() });
+    const kind = random.pickWeighted(weights);
+    const others = [
+      [{ by: "random", count: 1 }, 8],
+      [{ by: "follower", group }, 8],
+      [{ by: "minority", group }, 4],
+      [{ by: "majority", group }, 2],
+      [{ by: "all" }, 1],
+    ] as const;
+    const target: Target = random.chance(leaderBias) ? { by: "leader", group } : random.pickWeighted<Target>(others);
+    if (kind === "latency")
+      return { ...timed, kind, target, latency_ms: random.integer(5, 400), jitter_ms: random.integer(0, 100) };
+    if (kind !== "partition") return { ...timed, kind, target };
+    const shape = random.chance(leaderBias) ? "isolate-leader" : random.pick(shapes);
+    return { ...timed, kind, shape, mode: random.pick(modes), group, scope: "group" };
   }
+  const endMs = timeLimitMs - electionTimeoutMs;
+  let atMs = random.exponential(meanGapMs);
+  for (; atMs < endMs && faults.length < faultsMax; atMs += random.exponential(meanGapMs))
+    faults.push(drawFault(timedUntil(endMs, atMs, logUniform(random, 0.1, 20) * electionTimeoutMs)));
   // A long run without faults is useless, so add faults at random times up to the minimum.
   const least = input.leastFaults ?? leastFaultsOf(timeLimitMs);
   while (faults.length < least) {
     const forMs = Math.round(electionTimeoutMs * (1 + 2 * random.unit()));
     const at_ms = random.integer(0, Math.floor(endMs) - forMs);
-    faults.push({ at_ms, for_ms: forMs, glitch: true, ...drawSpec() });
+    faults.push(drawFault({ at_ms, for_ms: forMs, glitch: true }));
   }
   return faults.sort((one, other) => one.at_ms - other.at_ms);
 }
@@ -96,8 +109,7 @@ export function drawDamage({ seed, groups, timeLimitMs, electionTimeoutMs }: Swa
       { by: "random", count: 1 },
     ]);
     const at_ms = Math.round(endMs * (0.05 + 0.75 * random.unit()));
-    const lastsMs = 0.1 * 100 ** random.unit() * electionTimeoutMs;
-    const timed = { at_ms, for_ms: Math.max(1, Math.round(Math.min(lastsMs, endMs - at_ms))), glitch: true };
+    const timed = timedUntil(endMs, at_ms, logUniform(random, 0.1, 10) * electionTimeoutMs);
     const kind = random.pickWeighted([
       ["bit-flip", 2],
       ["wipe-disk", 2],
@@ -106,37 +118,4 @@ export function drawDamage({ seed, groups, timeLimitMs, electionTimeoutMs }: Swa
     if (kind !== "bit-flip") return { ...timed, kind, target };
     return { ...timed, kind, target, bits: random.pick([1, 1, 8, 64, 4096]) };
   });
-}
-
-type Timeless<T> = T extends unknown ? Omit<T, "at_ms" | "for_ms" | "glitch"> : never;
-
-function drawKind(
-  random: Random,
-  kind: "crash" | "pause" | "partition" | "latency",
-  group: number,
-  leaderBias: number,
-  modes: readonly ("reset" | "drop" | "stall")[],
-): Timeless<BuiltInFault> {
-  const others: readonly Target[] = [
-    { by: "random", count: 1 },
-    { by: "follower", group },
-    { by: "minority", group },
-    { by: "majority", group },
-    { by: "all" },
-  ];
-  const target: Target = random.chance(leaderBias)
-    ? { by: "leader", group }
-    : random.pickWeighted(others.map((other, at) => [other, [8, 8, 4, 2, 1][at] ?? 1] as const));
-  switch (kind) {
-    case "crash":
-      return { kind: "kill", target };
-    case "pause":
-      return { kind: "pause", target };
-    case "latency":
-      return { kind: "latency", target, latency_ms: random.integer(5, 400), jitter_ms: random.integer(0, 100) };
-    case "partition": {
-      const shape = random.chance(leaderBias) ? "isolate-leader" : random.pick(shapes);
-      return { kind: "partition", shape, mode: random.pick(modes), group, scope: "group" };
-    }
-  }
 }

@@ -1,6 +1,7 @@
 // Draws the triggers of a seed: faults that wait for an event of the protocol.
 import type { Random } from "../../history/index.js";
 import { modes, newFile, type Trigger } from "../../run/simulated/triggers.js";
+import { logUniform } from "./draw-swarm.js";
 
 /** Draws triggers; most seeds have none. `names`: the protocol's messages, rare ones first. */
 export function drawTriggers(
@@ -10,7 +11,6 @@ export function drawTriggers(
   electionTimeoutMs: number,
 ): readonly Trigger[] {
   if (names.length === 0 || !random.chance(0.4)) return [];
-  const logUniform = (low: number, high: number): number => low * (high / low) ** random.unit();
   const drawOne = (): Trigger => {
     const at = random.integer(0, names.length - 1);
     // The first half of the messages occur once per election, the others many times per second.
@@ -21,7 +21,7 @@ export function drawTriggers(
       strikes: random.pick(["sender", "receiver"] as const),
       from_ms: Math.round(random.unit() * 0.8 * timeLimitMs),
       skips: random.integer(0, common ? 200 : 3),
-      delay_ms: random.chance(0.4) ? 0 : Number(logUniform(0.01, 20).toPrecision(3)),
+      delay_ms: random.chance(0.4) ? 0 : Number(logUniform(random, 0.01, 20).toPrecision(3)),
       do: random.pickWeighted([
         ["kill", 3],
         ["cut", 2],
@@ -31,7 +31,7 @@ export function drawTriggers(
         ["slow-disk", 1],
       ] as const),
       mode: random.pick(modes),
-      for_ms: Math.round(logUniform(0.1, 10) * electionTimeoutMs),
+      for_ms: Math.round(logUniform(random, 0.1, 10) * electionTimeoutMs),
       times: random.pick([1, 1, 3, 10]),
     };
   };
