@@ -79,7 +79,7 @@ export async function run(test: Test | PreparedTest, options: RunOptions = {}): 
   };
   const unknown = Object.keys(options).find((name) => !(name in chosen));
   if (unknown !== undefined) throw unknownWord("option of a run", unknown, Object.keys(chosen));
-  const input: RunInput = { ...(isPrepared(test) ? test : await prepare(test)), ...chosen };
+  const input: RunInput = { ...(isPrepared(test) ? preparedAgain(test) : await prepare(test)), ...chosen };
   const { plan, system, on, observer } = input;
   const folder = new RunFolder(input);
   const { directory } = folder;
