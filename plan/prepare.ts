@@ -7,7 +7,7 @@ import type { Provenance } from "../run/environment.js";
 import { UsageError } from "../run/exit-code.js";
 import type { SystemWithParts } from "../run/extension.js";
 import type { Plan } from "../run/plan.js";
-import { nodeCountOf, prepare, preparedAgain } from "../run/prepare.js";
+import { nodeCountOf, prepare, withKindsLoaded } from "../run/prepare.js";
 import type { PreparedTest, Test } from "../run/test.js";
 import { hasTransactions } from "../workloads/index.js";
 import { backendNamed, workloadNamed, type ClusterSettings } from "./names.js";
@@ -23,7 +23,7 @@ export interface PreparedRun extends PreparedTest {
 
 /** A stored plan with the values that it names. Throws UsageError for an unknown name. */
 export function storedTest(plan: Plan, system: System): PreparedTest {
-  return preparedAgain({ plan, system, on: backendNamed(plan.on, system), workload: workloadNamed(plan.workload.name, system) });
+  return withKindsLoaded({ plan, system, on: backendNamed(plan.on, system), workload: workloadNamed(plan.workload.name, system) });
 }
 
 /** Loads the system that the flags and the plan file name, in their version and settings. */

@@ -63,15 +63,16 @@ export async function prepare(test: Test): Promise<PreparedTest> {
   return { system, on, workload, plan };
 }
 
-/** Readies a test that has its plan already. Throws UsageError if a kind of its faults is not loaded. */
-export function preparedAgain(test: PreparedTest & Pick<Test, "nemesis">): PreparedTest {
-  const [system, planned] = [withKindsOf(test), test.plan.nemesis.faults];
-  if (planned.some(({ kind }) => !builtInKinds.has(kind))) orRefusal(() => parseFaults(planned, kindsWith(system.faults)));
-  return { ...test, system };
+/** Returns a test with a stored plan as it is. Throws UsageError if a kind of its faults is not loaded. */
+export function withKindsLoaded(test: PreparedTest): PreparedTest {
+  const { faults: planned } = test.plan.nemesis;
+  if (planned.some(({ kind }) => !builtInKinds.has(kind)))
+    orRefusal(() => parseFaults(planned, kindsWith(test.system.faults)));
+  return test;
 }
 
 /** From here on, the system has all kinds of faults that are not built in. */
-function withKindsOf({ system, nemesis }: Pick<Test, "system" | "nemesis">): System {
+function withKindsOf({ system, nemesis }: Test): System {
   const { kinds = [] } = nemesis ?? {};
   return kinds.length === 0 ? system : { ...system, faults: [...(system.faults ?? []), ...kinds] };
 }

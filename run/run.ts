@@ -13,7 +13,7 @@ import { unknownWord } from "./exit-code.js";
 import { untilInterrupted } from "./interrupt.js";
 import { judgeRun } from "./judge-run.js";
 import { watchMachine, type MachineLoad } from "./machine-load.js";
-import { prepare, preparedAgain } from "./prepare.js";
+import { prepare, withKindsLoaded } from "./prepare.js";
 import { noProgress, silentObserver, type RunObserver } from "./progress.js";
 import { explainBootFailure } from "./real/boot-failure.js";
 import type { FrozenReport } from "./real/freeze.js";
@@ -79,7 +79,7 @@ export async function run(test: Test | PreparedTest, options: RunOptions = {}): 
   };
   const unknown = Object.keys(options).find((name) => !(name in chosen));
   if (unknown !== undefined) throw unknownWord("option of a run", unknown, Object.keys(chosen));
-  const input: RunInput = { ...(isPrepared(test) ? preparedAgain(test) : await prepare(test)), ...chosen };
+  const input: RunInput = { ...(isPrepared(test) ? withKindsLoaded(test) : await prepare(test)), ...chosen };
   const { plan, system, on, observer } = input;
   const folder = new RunFolder(input);
   const { directory } = folder;

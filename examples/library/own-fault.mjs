@@ -1,4 +1,4 @@
-// A fault of your own: a node gets many idle connections. On Linux, run it with: node own-fault.mjs
+// A fault of your own: many idle clients connect to a node. On Linux, run it with: node own-fault.mjs
 import { readdirSync } from "node:fs";
 import { connect } from "node:net";
 import { defineFault, faults, local, run, schedule, store, workloads } from "minos-suite";
@@ -10,7 +10,7 @@ const flood = defineFault({
     const { pid } = await cluster.processes.observe(node);
     const openFiles = () => readdirSync(`/proc/${pid}/fd`).length;
     const many = openFiles() + sockets / 2;
-    const idle = Array.from({ length: sockets }, () => connect(cluster.adminAddress(node)).on("error", () => {}));
+    const idle = Array.from({ length: sockets }, () => connect(cluster.clientAddress(node)).on("error", () => {}));
     const heal = () => idle.forEach((socket) => socket.destroy());
     return { seenOn: () => openFiles() > many, heal, seenOff: () => openFiles() < many };
   },

@@ -50,7 +50,7 @@ test("it is mixed with built-in kinds, confirmed, named in the history, and repe
     "requested,confirmed-on,heal-requested,confirmed-off",
   );
   expect(own[0]).toContain(`"title":"nap, depth ${fields?.depth}, place ${fields?.place}"`);
-  const again = await run({ ...usual, nemesis: faults(nap), plan }, options());
+  const again = await run({ ...usual, nemesis: schedule(plan.nemesis.faults, nap) }, options());
   expect(historyOf(again)).toEqual(historyOf(first));
 });
 
@@ -73,7 +73,7 @@ test("a system brings it to the words of --nemesis and to stored plans; without 
   const advice = 'got "nap". If this kind is yours, add it to `faults` of the system, or pass it to schedule()';
   expect(() => nemesisNamed("nap", system)).toThrow('unknown preset or kind of fault "nap"');
   expect(() => storedTest(plan, system)).toThrow(advice);
-  await expect(run({ ...usual, plan }, options())).rejects.toThrow(advice);
+  await expect(run({ system, on: usual.on, workload: usual.workload, plan }, options())).rejects.toThrow(advice);
   await expect(drawnBy(schedule(plan.nemesis.faults))).rejects.toThrow(advice);
   await expect(drawnBy(faults("nap"))).rejects.toThrow(advice);
 });
