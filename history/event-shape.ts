@@ -18,7 +18,9 @@ const isPresent: Check = (value) => (value === undefined ? "a value (null where 
 const isStrings: Check = (value) =>
   Array.isArray(value) && value.every((item) => typeof item === "string") ? null : "a list of strings";
 const isWords: Check = (value) =>
-  ["title", "begins", "ends"].every((name) => typeof Object(value)[name] === "string") ? null : "title, begins and ends";
+  ["title", "begins", "ends"].every((name) => typeof Object(value)[name] === "string")
+    ? null
+    : "title, begins and ends";
 const oneOf =
   (...names: readonly string[]): Check =>
   (value) =>

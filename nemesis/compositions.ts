@@ -34,7 +34,11 @@ export const repeated = <F extends object>(
 
 /** Stops and restarts the nodes one by one. */
 export const rolling = (
-  { kind, nodes, ...timing }: Omit<Parameters<typeof repeated>[0], "times"> & { kind: string; nodes: readonly string[] },
+  {
+    kind,
+    nodes,
+    ...timing
+  }: Omit<Parameters<typeof repeated>[0], "times"> & { kind: string; nodes: readonly string[] },
   series: string,
 ) => {
   const faultOf = (time: number) => ({ kind, target: { by: "name" as const, nodes: nodes.slice(time, time + 1) } });
@@ -159,33 +163,29 @@ export const compositions: readonly Composition[] = [
       ],
     },
   ),
-  defineComposition(
-    "swizzle",
-    swizzle,
-    {
-      description:
-        "Cuts `nodes` off from the others in `among`, one every `step_ms`. Then reconnects them at the same pace, in the order of `release`.",
-      example: {
-        composition: "swizzle",
-        mode: "stall",
-        among: ["n1", "n2", "n3"],
-        nodes: ["n1", "n2"],
-        release: ["n1", "n2"],
-        at_ms: 3000,
-        step_ms: 400,
-        hold_ms: 1000,
-      },
-      expand: (fields, where) => {
-        const { nodes, release } = fields;
-        if (new Set(nodes).size !== nodes.length) throw new Error(`${where}.nodes: a node is named twice`);
-        if (release.toSorted().join() !== nodes.toSorted().join())
-          throw new Error(
-            `${where}.release: expected the same nodes as in "nodes", in the order in which they come back`,
-          );
-        return swizzled(fields);
-      },
+  defineComposition("swizzle", swizzle, {
+    description:
+      "Cuts `nodes` off from the others in `among`, one every `step_ms`. Then reconnects them at the same pace, in the order of `release`.",
+    example: {
+      composition: "swizzle",
+      mode: "stall",
+      among: ["n1", "n2", "n3"],
+      nodes: ["n1", "n2"],
+      release: ["n1", "n2"],
+      at_ms: 3000,
+      step_ms: 400,
+      hold_ms: 1000,
     },
-  ),
+    expand: (fields, where) => {
+      const { nodes, release } = fields;
+      if (new Set(nodes).size !== nodes.length) throw new Error(`${where}.nodes: a node is named twice`);
+      if (release.toSorted().join() !== nodes.toSorted().join())
+        throw new Error(
+          `${where}.release: expected the same nodes as in "nodes", in the order in which they come back`,
+        );
+      return swizzled(fields);
+    },
+  }),
   any,
   mix,
 ];

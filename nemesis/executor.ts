@@ -135,7 +135,11 @@ class ConfirmingExecutor implements Executor {
     await this.#delay(untilMs === null ? 3_600_000 : untilMs - this.#sinceStartMs(), waking.signal);
   }
 
-  #record({ fault, spec, targets }: Pick<OpenFault, "fault" | "spec" | "targets">, stage: FaultStage, evidence: JsonValue): void {
+  #record(
+    { fault, spec, targets }: Pick<OpenFault, "fault" | "spec" | "targets">,
+    stage: FaultStage,
+    evidence: JsonValue,
+  ): void {
     const { kinds, record } = this.#options;
     const words = stage === "requested" || stage === "void" ? { words: wordsOf(spec, targets, kinds) } : {};
     try {
@@ -331,7 +335,13 @@ class ConfirmingExecutor implements Executor {
     if (this.#failure !== null) note(`the nemesis failed: ${this.#failure.message}`);
     const [refused, stillOn] = [await this.#refused(), this.#stillOn];
     const linksHealed = problem === null && fieldOf(sight.evidence, "links") === undefined;
-    return { healed: problems.length === 0, problems, linksHealed, refused, ...(stillOn.length === 0 ? {} : { stillOn }) };
+    return {
+      healed: problems.length === 0,
+      problems,
+      linksHealed,
+      refused,
+      ...(stillOn.length === 0 ? {} : { stillOn }),
+    };
   }
 
   /** Finds the nodes with damaged disks that exit or never get ready after their restart. */

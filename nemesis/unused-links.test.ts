@@ -132,7 +132,11 @@ test("a link that always holds bytes but is read too rarely needs another link's
 });
 
 test("a delayed link that exceeds its byte limit is noticed, even if it falls silent afterwards", () => {
-  const limited = delaying({ shape: { latencyMs: 150, jitterMs: 0 }, links, also: { limitBytes: 100, links: links.slice(1) } });
+  const limited = delaying({
+    shape: { latencyMs: 150, jitterMs: 0 },
+    links,
+    also: { limitBytes: 100, links: links.slice(1) },
+  });
   const delayed = messages({ everyMs: 10, delayMs: 150 });
   const burst: Traffic = (atMs) => ({
     ...delayed(Math.min(atMs, 1_000)),

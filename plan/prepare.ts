@@ -23,7 +23,12 @@ export interface PreparedRun extends PreparedTest {
 
 /** A stored plan with the values that it names. Throws UsageError for an unknown name. */
 export function storedTest(plan: Plan, system: System): PreparedTest {
-  return withKindsLoaded({ plan, system, on: backendNamed(plan.on, system), workload: workloadNamed(plan.workload.name, system) });
+  return withKindsLoaded({
+    plan,
+    system,
+    on: backendNamed(plan.on, system),
+    workload: workloadNamed(plan.workload.name, system),
+  });
 }
 
 /** Loads the system that the flags and the plan file name, in their version and settings. */

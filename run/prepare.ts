@@ -3,7 +3,16 @@ import { randomInt } from "node:crypto";
 import { defaultIsolation, isolationLevels } from "../checker/index.js";
 import { capabilitiesOf, nodesOn, sparesOf, type GroupLayout, type System } from "../cluster/index.js";
 import { messageOf } from "../history/index.js";
-import { builtInKinds, drawSchedule, faults, kindsWith, parseFaults, schedule, type Nemesis, type ScheduleLimits } from "../nemesis/index.js";
+import {
+  builtInKinds,
+  drawSchedule,
+  faults,
+  kindsWith,
+  parseFaults,
+  schedule,
+  type Nemesis,
+  type ScheduleLimits,
+} from "../nemesis/index.js";
 import { hasTransactions, type Workload, type WorkloadOptions } from "../workloads/index.js";
 import { unknownWord, UsageError } from "./exit-code.js";
 import { floorsOf } from "./floors.js";

@@ -38,8 +38,10 @@ export function floorsOfPreset(
     ...nemesis?.floorsBeyond,
     max_runner_lag_share: sharedMachine,
   };
-  if (system.electsLeaders !== true) for (const floor of leaderFloors) why[floor] ??= "the system does not say that it elects leaders";
-  if (!faults.some(({ kind }) => kind === "partition")) why.cut_links_proved ??= "the seed drew no fault that cuts links";
+  if (system.electsLeaders !== true)
+    for (const floor of leaderFloors) why[floor] ??= "the system does not say that it elects leaders";
+  if (!faults.some(({ kind }) => kind === "partition"))
+    why.cut_links_proved ??= "the seed drew no fault that cuts links";
   const asked = Object.entries(presetFloors).filter(([name]) => why[name as PresetFloor] === undefined);
   const reachable = fitsFewElections({ timeLimitMs, electionTimeoutMs }) ? Math.max(1, deposingFaults) : faults.length;
   const few = Math.min(presetFloors.leader_changes_open, reachable);

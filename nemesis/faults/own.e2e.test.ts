@@ -47,7 +47,11 @@ test("the fault of a module's system has a name for --nemesis, and its stored pl
   const first = await minos(["run", "--system", "./system.mjs", "--nemesis", "kill,nap", ...load], { cwd });
   expect(first.code, first.err).toBe(0);
   const folder = join(cwd, "store/latest");
-  expect(faultsIn(folder).map(({ title }) => title).toSorted()).toEqual(["kill", "nap"]);
+  expect(
+    faultsIn(folder)
+      .map(({ title }) => title)
+      .toSorted(),
+  ).toEqual(["kill", "nap"]);
 
   const repeat = ["run", "--plan", join(folder, "plan.json"), "--allow-code", "--store", "again"];
   expect((await minos(repeat, { cwd })).code).toBe(0);

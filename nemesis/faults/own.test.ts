@@ -101,7 +101,10 @@ describe("the verdict is unknown, and says why, if", () => {
     ["heal hangs", except({ heal: never }), "heal failed: it took longer than 10000 ms"],
     ["it is never seen off", except({ seenOff: () => false }), "may still be on: seenOff gave false"],
   ] as const)("%s", async ([, start, sentence]) => {
-    const { verdict } = await run({ ...short, nemesis: schedule(once, defineFault({ kind: "odd", start })) }, options());
+    const { verdict } = await run(
+      { ...short, nemesis: schedule(once, defineFault({ kind: "odd", start })) },
+      options(),
+    );
     expect(verdict.valid).toBe("unknown");
     expect(verdict.unknown.map((reason) => reason.sentence).join("\n")).toContain(sentence);
   });
@@ -114,7 +117,10 @@ describe("the verdict is unknown, and says why, if", () => {
       void partOf(cluster, "links").cut(links, "drop");
       return { seenOn: () => true, heal: fails, seenOff: () => false };
     };
-    const { verdict } = await run({ ...short, nemesis: schedule(once, defineFault({ kind: "odd", start })) }, options());
+    const { verdict } = await run(
+      { ...short, nemesis: schedule(once, defineFault({ kind: "odd", start })) },
+      options(),
+    );
     expect([verdict.valid, verdict.violations]).toEqual(["unknown", []]);
   });
 });

@@ -19,7 +19,15 @@ const violation = (operations: readonly number[]): Violation => ({
   fingerprint: "x",
 });
 
-const spec = { kind: "partition", shape: "isolate-leader", mode: "stall", group: 0, scope: "group", at_ms: 5, for_ms: 54 } as const;
+const spec = {
+  kind: "partition",
+  shape: "isolate-leader",
+  mode: "stall",
+  group: 0,
+  scope: "group",
+  at_ms: 5,
+  for_ms: 54,
+} as const;
 const targets = ["n1>n2", "n2>n1", "n1>n3", "n3>n1"];
 const cut: FaultRecord = {
   fault: 0,
