@@ -10,6 +10,7 @@ import { scenesIn, triggersIn } from "../campaign/hunt/plan-lists.js";
 import { planFileOf } from "./plan-file.js";
 import type { Plan } from "../run/plan.js";
 import { listOption, parseOperations } from "../run/listed-load.js";
+import { planSchema } from "../run/stored-runs/run-files.js";
 import { isPath } from "./systems.js";
 
 type NamesCode = Partial<Readonly<Record<"system" | "settings" | "mutant" | "program", unknown>>>;
@@ -42,24 +43,6 @@ export function parseContent<T>(schema: v.GenericSchema<unknown, T>, value: unkn
   throw new UsageError(`${path} is damaged: ${v.getDotPath(issue) ?? "its content"}: ${issue.message}`);
 }
 
-const named = { name: v.string(), options: v.looseObject({}) };
-
-/** A plan file may leave these out, or give them with units. */
-const completePlan = v.looseObject({
-  ...v.entriesFromList(["name", "system", "on"], v.string()),
-  build: v.nullable(v.string()),
-  ...v.entriesFromList(["nodes", "replication", "rate_per_s", "concurrency", "keys"], v.number()),
-  ...v.entriesFromList(
-    ["time_limit_ms", "operation_timeout_ms", "recovery_bound_ms"],
-    v.pipe(v.number(), v.gtValue(0)),
-  ),
-  seed: v.pipe(v.number(), v.safeInteger()),
-  workload: v.object(named),
-  nemesis: v.object({ ...named, faults: v.array(v.unknown()) }),
-  floors: v.looseObject({}),
-  checker: v.object({ time_ms: v.number(), memory_mb: v.number() }),
-});
-
 /** Checks a complete plan before it runs again. Throws UsageError naming the file and the field. */
 export function checkedPlan(value: unknown, path: string): Plan {
   if ((value as Partial<Plan> | null)?.program != null)
@@ -67,7 +50,7 @@ export function checkedPlan(value: unknown, path: string): Plan {
       `${path} is the plan of a program, which has no builds to compare`,
       "repeat it with minos run --plan",
     );
-  parseContent(completePlan, value, path);
+  parseContent(planSchema, value, path);
   const plan = value as Plan;
   const { nemesis, workload } = plan;
   // A hunt makes shorter runs and larger seeds than a plan file may ask for.

@@ -43,6 +43,10 @@ export function backendNamed(name: string, system?: SystemWithParts, settings?: 
   return named("backend", wanted, backendsOf(system, settings), place);
 }
 
+/** Whether the name is that of a backend of Minos with a virtual clock. */
+export const isVirtualBackend = (name: string | undefined): boolean =>
+  backendsOf().some((backend) => backend.name === name && backend.isVirtual === true);
+
 /** One note for each killed run that left nodes behind. */
 export async function leftoverNotes(on: Backend): Promise<readonly string[]> {
   // If the search fails, so does the boot, which gives the better error.

@@ -4,6 +4,7 @@ import { toJsonSchema } from "@valibot/to-json-schema";
 import { floorNames, knobByName, knobs, type Knob, type KnobName } from "../campaign/index.js";
 import { backendNames } from "../plan/names.js";
 import { builtInKinds, presetNames } from "../nemesis/index.js";
+import { planSchema } from "../run/stored-runs/run-files.js";
 import { workloads } from "../workloads/index.js";
 
 type Schema = Readonly<Record<string, unknown>>;
@@ -109,4 +110,17 @@ function campaignSchema(): Schema {
 
 export function campaignSchemaText(): string {
   return `${JSON.stringify(campaignSchema(), null, 2)}\n`;
+}
+
+/** The schema of a stored plan.json, with the help of each knob. */
+export function planSchemaText(): string {
+  const { properties = {}, ...schema } = toJsonSchema(planSchema, { target: "draft-2020-12", ignoreActions: ["safe_integer"] });
+  const described = Object.entries(properties).map(([name, one]) => [
+    name,
+    { description: knobs.find((knob) => knob.name === name)?.help, ...(one as Schema) },
+  ]);
+  const description =
+    "A run's plan.json. A plan file may leave fields out (docs/plans.md); fault.schema.json describes each fault. Made by tools/generated-docs.ts.";
+  const head = { $id: "plan.schema.json", title: "Plan", description };
+  return `${JSON.stringify({ ...head, ...schema, properties: Object.fromEntries(described) }, null, 2)}\n`;
 }

@@ -97,6 +97,17 @@ test.each([
   expect(checkTree(tree({ "run/a.ts": code }), names).problems).toEqual([]);
 });
 
+test("only one line outside of a removable folder may import it", () => {
+  const root = tree({
+    "plan/a.ts": values("../maelstrom/index.js"),
+    "plan/b.ts": 'import type { X } from "../maelstrom/index.js";\n',
+    "maelstrom/index.ts": values("./parts.js"),
+  });
+  expect(checkTree(root, names).problems).toEqual([
+    "plan/b.ts:1: only one line may import maelstrom/, and plan/a.ts:1 does",
+  ]);
+});
+
 test("types of cluster are allowed to system, and tests may join rooms", () => {
   const root = tree({
     "system/index.ts": 'import type { Client } from "../cluster/index.js";\nexport type C = Client;\n',

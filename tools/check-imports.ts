@@ -7,7 +7,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { parseSync, type ParseResult } from "oxc-parser";
 import { comparedNames, type Names } from "./compared-names.js";
-import { isTest, knowsNames, partsOfCampaign, pureFolders, rooms, shippedNames } from "./import-rules.js";
+import { isTest, knowsNames, partsOfCampaign, pureFolders, removableFolders, rooms, shippedNames } from "./import-rules.js";
 
 export interface ImportFound {
   readonly specifier: string;
@@ -99,6 +99,7 @@ export function checkTree(
     .flatMap((room) => sourceFiles(root, room));
   const problems: string[] = [];
   const edges: Edge[] = [];
+  const entrances = new Map<string, string>();
   for (const path of files) {
     const source = readFileSync(join(root, path), "utf8");
     const parsed = parseSync(path, source);
@@ -106,7 +107,14 @@ export function checkTree(
     for (const found of importsOf(parsed, source)) {
       const [place, problem] = [`${path}:${found.line}`, problemWith(path, found)];
       if (problem !== null) problems.push(`${place}: ${problem}`);
-      if (found.typeOnly || !found.specifier.startsWith(".")) continue;
+      if (!found.specifier.startsWith(".")) continue;
+      const entered = removableFolders.find((one) => targetOf(path, found).startsWith(one) && !path.startsWith(one));
+      if (entered !== undefined) {
+        const first = entrances.get(entered);
+        if (first === undefined) entrances.set(entered, place);
+        else problems.push(`${place}: only one line may import ${entered}, and ${first} does`);
+      }
+      if (found.typeOnly) continue;
       edges.push({ from: path.replace(/\.tsx?$/, ""), to: targetOf(path, found).replace(/\.js$/, ""), place });
     }
     if (knowsNames(path)) continue;

@@ -7,7 +7,7 @@ import { mutants, type Mutant } from "../system/store/mutants/index.js";
 import { faultsDocument } from "../nemesis/index.js";
 import { catalogue } from "../system/index.js";
 import { workloads, workloadsDocument } from "../workloads/index.js";
-import { campaignSchemaText } from "./campaign-schema.js";
+import { campaignSchemaText, planSchemaText } from "./campaign-schema.js";
 import { commandsDocument } from "./commands-document.js";
 import { compositionSchemaText, faultSchemaText } from "./fault-schema.js";
 import { faultTableSection } from "./fault-table.js";
@@ -151,6 +151,7 @@ export const generatedDocs: Readonly<Record<string, () => string>> = {
   "docs/mutants.md": mutantsDocument,
   "docs/faults.md": () => faultsDocument(faultTableSection(), readFileSync("examples/library/own-fault.mjs", "utf8")),
   "docs/schemas/campaign.schema.json": campaignSchemaText,
+  "docs/schemas/plan.schema.json": planSchemaText,
   "docs/schemas/fault.schema.json": faultSchemaText,
   "docs/schemas/composition.schema.json": compositionSchemaText,
   "docs/workloads.md": () => workloadsDocument(workloads.values()),

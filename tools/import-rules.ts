@@ -53,6 +53,9 @@ export const partsOfCampaign: readonly string[] = ["run", "plan", "maelstrom", "
 /** Folders that import nothing from outside, which keeps out I/O, time and randomness. */
 export const pureFolders: readonly string[] = ["system/store/core/"];
 
+/** One line imports each of these folders, so that deleting the folder breaks nothing else. */
+export const removableFolders: readonly string[] = ["maelstrom/", "system/store/mutants/"];
+
 /** Tests may import any room, because they are not part of the product. */
 export function isTest(path: string): boolean {
   return path.endsWith(".test.ts") || path.includes("/testing/");

@@ -13,21 +13,23 @@ const number = v.number();
 /** Far more than any plan allows. Readers loop over the nodes. */
 const nodesAtMost = 1_000;
 
-const planSchema = v.object({
+const positive = v.pipe(number, v.gtValue(0));
+const named = { name: text, options: v.looseObject({}) };
+
+/** A complete plan, in a run's folder or in a replay file. docs/schemas/plan.schema.json comes from it. */
+export const planSchema = v.object({
   version: v.literal(1),
-  name: text,
-  system: text,
-  system_version: v.optional(text),
-  settings: v.optional(text),
-  isolation: v.optional(text),
-  build: v.nullish(text),
-  canary: v.nullish(text),
-  on: text,
+  ...v.entriesFromList(["name", "system", "on"], text),
+  ...v.entriesFromList(["program", "system_version", "settings", "canary", "isolation", "on_violation"], v.optional(text)),
+  build: v.nullable(text),
   nodes: v.pipe(number, v.integer(), v.minValue(1), v.maxValue(nodesAtMost)),
-  seed: number,
-  workload: v.object({ name: text }),
-  nemesis: v.object({ name: text, faults: v.array(v.object({})) }),
-  time_limit_ms: number,
+  ...v.entriesFromList(["replication", "rate_per_s", "concurrency", "keys"], positive),
+  ...v.entriesFromList(["time_limit_ms", "operation_timeout_ms", "recovery_bound_ms"], positive),
+  seed: v.pipe(number, v.safeInteger()),
+  workload: v.object(named),
+  nemesis: v.object({ ...named, faults: v.array(v.object({})) }),
+  floors: v.record(text, number),
+  floors_not_asked: v.optional(v.record(text, text)),
   checker: v.object({ time_ms: number, memory_mb: number }),
 });
 
