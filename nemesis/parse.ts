@@ -68,7 +68,7 @@ export function parseFaults(value: JsonValue, kinds: FaultKinds | null, drawing?
 }
 
 /** Validates like `parseFaults`, before the seed and the system are known. Returns the list unchanged. */
-export function checkFaults(value: JsonValue): readonly JsonValue[] {
-  parseEntries(value, null, () => null);
+export function checkFaults(value: JsonValue, kinds: FaultKinds | null = null): readonly JsonValue[] {
+  parseEntries(value, kinds, () => null);
   return value as readonly JsonValue[];
 }

@@ -6,10 +6,11 @@ import { parseFaults } from "../nemesis/index.js";
 import { parseSettings, settingsOption } from "../simulation/index.js";
 import { bugOf } from "../system/index.js";
 import { UsageError } from "../run/exit-code.js";
-import { scenesIn, triggersIn } from "../campaign/hunt/plan-lists.js";
 import { planFileOf } from "./plan-file.js";
 import type { Plan } from "../run/plan.js";
 import { listOption, parseOperations } from "../run/listed-load.js";
+import { parseScenes } from "../run/simulated/scenes.js";
+import { parseTriggers } from "../run/simulated/triggers.js";
 import { planSchema } from "../run/stored-runs/run-files.js";
 import { isPath } from "./systems.js";
 
@@ -56,8 +57,8 @@ export function checkedPlan(value: unknown, path: string): Plan {
   // A hunt makes shorter runs and larger seeds than a plan file may ask for.
   planFileOf({ ...plan, seed: 0, time_limit_ms: Math.max(plan.time_limit_ms, 1000), nemesis: nemesis.name }, path);
   try {
-    scenesIn.of(plan);
-    triggersIn.of(plan);
+    parseScenes(nemesis.options["scenes"]);
+    parseTriggers(nemesis.options["triggers"]);
     parseSettings(nemesis.options[settingsOption]);
     parseOperations(workload.options[listOption]);
     return { ...plan, nemesis: { ...nemesis, faults: parseFaults(nemesis.faults, null) } };

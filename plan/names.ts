@@ -11,7 +11,12 @@ export interface ClusterSettings {
   readonly baseImage?: string | null;
 }
 
-export const backendNames = Object.keys(backends);
+/** Sorted, because Node.js and bundlers list the exports of a module in different orders. */
+const makers: readonly ((settings: ClusterSettings) => Backend)[] = Object.entries(backends)
+  .toSorted(([one], [other]) => (one < other ? -1 : 1))
+  .map(([, make]) => make);
+
+export const backendNames = makers.map((make) => make({}).name);
 
 function withOwn<T>(shipped: Iterable<T>, own: readonly T[] = [], system?: SystemWithParts): readonly T[] {
   return system?.parts?.isClosed === true ? own : [...shipped, ...own];
@@ -21,7 +26,6 @@ export const workloadsOf = (system?: SystemWithParts): readonly Workload[] =>
   withOwn(workloads.values(), system?.parts?.workloads, system);
 
 export function backendsOf(system?: SystemWithParts, settings: ClusterSettings = {}): readonly Backend[] {
-  const makers: readonly ((settings: ClusterSettings) => Backend)[] = Object.values(backends);
   const shipped = makers.map((make) => make(settings));
   return withOwn(shipped, system?.parts?.backends, system);
 }

@@ -3,7 +3,7 @@
 import * as v from "valibot";
 import { parse } from "yaml";
 import { messageOf, type JsonValue } from "../history/index.js";
-import { checkFaults } from "../nemesis/index.js";
+import { checkFaults, type FaultKinds } from "../nemesis/index.js";
 import { UsageError } from "../run/exit-code.js";
 import { knobByName, knobs, schemaOf, type KnobName } from "./run-flags.js";
 import { floorNames, type Floors } from "../run/plan.js";
@@ -91,9 +91,10 @@ function hintForField(given: string): string {
   return meant === undefined ? "see docs/plans.md" : `did you mean ${meant.name}? See docs/plans.md`;
 }
 
-function faultsFrom(given: unknown, what: string): PlanFile["faults"] {
+/** Without `kinds`, any kind passes, because the system may bring it. Throws UsageError. */
+export function faultsFrom(given: unknown, what: string, kinds: FaultKinds | null = null): PlanFile["faults"] {
   try {
-    return checkFaults(given as Parameters<typeof checkFaults>[0]);
+    return checkFaults(given as JsonValue, kinds);
   } catch (error) {
     throw new UsageError(`${what}: ${messageOf(error)}`);
   }

@@ -1,9 +1,11 @@
 // What a user asks for: flags, and perhaps a plan file.
 import type { JsonValue } from "../history/index.js";
+import { builtInKinds } from "../nemesis/index.js";
 import type { Floors, Plan } from "../run/plan.js";
 import { backendNamed, workloadNamed } from "./names.js";
 import { nemesisNamed } from "./nemeses.js";
-import { refuseUnknownBug, settingOfMutant } from "./planted-bugs.js";
+import { faultsFrom } from "./plan-file.js";
+import { patchFileOf, refuseUnknownBug, settingOfMutant } from "./planted-bugs.js";
 import type { KnobValues } from "./run-flags.js";
 import { isPath } from "./systems.js";
 
@@ -36,11 +38,19 @@ export function givenKnobs({ flags, file }: PlanRequest): KnobValues {
  * Checks the names without loading anything, because workers may have what this machine lacks.
  * A module or a program brings names of its own. Throws UsageError that begins with `place`.
  */
-export function refuseUnknownNames(knobs: KnobValues, place = ""): void {
+export function refuseUnknownNames(knobs: KnobValues, place = "", faults: PlanFile["faults"] = null): void {
   const { system = "store", program, workload, nemesis, on, settings = "" } = knobs;
   if (program !== undefined || isPath(system)) return;
   workloadNamed(workload, undefined, place);
   if (on !== undefined) backendNamed(on, undefined, {}, place);
   if (nemesis !== undefined) nemesisNamed(nemesis, undefined, place);
+  if (faults !== null) faultsFrom(faults, `${place}faults`, builtInKinds);
   refuseUnknownBug({ system, settings });
+}
+
+/** What a machine needs for such a run besides Minos. `files` are in words, such as "the system etcd". */
+export function needsOf({ on, system = "store", settings = "" }: KnobValues) {
+  const patch = patchFileOf({ system, settings });
+  const ofStore = patch === null ? [] : [`the patch ${patch}`];
+  return { docker: on === "docker", files: system === "store" ? ofStore : [`the system ${system}`] };
 }

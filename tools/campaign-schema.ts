@@ -114,7 +114,10 @@ export function campaignSchemaText(): string {
 
 /** The schema of a stored plan.json, with the help of each knob. */
 export function planSchemaText(): string {
-  const { properties = {}, ...schema } = toJsonSchema(planSchema, { target: "draft-2020-12", ignoreActions: ["safe_integer"] });
+  const { properties = {}, ...schema } = toJsonSchema(planSchema, {
+    target: "draft-2020-12",
+    ignoreActions: ["safe_integer"],
+  });
   const described = Object.entries(properties).map(([name, one]) => [
     name,
     { description: knobs.find((knob) => knob.name === name)?.help, ...(one as Schema) },

@@ -7,7 +7,15 @@ import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { parseSync, type ParseResult } from "oxc-parser";
 import { comparedNames, type Names } from "./compared-names.js";
-import { isTest, knowsNames, partsOfCampaign, pureFolders, removableFolders, rooms, shippedNames } from "./import-rules.js";
+import {
+  isTest,
+  knowsNames,
+  partsOfCampaign,
+  pureFolders,
+  removableFolders,
+  rooms,
+  shippedNames,
+} from "./import-rules.js";
 
 export interface ImportFound {
   readonly specifier: string;

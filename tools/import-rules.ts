@@ -69,7 +69,7 @@ export async function shippedNames(): Promise<Names> {
   const { catalogue } = await import("../system/catalogue.js");
   const { workloads } = await import("../workloads/index.js");
   return {
-    backend: Object.keys(await import("../plan/backends.js")),
+    backend: (await import("../plan/names.js")).backendNames,
     workload: [...workloads.keys()],
     system: ["store", ...(await catalogue()).map(({ name }) => name)],
   };

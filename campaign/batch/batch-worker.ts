@@ -28,7 +28,7 @@ type Made = { readonly verdict: Verdict } & Pick<RunSummary, "sizes" | "states" 
 
 async function runnerOf({ build, plan: { on } }: ThreadOrder) {
   const system = await loadBuild(build, on);
-  if (backendNamed(on).isVirtual !== true) return (plan: Plan) => real(plan, system);
+  if (backendNamed(on, system).isVirtual !== true) return (plan: Plan) => real(plan, system);
   const deterministic = await deterministicOf(system);
   return async (plan: Plan) => figuresOf(await simulateAndJudge(plan, system, deterministic));
 }

@@ -1,7 +1,7 @@
 // Makes runs in worker threads. A thread keeps its system loaded, and takes one plan after another.
 import type { Worker } from "node:worker_threads";
 import { startWorker } from "../../history/index.js";
-import { backendNamed } from "../../plan/names.js";
+import { isVirtualBackend } from "../../plan/names.js";
 import { exitCodes } from "../../run/exit-code.js";
 import type { Plan } from "../../run/plan.js";
 import type { Build } from "./build.js";
@@ -57,7 +57,7 @@ export class Threads {
       const onExit = (): void => resolve(failed("crash", "the run's thread ended before its time"));
       const onAbort = (): void => {
         // A simulation never looks at its messages, and leaves nothing behind.
-        if (backendNamed(plan.on).isVirtual === true) return resolve(null);
+        if (isVirtualBackend(plan.on)) return resolve(null);
         send("stop");
         timers.push(setTimeout(() => resolve(null), stopWithinMs));
       };

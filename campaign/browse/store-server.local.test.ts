@@ -28,6 +28,12 @@ function plan(more: object = {}): string {
     workload: { name: "register", options: {} },
     nemesis: { name: "standard", options: {}, faults: [{}] },
     time_limit_ms: 10_000,
+    rate_per_s: 1,
+    concurrency: 3,
+    keys: 1,
+    operation_timeout_ms: 500,
+    recovery_bound_ms: 500,
+    floors: {},
     checker: { time_ms: 1000, memory_mb: 100 },
     ...more,
   });

@@ -70,16 +70,23 @@ test("runs are found at any place of a store, once each, without those of the ca
       settings: "bug=M14",
       build: "b",
       on: "local",
-      workload: { name: "set" },
-      nemesis: { name: "none", faults: [] },
+      workload: { name: "set", options: {} },
+      nemesis: { name: "none", options: {}, faults: [] },
       version: 1,
       name: "set",
       nodes: 3,
       seed: 1,
       time_limit_ms: 1,
+      replication: 3,
+      rate_per_s: 1,
+      concurrency: 3,
+      keys: 1,
+      operation_timeout_ms: 500,
+      recovery_bound_ms: 500,
+      floors: {},
       checker: { time_ms: 1, memory_mb: 1 },
     };
-    writeFileSync(join(store, path, "plan.json"), JSON.stringify({ ...plan, canary }));
+    writeFileSync(join(store, path, "plan.json"), JSON.stringify({ ...plan, canary: canary ?? undefined }));
     const violations = [{ fingerprint: "f", sentence: "s", class: "crash", operations: [] }];
     const lists = { violations, unknown: [], warnings: [], checkers: [], strength: [], cannotSee: [] };
     writeFileSync(

@@ -6,6 +6,7 @@ import { patchSchema, plantedBug, type Patch } from "../../system/index.js";
 import { quoted } from "../../run/command-line.js";
 import { UsageError } from "../../run/exit-code.js";
 import { allowingCode, checkedPlan, parseContent } from "../../plan/foreign-plan.js";
+import { isVirtualBackend } from "../../plan/names.js";
 import { historyText, type JudgedSimulation } from "../../plan/simulate-and-judge.js";
 import type { Plan } from "../../run/plan.js";
 import { makeFolder, readJson, writeJson } from "../../run/stored-runs/store.js";
@@ -42,7 +43,7 @@ export function readReplayFile(path: string): ReplayFile {
   if (typeof file !== "object" || file?.format !== "minos-replay" || file.version !== 1 || file.plan === undefined)
     throw new UsageError(`${path} is not a replay file`, "minos hunt writes one when it finds a violation");
   const plan = checkedPlan(file.plan, path);
-  if (plan.on !== "simulation") throw new UsageError(`${path} is damaged: its plan is not one of a simulated run`);
+  if (!isVirtualBackend(plan.on)) throw new UsageError(`${path} is damaged: its plan is not one of a simulated run`);
   const rest = parseContent(besidePlan, file, path);
   if (rest.patch !== undefined && patchFileOf(plan) === null)
     throw new UsageError(`${path} is damaged: it contains a patch that its plan does not name`);

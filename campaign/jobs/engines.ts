@@ -1,9 +1,9 @@
 // Turns what `minos jobs` was asked into a job, and refuses what could not work on the engine.
-import { patchFileOf } from "../../plan/planted-bugs.js";
+import { isVirtualBackend } from "../../plan/names.js";
 import { UsageError } from "../../run/exit-code.js";
 import type { Campaign } from "../many-runs/campaign-file.js";
 import { parsePlanFile } from "../../plan/plan-file.js";
-import { givenKnobs, refuseUnknownNames } from "../../plan/request.js";
+import { givenKnobs, needsOf, refuseUnknownNames } from "../../plan/request.js";
 import type { KnobValues } from "../../plan/run-flags.js";
 import { readText } from "../../run/stored-runs/store.js";
 import { githubLimits, githubWorkflow } from "./github.js";
@@ -49,11 +49,11 @@ export function jobOf(request: JobRequest): Job {
   const isHunt = "seeds" in work;
   const runs = isHunt ? work.seeds : work.campaign.cells.length;
   const shards = shardsOf(request, runs);
-  const isSimulated = kinds.every(({ on }) => on === "simulation");
+  const isSimulated = kinds.every(({ on }) => isVirtualBackend(on));
   const cpus = request.cpus ?? (isSimulated ? 1 : 2);
   const deadlineMs =
     request.deadlineMs ?? (isHunt ? null : work.campaign.timeMs) ?? (engine === "github" ? 4 : 8) * hourMs;
-  const loadsMs = kinds.map((kind) => (kind.on === "simulation" ? 0 : Number(kind.time_limit_ms ?? 0)));
+  const loadsMs = kinds.map((kind) => (isVirtualBackend(kind.on) ? 0 : Number(kind.time_limit_ms ?? 0)));
   const endMs = Math.ceil((deadlineMs + Math.max(...loadsMs) + lastRunMs) / 60_000) * 60_000;
   if (engine === "github" && endMs > githubLimits.jobMs)
     throw new UsageError("GitHub ends a job after 6 hours", "choose an earlier --deadline, and more --shards");
@@ -101,11 +101,6 @@ function kindsOfRuns({ work, flags }: JobRequest): readonly KnobValues[] {
   });
 }
 
-const buildOf = ({ system, settings }: Partial<Record<"system" | "settings", unknown>>) => ({
-  system: typeof system === "string" ? system : "store",
-  settings: typeof settings === "string" ? settings : "",
-});
-
 function refuseOddWords({ engine, work, words, image, volume }: JobRequest): void {
   const odd = [...words, "path" in work ? work.path : ""].find((word) => /[\p{Cc}\u2028\u2029]/u.test(word));
   if (odd !== undefined) throw new UsageError(`${JSON.stringify(odd)} holds a line break or a control character`);
@@ -128,13 +123,12 @@ function refuseContainerOptions({ image, cpus, memoryGb, volume }: JobRequest): 
 }
 
 function refuseWhatImageLacks({ engine, work, words, image }: JobRequest, kinds: readonly KnobValues[]): void {
-  if (kinds.some(({ on }) => on === "docker"))
+  if (kinds.some((kind) => needsOf(kind).docker))
     throw new UsageError(`a worker of ${engine} has no Docker engine for runs on docker`, "add: -- --on local");
   if (image !== undefined && image !== defaultImage) return;
   const [lacking] = [
     ...("path" in work && isCode(work.path) ? [`the module ${work.path}`] : []),
-    ...kinds.flatMap(({ system }) => (typeof system === "string" && system !== "store" ? `the system ${system}` : [])),
-    ...kinds.flatMap((kind) => patchFileOf(buildOf(kind)) ?? []).map((path) => `the patch ${path}`),
+    ...kinds.flatMap((kind) => needsOf(kind).files),
     ...(words.some((word) => word.startsWith("--toxiproxy")) ? ["Toxiproxy"] : []),
   ];
   if (lacking !== undefined)

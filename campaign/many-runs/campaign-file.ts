@@ -138,12 +138,15 @@ export function campaignOf(value: unknown, place: (field: string) => string = ()
   const cells = [matrix].flat().flatMap((one, entry): readonly Cell[] => {
     const where = Array.isArray(matrix) ? `matrix.${entry}` : "matrix";
     plans.push({ ...shared, ...checkedPlan(one.plan ?? {}, `${where}.plan`) });
-    const { knobs } = planFileOf(plans.at(-1), where);
+    const { knobs, faults } = planFileOf(plans.at(-1), where);
+    const { system = "store", program, on: ofPlan = "auto" } = knobs;
+    const tested = program === undefined ? { system } : { program };
+    placed("plan", () => refuseUnknownNames({ ...tested, on: ofPlan }, "plan: ", faults));
     const wordsOf = (field: "workloads" | "nemeses" | "clusters" | "mutants", name: KnobName): readonly string[] => {
       const list = [one[field] ?? []].flat();
       const what = `${where}.${field}`;
       placed(what, () => {
-        for (const word of list) refuseUnknownNames({ ...knobs, [name]: parseKnob(name, word, what) }, `${what}: `);
+        for (const word of list) refuseUnknownNames({ ...tested, [name]: parseKnob(name, word, what) }, `${what}: `);
       });
       return list;
     };

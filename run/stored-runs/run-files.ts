@@ -20,7 +20,10 @@ const named = { name: text, options: v.looseObject({}) };
 export const planSchema = v.object({
   version: v.literal(1),
   ...v.entriesFromList(["name", "system", "on"], text),
-  ...v.entriesFromList(["program", "system_version", "settings", "canary", "isolation", "on_violation"], v.optional(text)),
+  ...v.entriesFromList(
+    ["program", "system_version", "settings", "canary", "isolation", "on_violation"],
+    v.optional(text),
+  ),
   build: v.nullable(text),
   nodes: v.pipe(number, v.integer(), v.minValue(1), v.maxValue(nodesAtMost)),
   ...v.entriesFromList(["replication", "rate_per_s", "concurrency", "keys"], positive),
