@@ -83,7 +83,13 @@ export { trialsOf } from "./regressions/regression-run.js";
 export { performTrials, type Part, type TrialResult } from "./regressions/trial.js";
 export { renewRegression, whyRenew } from "./regressions/renew-regression.js";
 export { measureNames } from "./regressions/measures.js";
-export { chosenRegressions, readRegressions, type RegressionFile } from "./regressions/regressions.js";
+export {
+  chosenRegressions,
+  commandOfRegression,
+  usualRegressions,
+  readRegressions,
+  type RegressionFile,
+} from "./regressions/regressions.js";
 export { allowingCode, refuseCode } from "../plan/foreign-plan.js";
 export { readReplayFile, replayOf, rerunOfReplay, unpackPlan, type ReplayFile } from "./hunt/replay-file.js";
 export type { RunAddresses } from "../run/real/runtime.js";

@@ -76,7 +76,7 @@ test("a regression can run on real processes: the store passes, and fails with t
   const cwd = temporaryFolder();
   const folder = join(cwd, "regressions", "follower-reads");
   mkdirSync(folder, { recursive: true });
-  const plan = { nodes: 3, time_limit_ms: 5_000, nemesis: "none", floors: patientFloors };
+  const plan = { on: "local", nodes: 3, time_limit_ms: 5_000, nemesis: "none", floors: patientFloors };
   writeFileSync(join(folder, "plan.json"), JSON.stringify(plan));
   const regression = {
     format: "minos-regression",
@@ -84,7 +84,6 @@ test("a regression can run on real processes: the store passes, and fails with t
     kind: "campaign",
     title: "Followers answered reads from their own copy.",
     took_ms: 20_000,
-    on: "local",
     known_bad: "M15",
     classes: ["stale read"],
     seeds: [1],

@@ -22,7 +22,17 @@ function keepBusy(): readonly ChildProcess[] {
 }
 
 function runOnce(): { readonly word: string; readonly fine: boolean; readonly result: CiDocument | null } {
-  const words = ["dist/cli/main.js", "ci", "--budget", budget, "--allow-unknown", "0", "--json"];
+  const words = [
+    "dist/cli/main.js",
+    "ci",
+    "--regressions",
+    "system/store/regressions",
+    "--budget",
+    budget,
+    "--allow-unknown",
+    "0",
+    "--json",
+  ];
   const { stdout, stderr } = spawnSync(process.execPath, words, { encoding: "utf8", maxBuffer: 2 ** 26 });
   let result: CiDocument;
   try {

@@ -7,6 +7,7 @@ import { combineExitCodes, exitCodes, type ExitCode } from "../../run/exit-code.
 import { scenesIn, triggersIn } from "../hunt/plan-lists.js";
 import type { JudgedSimulation } from "../../plan/simulate-and-judge.js";
 import type { Plan } from "../../run/plan.js";
+import { commandOfRegression } from "./regressions.js";
 import { doubtOf, parts, reasonOf, type Outcome, type Part, type TrialResult } from "./trial.js";
 
 /** A trial's result, with the files that the caller wrote for a violation. */
@@ -64,7 +65,7 @@ export const labelOf = (outcome: Outcome): string =>
 export function againOf({ trial, outcome, replayFile }: CiResult): string | null {
   if (outcome.kind !== "violated") return null;
   if (replayFile !== null) return allowingCode(`minos replay ${replayFile}`, outcome.good?.plan ?? {});
-  return outcome.again ?? `minos ci --only ${trial.name}`;
+  return outcome.again ?? (trial.file === null ? null : commandOfRegression(dirname(trial.file)));
 }
 
 /** The command that finds the commit behind a violation; null: no run was kept. */
@@ -104,14 +105,14 @@ function linesOf(results: readonly CiResult[], allowed: number): readonly string
   const more = inOrder(results).flatMap((result) => notHeld(result));
   if (worst === undefined || exitCodeOfCi(results, allowed) === exitCodes.valid)
     return [...greenLines(results, count), doubt, ...more];
-  const { name, title } = worst.trial;
+  const { name, title, file } = worst.trial;
   if (worst.outcome.kind !== "violated")
     return [
       `${worst.outcome.kind === "crashed" ? "CRASH" : "UNKNOWN"}  ${name}: ${title}`,
       whyOf(worst.outcome),
       count,
       "meaning  nothing is known to be wrong with the system, and nothing shows that it is right",
-      ...(worst.trial.part === "regressions" ? [`again    minos ci --only ${name}`] : []),
+      ...(file === null ? [] : [`again    ${commandOfRegression(dirname(file))}`]),
       doubt,
       ...more.slice(1),
     ];

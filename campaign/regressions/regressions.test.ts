@@ -79,6 +79,7 @@ test("a known-bad build that is not convicted, one of another class, and an even
     expect(result.outcome).toMatchObject({ kind: "ineffective", why: expect.stringMatching(why) as unknown });
     expect(exitCodeOfCi([result], 1)).toBe(2);
     expect(ciLines([result])[1]).toMatch(/^unknown: ineffective/);
+    expect(ciLines([result])).toContain("again    minos ci --regressions system/store/regressions --only m13");
   }
 });
 

@@ -1,8 +1,9 @@
 // Regressions: a folder for each bug. `regression.json` says what to expect of the replay file
 // or plan beside it. A known-bad build shows that the regression can still detect the bug.
 import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import * as v from "valibot";
+import { quoted } from "../../run/command-line.js";
 import { unknownWord, UsageError } from "../../run/exit-code.js";
 import { readReplayFile, type ReplayFile } from "../hunt/replay-file.js";
 import { readJson, writeJson } from "../../run/stored-runs/store.js";
@@ -122,7 +123,16 @@ function readRegression(root: string, name: string): Regression {
   return { ...file, name, folder, replay: readReplayFile(join(folder, "replay.json")) };
 }
 
-/** The known-bad build as a value of `--mutant`. */
+/** The folder of regressions, unless `--regressions` names another one. */
+export const usualRegressions = "regressions";
+
+/** The command that runs only the regression in this folder. */
+export function commandOfRegression(folder: string): string {
+  const root = dirname(folder) === usualRegressions ? "" : ` --regressions ${quoted(dirname(folder))}`;
+  return `minos ci${root} --only ${basename(folder)}`;
+}
+
+/** The id of the known-bad build, or its path from the working directory. */
 export function knownBadIn({ known_bad: bad, folder }: Pick<CampaignRegression, "known_bad" | "folder">): string {
   return isPath(bad) ? join(folder, bad) : bad;
 }

@@ -1,10 +1,11 @@
 // minos ci add turns a failed run into a regression. minos ci renew finds new schedules for
 // regressions that no longer trigger their bug.
-import { basename, resolve } from "node:path";
+import { resolve } from "node:path";
 import { Option, type Command } from "commander";
 import {
   addRegression,
   chosenRegressions,
+  commandOfRegression,
   exitCodes,
   measureNames,
   readRegressions,
@@ -79,7 +80,7 @@ async function performAdd(path: string, words: AddWords & SharedWords, terminal:
   );
   terminal.out(`${folder}: ${regression.title}`);
   for (const line of requirementsOf(regression)) terminal.out(line);
-  terminal.out(`run it   minos ci --only ${basename(folder)}`);
+  terminal.out(`run it   ${commandOfRegression(folder)}`);
   terminal.document({ folder: resolve(folder), regression });
   return exitCodes.valid;
 }

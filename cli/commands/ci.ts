@@ -27,6 +27,7 @@ import {
   systemNamed,
   trialsOf,
   UsageError,
+  usualRegressions,
   whyOf,
   writeJson,
   type CiResult,
@@ -55,7 +56,7 @@ export function registerCi(program: Command, session: Session): void {
   const ci = program
     .command("ci")
     .description("run the regressions, the canary and a set of simulated seeds")
-    .option("--regressions <folder>", "the folder of regressions", "regressions")
+    .option("--regressions <folder>", "the folder of regressions", usualRegressions)
     .option("--only <name>", "run only this regression")
     .addOption(
       durationOption(
