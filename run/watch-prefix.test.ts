@@ -91,7 +91,7 @@ test.each([
 ])("long checks that take %i ms of the processor end the checks %i times", (cpuMs, times) => {
   vi.spyOn(process, "cpuUsage").mockReturnValue({ user: cpuMs * 1000, system: 0 });
   const run: ReturnType<typeof watched> = watched(early(() => (run.spend(150), { valid: true })));
-  for (let value = 0; value < 30; value++) run.call(0, "get", null)(value);
+  for (let value = 0; value < 100; value++) run.call(0, "get", null)(value);
   expect(run.givenUp).toHaveLength(times);
 });
 

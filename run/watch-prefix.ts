@@ -19,7 +19,7 @@ export interface PrefixWatch {
   onGivenUp(why: string): void;
 }
 
-const realBudget = { timeMs: 250 };
+const realBudget = { timeMs: 150 };
 const virtualBudget = { timeMs: Infinity, memoryMb: Infinity };
 const leastRealPauseNs = 50e6;
 /** A longer pause would only leave more for the next check. */
@@ -28,9 +28,9 @@ const mostRealPauseNs = 1e9;
 const pausePerCheck = 12;
 /** A simulated run can be repeated, so it need not end promptly. Few checks keep a hunt fast. */
 const leastVirtualPauseNs = 1e9;
-/** The clients wait during a check. So the checks end after a few slow ones in a row. */
+/** The clients wait during a check. So the checks end when slow ones in a row add up to much. */
 const slowMs = 100;
-const mostSlowChecks = 3;
+const mostSlowMs = 2_000;
 
 /** Starts the checks. Returns a function that ends them. */
 export function watchPrefix(watch: PrefixWatch): () => void {
@@ -50,7 +50,7 @@ export function watchPrefix(watch: PrefixWatch): () => void {
     },
   };
   let dueNs = isVirtual ? leastVirtualPauseNs : 0;
-  let slowChecks = 0;
+  let slowNs = 0;
   let cancel: (() => void) | null = null;
   // Only an answer can make a history wrong.
   const unsubscribe = recorder.subscribe(({ type }) => {
@@ -87,8 +87,9 @@ export function watchPrefix(watch: PrefixWatch): () => void {
       ? Math.max(leastVirtualPauseNs, nowNs / 2)
       : Math.max(leastRealPauseNs, Math.min(mostRealPauseNs, pausePerCheck * tookNs));
     dueNs = nowNs + Math.round(pauseNs);
-    slowChecks = tookNs > slowMs * 1e6 ? slowChecks + 1 : 0;
-    return slowChecks < mostSlowChecks ? null : `a check takes more than ${slowMs} ms, and would delay the clients`;
+    // One long check alone may have met the garbage collector.
+    slowNs = tookNs > slowMs * 1e6 ? slowNs + Math.min(tookNs, mostRealPauseNs) : 0;
+    return slowNs < mostSlowMs * 1e6 ? null : `a check takes more than ${slowMs} ms, and would delay the clients`;
   }
 
   function end(found: ReturnType<typeof judge>): void {

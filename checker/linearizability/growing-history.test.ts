@@ -38,3 +38,12 @@ test("an operation that the model refuses is not a violation", () => {
   const result = new GrowingHistory(casRegister, 0).check([ended(operation(0, "transfer", 1, null, 0, 1))]);
   expect([result.valid, result.unknown[0]?.code]).toEqual(["unknown", "malformed"]);
 });
+
+test("a long key with a spent unknown write is still accused", () => {
+  const history = new GrowingHistory(casRegister, null);
+  const operations = [ended(operation(0, "put", -1, null, 0, null)), ended(operation(1, "get", null, -1, 2, 3))];
+  for (let at = 2; at < 21_000; at++) operations.push(ended(operation(at, "put", at, null, 2 * at, 2 * at + 1)));
+  expect(history.check(operations).valid).toBe(true);
+  operations.push(ended(operation(21_000, "get", null, 5, 50_000, 50_001)));
+  expect(history.check(operations).valid).toBe(false);
+});

@@ -20,6 +20,8 @@ interface Part {
   readonly all: number[];
   /** The operations behind the cut. */
   rest: number[];
+  /** The operations of unknown outcome that took effect before the cut. */
+  spent: number[];
   /** The model's state at the cut. Null before the first cut. */
   cut: { readonly state: unknown } | null;
   /** Why its last check gave no answer, and the size of `all` at which the next one is due. */
@@ -27,8 +29,13 @@ interface Part {
 }
 
 /** A search gets this many configurations, and some more for each operation. */
-const leastConfigurations = 100_000;
+const leastConfigurations = 10_000;
 const configurationsPerOperation = 20;
+/** It gets the caller's time once more for so many operations, up to a limit. */
+const operationsPerTime = 2_000;
+const mostTimes = 30;
+/** A check of so many operations of one part would delay a run. */
+const longPart = 20_000;
 
 const isOpen = ({ returnEvent }: Operation): boolean => returnEvent === null;
 
@@ -47,7 +54,7 @@ export class GrowingHistory {
 
   /**
    * Judges all operations so far, in order of call. Since the last check, open operations may have
-   * ended and new ones may have come. `limits` bounds the time and memory of each search.
+   * ended and new ones may have come. `limits` has the time and memory of a short search.
    * A violation only names its key: the check of the finished history explains and verifies it.
    */
   check(operations: readonly Operation[], limits: BudgetLimits = {}): CheckerResult {
@@ -65,7 +72,7 @@ export class GrowingHistory {
   #take(operation: Operation, place: number): void {
     const key = this.model.partition?.(operation) ?? operation.key;
     const name = canonical(key);
-    const part = this.#parts.get(name) ?? { key, all: [], rest: [], cut: null, stuck: null };
+    const part = this.#parts.get(name) ?? { key, all: [], rest: [], spent: [], cut: null, stuck: null };
     this.#parts.set(name, part);
     part.all.push(place);
     part.rest.push(place);
@@ -79,9 +86,14 @@ export class GrowingHistory {
     const order = refused === null ? withinBudget(() => this.#search(operations, part.cut, limits)) : null;
     if (order === "none") {
       if (part.cut === null) return false;
-      [part.rest, part.cut] = [[...part.all], null];
-      // The whole part may be much longer, but this is rare unless the run has a violation.
-      return this.#holds(part, history, { ...limits, timeMs: 10 * (limits.timeMs ?? Infinity) });
+      if (part.all.length > longPart && part.spent.length > 0) {
+        // A cut may have used an unknown write too early. Using it twice can only hide a violation,
+        // which the check of the finished history then finds.
+        part.rest = [...part.spent.splice(0), ...part.rest].sort((left, right) => left - right);
+        return this.#holds(part, history, limits);
+      }
+      [part.rest, part.spent, part.cut] = [[...part.all], [], null];
+      return this.#holds(part, history, limits);
     }
     if (order === null) {
       const sentence = `key ${show(part.key)}: ${refused?.message ?? "the search ran out of its budget"}`;
@@ -102,7 +114,8 @@ export class GrowingHistory {
     const model = cut === null ? given : startingAt(given, cut.state);
     // The engines of registers and strings start from a value, which is also their model's state.
     const initial = cut === null ? this.initial : (cut.state as JsonValue);
-    const budget = new Budget({ ...limits, configurations });
+    const times = Math.min(mostTimes, 1 + operations.length / operationsPerTime);
+    const budget = new Budget({ ...limits, configurations, timeMs: times * (limits.timeMs ?? Infinity) });
     const { answer } = judgeOperations(translated ?? operations, model, initial, budget);
     return answer.valid ? Array.from(answer.order) : "none";
   }
@@ -123,6 +136,7 @@ export class GrowingHistory {
       if (operation === undefined || operation.outcome === "fail" || passed.has(operation)) return false;
       return operation.outcome === "ok" || isOpen(operation) || !model.isRead(operation);
     };
+    for (const { index, outcome } of passed) if (outcome === "info") part.spent.push(index);
     part.rest = part.rest.filter((_, at) => matters(operations[at]));
     if (passed.size > 0) part.cut = { state };
   }

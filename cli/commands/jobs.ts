@@ -67,7 +67,6 @@ const reserved: Readonly<Record<string, string>> = {
   "--resume": "a worker resumes its shard by itself",
   "--dry-run": "it would run nothing",
   "--seeds": "a campaign has them in its file, and a hunt takes --seed and --runs",
-  "--run-time": "use --time-limit",
 };
 
 /** Reads the words for the workers with the options of their own command. */
