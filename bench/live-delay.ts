@@ -67,6 +67,8 @@ function measure(options: RegisterHistoryOptions, slowdown: number): string {
   return `| ${cells.join(" | ")} |`;
 }
 
+// The budgets of the searches count processor time too, so that other work does not end them.
+performance.now = cpuMs;
 const operations = Number(process.argv[2] ?? 1_000_000);
 console.log("| values | operations | each second | seen after | of a core | median check | longest | the last |");
 console.log("| --- | --: | --: | --: | --: | --: | --: | --: |");

@@ -33,7 +33,7 @@ const leastConfigurations = 10_000;
 const configurationsPerOperation = 20;
 /** It gets the caller's time once more for so many operations, up to a limit. */
 const operationsPerTime = 2_000;
-const mostTimes = 30;
+const mostTimes = 12;
 /** A check of so many operations of one part would delay a run. */
 const longPart = 20_000;
 
