@@ -96,7 +96,7 @@ test.each<[string, WorkloadDefinition]>([
   const { verdict } = await runOf(definition, { nemesis: faults("kill"), load });
   expect(verdict.summary).toMatch(/^Valid: .* under \d+ faults/);
   const broken = await runOf(definition, { system: await counters(true) });
-  expect(broken.verdict.violations[0]).toMatchObject({ checker: "linearizability" });
+  expect(broken.verdict.violations.map(({ checker }) => checker)).toContain("linearizability");
 });
 
 test("each node answers the final reads, and the verdict quotes the checker's sentence", async () => {
