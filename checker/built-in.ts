@@ -58,7 +58,7 @@ export function linearizable(model: string | AnyModel): Checker {
   const chosen = models.resolveModel(model);
   const [functions, ...withoutSearch] = ofModel.get(chosen) ?? [];
   const name = "linearizability";
-  const measured = (run: Recorded): Result => {
+  const measured = (run: Recorded): CheckerResult => {
     const result = search(run, chosen);
     return result.valid === true ? { ...result, measures: corruptionsOf(run, chosen, result) } : result;
   };

@@ -1,5 +1,4 @@
 // Composes every checker into one verdict: false > unknown > true.
-import { all, resultsOf, type Checker } from "./common/checker.js";
 import { MalformedHistory, messageOf, operationsOf, type HistoryEvent, type Operation } from "../history/index.js";
 import { checkAcknowledged } from "./checkers/acknowledged.js";
 import { checkAgreement } from "./checkers/agreement.js";
@@ -8,13 +7,14 @@ import { checkBallots } from "./checkers/ballots.js";
 import { checkCatchUp } from "./checkers/catch-up.js";
 import { checkCrashes } from "./checkers/crash.js";
 import { keysOf } from "./common/access.js";
+import { all, resultsOf, type Checker } from "./common/checker.js";
 import { checkStats } from "./checkers/stats.js";
 import { decidedLogs, type DecidedLogs } from "./checkers/decided-logs.js";
 import { byClock } from "./explain/in-words.js";
 import { faultSpans } from "./common/faults.js";
 import type { Observed, Recorded } from "./common/judge-input.js";
 import { countErrors } from "./common/errors.js";
-import { notSettled, withoutLosses } from "./checkers/not-settled.js";
+import { notSettled } from "./checkers/not-settled.js";
 import { isStarved } from "./strength/runner-lag.js";
 import { measureStrength, weaknesses } from "./strength/test-strength.js";
 import { vacuities } from "./strength/vacuity.js";
@@ -80,7 +80,12 @@ export function judge({ checker, others = [], ...given }: JudgeInput): Verdict {
     ...found.map(({ measures: _, ...result }) => result),
     ...resultsOf({ name: "strength", check: checkStrength }, run),
     ...resultsOf({ name: "vacuity", check: checkVacuity }, run),
-  ].map((result) => byClock(isStarved(strength) ? excuseDelays(result) : result, operations, input.clock));
+  ]
+    // A slow group on a starved machine is not a bug.
+    .map((result) =>
+      result.isBoundByTime === true && isStarved(strength) ? excused(result, "starved", starved) : result,
+    )
+    .map((result) => byClock(result, operations, input.clock));
   const valid = composeValidity(checkers.map((result) => result.valid));
   const violations = worstFirst(checkers.flatMap((result) => result.violations));
   // What a run did not see is only a consequence of its early end.
@@ -112,15 +117,16 @@ export const unseenInHistories: readonly string[] = [
   "Nothing is said about keys, nodes and times that the history does not contain.",
 ];
 
-/** Turns missed time bounds into unknowns. A slow group on a starved machine is not a bug. */
-function excuseDelays(checker: CheckerResult): CheckerResult {
-  if (checker.isBoundByTime !== true || checker.violations.length === 0) return checker;
-  const unknown = checker.violations.map(({ sentence }) => ({
-    code: "starved" as const,
-    sentence: `the machine had too little time to blame a group for taking long: ${sentence}`,
-  }));
-  return { ...checker, valid: "unknown", violations: [], unknown: [...checker.unknown, ...unknown] };
+/** Turns the violations of a result into doubts. */
+function excused(result: CheckerResult, code: UnknownReason["code"], excuse: string): CheckerResult {
+  const doubts = result.violations.map(({ sentence }) => ({ code, sentence: `${excuse}: ${sentence}` }));
+  return doubts.length === 0
+    ? result
+    : { ...result, valid: "unknown", violations: [], unknown: [...result.unknown, ...doubts] };
 }
+
+const starved = "the machine had too little time to blame a group for taking long";
+const unseen = "not seen again, but the system had not settled";
 
 /** Excludes nodes that correctly refuse to serve. They owe no service, reads or log. */
 function withoutRefused(input: Observed): Observed {
@@ -164,7 +170,7 @@ function checkersOfReplicas(run: Recorded, logs: DecidedLogs | null): readonly C
   if (logs !== null)
     add("acknowledged", () => {
       const result = checkAcknowledged(operations, logs);
-      return run.isUnsettled === true ? withoutLosses(result) : result;
+      return run.isUnsettled === true ? excused(result, "not-settled", unseen) : result;
     });
   return checkers;
 }

@@ -2,7 +2,7 @@
 // follows Jepsen's counter checker, and also handles negative additions and adds that return the
 // new value. It needs no search, so it works for histories of any length.
 import { countWhile, type JsonValue, type Operation } from "../../history/index.js";
-import { inWords, type UnwordedViolation } from "../explain/in-words.js";
+import { wrongAnswer } from "../explain/in-words.js";
 import { splitByKey } from "../common/keys.js";
 import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
 
@@ -14,7 +14,7 @@ export function checkCounter(operations: readonly Operation[], initial: JsonValu
   const violations: Violation[] = [];
   let answers = 0;
   let wrong = 0;
-  for (const { key, operations: own } of splitByKey(operations)) {
+  for (const { operations: own } of splitByKey(operations)) {
     const bounds = new Bounds(own, start);
     let shown = 0;
     for (const operation of own) {
@@ -24,29 +24,22 @@ export function checkCounter(operations: readonly Operation[], initial: JsonValu
       const { least, most } = bounds.around(operation);
       if (output >= least && output <= most) continue;
       wrong += 1;
-      if (shown++ < shownAtMost) violations.push(outOf(key, operation, output, least, most));
+      if (shown++ < shownAtMost) violations.push(outOf(operation, output, least, most));
     }
   }
   return resultOf("counter", violations, { answers, wrong });
 }
 
-function outOf(key: JsonValue, operation: Operation, output: number, least: number, most: number): Violation {
-  const low = output < least;
+function outOf(operation: Operation, output: number, least: number, most: number): Violation {
   const { index } = operation;
-  const name = low ? "lost write" : "resurrected write";
-  const violation: UnwordedViolation = {
-    class: name,
-    checker: "counter",
-    claims: [
-      { says: "answer", operation: index },
-      low ? { says: "too little", operation: index, least } : { says: "too much", operation: index, most },
-    ],
-    key,
-    operations: [index],
-    timeNs: operation.returnNs,
-    fingerprint: `${name}/counter/${low ? "below" : "above"}`,
-  };
-  return inWords(violation, [operation]);
+  return output < least
+    ? wrongAnswer("lost write", ["counter", "below"], [operation], [{ says: "too little", operation: index, least }])
+    : wrongAnswer(
+        "resurrected write",
+        ["counter", "above"],
+        [operation],
+        [{ says: "too much", operation: index, most }],
+      );
 }
 
 /** Sums of additions up to a time, by two sorted lists with running sums. */

@@ -5,7 +5,7 @@
 // the budget runs out, and it names the problem directly.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { denial, type Claim } from "../explain/claims.js";
-import { inWords, type UnwordedViolation } from "../explain/in-words.js";
+import { wrongAnswer } from "../explain/in-words.js";
 import { splitByKey } from "../common/keys.js";
 import { canonical, fieldOf, listOf } from "../common/values.js";
 import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
@@ -14,7 +14,7 @@ import { resultOf, type CheckerResult, type Violation } from "../common/verdict.
 export function checkFailedButSeen(operations: readonly Operation[], initial: JsonValue): CheckerResult {
   const violations: Violation[] = [];
   let failedValues = 0;
-  for (const { key, operations: own } of splitByKey(operations)) {
+  for (const { operations: own } of splitByKey(operations)) {
     const failed = new Map<string, Operation>();
     // A queue's initial value is the list of its elements.
     const possible = new Set([initial, null, ...listOf(initial)].map((value) => canonical(value)));
@@ -28,18 +28,14 @@ export function checkFailedButSeen(operations: readonly Operation[], initial: Js
     }
     for (const text of possible) failed.delete(text);
     failedValues += failed.size;
-    const violation = firstSeen(key, own, failed);
+    const violation = firstSeen(own, failed);
     if (violation !== null) violations.push(violation);
   }
   return resultOf("failed-but-seen", violations, { failed_values: failedValues });
 }
 
 /** Finds the first read of a failed write. Ignores writes that began after the read ended. */
-function firstSeen(
-  key: JsonValue,
-  operations: readonly Operation[],
-  failed: ReadonlyMap<string, Operation>,
-): Violation | null {
+function firstSeen(operations: readonly Operation[], failed: ReadonlyMap<string, Operation>): Violation | null {
   if (failed.size === 0) return null;
   for (const operation of operations)
     for (const value of seenValues(operation)) {
@@ -49,16 +45,7 @@ function firstSeen(
       const name = writer === operation ? "resurrected write" : "read of a failed write";
       const why: readonly Claim[] =
         writer === operation ? [{ says: "saw itself", value, operation: index }] : denial(value, index, writer);
-      const violation: UnwordedViolation = {
-        class: name,
-        checker: "failed-but-seen",
-        claims: [{ says: "answer", operation: index }, ...why],
-        key,
-        operations: [...new Set([writer.index, index])],
-        timeNs: operation.returnNs,
-        fingerprint: `${name}/failed-but-seen/${writer.function}`,
-      };
-      return inWords(violation, operations);
+      return wrongAnswer(name, ["failed-but-seen", writer.function], [writer, operation], why, operations);
     }
   return null;
 }

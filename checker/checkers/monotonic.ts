@@ -2,7 +2,7 @@
 // This needs no search and no clock, only the order within each process. For registers, see the
 // session guarantees.
 import type { JsonValue, Operation } from "../../history/index.js";
-import { inWords } from "../explain/in-words.js";
+import { wrongAnswer } from "../explain/in-words.js";
 import { splitByKey } from "../common/keys.js";
 import { canonical } from "../common/values.js";
 import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
@@ -13,7 +13,7 @@ const shownAtMost = 5;
 export function checkMonotonic(operations: readonly Operation[]): CheckerResult {
   const violations: Violation[] = [];
   let compared = 0;
-  for (const { key, operations: own } of splitByKey(operations)) {
+  for (const { operations: own } of splitByKey(operations)) {
     if (!own.some(({ function: name }) => name === "add") || own.some(shrinks)) continue;
     const last = new Map<number, Operation>();
     let shown = 0;
@@ -25,19 +25,8 @@ export function checkMonotonic(operations: readonly Operation[]): CheckerResult 
       if (before === undefined || (before.returnNs ?? Infinity) >= operation.callNs) continue;
       compared += 1;
       if (!isLess(operation.output, before.output) || shown++ >= shownAtMost) continue;
-      const violation = {
-        class: "stale read",
-        checker: "monotonic",
-        claims: [
-          { says: "answer", operation: operation.index },
-          { says: "less than before", operation: operation.index, before: before.index },
-        ],
-        key,
-        operations: [before.index, operation.index],
-        timeNs: operation.returnNs,
-        fingerprint: "stale read/monotonic/less",
-      } as const;
-      violations.push(inWords(violation, [before, operation]));
+      const why = { says: "less than before", operation: operation.index, before: before.index } as const;
+      violations.push(wrongAnswer("stale read", ["monotonic", "less"], [before, operation], [why]));
     }
   }
   return resultOf("monotonic", violations, { compared });

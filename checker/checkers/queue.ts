@@ -9,7 +9,7 @@
 // nothing.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { denial, type Claim } from "../explain/claims.js";
-import { inWords, type UnwordedViolation } from "../explain/in-words.js";
+import { wrongAnswer } from "../explain/in-words.js";
 import { splitByKey } from "../common/keys.js";
 import { canonical, getOrCreate, listOf } from "../common/values.js";
 import { resultOf, type CheckerResult, type Violation, type ViolationClass } from "../common/verdict.js";
@@ -45,18 +45,7 @@ export function checkQueue(operations: readonly Operation[], initial: JsonValue)
 /** Puts a finding into words. `operations` are those of its key. */
 export function violationOf(checker: string, found: Found, operations: readonly Operation[]): Violation | null {
   const { kind, name, operations: core, claims } = found;
-  const last = core.at(-1);
-  if (last === undefined) return null;
-  const violation: UnwordedViolation = {
-    class: name,
-    checker,
-    claims: [{ says: "answer", operation: last.index }, ...claims],
-    key: last.key,
-    operations: core.map(({ index }) => index),
-    timeNs: last.returnNs,
-    fingerprint: `${name}/${checker}/${kind}`,
-  };
-  return inWords(violation, operations);
+  return core.length === 0 ? null : wrongAnswer(name, [checker, kind], core, claims, operations);
 }
 
 export interface Found {

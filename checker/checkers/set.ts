@@ -10,7 +10,7 @@
 // remove.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { denial, type Claim } from "../explain/claims.js";
-import { inWords, type UnwordedViolation } from "../explain/in-words.js";
+import { wrongAnswer } from "../explain/in-words.js";
 import { splitByKey } from "../common/keys.js";
 import { canonical, getOrCreate, listOf } from "../common/values.js";
 import { resultOf, type CheckerResult, type Violation, type ViolationClass } from "../common/verdict.js";
@@ -32,19 +32,13 @@ interface Element {
 export function checkSet(operations: readonly Operation[], initial: JsonValue): CheckerResult {
   const violations: Violation[] = [];
   const counts = { elements: 0, lost: 0, stale: 0, phantom: 0, duplicated: 0, recovered: 0, never_read: 0 };
-  for (const { key, operations: own } of splitByKey(operations)) judgeOne(key, own, initial, violations, counts);
+  for (const { operations: own } of splitByKey(operations)) judgeOne(own, initial, violations, counts);
   return resultOf("set", violations, counts);
 }
 
 type Counts = Record<"elements" | "lost" | "stale" | "phantom" | "duplicated" | "recovered" | "never_read", number>;
 
-function judgeOne(
-  key: JsonValue,
-  operations: readonly Operation[],
-  initial: JsonValue,
-  violations: Violation[],
-  counts: Counts,
-): void {
+function judgeOne(operations: readonly Operation[], initial: JsonValue, violations: Violation[], counts: Counts): void {
   const reads = operations.filter(({ function: name, outcome }) => name === "get" && outcome === "ok");
   reads.sort((left, right) => left.callNs - right.callNs);
   const at = new Set(listOf(initial).map((value) => canonical(value)));
@@ -55,16 +49,7 @@ function judgeOne(
     by: Operation | null,
     ...why: readonly Claim[]
   ) => {
-    const violation: UnwordedViolation = {
-      class: name,
-      checker: "set",
-      claims: [{ says: "answer", operation: read.index }, ...why],
-      key,
-      operations: by === null || by === read ? [read.index] : [by.index, read.index],
-      timeNs: read.returnNs,
-      fingerprint: `${name}/set/${shape}`,
-    };
-    violations.push(inWords(violation, operations));
+    violations.push(wrongAnswer(name, ["set", shape], by === null ? [read] : [by, read], why, operations));
   };
   for (const read of reads) {
     const strings = listOf(read.output).map((value) => canonical(value));

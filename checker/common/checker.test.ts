@@ -30,6 +30,19 @@ test.each([
   expect([valid, summary]).toEqual(["unknown", expect.stringContaining(`the mine checker returned ${words}`)]);
 });
 
+test("fields that a result must not have do not reach the verdict, where reports would trust them", () => {
+  const result = { valid: false, keys: 5, violations: [{ ...violations[0], explanation: "because" }] };
+  const [mine] = judged(simple, { checker: saying(result) }).checkers;
+  expect(mine).toEqual({
+    checker: "mine",
+    valid: false,
+    violations: [
+      { ...violations[0], checker: "mine", key: null, operations: [], timeNs: null, fingerprint: "odd/mine" },
+    ],
+    unknown: [],
+  });
+});
+
 test("a checker that throws hides no violation of another", () => {
   const throwing: Checker = { name: "mine", check: ({ keys }) => ({ valid: (keys as unknown[]).length > 0 }) };
   expect(judged(simple, { checker: throwing }).summary).toMatch(/^Unknown: checker-threw: the mine checker threw: /);

@@ -3,21 +3,37 @@ import type { Operation } from "../../history/index.js";
 import { resultOf, unknownCodes, type CheckerResult, type Finding, type Result, type Violation } from "./verdict.js";
 
 /** Fills in what a result may leave out. A result that makes no sense becomes unknown. */
-export function completed(checker: string, given: Result | undefined, operations: readonly Operation[]): CheckerResult {
+export function completed(
+  checker: string,
+  given: Result | CheckerResult | undefined,
+  operations: readonly Operation[],
+): CheckerResult {
   const nonsense = given === undefined ? "nothing" : nonsenseIn(given, operations.length);
   if (given === undefined || nonsense !== null) {
     const sentence = `the ${checker} checker returned ${nonsense}`;
     return resultOf(checker, [], undefined, [{ code: "checker-threw", sentence }]);
   }
-  const { violations = [], unknown = [], parts: _, ...rest } = given;
-  return { checker, ...rest, violations: violations.map((one) => violationOf(checker, one, operations)), unknown };
+  const { violations = [], unknown = [], valid } = given;
+  const kept: Partial<CheckerResult> =
+    "checker" in given ? given : Object.fromEntries(Object.entries(given).filter(([name]) => words.includes(name)));
+  return {
+    checker,
+    ...kept,
+    valid,
+    violations: violations.map((one) => violationOf(checker, one, operations)),
+    unknown,
+  };
 }
 
-function violationOf(checker: string, finding: Finding, all: readonly Operation[]): Violation {
-  const { operations = [], fingerprint = `${finding.class}/${checker}` } = finding;
+/** A complete result names its checker. Any other keeps only these fields, because reports trust the rest. */
+const words = ["sentence", "warnings", "figures", "isBoundByTime", "details"];
+
+function violationOf(checker: string, finding: Finding | Violation, all: readonly Operation[]): Violation {
+  if ("checker" in finding && "fingerprint" in finding) return finding;
+  const { class: name, sentence, operations = [], fingerprint = `${name}/${checker}` } = finding;
   const last = all[operations.at(-1) ?? -1];
   const { key = last?.key ?? null, timeNs = last?.returnNs ?? last?.callNs ?? null } = finding;
-  return { checker, ...finding, key, operations, timeNs, fingerprint };
+  return { class: name, checker, sentence, key, operations, timeNs, fingerprint };
 }
 
 const isText = (value: unknown): boolean => typeof value === "string" && value !== "";

@@ -177,7 +177,8 @@ export interface KeyResult {
 }
 
 /** A violation as a checker reports it. Its key and time default to those of its last operation. */
-export type Finding = Pick<Violation, "class" | "sentence"> & Partial<Violation>;
+export type Finding = Pick<Violation, "class" | "sentence"> &
+  Partial<Pick<Violation, "operations" | "key" | "timeNs" | "fingerprint">>;
 
 export interface Figure {
   readonly name: string;
@@ -200,8 +201,6 @@ export interface Result {
   readonly figures?: readonly Figure[];
   /** Its violations are missed time bounds. On a starved machine they count as unknown. */
   readonly isBoundByTime?: true;
-  /** How much the checker could have seen. These join the verdict's `strength`. */
-  readonly measures?: readonly Measure[];
   /** Anything else that `verdict.json` shall keep. */
   readonly details?: JsonValue;
   /** The results that `all` has combined. */
@@ -213,6 +212,8 @@ export interface CheckerResult extends Omit<Result, "parts"> {
   readonly checker: string;
   readonly violations: readonly Violation[];
   readonly unknown: readonly UnknownReason[];
+  /** How much the checker could have seen. These join the verdict's `strength`. */
+  readonly measures?: readonly Measure[];
   /** linearizability and delivery only. */
   readonly keys?: readonly KeyResult[];
   /** isolation only: the level that `valid` is about, and the answer for every level. */

@@ -1,6 +1,6 @@
 // Puts a violation's claims and operations into words.
 import type { Operation } from "../../history/index.js";
-import type { CheckerResult, Violation } from "../common/verdict.js";
+import { violationAt, type CheckerResult, type Violation, type ViolationClass } from "../common/verdict.js";
 import type { Claim } from "./claims.js";
 import { withMoments, type Clock } from "./moments.js";
 import { line, describeClaims } from "./sentence.js";
@@ -24,6 +24,18 @@ export function inWords(
   if (explanation === undefined) return worded;
   const legend = legendOf(new Set(explanation.legend.map(({ operation }) => operation)), operations, clock);
   return { ...worded, explanation: { ...explanation, legend } };
+}
+
+/** A violation in which the last operation of `core` has a wrong answer. `named` includes all that `why` names. */
+export function wrongAnswer(
+  name: ViolationClass,
+  kind: readonly [checker: string, shape: string],
+  core: readonly Operation[],
+  why: readonly Claim[],
+  named = core,
+): Violation {
+  const answer = core.slice(-1).map(({ index }): Claim => ({ says: "answer", operation: index }));
+  return inWords({ ...violationAt(name, kind, core, ""), claims: [...answer, ...why] }, named);
 }
 
 /** Describes each of these operations in one line. */

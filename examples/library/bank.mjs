@@ -13,7 +13,7 @@ const total = {
     const wrong = reads.find(({ output }) => sum(output) !== expected);
     if (wrong === undefined) return { valid: true, sentence: `All ${reads.length} reads add up to ${expected}.` };
     const sentence = `The accounts hold ${wrong.output.join(" + ")} = ${sum(wrong.output)}, not ${expected}.`;
-    return { valid: false, violations: [{ class: "wrong total", sentence, operations: [wrong.index] }] };
+    return { valid: false, violations: [{ class: "wrong total", sentence, key: null, operations: [wrong.index] }] };
   },
 };
 
