@@ -95,9 +95,9 @@ test.each([
   expect(run.givenUp).toHaveLength(times);
 });
 
-test("on a virtual clock, a minute has ten checks", () => {
+test("on a virtual clock, a minute has nine checks", () => {
   const check = vi.fn<Checker["check"]>(() => ({ valid: true }));
   const { call } = watched(early(check), true);
   for (let value = 0; value < 300; value++) call(0, "get", null)(value);
-  expect(check).toHaveBeenCalledTimes(10);
+  expect(check).toHaveBeenCalledTimes(9);
 });
