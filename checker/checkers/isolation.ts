@@ -8,17 +8,21 @@ import {
 import { defaultIsolation, isolationLevels, type IsolationLevel } from "../common/isolation.js";
 import type { Recorded } from "../common/judge-input.js";
 import { resultOf, type CheckerResult } from "../common/verdict.js";
+import { implies } from "../transactions/common/levels.js";
 import { judgeTransactions } from "../transactions/judge-transactions.js";
 import type { TransactionOptions, TransactionResult } from "../transactions/result.js";
 
-export function checkIsolation(run: Recorded, model: TransactionModel, onlyLevel = false): CheckerResult {
+export function checkIsolation(run: Recorded, model: TransactionModel, isPrefix = false): CheckerResult {
   const { events, operations, initial, clock = "times", budget = {}, watch = {} } = run;
   const asked = run.isolation ?? events.find((event) => event.type === "header")?.isolation ?? defaultIsolation;
   const level = isolationLevels.find((one) => one === asked);
   if (level === undefined) return malformed(`"${asked}" is not an isolation level`);
+  // A read of an open transaction makes it count as committed. At these levels it may still fail.
+  if (isPrefix && !implies(level, "read-committed"))
+    return resultOf("isolation", [], undefined, [{ code: "not-applicable", sentence: `${level} needs a whole run` }]);
   try {
     const history = transactionsOf(operations, { model, initial, time: clock === "times" ? "nanoseconds" : "order" });
-    return isolationResult(history, { level, budget, watch, onlyLevel });
+    return isolationResult(history, { level, budget, watch, onlyLevel: isPrefix });
   } catch (error) {
     if (error instanceof MalformedHistory) return malformed(error.message);
     throw error;
