@@ -18,7 +18,7 @@ const textOf = (out: string): string => (JSON.parse(out) as { readonly text: str
 const refused: Readonly<Record<string, readonly string[]>> = {
   run: ["--plan", "missing.yaml"],
   campaign: ["missing.yaml"],
-  hunt: ["--seeds", "none"],
+  hunt: ["--system", "missing"],
   replay: ["missing.json"],
   bisect: ["missing.json", "--good", "HEAD"],
   check: ["missing.edn"],
@@ -63,16 +63,6 @@ test.each(Object.entries(refused))("minos %s %j --json: bad usage is its one doc
   if (command !== "check") expect(JSON.parse(wrong.out)).toMatchObject({ error: { code: "usage" } });
   expect(JSON.parse(unknown.out)).toMatchObject({ error: { code: "usage" } });
   expect(textOf(help.out)).toContain("--json");
-});
-
-test.each([
-  ["--seeds 1000", "write --runs 1000"],
-  ["--seeds 1..300", "write --seed 1 --runs 300"],
-  ["--time-limit 30s", "write --search-time 30s"],
-  ["--seeds 300 --run-time 60s --time-limit 15m", "write --runs 300 --search-time 15m --time-limit 60s"],
-])("the old spelling minos hunt %s is refused with the new one", async (flags, spelling) => {
-  const { code, err } = await perform(["hunt", ...flags.split(" ")]);
-  expect([code, err]).toEqual([254, expect.stringMatching(new RegExp(`${spelling}\\n`))]);
 });
 
 test("minos alone shows its help on standard error and says what is missing", async () => {

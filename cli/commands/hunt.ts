@@ -40,8 +40,6 @@ interface HuntWords {
   readonly runs?: number;
   readonly searchTime?: number;
   readonly timeLimit?: string;
-  readonly seeds?: string;
-  readonly runTime?: string;
   readonly rate: number;
   readonly threads: number;
   readonly mutant?: string;
@@ -68,12 +66,7 @@ export function registerHunt(program: Command, session: Session): void {
     .addOption(
       durationOption("--search-time <duration>", "end the search after this time (default: 60s; a shard has no limit)"),
     )
-    .option(
-      "--time-limit <duration>",
-      "how long clients load the system in each run; needs --search-time or --shard (default: 10s)",
-    )
-    .addOption(new Option("--seeds <n>").hideHelp())
-    .addOption(new Option("--run-time <duration>").hideHelp())
+    .option("--time-limit <duration>", "how long clients load the system in each run (default: 10s)")
     .addOption(numberOption("--rate <n>", "mean number of operations per simulated second", [1, 100_000], 50))
     .addOption(threadsOption("number of threads"))
     .option("--system <name>", "the system under test: store, or the path of a module that describes yours", "store")
@@ -103,32 +96,9 @@ export function registerHunt(program: Command, session: Session): void {
       ),
     )
     .option("--store <folder>", "the folder of stored runs and replay files", "store")
-    .hook("preAction", (command) => refuseEarlierFlags(command.opts()))
     .action(async (words: HuntWords) => {
       session.exitCode = await performHunt(words, session.terminal);
     });
-}
-
-/** Refuses the old flags of a hunt with a UsageError that gives the new spelling. */
-function refuseEarlierFlags({ seeds, runTime, timeLimit, searchTime, shard }: HuntWords): void {
-  const isLimitOfSearch = timeLimit !== undefined && searchTime === undefined && shard === undefined;
-  if (seeds === undefined && runTime === undefined && !isLimitOfSearch) return;
-  const now: string[] = [];
-  if (seeds !== undefined) now.push(seedsAsRuns(seeds));
-  if (isLimitOfSearch || (runTime !== undefined && searchTime === undefined))
-    now.push(`--search-time ${timeLimit ?? "60s"}`);
-  if (runTime !== undefined) now.push(`--time-limit ${runTime}`);
-  throw new UsageError(
-    "in a hunt, --runs is the number of seeds, --search-time ends the search, and --time-limit (only beside --search-time) " +
-      "is the length of the load in each run",
-    `write ${now.join(" ")}`,
-  );
-}
-
-function seedsAsRuns(seeds: string): string {
-  const [, first, last] = /^(\d+)\.\.(\d+)$/.exec(seeds) ?? [];
-  if (first !== undefined) return `--seed ${first} --runs ${Number(last) - Number(first) + 1}`;
-  return /^\d+$/.test(seeds) ? `--runs ${seeds}` : "--seed FIRST --runs COUNT";
 }
 
 /** Where output is not a terminal, progress is a line at this interval. */
