@@ -1,9 +1,8 @@
 // Resolves and runs plans, judges and stores the runs, and summarises campaigns.
 export { batch } from "./batch/batch.js";
-export { classesOf, type RunSummary } from "./batch/run-summary.js";
+export { classesOf, wordOf, type RunSummary } from "./batch/run-summary.js";
 export { addRegression } from "./regressions/add-regression.js";
 export {
-  campaign,
   campaignOf,
   defineCampaign,
   readCampaign,
@@ -11,27 +10,23 @@ export {
   type CampaignFile,
   type PlanFields,
 } from "./many-runs/campaign-file.js";
-export { CampaignRecord, headerFile, headerOf } from "./many-runs/campaign-record.js";
-export { isWorker, openPlaces, performCampaign, performRuns, isShardDone } from "./many-runs/campaign-runs.js";
-export { canaryFile, summaryOfFolder } from "./many-runs/folder-summary.js";
-export { runFolders } from "./many-runs/run-folders.js";
-export { estimatedRunMs, placesOf } from "./many-runs/slow-first.js";
-export { starvedOnce, takeStarved } from "./many-runs/starved-runs.js";
-export { coverageOf, reasonOf, sentenceOf, summaryPage } from "./many-runs/summary-page.js";
-export { JobFolder, parseJobId } from "./shards/job-folder.js";
-export { missingShardsSentence, parseShard, type Shard } from "./shards/shards.js";
-export { waitForJob } from "./shards/wait-for-job.js";
-export {
-  campaignOfHeader,
-  mergeSummaries,
-  rowsOf,
-  summarise,
-  wordOf,
-  type CampaignSummary,
-} from "./many-runs/campaign-summary.js";
-export { canaryLines, type CanarySummary } from "./many-runs/canary-summary.js";
+export { campaignRunner } from "./many-runs/campaign-runs.js";
+export { estimatedRunMs, placesOf, slowFirst } from "./many-runs/slow-first.js";
+export { BatchFolder, headerFile, parseJobId } from "./record/folder.js";
+export { cellOf, cellTitle, isJob, isLie, runsOf } from "./record/header.js";
+export type { CampaignWork, Cell, HuntWork } from "./record/header.js";
+export { BatchRecord } from "./record/record.js";
+export { demandSameBuild, folderToResume, isShardDone, openRuns } from "./record/session.js";
+export { performRuns, performSession, type Session } from "./record/session.js";
+export { missingShardsSentence, parseShard } from "./record/shards.js";
+export { starvedOnce, takeStarved } from "./record/starved-runs.js";
+export { runsAsked, summarise, summaryOfFolders, type Summary, type SummaryRow } from "./record/summary.js";
+export { summaryPage } from "./record/summary-page.js";
+export { confidenceLines, figuresLine, sentenceOf } from "./record/summary-text.js";
+export { waitForJob } from "./record/wait-for-job.js";
+export { canaryLines, type CanarySummary } from "./record/canary-summary.js";
 export { canaryOf } from "../lies/canary.js";
-export { runCanary } from "./many-runs/canary-campaign.js";
+export { canaryOfCells } from "./many-runs/canary-campaign.js";
 export { junitOf, sarifOf } from "./regressions/ci-files.js";
 export { annotationsOf, jobSummaryOf } from "./regressions/ci-github.js";
 export { againOf, bisectOf, ciLines, doubtOfCi, exitCodeOfCi, whyOf, type CiResult } from "./regressions/ci-report.js";
@@ -49,10 +44,8 @@ export { formatDuration, parseDuration } from "../run/duration.js";
 export { combineExitCodes, exitCodeOf, exitCodes, UsageError, type ExitCode } from "../run/exit-code.js";
 export { historyText, judgeSimulated, simulateAndJudge, type JudgedSimulation } from "../plan/simulate-and-judge.js";
 export { huntPlan, type HuntBase } from "./hunt/hunt-plan.js";
-export { hunt } from "./hunt/hunt.js";
-export { HuntRecord, isHuntFolder, readHunts, type HuntHeader } from "./hunt/hunt-record.js";
-export { huntPageOf, summariseHunt, type HuntSummary } from "./hunt/hunt-summary.js";
-export { distributionOf, type HuntProgress, type HuntReport } from "./hunt/tally.js";
+export { huntBaseOf, huntRunner, wordsOfLoad } from "./hunt/hunt.js";
+export { distributionOf, type Tally } from "./record/tally.js";
 export { judgeDocument, type JudgedDocument } from "./recorded/judge-document.js";
 export { judgeTransactionDocument } from "./recorded/judge-transaction-document.js";
 export { documentReport } from "./recorded/report-document.js";
@@ -60,18 +53,11 @@ export { describeAssumed } from "./recorded/assumed.js";
 export { type Asked, checkCommand } from "./recorded/check-command.js";
 export { readStoredHistory, readTrace } from "../run/judge-run.js";
 export { knobByName, knobs, parseKnob, type Knob, type KnobName, type KnobValues } from "../plan/run-flags.js";
-export { cellFlags, cellTitle, matrixOf, parseSeeds, type Cell } from "./many-runs/matrix.js";
+export { cellFlags, matrixOf, parseSeeds } from "./many-runs/matrix.js";
 export { mergedLogs, operationTime, type LogEntry, type LogQuery } from "../run/stored-runs/node-logs.js";
 export { catchAll, ModuleError, moduleErrorOf, onModuleError, reportModuleError } from "../run/module-errors.js";
 export { packageInfo } from "../run/package-root.js";
-export {
-  AdaptiveParallel,
-  fixedParallel,
-  roomOfCluster,
-  roomOfSimulation,
-  isStarved,
-  type Parallel,
-} from "./batch/parallel.js";
+export { AdaptiveParallel, roomOfCluster, roomOfSimulation, isStarved, type Parallel } from "./batch/parallel.js";
 export { floorNames, type Plan } from "../run/plan.js";
 export { parsePlanFile, readPlanFields, readPlanFile } from "../plan/plan-file.js";
 export { prepareRun, storedTest, systemOfRequest, type PreparedRun } from "../plan/prepare.js";
@@ -97,7 +83,6 @@ export { historyHeader } from "../run/cluster-records.js";
 export { run, runIdOf, type Run, type RunOptions } from "../run/run.js";
 export { prepare } from "../run/prepare.js";
 export type { Load, PreparedTest, Test } from "../run/test.js";
-export { parseDocument, runCells, type CellResult, type RunDocument } from "./many-runs/runs.js";
 export { oldRuns, removeDeadLinks, removeRun } from "./browse/old-runs.js";
 export { serveStore } from "./browse/store-server.js";
 export {
@@ -114,7 +99,6 @@ export { shrink } from "./hunt/shrink.js";
 export { simulate } from "../run/simulated/simulate.js";
 export { DamagedFile, orDamage } from "../run/stored-runs/damage.js";
 export { readStoredPlan, readStoredVerdict, sha256Of, storeVerdict } from "../run/stored-runs/run-files.js";
-export { readCanary, readHeader, readSummary } from "./many-runs/stored-campaign.js";
 export { StoreIndex } from "./browse/store-index.js";
 export { triage, type TriageGroup } from "./browse/triage.js";
 export { installClient, installDebian, installVersion } from "../plan/real-systems.js";

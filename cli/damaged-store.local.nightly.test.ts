@@ -111,9 +111,9 @@ test("a stray plan, an impossible date and a damaged campaign hide nothing", asy
   writeFileSync(join(store, "a", "plan.json"), "{}");
   const campaign = join(store, "campaigns", "c", "20269999T000000.000Z");
   mkdirSync(campaign, { recursive: true });
-  writeFileSync(join(campaign, "campaign.json"), "");
+  writeFileSync(join(campaign, "batch.json"), "");
   expect(await page("")).toContain("2 valid, 0 violation, 0 unknown, 0 no verdict, 1 damaged");
-  expect(await page("campaigns")).toContain("campaign.json is empty");
+  expect(await page("campaigns")).toContain("batch.json is empty");
 });
 
 test("a store that cannot be read is an error, and not an empty list", async () => {

@@ -20,7 +20,6 @@ test.each([
   "campaign",
   "campaign --plan",
   "replay",
-  "merge",
   "ci add",
 ])("minos %s refuses a line of 600 MB, and names the file and the limit", async (command) => {
   const { code, out, err } = await withLargeFile(600e6)(`${command} ./large.json`);

@@ -35,7 +35,7 @@ test("a node's log cannot even choose a colour", () => {
 });
 
 test("an error spells out control characters", async () => {
-  expect((await perform(["merge", foreign])).err).toContain(`${spelled} is missing`);
+  expect((await perform(["merge", foreign])).err).toContain(`${spelled} is not the folder`);
 });
 
 test("a JSON document holds no control character, and keeps its values", async () => {

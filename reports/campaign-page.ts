@@ -1,4 +1,4 @@
-// The page of a campaign: its runs, their verdicts and their coverage. It has no script.
+// The page of a campaign or a hunt: its runs, their verdicts and their coverage. It has no script.
 import { htmlPage, looks, markup, section, stateSign, table, wide, type Content, type Html } from "./html.js";
 import { verdictNames, verdictTitles } from "./verdict-words.js";
 import { extremes, fingerprints, scores, trend, type CanaryRow, type PreviousCampaign } from "./campaign-sections.js";
@@ -21,6 +21,8 @@ export interface CampaignPageRun {
   readonly unknownShare: number | null;
   /** Why, in a sentence; empty for a valid run. */
   readonly detail: string;
+  /** The command that makes the run again, if it has no report. */
+  readonly again?: string;
   readonly attempts: number;
   readonly answered: number | null;
   readonly faults: number | null;
@@ -46,6 +48,8 @@ export interface CampaignPage {
   /** The result in one sentence. */
   readonly headline: string;
   readonly runs: readonly CampaignPageRun[];
+  /** Set if there were so many runs that `runs` has only those that are not valid. */
+  readonly allRuns?: number;
   /** The lines about coverage and the bound on the violation rate, as a terminal shows them. */
   readonly lines: readonly string[];
   /** Null if the campaign had no canary. */
@@ -59,14 +63,24 @@ export interface CampaignPage {
 const badness: readonly RunState[] = ["violation", "crash", "bad usage", "unknown", "not run", "valid"];
 
 export function campaignPage(page: CampaignPage): string {
-  const { name, valid, headline, runs, lines, canary, previous, live = false } = page;
+  const { name, valid, headline, runs, lines, canary, previous, allRuns, live = false } = page;
   const verdict = verdictTitles[`${valid}`];
-  return htmlPage({
+  const items = lines.map((line) => markup`<li>${line}</li>`);
+  const confidence = section("Coverage and confidence", markup`<ul class="lines">${items}</ul>`);
+  const top = {
     title: `${verdict} · ${name}`,
     kind: looks[verdictNames[`${valid}`]].kind,
     heading: verdict,
     live,
     headline: markup`<strong>${name}</strong> · ${headline}${planted(runs)}`,
+  };
+  if (allRuns !== undefined)
+    return htmlPage({
+      ...top,
+      main: [confidence, fingerprints({ runs, mark: seedMark }, allRuns), notValid(runs, allRuns)],
+    });
+  return htmlPage({
+    ...top,
     main: [
       section(`${name}: ${runs.length} run${runs.length === 1 ? "" : "s"}, workload by nemesis`, [
         matrix(runs),
@@ -78,10 +92,7 @@ export function campaignPage(page: CampaignPage): string {
       trend({ runs, mark: seedMark }, previous, canary),
       scores({ runs, mark: seedMark }, canary),
       extremes({ runs, mark }),
-      section(
-        "Coverage and confidence",
-        markup`<ul class="lines">${lines.map((line) => markup`<li>${line}</li>`)}</ul>`,
-      ),
+      confidence,
       section("Every run", everyRun(runs)),
       section("Machines and times", machinesAndTimes(runs)),
     ],
@@ -147,13 +158,15 @@ const legend = markup`<p class="muted">${(["valid", "violation", "unknown", "cra
   (state) => markup`${stateSign(state)} ${state} &nbsp; `,
 )}A cell has the colour of its worst run; a mark is a run, with its seed, and leads to its report.</p>`;
 
-function notValid(runs: readonly CampaignPageRun[]): Content {
+const again = (run: CampaignPageRun): Content => run.again !== undefined && markup`<br><code>${run.again}</code>`;
+
+function notValid(runs: readonly CampaignPageRun[], all = runs.length): Content {
   const others = runs.filter(({ state }) => state !== "valid");
   if (others.length === 0) return null;
   const items = others
     .toSorted((one, other) => badness.indexOf(one.state) - badness.indexOf(other.state) || one.run - other.run)
-    .map((run) => markup`<li>${mark(run)} <span><strong>${run.title}</strong> ${run.detail}</span></li>`);
-  return section(`Not valid: ${others.length} of ${runs.length}`, markup`<ul class="runs">${items}</ul>`);
+    .map((run) => markup`<li>${mark(run)} <span><strong>${run.title}</strong> ${run.detail}${again(run)}</span></li>`);
+  return section(`Not valid: ${others.length} of ${all}`, markup`<ul class="runs">${items}</ul>`);
 }
 
 function everyRun(runs: readonly CampaignPageRun[]): Html {

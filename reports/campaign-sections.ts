@@ -32,7 +32,7 @@ const marks = (runs: readonly CampaignPageRun[], mark: SectionsInput["mark"]): H
   markup`<div class="marks">${runs.slice(0, listed).map((run) => mark(run))}</div>`;
 
 /** Groups violations by fingerprint. One fingerprint usually means one bug. */
-export function fingerprints({ runs, mark }: SectionsInput): Content {
+export function fingerprints({ runs, mark }: SectionsInput, allRuns = runs.length): Content {
   const seen = runs.flatMap((run) => run.violations.map((violation) => ({ ...violation, run })));
   const groups = [...grouped(seen, ({ fingerprint }) => fingerprint)].map(([fingerprint, all]) => ({
     fingerprint,
@@ -46,7 +46,7 @@ export function fingerprints({ runs, mark }: SectionsInput): Content {
     .slice(0, listed)
     .map((group) => [
       markup`<strong>${group.name}</strong><br><span class="muted">${group.fingerprint}</span>`,
-      `${group.runs.length} of ${runs.length}`,
+      `${group.runs.length} of ${allRuns}`,
       marks(group.runs, mark),
       group.sentence,
     ]);

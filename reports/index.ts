@@ -14,7 +14,6 @@ export {
   type RunFilter,
 } from "./store-pages.js";
 export { campaignPage, type CampaignPageRun } from "./campaign-page.js";
-export { huntPage } from "./hunt-page.js";
 export { sinceLoad, type ReportStatusSample } from "./nodes.js";
 export type { CanaryRow, PreviousCampaign } from "./campaign-sections.js";
 export { drawPicture } from "./picture/picture.js";

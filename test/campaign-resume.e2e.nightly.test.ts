@@ -1,6 +1,6 @@
 // Tests resuming a campaign after a kill, an interrupt and a Docker outage. It reaches the same
 // summary and leaves nothing behind. Two merged shards also give the same result as one session.
-import { existsSync, readdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -60,9 +60,29 @@ test("a campaign resumes to the same result after a kill and an interrupt", asyn
   expect(left["failed"]).toEqual([]);
 });
 
+test.each([
+  ["campaign", "--on simulation --nodes 3 --nemesis none --keys 1 --rate 100 --seeds 1..2 --parallel 1", 2],
+  ["hunt", "--seed 1 --runs 20 --rate 20 --threads 1 --search-time 1h", 20],
+])("a killed %s resumes after its last whole line", async (kind, words, runs) => {
+  isolateCleaning();
+  const cwd = temporaryFolder();
+  const records = join(cwd, "store", `${kind}s`, "latest", "records");
+  const record = (): string => join(records, readdirSync(records)[0] ?? "");
+  const { child, ended } = startMinos([kind, "--time-limit", "2s", ...words.split(" ")], { cwd });
+  await expect
+    .poll(() => readFileSync(record(), "utf8"), { timeout: 60_000, interval: 10 })
+    .toMatch(/"(ended|valid)":\[[^\]]/);
+  child.kill("SIGKILL");
+  await ended;
+  appendFileSync(record(), '{"ended":[{"run":1,"fin');
+  const resumed = await minos([kind, "--resume", "latest", "--json"], { cwd });
+  expect(resumed.err).toMatch(/[1-9]\d* ended before/);
+  expect([resumed.code, documentOf(resumed)]).toMatchObject([0, { valid: true, runs, not_run: 0 }]);
+});
+
 /** Applies to every summary, interrupted or not. */
 const fields =
-  "campaign canary counts exit_code missing_shards not_run pairs results runs shard starved stopped valid version violation_rate_below".split(
+  "canary counts directory elapsed_ms exit_code hunt kind missing_shards name not_run pairs results runs shard starved stopped valid version violation_rate_below".split(
     " ",
   );
 
@@ -84,17 +104,17 @@ test("two shards, merged, have the verdicts of one session", async () => {
   campaignIn(cwd, "simulation", "1..2");
   const whole = await minos(["campaign", "c.yaml", "--json"], { cwd });
   expect(Object.keys(documentOf(whole)).toSorted()).toEqual(fields);
-  const files: string[] = [];
+  const folders: string[] = [];
   for (const shard of ["1/2", "2/2"]) {
     const ended = await minos(["campaign", "c.yaml", "--shard", shard, "--json"], { cwd });
     expect(ended.code, ended.err).toBe(0);
-    files.push(join(realpathSync(join(cwd, "store/campaigns/latest")), `summary-${shard.replace("/", "-of-")}.json`));
+    folders.push(String(documentOf(ended)["directory"]));
   }
-  const merged = await minos(["merge", ...files, "--out", "merged", "--json"], { cwd });
+  const merged = await minos(["merge", ...folders, "--out", "merged", "--json"], { cwd });
   expect(merged.code, merged.err).toBe(0);
   expect(plain(documentOf(merged))).toEqual(plain(documentOf(whole)));
   expect(JSON.parse(readFileSync(join(cwd, "merged/summary.json"), "utf8"))).toEqual(documentOf(merged));
-  const alone = await minos(["merge", files[0] ?? "", "--json"], { cwd });
+  const alone = await minos(["merge", folders[0] ?? "", "--json"], { cwd });
   expect([alone.code, documentOf(alone)["missing_shards"]]).toEqual([2, [2]]);
 });
 

@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { exitCodes, fixedParallel, runCells, type CellResult } from "../campaign/index.js";
+import { batch, exitCodes, type RunSummary } from "../campaign/index.js";
 import { judge, linearizable, registerSpecification, verifyLinearization, type Validity } from "../checker/index.js";
 import { simulateRegister } from "../checker/testing/simulated-register.js";
 import {
@@ -132,21 +132,14 @@ describe("lies of the judge", () => {
 });
 
 describe("lies of the command", () => {
-  async function resultOf(script: string): Promise<CellResult> {
+  async function resultOf(script: string): Promise<RunSummary> {
     const folder = mkdtempSync(join(tmpdir(), "minos-lies-"));
     const program = join(folder, "minos.mjs");
     writeFileSync(program, script);
     chmodSync(program, 0o755);
-    const cells = [{ workload: null, nemesis: null, mutant: null, seed: 1 }];
-    const signal = new AbortController().signal;
-    const [result] = await runCells({
-      cells,
-      parallel: fixedParallel(1),
-      program,
-      flags: () => [],
-      signal,
-      onResult: () => undefined,
-    });
+    let result: RunSummary | undefined;
+    const { signal } = new AbortController();
+    for await (const [, run] of batch([{ words: [] }], { workers: 1, program, signal })) result = run;
     rmSync(folder, { recursive: true });
     if (result === undefined) throw new Error("no result");
     return result;
@@ -158,12 +151,12 @@ describe("lies of the command", () => {
     ["a run that says unknown and exits 0", 'console.log(JSON.stringify({ valid: "unknown" })); process.exit(0)'],
     ["a run that is killed", 'console.log(JSON.stringify({ valid: true })); process.kill(process.pid, "SIGKILL")'],
   ])("the campaign treats a swallowed exit code as a crash: %s", async (_, script) => {
-    const { exitCode } = await resultOf(script);
+    const { exit_code: exitCode } = await resultOf(script);
     expect(exitCode).toBe(exitCodes.crash);
   });
 
   test("a run whose exit code and verdict agree is accepted", async () => {
-    const { exitCode } = await resultOf("console.log(JSON.stringify({ valid: false })); process.exit(1)");
+    const { exit_code: exitCode } = await resultOf("console.log(JSON.stringify({ valid: false })); process.exit(1)");
     expect(exitCode).toBe(exitCodes.violation);
   });
 });

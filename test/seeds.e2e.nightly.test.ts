@@ -12,16 +12,12 @@ test("300 seeds of a minute: no violation, each with 5 faults confirmed, and all
   const floors = ["--least-completed", "500", "--least-faults", "5"];
   const hunted = await minos([...words, ...floors, "--search-time", "15m", "--json"], { cwd: temporaryFolder() });
   const document = documentOf(hunted) as {
-    readonly found: readonly { readonly seed: number; readonly summary: string }[];
-    readonly crashes: readonly unknown[];
-    readonly doubtful: readonly unknown[];
-    readonly per_run: { readonly completed: Least; readonly faults: Least; readonly simulated_ms: Least };
+    readonly hunt: { readonly per_run: Readonly<Record<"completed" | "faults" | "simulated_ms", Least>> };
   };
   // Faults leave little time with a majority in two runs. In seed 51 the group shrinks to two members,
   // which are apart from 13 s on. Seed 253 has 41 kills and 30 pauses among four nodes.
-  expect(document).toMatchObject({ valid: true, runs: 300, violations: 0, crashed: 0, unknown: 0, void: 2 });
-  expect([document.found, document.crashes, document.doubtful]).toEqual([[], [], []]);
-  const { completed, faults, simulated_ms } = document.per_run;
+  expect(document).toMatchObject({ valid: true, runs: 300, counts: { valid: 300 }, results: [], hunt: { void: 2 } });
+  const { completed, faults, simulated_ms } = document.hunt.per_run;
   expect(completed.least).toBeGreaterThanOrEqual(300);
   expect(faults.least).toBeGreaterThanOrEqual(5);
   expect(simulated_ms.least).toBeGreaterThanOrEqual(60_000);

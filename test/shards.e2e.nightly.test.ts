@@ -4,13 +4,11 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { documentOf, minos, startMinos, temporaryFolder, type Ended } from "./testing/minos.js";
 
-const timeless = (ended: Ended) => ({
-  ...documentOf(ended),
-  elapsed_ms: 0,
-  processor_ms: 0,
-  directory: "",
-  replay: "",
-});
+/** A document without its times and paths. */
+const timeless = (ended: Ended): unknown =>
+  JSON.parse(ended.out, (name, value: unknown) =>
+    ["elapsed_ms", "processor_ms", "duration_ms", "directory", "replay"].includes(name) ? undefined : value,
+  );
 
 test("four workers find exactly what one finds with the same seeds, although one is killed", async () => {
   const cwd = temporaryFolder();
@@ -19,10 +17,11 @@ test("four workers find exactly what one finds with the same seeds, although one
   );
   const worker = (index: number) => startMinos([...seeds, "--job", "night", "--shard", `${index}/4`], { cwd });
   const one = await minos([...seeds, "--json"], { cwd });
-  const { found } = documentOf(one) as { found: readonly { seed: number }[] };
+  const { results } = documentOf(one) as { results: readonly { seed: number; valid: unknown }[] };
+  const found = results.filter(({ valid }) => valid === false);
   const unlucky = (((found[0]?.seed ?? 1) - 1) % 4) + 1;
   const killed = worker(unlucky);
-  await killed.errMatches(/seed \d+: /);
+  await killed.errMatches(/VIOLATION seed \d+/);
   killed.child.kill("SIGKILL");
   await killed.ended;
   const early = await minos(["merge", "store/hunts/night", "--json"], { cwd });
@@ -30,7 +29,7 @@ test("four workers find exactly what one finds with the same seeds, although one
   const last = minos(["merge", "store/hunts/night", "--wait", "10m", "--json"], { cwd });
   const workers = await Promise.all([1, 2, 3, 4].map((index) => worker(index).ended));
   expect(workers.map(({ code }) => code)).toEqual([0, 0, 0, 0]);
-  expect(workers[unlucky - 1]?.err).toMatch(/after \d+ earlier runs/);
+  expect(workers[unlucky - 1]?.err).toMatch(/\d+ ended before/);
   expect(timeless(await last)).toEqual(timeless(one));
   expect((await last).code).toBe(1);
 });
@@ -41,7 +40,7 @@ test("a hunt that ran out of time resumes with the seeds that it lacks", async (
   expect([first.code, documentOf(first)["not_run"]]).toEqual([2, 3]);
   expect((await minos(["merge", "store/hunts/latest"], { cwd })).err).toContain("is a whole hunt");
   const second = await minos("hunt --resume latest --search-time 1h --threads 1 --json".split(" "), { cwd });
-  expect(documentOf(second)).toMatchObject({ first_seed: 1, runs: 3, not_run: 0 });
+  expect(documentOf(second)).toMatchObject({ hunt: { first_seed: 1 }, runs: 3, not_run: 0 });
 });
 
 /** No runner is this punctual, so each run of this plan is starved. */
@@ -116,5 +115,7 @@ test("--canary adds the canary to a campaign file", async () => {
   const cwd = temporaryFolder();
   writeFileSync(join(cwd, "c.json"), JSON.stringify({ matrix: { seeds: "1..2" } }));
   const words = "campaign c.json --on simulation --canary --budget 0ms --job night --shard 2/2 --json".split(" ");
-  expect(documentOf(await minos(words, { cwd }))).toMatchObject({ campaign: { canary: true } });
+  await minos(words, { cwd });
+  const merged = await minos(["merge", "store/campaigns/campaign/night", "--json"], { cwd });
+  expect(documentOf(merged)).toMatchObject({ canary: { caught: 0, of: 7 } });
 });

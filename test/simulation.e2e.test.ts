@@ -83,11 +83,10 @@ if (isNightly)
     const words = ["hunt", "--system", "./primary-backup.js", "--seed", "1", "--shrink-time", "2s", "--json"];
     const hunted = await minos(words, { cwd });
     const found = documentOf(hunted) as {
-      readonly crashed: number;
-      readonly violations: readonly { readonly classes: readonly string[] }[];
+      readonly counts: { readonly crash?: number };
       readonly replay: { readonly file: string };
     };
-    expect([hunted.code, found.crashed]).toEqual([1, 0]);
+    expect([hunted.code, found.counts.crash]).toEqual([1, undefined]);
     expect(documentOf(await minos(["replay", found.replay.file, "--allow-code", "--json"], { cwd }))).toMatchObject({
       valid: false,
       identical: true,
@@ -123,6 +122,6 @@ if (isNightly)
         cwd: temporaryFolder(),
       },
     );
-    expect(documentOf(ended)).toMatchObject({ valid: true, runs: 6, violations: 0, crashed: 0, replay: null });
+    expect(documentOf(ended)).toMatchObject({ valid: true, runs: 6, counts: { valid: 6 }, replay: null });
     expect(ended.code).toBe(0);
   });

@@ -11,7 +11,17 @@ import { spawnSync } from "node:child_process";
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { parseArgs } from "node:util";
-import { deterministicOf, hunt, huntPlan, parseDuration, shrink, systemNamed } from "../campaign/index.js";
+import {
+  batch,
+  classesOf,
+  deterministicOf,
+  huntBaseOf,
+  huntPlan,
+  parseDuration,
+  shrink,
+  systemNamed,
+  type HuntWork,
+} from "../campaign/index.js";
 import { mutants, type Mutant } from "../system/store/mutants/index.js";
 import { machineName } from "./real-rates.js";
 import {
@@ -35,28 +45,44 @@ import { withBug } from "../system/index.js";
 /** Enough even on a slow machine. */
 const controlLimitMs = 3_600_000;
 
+/** A hunt that keeps no record. That of a control goes on after a violation. */
+async function hunt(
+  load: HuntWork["load"],
+  { first, count }: { readonly first: number; readonly count: number },
+  { threads, limitMs, isControl }: { readonly threads: number; readonly limitMs: number; readonly isControl: boolean },
+): Promise<Hunted & { readonly elapsedMs: number }> {
+  const base = await huntBaseOf({ load, first_seed: first });
+  const [beganMs, cpu] = [performance.now(), process.cpuUsage()];
+  const orders = function* () {
+    for (let at = 0; at < count; at += 1) yield { plan: huntPlan(first + at, base), build: load };
+  };
+  const counts = { runs: 0, unknown: 0, threw: 0 };
+  const violated: Find[] = [];
+  for await (const [{ plan }, run] of batch(orders(), { workers: threads, signal: AbortSignal.timeout(limitMs) })) {
+    counts.runs += 1;
+    if (run.valid === undefined) counts.threw += 1;
+    if (run.valid === "unknown") counts.unknown += 1;
+    if (run.valid !== false) continue;
+    const checkers = [...new Set(run.violations?.map(({ checker }) => checker))];
+    violated.push({ seed: plan.seed, checkers, classes: classesOf(run), invariants: run.invariants ?? [] });
+    if (!isControl) break;
+  }
+  const { user, system } = process.cpuUsage(cpu);
+  return { ...counts, violated, processorMs: (user + system) / 1000, elapsedMs: performance.now() - beganMs };
+}
+
 async function score(mutant: Mutant, place: number, conditions: Conditions): Promise<Row> {
   const { hunts, must_limit_s, should_limit_s, control_seeds, run_s, rate_per_s, threads, seed } = conditions;
   const isControl = mutant.kind === "control";
   const limitS = mutant.kind === "must" ? must_limit_s : should_limit_s;
   const hunted: Hunted[] = [];
   for (let at = 0; at < (isControl ? 1 : hunts); at += 1) {
-    const report = await hunt({
-      system: "store",
-      settings: withBug("", mutant.id),
-      timeLimitMs: run_s * 1000,
-      ratePerS: rate_per_s,
-      firstSeed: firstSeedOf(seed, place, at),
-      seeds: isControl ? control_seeds : null,
-      limitMs: isControl ? controlLimitMs : limitS * 1000,
-      threads,
-      keepGoing: isControl,
-      signal: new AbortController().signal,
-      onResult: () => undefined,
-    });
+    const seeds = { first: firstSeedOf(seed, place, at), count: isControl ? control_seeds : Infinity };
+    const load = { system: "store", settings: withBug("", mutant.id), timeLimitMs: run_s * 1000, ratePerS: rate_per_s };
+    const report = await hunt(load, seeds, { threads, limitMs: isControl ? controlLimitMs : limitS * 1000, isControl });
     hunted.push(report);
     process.stderr.write(
-      `${mutant.id} hunt ${at + 1}: ${report.violations === 0 ? "nothing" : `${report.violations} found`} in ${report.runs} runs, ` +
+      `${mutant.id} hunt ${at + 1}: ${report.violated.length === 0 ? "nothing" : `${report.violated.length} found`} in ${report.runs} runs, ` +
         `${(report.processorMs / 1000).toFixed(1)} core-s, ${(report.elapsedMs / 1000).toFixed(1)} s\n`,
     );
   }

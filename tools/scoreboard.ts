@@ -1,6 +1,6 @@
 // The pure parts of the scoreboard: seeds, rows and the table. `tools/mutants.ts` runs the hunts.
 import { isDeepStrictEqual } from "node:util";
-import { distributionOf, type HuntReport, type JudgedSimulation } from "../campaign/index.js";
+import { distributionOf, type JudgedSimulation } from "../campaign/index.js";
 import type { Mutant } from "../system/store/mutants/index.js";
 
 /** Where the latest full scoreboard is kept; `docs/mutants.md` shows it. */
@@ -89,14 +89,16 @@ export function firstSeedOf(seed: number, place: number, hunt: number): number {
   return (seed + (place * huntsMax + hunt) * seedsApart) % 2 ** 32;
 }
 
-export type Find = Pick<HuntReport["violated"][number], "seed" | "checkers" | "classes" | "invariants">;
+export type Find = { readonly seed: number } & Readonly<
+  Record<"checkers" | "classes" | "invariants", readonly string[]>
+>;
 
 /** The checkers that found the bug, with each invariant listed by name. */
 export function convictedBy({ checkers, invariants }: Pick<Find, "checkers" | "invariants">): readonly string[] {
   return [...checkers.filter((checker) => checker !== "invariants"), ...invariants.map((name) => `invariant: ${name}`)];
 }
 
-export type Hunted = Pick<HuntReport, "runs" | "unknown" | "threw" | "processorMs"> & {
+export type Hunted = Readonly<Record<"runs" | "unknown" | "threw" | "processorMs", number>> & {
   readonly violated: readonly Find[];
 };
 

@@ -3,17 +3,16 @@ import { rmSync } from "node:fs";
 import { parentPort } from "node:worker_threads";
 import type { Verdict } from "../../checker/index.js";
 import { scratchFolder, type System } from "../../cluster/index.js";
-import { messageOf } from "../../history/index.js";
 import { backendNamed } from "../../plan/names.js";
 import { storedTest } from "../../plan/prepare.js";
 import { deterministicOf } from "../../plan/systems.js";
-import { exitCodeOf, exitCodes } from "../../run/exit-code.js";
-import { keepModuleErrors, moduleErrorOf } from "../../run/module-errors.js";
+import { exitCodeOf } from "../../run/exit-code.js";
+import { keepModuleErrors } from "../../run/module-errors.js";
 import type { Plan } from "../../run/plan.js";
 import { run } from "../../run/run.js";
 import { simulateAndJudge, type JudgedSimulation } from "../../plan/simulate-and-judge.js";
 import { loadBuild } from "./build.js";
-import type { RunSummary } from "./run-summary.js";
+import { failureOf, type RunSummary } from "./run-summary.js";
 import { statesOf } from "./states.js";
 import type { ThreadOrder, ToThread } from "./threads.js";
 
@@ -73,11 +72,7 @@ async function summaryOf({ plan, build }: ThreadOrder): Promise<RunSummary> {
     const unknown = verdict.unknown.map(({ code, sentence }) => ({ code, sentence }));
     return { ...about(), exit_code: exitCodeOf(verdict), valid, summary, counts, violations, unknown, ...more };
   } catch (thrown) {
-    // The mistake of a user's module is no crash of Minos.
-    const ofModule = moduleErrorOf(thrown);
-    const message = ofModule?.message ?? (thrown instanceof Error ? thrown.stack : null) ?? messageOf(thrown);
-    const [code, exitCode] = ofModule === null ? ["crash", exitCodes.crash] : ["module", exitCodes.unknown];
-    return { ...about(), exit_code: exitCode, summary: message, error: { code, message } };
+    return { ...about(), ...failureOf(thrown) };
   }
 }
 

@@ -9,7 +9,7 @@ import {
   type Machine,
 } from "./parallel.js";
 import { boundOf, measureRun } from "../../checker/index.js";
-import type { RunDocument } from "../many-runs/runs.js";
+import type { RunSummary } from "./run-summary.js";
 
 const gibibyte = 2 ** 30;
 const machine = (cores: number, gibibytes: number, load = 0): Machine => ({
@@ -18,7 +18,7 @@ const machine = (cores: number, gibibytes: number, load = 0): Machine => ({
   load: () => load,
 });
 
-const lagging = (value: number, valid: RunDocument["valid"] = true): RunDocument => ({
+const lagging = (value: number, valid: NonNullable<RunSummary["valid"]> = true): Partial<RunSummary> => ({
   valid,
   strength: [measureRun("runner_lag_ms", value, boundOf("at-most", 2000))],
 });

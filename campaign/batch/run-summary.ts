@@ -1,8 +1,10 @@
 // What a batch knows about one run. A process and a thread give the same fields.
 import type { Validity } from "../../checker/index.js";
+import { messageOf } from "../../history/index.js";
 import type { Coverage } from "../../run/coverage.js";
-import type { ExitCode } from "../../run/exit-code.js";
+import { exitCodes, type ExitCode } from "../../run/exit-code.js";
 import type { MachineLoad } from "../../run/machine-load.js";
+import { moduleErrorOf } from "../../run/module-errors.js";
 
 /** The end of one run. A run in a process also has all other fields of `minos run --json`. */
 export interface RunSummary {
@@ -49,3 +51,11 @@ export const wordOf = { 0: "valid", 1: "violation", 2: "unknown", 254: "bad usag
 export const classesOf = ({ violations = [] }: Pick<RunSummary, "violations">): readonly string[] => [
   ...new Set(violations.map((violation) => violation.class)),
 ];
+
+/** What an error leaves of a run. The mistake of a user's module is no crash of Minos. */
+export function failureOf(thrown: unknown) {
+  const ofModule = moduleErrorOf(thrown);
+  const message = ofModule?.message ?? (thrown instanceof Error ? thrown.stack : null) ?? messageOf(thrown);
+  const [code, exitCode] = ofModule === null ? ["crash", exitCodes.crash] : ["module", exitCodes.unknown];
+  return { exit_code: exitCode, summary: message, error: { code, message } };
+}

@@ -1,26 +1,23 @@
-// How far the campaigns and hunts of a store have come. While workers still record results, their
-// summaries are made from the records.
-import { existsSync, statSync } from "node:fs";
+// How far the campaigns and hunts of a store have come, by their records.
+import { statSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
 import type { ListedCampaign } from "../../reports/index.js";
 import { UsageError } from "../../run/exit-code.js";
-import { isHuntFolder, readHunts } from "../hunt/hunt-record.js";
-import { huntPageOf, sentenceOfHunt, summariseHunt, type HuntSummary } from "../hunt/hunt-summary.js";
-import { headerFile } from "../many-runs/campaign-record.js";
-import { summarise } from "../many-runs/campaign-summary.js";
-import { canaryFile, summaryOfFolder } from "../many-runs/folder-summary.js";
-import { recordsOf } from "../many-runs/run-states.js";
-import { readHeader, readSummary } from "../many-runs/stored-campaign.js";
-import { sentenceOf, summaryPage } from "../many-runs/summary-page.js";
-import { beganMsOf, growthOf, JobFolder } from "../shards/job-folder.js";
 import { DamagedFile, readStored } from "../../run/stored-runs/damage.js";
-import { validitySchema } from "../../run/stored-runs/run-files.js";
+import { BatchFolder } from "../record/folder.js";
+import { beganMsOf } from "../record/previous-campaign.js";
+import { tallyOf } from "../record/record.js";
+import { summaryPage } from "../record/summary-page.js";
+import { sentenceOf } from "../record/summary-text.js";
+import { summarise } from "../record/summary.js";
 
 interface Progress extends Pick<ListedCampaign, "valid" | "sentence" | "progress" | "damage"> {
   /** Null if the stored page is up to date. */
   readonly livePage: (() => string) | null;
 }
+
+const changedMsOf = (path: string): number | undefined => statSync(path, { throwIfNoEntry: false })?.mtimeMs;
 
 export class CampaignProgress {
   /** By folder. `state` changes when its files do. */
@@ -28,7 +25,7 @@ export class CampaignProgress {
 
   listed(directory: string): Omit<ListedCampaign, "id" | "name" | "runs"> {
     const { livePage, ...shown } = this.#of(directory);
-    const hasPage = livePage !== null || existsSync(join(directory, "summary.html"));
+    const hasPage = livePage !== null || changedMsOf(join(directory, "summary.html")) !== undefined;
     return { ...shown, startedMs: beganMsOf(directory), hasPage };
   }
 
@@ -38,13 +35,12 @@ export class CampaignProgress {
 
   #of(directory: string): Progress {
     try {
-      const records = growthOf([...recordsOf(directory, JobFolder.at(directory)), canaryFile(directory)]);
-      const others = growthOf([summaryFile(directory), headerFile(directory)]);
-      const state = JSON.stringify([records, others]);
+      const folder = BatchFolder.at(directory);
+      const [growth, summaryMs = -1] = [folder.growth(), changedMsOf(join(directory, "summary.json"))];
+      const state = JSON.stringify([folder.hash, growth, summaryMs]);
       const known = this.#known.get(directory);
       if (known?.state === state) return known.progress;
-      const isLive = records.changedMs > (statSync(summaryFile(directory), { throwIfNoEntry: false })?.mtimeMs ?? -1);
-      const progress = progressOf(directory, isLive);
+      const progress = progressOf(folder, growth.changedMs > summaryMs);
       this.#known.set(directory, { state, progress });
       return progress;
     } catch (error) {
@@ -54,53 +50,20 @@ export class CampaignProgress {
   }
 }
 
-const summaryFile = (directory: string): string => join(directory, "summary.json");
-
-function progressOf(directory: string, isLive: boolean): Progress {
-  const read = isHuntFolder(directory) ? ofHunt : ofCampaign;
-  const shown = read(directory, isLive);
-  const { done = 0, of = 0 } = shown.progress ?? {};
-  if (isLive || done === of || (JobFolder.at(directory)?.job.shards ?? 1) === 1) return shown;
-  // A summary with a gap can be the newest file and still be behind, such as in a copy of the store.
-  const recorded = read(directory, true);
-  return (recorded.progress?.done ?? 0) > done ? recorded : shown;
-}
-
-function ofCampaign(directory: string, isLive: boolean): Progress {
-  readHeader(headerFile(directory));
-  const read = isLive ? summaryOfFolder(directory) : readSummary(summaryFile(directory));
-  // The schema of a stored summary covers its rows, but not the counts.
-  const summary = isLive ? read : summarise(read.campaign, read.results, read);
+function progressOf(folder: BatchFolder, hasNews: boolean): Progress {
+  const { directory, header } = folder;
+  const summary = summarise(tallyOf(header, [folder], header.shard), null);
+  const { runs, not_run: notRun } = summary;
+  // A summary can be the newest file and still be behind, such as in a copy of the store.
+  const current = v.object({ runs: v.number() });
+  const isLive = hasNews || (readStored(join(directory, "summary.json"), current) as typeof summary).runs < runs;
+  // A whole hunt promises no seeds, so it is under way until it has a summary.
+  const isEarly = isLive && summary.valid === true && summary.hunt !== null && header.shards === null;
+  const valid = isEarly ? "unknown" : summary.valid;
   return {
-    ...figuresOf({ ...summary, valid: read.valid }, isLive),
+    valid: isLive && valid === "unknown" ? null : valid,
+    progress: { done: runs, of: runs + notRun },
     sentence: sentenceOf(summary),
-    livePage: isLive ? () => summaryPage(summary, directory, true) : null,
+    livePage: isLive ? () => summaryPage({ ...summary, valid }, directory, true) : null,
   };
-}
-
-const counts = Object.fromEntries(
-  ["runs", "not_run", "violations", "unknown", "crashed"].map((name) => [name, v.number()]),
-);
-const storedHunt = v.object({ valid: validitySchema, ...counts });
-
-function ofHunt(directory: string, isLive: boolean): Progress {
-  const read = isLive ? readHunts([directory]) : null;
-  const summary =
-    read === null
-      ? (readStored(summaryFile(directory), storedHunt) as HuntSummary)
-      : summariseHunt(read.header, read.tally, read.shards);
-  // A hunt without a number of seeds is under way until it has a summary.
-  const shown =
-    isLive && summary.valid === true && read?.header.sharded !== true
-      ? { ...summary, valid: "unknown" as const }
-      : summary;
-  return {
-    ...figuresOf(shown, isLive),
-    sentence: sentenceOfHunt(summary),
-    livePage: isLive ? () => huntPageOf(shown, true) : null,
-  };
-}
-
-function figuresOf({ valid, runs, not_run: notRun }: Pick<HuntSummary, "valid" | "runs" | "not_run">, isLive: boolean) {
-  return { valid: isLive && valid === "unknown" ? null : valid, progress: { done: runs, of: runs + notRun } };
 }

@@ -32,7 +32,7 @@ test("finished earlier runs are old; unfinished, newer and linked ones are not",
   keep("register", 2, null);
   keep("register", 9, "verdict.json");
   keep("campaigns/nightly", 3, "summary.json");
-  keep("campaigns/nightly", 4, "campaign.json");
+  keep("campaigns/nightly", 4, "batch.json");
   mkdirSync(join(store, "notes"));
   symlinkSync(join("register", timestampName(day(1))), join(store, "latest"));
   const { old, unfinished } = oldRuns(store, day(8).getTime());

@@ -152,7 +152,7 @@ async function foldersBelow(root: string): Promise<Found> {
     if (entries === null) return void found.runs.push(id);
     const has = (...names: readonly string[]): boolean => entries.some(({ name }) => names.includes(name));
     const isStamped = timeOfStamp(basename(id)) !== null;
-    if (has("campaign.json", "record.ndjson", "hunt.json")) found.campaigns.push(id);
+    if (has("batch.json")) found.campaigns.push(id);
     else if (has("plan.json") || (isStamped && has("verdict.json", "history.jsonl"))) {
       found.runs.push(id);
       // A stray plan.json in another folder must not hide the runs below it.

@@ -7,8 +7,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { serveStore, type StoreServer } from "./store-server.js";
-import { campaignOf } from "../many-runs/campaign-file.js";
-import { headerOf } from "../many-runs/campaign-record.js";
+import { BatchFolder } from "../record/folder.js";
+import { campaignWork } from "../testing/records.js";
 
 const root = mkdtempSync(join(tmpdir(), "minos-serve-"));
 const store = join(root, "store");
@@ -75,18 +75,8 @@ beforeAll(async () => {
   });
   addRun(bad, { "plan.json": plan({ settings: "bug=M14" }), "verdict.json": verdict(false, "Violation: stale read.") });
   addRun("register/20260103T000000.000Z", { "plan.json": plan({ seed: 6 }) });
-  writeFileSync(
-    join(store, "campaigns/nightly/20260102T000000.000Z/campaign.json"),
-    JSON.stringify(
-      headerOf(campaignOf({ matrix: { seeds: "1..2" } }), {
-        parallel: 1,
-        shard: null,
-        flags: [],
-        words: {},
-        build: null,
-      }),
-    ),
-  );
+  const asked = { work: { ...campaignWork(2), name: "nightly" }, deal: null, time_ms: null, parallel: 1 };
+  BatchFolder.begin(store, { ...asked, shard: { index: 1, of: 1 } }, "20260102T000000.000Z");
   writeFileSync(join(store, "campaigns/nightly/20260102T000000.000Z/summary.html"), "the summary");
   symlinkSync(good, join(store, "latest"));
   symlinkSync(root, join(store, "out"));

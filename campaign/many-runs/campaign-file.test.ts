@@ -4,7 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
 import { campaignOf, readCampaign, readCampaignFile } from "./campaign-file.js";
-import { cellTitle } from "./matrix.js";
+import { cellTitle, hashOf } from "../record/header.js";
+import { campaignWork } from "../testing/records.js";
 
 const folder = mkdtempSync(join(tmpdir(), "minos-campaign-file-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -59,7 +60,10 @@ test("what is excluded is not run, and a budget of runs takes the first", () => 
 });
 
 test("equal runs have one hash; another plan, run or order has another", () => {
-  const hash = (value: unknown): string => campaignOf(value).hash;
+  const hash = (value: unknown): string => {
+    const { name, plans, cells, canary } = campaignOf(value);
+    return hashOf({ work: { ...campaignWork(1, { canary }), name, plans, cells }, shards: null });
+  };
   const matrix = { workloads: ["register", "set"] };
   expect(hash({ matrix })).toBe(hash({ matrix, parallel: 2, budget: { time: "1h" } }));
   const all = [

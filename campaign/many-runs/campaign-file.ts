@@ -1,5 +1,4 @@
 // Reads campaign files (YAML, JSON or a module): a base plan and matrices of runs.
-import { createHash } from "node:crypto";
 import { resolve } from "node:path";
 import * as v from "valibot";
 import { LineCounter, parseDocument } from "yaml";
@@ -8,7 +7,8 @@ import { parseDuration } from "../../run/duration.js";
 import { UsageError } from "../../run/exit-code.js";
 import { exportsOf } from "../../plan/load-module.js";
 import { parseKnob, type KnobName } from "../../plan/run-flags.js";
-import { matrixOf, parseSeeds, type Cell } from "./matrix.js";
+import type { Cell } from "../record/header.js";
+import { matrixOf, parseSeeds } from "./matrix.js";
 import { planFileOf } from "../../plan/plan-file.js";
 import { refuseUnknownNames } from "../../plan/request.js";
 import { readText } from "../../run/stored-runs/store.js";
@@ -76,8 +76,6 @@ export interface Campaign {
   readonly canary: boolean;
   readonly parallel: number | null;
   readonly timeMs: number | null;
-  /** Equal for equal runs. */
-  readonly hash: string;
 }
 
 /** Returns its argument, so that an editor can check the campaign's type. */
@@ -173,21 +171,14 @@ export function campaignOf(value: unknown, place: (field: string) => string = ()
     for (const cell of agreeing) isExcluded.add(cell);
   }
   const { runs, time } = budget ?? {};
-  return campaign({
+  const kept = cells.filter((cell) => !isExcluded.has(cell)).slice(0, runs);
+  if (kept.length === 0) throw new UsageError(`the campaign ${name} has no runs`);
+  return {
     name,
     plans,
-    cells: cells.filter((cell) => !isExcluded.has(cell)).slice(0, runs),
+    cells: kept,
     canary,
     parallel,
     timeMs: time === undefined ? null : placed("budget.time", () => parseDuration(time, "budget.time")),
-  });
-}
-
-/** Adds the hash. Throws UsageError when nothing is to be run. */
-export function campaign(what: Omit<Campaign, "hash">): Campaign {
-  if (what.cells.length === 0) throw new UsageError(`the campaign ${what.name} has no runs`);
-  const hash = createHash("sha256")
-    .update(JSON.stringify([what.name, what.plans, what.cells, what.canary]))
-    .digest("hex");
-  return { ...what, hash };
+  };
 }

@@ -2,10 +2,11 @@
 import { expect, test } from "vitest";
 import type { CanaryOutcome } from "../../lies/canary.js";
 import { whyNotApplicable } from "../../lies/lies.js";
-import { canaryResult, planCanary } from "./canary-campaign.js";
-import { canaryExitCode, summariseCanary } from "./canary-summary.js";
+import { planCanary } from "./canary-campaign.js";
+import { canaryExitCode, canaryResult, summariseCanary } from "../record/canary-summary.js";
 import { exitCodes, type ExitCode } from "../../run/exit-code.js";
-import type { RunDocument } from "./runs.js";
+import type { RunSummary } from "../batch/run-summary.js";
+import { resultOf } from "../testing/records.js";
 
 const outcome = (caught: boolean): CanaryOutcome => ({
   lie: "late-put",
@@ -18,10 +19,10 @@ const outcome = (caught: boolean): CanaryOutcome => ({
   staleness: null,
 });
 
-const ended = (exitCode: ExitCode, document: RunDocument | null) =>
-  summariseCanary([canaryResult("late-put", { exitCode, document, durationMs: 1, stderrTail: "" })], []);
+const ended = (exitCode: ExitCode, document: Partial<RunSummary> | null) =>
+  summariseCanary([canaryResult("late-put", resultOf(exitCode, document ?? {}))], []);
 
-const reason = (code: string): RunDocument => ({
+const reason = (code: string): Partial<RunSummary> => ({
   valid: "unknown",
   canary: outcome(false),
   unknown: [{ code, sentence: "why" }],
@@ -39,7 +40,7 @@ test.each([
 });
 
 test("a run that was never begun did not finish", () => {
-  expect(summariseCanary([canaryResult("late-put", undefined)], [])).toMatchObject({ not_finished: ["late-put"] });
+  expect(summariseCanary([canaryResult("late-put", null)], [])).toMatchObject({ not_finished: ["late-put"] });
 });
 
 test("a finished run that did not find its lie missed it, even if it is unknown", () => {

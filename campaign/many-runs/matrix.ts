@@ -1,20 +1,6 @@
 // A campaign: many runs of one request, over seeds, workloads, nemeses and mutants.
 import { UsageError } from "../../run/exit-code.js";
-import type { LieName } from "../../lies/lies.js";
-
-/** What varies from run to run; each is given to `minos run` as flags. */
-export interface Cell {
-  readonly workload: string | null;
-  readonly nemesis: string | null;
-  readonly mutant: string | null;
-  readonly seed: number | null;
-  /** Overrides the plan's cluster. */
-  readonly on?: string;
-  /** Index of the base plan among the campaign's plans. */
-  readonly entry?: number;
-  /** The lie of a canary run. */
-  readonly canary?: LieName;
-}
+import type { Cell } from "../record/header.js";
 
 export interface MatrixRequest {
   readonly workloads: readonly string[];
@@ -56,17 +42,4 @@ export function parseSeeds(text: string, what = "--seeds"): readonly number[] {
 export function cellFlags(cell: Cell): readonly string[] {
   const flags = ["workload", "nemesis", "mutant", "seed", "on", "canary"] as const;
   return flags.flatMap((flag) => (cell[flag] == null ? [] : [`--${flag}`, String(cell[flag])]));
-}
-
-/** `register standard M14 seed 3`. */
-export function cellTitle(cell: Cell): string {
-  const parts = [
-    cell.workload,
-    cell.nemesis,
-    cell.mutant,
-    cell.on === undefined ? null : `on ${cell.on}`,
-    cell.seed === null ? null : `seed ${cell.seed}`,
-    cell.canary === undefined ? null : `canary ${cell.canary}`,
-  ];
-  return parts.filter((part) => part !== null).join(" ") || "default plan";
 }

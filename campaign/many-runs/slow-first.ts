@@ -1,10 +1,10 @@
 // Deals a campaign's runs to its shards, the slow runs first. So the shards take about equally long,
 // and no slow run starts when all other workers are done. Every worker computes the same deal.
 import { parseDuration } from "../../run/duration.js";
-import { isInShard, type Shard } from "../shards/shards.js";
+import { isInShard, type Shard } from "../record/shards.js";
 import { knobByName } from "../../plan/run-flags.js";
 import type { Campaign } from "./campaign-file.js";
-import type { Cell } from "./matrix.js";
+import type { Cell } from "../record/header.js";
 
 /** Options of the command line, which override the plans. */
 type Words = Readonly<Record<string, string>>;

@@ -3,12 +3,16 @@ import { cpus } from "node:os";
 import type { Command } from "commander";
 import {
   AdaptiveParallel,
-  campaign,
-  CampaignRecord,
+  BatchFolder,
+  BatchRecord,
+  campaignRunner,
+  canaryOfCells,
   cellTitle,
+  demandSameBuild,
   exitCodes,
-  fixedParallel,
-  headerOf,
+  folderToResume,
+  isJob,
+  leftoverNotes,
   matrixOf,
   ModuleError,
   onModuleError,
@@ -22,18 +26,20 @@ import {
   readPlanFields,
   roomOfCluster,
   roomOfSimulation,
+  slowFirst,
   UsageError,
   type Campaign,
+  type CampaignWork,
   type Cell,
   type ExitCode,
   type PreparedRun,
 } from "../../campaign/index.js";
-import { besideEvents } from "../campaign-live.js";
+import { besideEvents } from "../batch-live.js";
 import type { Session } from "../cli.js";
 import { addFreezeOptions, freezeForMs, type FreezeWords } from "../freeze-options.js";
 import { addRunOptions, knobsFrom, requestFrom, settingsFrom, type RunWords } from "../knob-options.js";
 import { allowCodeOption, jobOption } from "../options.js";
-import { performSession, type CampaignSession } from "../perform-campaign.js";
+import { performBatch, type BatchSession } from "../perform-batch.js";
 import { runAndPrint } from "../perform-run.js";
 import type { Terminal } from "../terminal.js";
 
@@ -70,7 +76,7 @@ export function registerCampaign(program: Command, session: Session): void {
       "number of runs at a time (default: auto, as many as cores, memory and the runs' lag allow)",
     )
     .option("--budget <duration>", "start no new run after this much time, all sessions together, e.g. 2h")
-    .option("--shard <i/n>", "run only part i of n; `minos merge` joins the summaries")
+    .option("--shard <i/n>", "run only part i of n; `minos merge` joins the parts")
     .addOption(jobOption())
     .option("--resume <folder>", "resume an interrupted campaign: its folder, or latest")
     .option("--events <file>", "append each event to this file, one JSON object per line; - is standard output")
@@ -88,14 +94,14 @@ async function performWords(file: string | undefined, words: CampaignWords, term
   const { resume: folder } = words;
   if (words.job !== undefined && (words.shard === undefined || folder !== undefined))
     throw new UsageError("--job goes with --shard, and resumes that shard by itself", "see docs/many-machines.md");
-  if (folder !== undefined) return performMany(() => resumeByHand(words, folder), terminal);
+  if (folder !== undefined) return performMany(() => resume(words, folder, terminal), terminal);
   // For a single run, this word would name a lie.
   const { canary, ...rest } = words;
   if (file !== undefined) {
     const read = await readCampaign(file);
-    const asked = overridden(canary === true ? campaign({ ...read, canary }) : read, words);
+    const asked = overridden(canary === true ? { ...read, canary } : read, words);
     if (words.dryRun === true) return printRuns(asked, words, terminal);
-    return performMany(() => begin(rest, asked), terminal);
+    return performMany(() => begin(rest, asked, terminal), terminal);
   }
   const cells = matrixOf({
     workloads: list(words.workloads),
@@ -108,15 +114,15 @@ async function performWords(file: string | undefined, words: CampaignWords, term
   if (cells.length === 1 && words.canary !== true && campaignOnlyOptions.every((word) => words[word] === undefined))
     return oneRun(words, cells[0], terminal);
   const prepared = await prepareRun(requestFrom(rest), settingsFrom(rest));
-  return performMany(() => begin(rest, campaignOfWords(words, cells, prepared)), terminal);
+  return performMany(() => begin(rest, campaignOfWords(words, cells, prepared), terminal), terminal);
 }
 
 /** Opens a session and performs it. Until it ends, uncaught errors of modules are ignored. */
-async function performMany(open: () => Promise<CampaignSession>, terminal: Terminal): Promise<ExitCode> {
+async function performMany(open: () => Promise<BatchSession>, terminal: Terminal): Promise<ExitCode> {
   // Each run loads its module and reports its errors itself. The other runs still take place.
   const release = onModuleError(() => undefined);
   try {
-    return await performSession(await open(), terminal);
+    return await performBatch(await open(), terminal);
   } finally {
     release();
   }
@@ -137,7 +143,7 @@ export function overridden(asked: Campaign, words: CampaignWords): Campaign {
   if (typeof on !== "string") return asked;
   // Runs that differed only in their cluster become one.
   const cells = new Map(asked.cells.map((cell) => [JSON.stringify({ ...cell, on }), { ...cell, on }]));
-  return campaign({ ...asked, cells: [...cells.values()] });
+  return { ...asked, cells: [...cells.values()] };
 }
 
 function printRuns({ plans, cells }: Pick<Campaign, "plans" | "cells">, words: CampaignWords, terminal: Terminal) {
@@ -171,14 +177,14 @@ async function oneRun(words: CampaignWords, cell: Cell | undefined, terminal: Te
 /** Builds a campaign from the options, with `--plan` as its only plan. */
 function campaignOfWords(words: CampaignWords, cells: readonly Cell[], prepared: PreparedRun): Campaign {
   const plan = words.plan === undefined ? {} : readPlanFields(words.plan);
-  return campaign({
+  return {
     name: prepared.plan.name,
     plans: [plan],
     cells: cells.map((cell) => ({ ...cell, entry: 0 })),
     canary: words.canary === true,
     parallel: null,
     timeMs: null,
-  });
+  };
 }
 
 /** Validates every combination, ignoring seeds, before the first run starts. */
@@ -209,62 +215,76 @@ async function prepareAll(
   return first;
 }
 
-async function begin(words: CampaignWords, asked: Campaign): Promise<CampaignSession> {
+async function begin(words: CampaignWords, asked: Campaign, terminal: Terminal): Promise<BatchSession> {
   const prepared = await prepareAll(words, asked);
-  const shard = parseShard(words.shard, asked.cells.length);
-  const timeMs =
-    words.job === undefined || words.budget === undefined ? asked.timeMs : parseDuration(words.budget, "--budget");
-  const header = headerOf(
-    { ...asked, timeMs },
+  const { name, plans, cells } = asked;
+  const shard = parseShard(words.shard, cells.length);
+  const lies = asked.canary ? canaryOfCells(cells, prepared) : null;
+  const work: CampaignWork = {
+    kind: "campaign",
+    name,
+    runs: cells.length,
+    cells: [...cells, ...(lies?.cells ?? [])],
+    lies_not_applicable: lies?.notApplicable ?? null,
+    plans,
+    words: runOptionsOf(words),
+    build: buildOf(prepared),
+  };
+  const timeMs = budgetOf(words) ?? asked.timeMs;
+  const folder = BatchFolder.begin(
+    words.store,
     {
-      parallel: words.parallel === undefined ? asked.parallel : parallelFrom(words.parallel),
+      work,
       shard,
-      flags: passedOn(words),
-      words: runOptionsOf(words),
-      build: buildOf(prepared),
+      deal: shard === null ? null : slowFirst({ ...work, cells }),
+      // Only a job keeps the option. So a resume without it finishes the campaign.
+      time_ms: words.job === undefined ? asked.timeMs : timeMs,
+      parallel: words.parallel === undefined ? asked.parallel : parallelFrom(words.parallel),
     },
+    words.job ?? null,
   );
-  const record =
-    words.job === undefined || shard === null
-      ? CampaignRecord.create(words.store, header, new Date())
-      : CampaignRecord.join(words.store, { ...header, shard }, words.job);
-  return sessionOf(words, record, prepared);
+  const leftMs = (timeMs ?? Infinity) - (words.job === undefined ? 0 : folder.ageMs);
+  return sessionOf(words, new BatchRecord(folder, shard), { work, prepared, leftMs }, terminal);
 }
 
 const buildOf = ({ plan }: PreparedRun): string | null => plan.build ?? plan.system_version ?? null;
-
-/** The time limit of a job is for its workers. A person who resumes it later starts a new clock. */
-async function resumeByHand(words: CampaignWords, word: string): Promise<CampaignSession> {
-  const session = await resume(words, word);
-  if (session.record.job === null) return session;
-  const timeMs = words.budget === undefined ? null : session.record.spentMs(new Date()) + (session.timeMs ?? 0);
-  return { ...session, timeMs };
-}
+const budgetOf = ({ budget }: CampaignWords): number | null =>
+  budget === undefined ? null : parseDuration(budget, "--budget");
 
 /** Opens a stored campaign for more runs. Throws UsageError, also if its system has changed. */
-export async function resume(words: CampaignWords, word: string): Promise<CampaignSession> {
-  const record = CampaignRecord.open(words.store, word);
-  const { header } = record;
-  const prepared = await prepareAll({ ...header.words, store: words.store }, header);
-  if (buildOf(prepared) !== header.build)
-    throw new UsageError(
-      `the campaign was begun with another build of ${prepared.plan.system}: its runs cannot be counted together`,
-      "start a new campaign",
-    );
-  return sessionOf(words, record, prepared);
+export async function resume(words: CampaignWords, word: string, terminal: Terminal): Promise<BatchSession> {
+  const { folder, work } = folderToResume(words.store, word, "campaign");
+  const record = new BatchRecord(folder);
+  const { header } = folder;
+  const prepared = await prepareAll(
+    { ...work.words, store: words.store },
+    { ...work, cells: work.cells.slice(0, work.runs) },
+  );
+  demandSameBuild(header, buildOf(prepared));
+  // The time limit of a job is for its workers. A person who resumes it later starts a new clock.
+  const leftMs = isJob(header)
+    ? (budgetOf(words) ?? Infinity)
+    : (budgetOf(words) ?? header.time_ms ?? Infinity) - record.tally.spent.elapsedMs;
+  return sessionOf(words, record, { work, prepared, leftMs }, terminal);
 }
 
-function sessionOf(words: CampaignWords, record: CampaignRecord, prepared: PreparedRun): CampaignSession {
-  const { header } = record;
-  const fixed = words.parallel === undefined ? header.parallel : parallelFrom(words.parallel);
-  const simulated = header.cells.every(({ on }) => (on ?? prepared.plan.on) === "simulation");
+async function sessionOf(
+  words: CampaignWords,
+  record: BatchRecord,
+  { work, prepared, leftMs }: { readonly work: CampaignWork; readonly prepared: PreparedRun; readonly leftMs: number },
+  { err: note }: Terminal,
+): Promise<BatchSession> {
+  for (const text of await leftoverNotes(prepared.on)) note(text);
+  const fixed = words.parallel === undefined ? record.header.parallel : parallelFrom(words.parallel);
+  const simulated = work.cells.every(({ on }) => (on ?? prepared.plan.on) === "simulation");
+  const program = process.argv[1] ?? "";
   return {
     record,
-    prepared,
-    parallel:
-      fixed === null ? new AdaptiveParallel(simulated ? roomOfSimulation : roomOfCluster) : fixedParallel(fixed),
+    program,
+    runner: campaignRunner(work, { record, program, note }),
+    workers: fixed ?? new AdaptiveParallel(simulated ? roomOfSimulation : roomOfCluster),
     eventsTo: words.events,
-    timeMs: words.budget === undefined ? header.time_ms : parseDuration(words.budget, "--budget"),
+    untilMs: performance.now() + leftMs,
   };
 }
 
@@ -289,13 +309,4 @@ function runOptionsOf(words: CampaignWords): Readonly<Record<string, string>> {
       ownWords.has(name) || typeof value !== "string" ? [] : [[name, value] as const],
     ),
   );
-}
-
-/** The flags of this command that `minos run` understands too. */
-function passedOn(words: CampaignWords): readonly string[] {
-  knobsFrom(words);
-  return Object.entries(runOptionsOf(words)).flatMap(([name, value]) => [
-    `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`,
-    value,
-  ]);
 }

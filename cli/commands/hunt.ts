@@ -3,36 +3,37 @@
 import { basename, join, resolve } from "node:path";
 import { Option, type Command } from "commander";
 import {
-  deterministicOf,
-  exitCodes,
+  BatchFolder,
+  BatchRecord,
+  classesOf,
+  demandSameBuild,
+  folderToResume,
   givenKnobs,
-  hunt,
+  huntBaseOf,
   huntPlan,
-  HuntRecord,
+  huntRunner,
   knownBadOf,
   makeStoreFolder,
   parseDuration,
   parseShard,
-  quoted,
   replayOf,
   rerunOfReplay,
   shrink,
   simulateAndJudge,
-  summariseHunt,
-  systemNamed,
   UsageError,
+  wordsOfLoad,
   writeJson,
   type ExitCode,
   type JudgedSimulation,
   type HuntBase,
-  type HuntHeader,
-  type HuntReport,
+  type HuntWork,
+  type Plan,
+  type Summary,
 } from "../../campaign/index.js";
 import type { Session } from "../cli.js";
-import { printHunt, progressOf, writeHunt } from "../hunt-text.js";
-import { interruptible } from "../interrupt.js";
 import { knobsFrom, withEarlier } from "../knob-options.js";
 import { durationOption, jobOption, largestSeed, numberOption, threadsOption } from "../options.js";
+import { performBatch } from "../perform-batch.js";
 import type { Terminal } from "../terminal.js";
 
 interface HuntWords {
@@ -101,108 +102,76 @@ export function registerHunt(program: Command, session: Session): void {
     });
 }
 
-/** Where output is not a terminal, progress is a line at this interval. */
-const quietEveryMs = 30_000;
-
 async function performHunt(words: HuntWords, terminal: Terminal): Promise<ExitCode> {
-  const { record, base, limitMs } = await (words.resume === undefined ? begin(words) : resume(words, words.resume));
-  const { header, tally, directory } = record;
-  const { firstSeed, settings, shard, seeds, keepGoing } = header;
-  const part = shard === null ? "" : `, shard ${shard.index}/${shard.of}`;
-  const { runs: before } = tally.progress();
-  terminal.err(
-    `hunting from seed ${firstSeed} on ${words.threads} threads${settings === undefined ? "" : `, with ${settings}`}${part}` +
-      (before === 0 ? "" : `, after ${before} earlier runs`),
-  );
-  let lastLineMs = performance.now();
-  const onResult: Parameters<typeof hunt>[0]["onResult"] = (result, progress) => {
-    record.add(result);
-    terminal.status(progressOf(progress));
-    if (!terminal.live && performance.now() - lastLineMs >= quietEveryMs) {
-      lastLineMs = performance.now();
-      terminal.err(progressOf(progress));
-    }
-    if (result.valid === "threw") terminal.err(`seed ${result.seed} came to no verdict: ${result.summary}`);
-    if (result.valid === false) terminal.err(`seed ${result.seed}: ${result.summary}`);
+  const { record, work, base, leftMs } = await (words.resume === undefined
+    ? begin(words)
+    : resume(words, words.resume));
+  const { settings } = work.load;
+  terminal.err(`hunting from seed ${work.first_seed}${settings === undefined ? "" : `, with ${settings}`}`);
+  const after = async ({ results }: Summary): Promise<object> => {
+    const found = results.find(({ valid }) => valid === false);
+    if (found === undefined) return { replay: null };
+    const plan = huntPlan(work.first_seed + found.run - 1, base);
+    return {
+      replay: await keepReplay(plan, classesOf(found), base, { ...words, keepGoing: work.keep_going }, terminal),
+    };
   };
-  const { report, interrupted } = await interruptible(terminal, null, async (signal) => ({
-    report: await hunt({ ...header, limitMs, threads: words.threads, tally, signal, onResult }),
-    interrupted: signal.aborted,
-  })).finally(() => record.close());
-  const summary = summariseHunt(header, tally, record.shards);
-  printHunt(report, summary, terminal);
-  const [found] = report.violated;
-  const replay = found === undefined ? null : await keepReplay(found, base, { ...words, keepGoing }, terminal);
-  terminal.document({ ...summary, directory, replay });
-  if (words.job !== undefined && shard !== null) {
-    if (interrupted) return exitCodes.unknown;
-    record.folder.close(shard);
-    terminal.err(`verdict  minos merge ${quoted(directory)}`);
-    return exitCodes.valid;
-  }
-  writeHunt(summary, directory);
-  const isCutShort = interrupted || (seeds !== null && summary.not_run > 0 && (keepGoing || found === undefined));
-  if (isCutShort)
-    terminal.err(`resume   minos hunt --resume ${quoted(directory)}${interrupted ? "" : " --search-time MORE"}`);
-  else if (shard !== null) terminal.err(`folder   ${directory}`);
-  return summary.exit_code;
-}
-
-/** Builds the system and one plan, so that a wrong name is reported before any thread starts. */
-async function baseOf(asked: Omit<HuntHeader, "build">): Promise<HuntBase> {
-  const system = await systemNamed(asked.system, { on: "simulation", settings: asked.settings });
-  const base = { ...asked, system, deterministic: await deterministicOf(system) };
-  huntPlan(asked.firstSeed, base);
-  return base;
+  const untilMs = performance.now() + leftMs;
+  return performBatch({ record, runner: huntRunner(work, base), workers: words.threads, untilMs, after }, terminal);
 }
 
 async function begin(words: HuntWords) {
-  const { seed, runs = null, job } = words;
+  const { seed, runs = null, job = null } = words;
   if (words.shard !== undefined && (seed === undefined || runs === null))
     throw new UsageError("--shard needs --seed and --runs, so that all shards share the same seeds");
-  if (job !== undefined && words.shard === undefined)
+  if (job !== null && words.shard === undefined)
     throw new UsageError("--job goes with --shard", "see docs/many-machines.md");
   const shard = parseShard(words.shard, runs ?? 0);
   const flags = { ...knobsFrom({ mutant: words.mutant, set: words.set }), system: words.system };
-  const { settings } = givenKnobs({ flags, file: null });
-  const asked = {
+  const load = {
     system: words.system,
     timeLimitMs: parseDuration(words.timeLimit ?? "10s", "--time-limit"),
     ratePerS: words.rate,
     workload: words.workload,
     isolation: words.isolation,
-    settings: settings?.toString(),
-    firstSeed: seed ?? Math.floor(Math.random() * 2 ** 31),
-    seeds: runs,
-    shard,
-    sharded: shard !== null,
-    // A shard that ends early leaves a gap, so it has no limit by default.
-    searchMs: words.searchTime ?? (shard === null ? 60_000 : null),
-    keepGoing: words.keepGoing === true,
-    least: { completed: words.leastCompleted, faults: words.leastFaults },
+    settings: givenKnobs({ flags, file: null }).settings?.toString(),
   };
-  const base = await baseOf(asked);
-  const record = HuntRecord.begin(words.store, { ...asked, build: base.system.buildHash }, job ?? null);
-  return { record, base, limitMs: (asked.searchMs ?? Infinity) - record.folder.ageMs(new Date()) };
+  const firstSeed = seed ?? Math.floor(Math.random() * 2 ** 31);
+  const base = await huntBaseOf({ load, first_seed: firstSeed });
+  const work: HuntWork = {
+    kind: "hunt",
+    name: "hunt",
+    runs,
+    first_seed: firstSeed,
+    keep_going: words.keepGoing === true,
+    least: { completed: words.leastCompleted, faults: words.leastFaults },
+    load,
+    load_words: wordsOfLoad(load, "store"),
+    build: base.system.buildHash,
+  };
+  // A shard that ends early leaves a gap, so it has no limit by default.
+  const searchMs = words.searchTime ?? (shard === null ? 60_000 : null);
+  const folder = BatchFolder.begin(words.store, { work, shard, deal: null, time_ms: searchMs, parallel: null }, job);
+  return { record: new BatchRecord(folder, shard), work, base, leftMs: (searchMs ?? Infinity) - folder.ageMs };
 }
 
-async function resume(words: HuntWords, folder: string) {
-  const record = HuntRecord.open(words.store, folder);
-  const { header, tally } = record;
-  const base = await baseOf(header);
-  if (base.system.buildHash !== header.build)
-    throw new UsageError(
-      "the hunt was begun with another build: its runs cannot be counted together",
-      "start a new hunt",
-    );
+async function resume(words: HuntWords, word: string) {
+  const { folder, work } = folderToResume(words.store, word, "hunt");
+  const [record, base] = [new BatchRecord(folder), await huntBaseOf(work)];
+  demandSameBuild(folder.header, base.system.buildHash);
   // The limit of a shard is for its worker. A person who resumes it wants the gap closed.
-  const leftMs = header.sharded || header.searchMs === null ? Infinity : header.searchMs - tally.progress().elapsedMs;
-  return { record, base, limitMs: words.searchTime ?? leftMs };
+  const limitMs = folder.header.shards === null ? folder.header.time_ms : null;
+  return { record, work, base, leftMs: words.searchTime ?? (limitMs ?? Infinity) - record.tally.spent.elapsedMs };
 }
 
-async function keepReplay(found: HuntReport["violated"][number], base: HuntBase, words: HuntWords, terminal: Terminal) {
+async function keepReplay(
+  plan: Plan,
+  classes: readonly string[],
+  base: HuntBase,
+  words: HuntWords,
+  terminal: Terminal,
+) {
   const { system, deterministic } = base;
-  const plan = huntPlan(found.seed, base);
   const whole = await simulateAndJudge(plan, system, deterministic);
   let hunted: JudgedSimulation = whole;
   if (words.keepGoing !== true && words.shrinkTime > 0) {
@@ -210,7 +179,7 @@ async function keepReplay(found: HuntReport["violated"][number], base: HuntBase,
       plan,
       system,
       deterministic,
-      classes: found.classes,
+      classes,
       limitMs: words.shrinkTime,
       onProgress: ({ tried, faults, operations }) =>
         terminal.status(`shrinking: ${tried} tried, ${faults} faults, ${operations} operations`),
@@ -228,7 +197,7 @@ async function keepReplay(found: HuntReport["violated"][number], base: HuntBase,
   makeStoreFolder(folder);
   // A user's own patch is named by its path.
   const bug = knownBadOf(plan);
-  const file = join(folder, `seed-${found.seed}${bug === null ? "" : `-${basename(bug, ".json")}`}.replay.json`);
+  const file = join(folder, `seed-${plan.seed}${bug === null ? "" : `-${basename(bug, ".json")}`}.replay.json`);
   writeJson(file, replayOf(hunted));
   terminal.out(hunted.verdict.summary);
   terminal.out(`again    ${rerunOfReplay(file, hunted.plan)}`);

@@ -1,33 +1,26 @@
 // minos merge: joins the shards of a campaign or a hunt into one summary. It is a job's last step.
-import { existsSync, statSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Command } from "commander";
 import {
+  BatchFolder,
+  BatchRecord,
   estimatedRunMs,
   formatDuration,
   headerFile,
-  isHuntFolder,
-  JobFolder,
-  makeFolder,
-  mergeSummaries,
-  readHeader,
-  readHunts,
-  readSummary,
+  isJob,
   starvedOnce,
-  summariseHunt,
-  summaryOfFolder,
+  summaryOfFolders,
   UsageError,
   waitForJob,
-  type CampaignSummary,
   type ExitCode,
 } from "../../campaign/index.js";
 import { messageOf } from "../../history/index.js";
-import { printSummary } from "../campaign-text.js";
+import { printSummary } from "../batch-text.js";
 import type { Session } from "../cli.js";
-import { printHunt, writeHunt } from "../hunt-text.js";
 import { interruptible } from "../interrupt.js";
 import { durationOption } from "../options.js";
-import { repeatRuns } from "../perform-campaign.js";
+import { repeatRuns } from "../perform-batch.js";
 import type { Terminal } from "../terminal.js";
 import { resume } from "./campaign.js";
 
@@ -41,10 +34,7 @@ export function registerMerge(program: Command, session: Session): void {
   program
     .command("merge")
     .description("join the shards of a campaign or a hunt into one summary; a missing shard makes it unknown")
-    .argument(
-      "<parts...>",
-      "the folder of a job; or each shard's summary-i-of-n.json; or each shard's folder of a hunt",
-    )
+    .argument("<parts...>", "the folder of a job, or the folder of each shard")
     .option("--out <folder>", "where to write the summary (default: the job's folder, else here)")
     .addOption(durationOption("--wait <duration>", "wait at most so long for the job's workers"))
     .option("--repeat-starved", "make the job's starved runs once more, unless a worker has done so")
@@ -62,28 +52,36 @@ async function performMerge(parts: readonly string[], words: MergeWords, termina
     ? null
     : await interruptible(terminal, "merging what there is", (signal) => finishJob(first, words, signal, terminal));
   if (stopped !== null) terminal.err(stopped);
-  const isFolder = statSync(first, { throwIfNoEntry: false })?.isDirectory() ?? isLastStep;
-  if (!isFolder) {
-    const summary = mergeSummaries(parts.map((file) => [file, readSummary(file)] as const));
-    return showCampaign(summary, words.out ?? ".", terminal);
-  }
-  const folder = JobFolder.at(first);
-  if (folder === null)
+  const folders = parts.map(shardedFolderAt);
+  const [folder] = folders;
+  // A name that was used before gives the results of that time.
+  if (folder !== undefined)
+    terminal.err(`the job began ${formatDuration(folder.ageMs)} ago, at ${folder.header.began}`);
+  const summary = summaryOfFolders(folders, stopped);
+  const isOneJob = parts.length === 1 && folders.every(({ header }) => isJob(header));
+  printSummary(summary, words.out ?? (isOneJob ? first : "."), terminal);
+  terminal.document(summary);
+  return summary.exit_code;
+}
+
+function shardedFolderAt(path: string): BatchFolder {
+  if (!existsSync(headerFile(path)))
     throw new UsageError(
-      `${first} is not the folder of a job: no worker has written job.json there`,
+      `${path} is not the folder of a job or a shard: no worker has written batch.json there`,
       "see the workers' output, and check that they share this folder",
     );
-  // A name that was used before gives the results of that time.
-  terminal.err(`the job began ${formatDuration(folder.ageMs(new Date()))} ago, at ${folder.job.began}`);
-  if (isHuntFolder(first)) return showHunt(parts, words.out, terminal);
-  if (parts.length > 1) throw new UsageError("a job has one folder", "copy the folders of its workers over each other");
-  return showCampaign(summaryOfFolder(first, stopped), words.out ?? first, terminal);
+  const folder = BatchFolder.at(path);
+  const { shards, work } = folder.header;
+  // A whole hunt does not promise its seeds, so even a killed one would be called valid.
+  if (shards === null)
+    throw new UsageError(`${path} is a whole ${work.kind}, not a shard`, `minos ${work.kind} --resume finishes it`);
+  return folder;
 }
 
 /** Waits for the workers, then repeats starved runs. Returns why the job is incomplete, or null. */
 async function finishJob(directory: string, words: MergeWords, signal: AbortSignal, terminal: Terminal) {
   const onProgress = (closed: number, shards: number): void => terminal.err(`${closed} of ${shards} shards are done`);
-  if (words.wait !== undefined && JobFolder.at(directory) === null)
+  if (words.wait !== undefined && !existsSync(headerFile(directory)))
     terminal.err(`waiting for the first worker in ${resolve(directory)}`);
   const stopped =
     words.wait === undefined
@@ -98,45 +96,22 @@ async function finishJob(directory: string, words: MergeWords, signal: AbortSign
 
 /** Returns why it stopped early, or null. */
 async function repeatStarved(directory: string, signal: AbortSignal, terminal: Terminal): Promise<string | null> {
-  const { starved, results } = summaryOfFolder(directory);
-  if (starved === 0 && results.every((row) => row.starved_before === undefined)) return null;
-  const session = await resume({ store: directory }, resolve(directory));
-  return repeatRuns(session, starvedOnce(session.record), signal, terminal).finally(() => session.record.close());
+  const folder = BatchFolder.at(directory);
+  const runs = folder.header.work.kind === "hunt" ? [] : starvedOnce(new BatchRecord(folder));
+  if (runs.length === 0) return null;
+  const session = await resume({ store: directory }, folder.directory, terminal);
+  const untilMs = performance.now() + (folder.header.time_ms ?? Infinity) - folder.ageMs;
+  return repeatRuns({ ...session, untilMs }, runs, signal, terminal).finally(() => session.record.close());
 }
 
 /** An engine may need this long to notice a dead machine and to start its workers elsewhere. */
 const restartMs = 20 * 60_000;
-/** A worker records nothing during the runs of the canary. */
-const silentRuns = 8;
+/** A worker records nothing during a run, which may take many times as long as expected. */
+const slowness = 8;
 
-function patienceMs(folder: JobFolder | null): number {
-  if (folder === null || isHuntFolder(folder.directory)) return restartMs;
-  const { plans, cells, words } = readHeader(headerFile(folder.directory));
-  return restartMs + silentRuns * cells.reduce((most, cell) => Math.max(most, estimatedRunMs(plans, cell, words)), 0);
-}
-
-function showCampaign(summary: CampaignSummary, out: string, terminal: Terminal): ExitCode {
-  const tookMs = summary.results.reduce((sum, { duration_ms: durationMs }) => sum + durationMs, 0);
-  makeFolder(out);
-  printSummary(summary, out, tookMs, terminal);
-  return summary.exit_code;
-}
-
-/** The page lists more. */
-const violationsShown = 10;
-
-function showHunt(folders: readonly string[], asked: string | undefined, terminal: Terminal): ExitCode {
-  const { header, tally, shards } = readHunts(folders);
-  // A whole hunt does not promise its seeds, so even a killed one would be called valid.
-  if (!header.sharded)
-    throw new UsageError(`${folders[0] ?? ""} is a whole hunt, not a shard`, "minos hunt --resume finishes it");
-  const summary = summariseHunt({ ...header, shard: null }, tally, shards);
-  printHunt(tally.report(), summary, terminal);
-  for (const { seed, summary: sentence, again } of summary.found.slice(0, violationsShown))
-    terminal.out(`seed ${seed}: ${sentence}\n  ${again}`);
-  const out = asked ?? (folders.length === 1 && header.shard === null ? (folders[0] ?? "") : ".");
-  makeFolder(out);
-  terminal.out(`summary  ${resolve(writeHunt(summary, out))}`);
-  terminal.document(summary);
-  return summary.exit_code;
+function patienceMs(folder: BatchFolder | null): number {
+  const work = folder?.header.work;
+  if (work?.kind !== "campaign") return restartMs;
+  const longestMs = work.cells.reduce((most, cell) => Math.max(most, estimatedRunMs(work.plans, cell, work.words)), 0);
+  return restartMs + slowness * longestMs;
 }

@@ -1,20 +1,17 @@
 // The last step of a job waits for its workers, but never for ever.
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { inVirtualTime } from "../../test/testing/clock.js";
-import { JobFolder } from "./job-folder.js";
+import { huntWork, newRecord, newStore } from "../testing/records.js";
 import { waitForJob, type Waiting } from "./wait-for-job.js";
 
 function job() {
-  const root = mkdtempSync(join(tmpdir(), "minos-wait-"));
-  onTestFinished(() => rmSync(root, { recursive: true }));
-  const directory = join(root, "job");
+  const store = newStore();
+  const directory = join(store, "hunts/job");
   const { signal } = new AbortController();
   const usual = { directory, limitMs: Infinity, patienceMs: () => Infinity, signal, onProgress: () => undefined };
   return {
-    begin: () => JobFolder.join(directory, { hash: "abc", shards: 2 }, () => undefined),
+    begin: () => newRecord(store, huntWork(2), { index: 1, of: 2 }, "job").folder,
     wait: (more: Partial<Waiting>) => waitForJob({ ...usual, lookEveryMs: 1, ...more }),
   };
 }

@@ -10,8 +10,7 @@ let store = "";
 beforeEach(() => (store = mkdtempSync(join(tmpdir(), "minos-previous-"))));
 afterEach(() => rmSync(store, { recursive: true }));
 
-const campaign = { name: "nightly", hash: "", runs: 1, canary: false };
-const summary = { version: 1, campaign, shard: null, valid: true, stopped: null, results: [], canary: null };
+const summary = { version: 2, name: "nightly", shard: null, valid: true, stopped: null, results: [], canary: null };
 
 function folder(stamp: string, file: string | null, text = JSON.stringify(summary)): string {
   const path = join(store, stamp);
@@ -21,17 +20,13 @@ function folder(stamp: string, file: string | null, text = JSON.stringify(summar
 }
 
 const before = (directory: string, shard: { readonly index: number; readonly of: number } | null = null) =>
-  previousCampaign({ campaign, shard }, directory)?.stamp ?? null;
+  previousCampaign({ name: "nightly", shard }, directory)?.stamp ?? null;
 
 test("the newest earlier one that has a summary; none later, none that is torn or of another name", () => {
   folder("20250110T000000.000Z", "summary.json");
   folder("20250111T000000.000Z", "summary.json");
   folder("20250112T000000.000Z", "summary.json", '{"version":1,"campa');
-  folder(
-    "20250112T010000.000Z",
-    "summary.json",
-    JSON.stringify({ ...summary, campaign: { ...campaign, name: "other" } }),
-  );
+  folder("20250112T010000.000Z", "summary.json", JSON.stringify({ ...summary, name: "other" }));
   folder("20250112T020000.000Z", "summary.json", JSON.stringify({ ...summary, results: [null] }));
   folder("20250113T000000.000Z", null);
   const own = folder("20250114T000000.000Z", "summary.json");
@@ -42,8 +37,8 @@ test("the newest earlier one that has a summary; none later, none that is torn o
 });
 
 test("a shard is compared with the same shard, and a merged summary with nothing", () => {
-  folder("20250110T000000.000Z", "summary-1-of-2.json");
-  folder("20250111T000000.000Z", "summary-2-of-2.json");
+  folder("20250110T000000.000Z", "summary.json", JSON.stringify({ ...summary, shard: { index: 1, of: 2 } }));
+  folder("20250111T000000.000Z", "summary.json", JSON.stringify({ ...summary, shard: { index: 2, of: 2 } }));
   const own = folder("20250114T000000.000Z", null);
   expect(before(own, { index: 1, of: 2 })).toBe("20250110T000000.000Z");
   expect(before(own)).toBeNull();

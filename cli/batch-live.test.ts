@@ -3,57 +3,72 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { besideEvents, CampaignLive, draw, openEvents, type EndWord } from "./campaign-live.js";
+import { Tally } from "../campaign/record/tally.js";
+import { campaignWork, huntWork, newRecord, newStore, resultOf } from "../campaign/testing/records.js";
+import { BatchLive, besideEvents, draw, openEvents } from "./batch-live.js";
 import { createTerminal, type Terminal } from "./terminal.js";
 
-function campaignOf(all: number, more: { ended?: readonly EndWord[]; parallel?: number; timeLeftMs?: number } = {}) {
-  const clock = { nowMs: 0 };
-  const { ended = [], parallel = 1, timeLeftMs = null } = more;
-  const start = { all, ended, parallel: () => parallel, timeLeftMs: () => timeLeftMs, now: () => clock.nowMs };
-  return { clock, live: new CampaignLive(start) };
+function campaignOf(
+  all: number,
+  { parallel = 1, leftMs = Infinity, work = campaignWork(all) as Tally["header"]["work"] } = {},
+) {
+  const tally = new Tally(newRecord(newStore(), work).header, null);
+  const live = new BatchLive(tally, () => parallel, performance.now() + leftMs);
+  const end = (title: string, code: 0 | 1 | 2): void => {
+    tally.ended(tally.runs, resultOf(code), true);
+    live.ended(title);
+  };
+  return { tally, live, end };
 }
 
 test("the line shows verdict counts, active runs and the remaining time", () => {
-  const { clock, live } = campaignOf(24);
+  const { live, end } = campaignOf(24);
   expect(live.line()).toBe("0/24");
   live.started("set none seed 1");
-  clock.nowMs = 20_000;
+  vi.advanceTimersByTime(20_000);
   expect(live.line()).toBe("0/24  running: set none seed 1 (20 s)");
-  live.ended("set none seed 1", "valid");
+  end("set none seed 1", 0);
   live.started("set brutal seed 1");
-  clock.nowMs = 30_400;
+  vi.advanceTimersByTime(10_400);
   expect(live.line()).toBe("1/24  1 valid  about 7 min 30 s left  running: set brutal seed 1 (10 s)");
-  live.ended("set brutal seed 1", "VIOLATION");
+  end("set brutal seed 1", 1);
   expect(live.line()).toMatch(/^2\/24 {2}1 valid 1 VIOLATION {2}about/);
 });
 
 test("earlier sessions are counted, but only this one estimates the remaining time", () => {
-  const { clock, live } = campaignOf(4, { ended: ["valid", "valid"], parallel: 2 });
+  const { tally, live, end } = campaignOf(4, { parallel: 2 });
+  for (const run of [0, 1]) tally.ended(run, resultOf(0), true);
   expect(live.line()).toBe("2/4  2 valid");
   for (const title of ["a", "b"]) live.started(title);
-  clock.nowMs = 10_000;
-  live.ended("a", "unknown");
+  vi.advanceTimersByTime(10_000);
+  end("a", 2);
   // `b` goes on for as long as `a` took.
   expect(live.line()).toBe("3/4  2 valid 1 unknown  about 1 s left  running: b (10 s)");
 });
 
 test("the remaining time is capped by the budget", () => {
-  const { clock, live } = campaignOf(100, { timeLeftMs: 5_000 });
+  const { live, end } = campaignOf(100, { leftMs: 15_000 });
   live.started("a");
-  clock.nowMs = 10_000;
-  live.ended("a", "valid");
+  vi.advanceTimersByTime(10_000);
+  end("a", 0);
   expect(live.line()).toBe("1/100  1 valid  about 15 s left");
 });
 
-test("the line names three active runs, and counts the canary separately", () => {
-  const { live } = campaignOf(9);
+test("the line names three active runs, and does not count the canary", () => {
+  const { live, end } = campaignOf(5, { work: campaignWork(5, { canary: true }) });
   for (const title of ["a", "b", "c", "d", "e"]) live.started(title);
-  expect(live.line()).toBe("0/9  running: a (1 s), b (1 s), c (1 s) and 2 more");
-  for (const title of ["a", "b", "c", "d", "e"]) live.ended(title, "valid");
-  live.canary();
-  live.started("late-put");
-  live.ended("late-put", "VIOLATION");
-  expect(live.line()).toBe("5/9  5 valid  canary 1 done");
+  expect(live.line()).toBe("0/5  running: a (1 s), b (1 s), c (1 s) and 2 more");
+  for (const title of ["a", "b", "c", "d", "e"]) end(title, 0);
+  live.started("canary late-put");
+  end("canary late-put", 1);
+  expect(live.line()).toBe("5/5  5 valid");
+});
+
+test("the line of an endless hunt shows its time and its figures", () => {
+  const { live, end } = campaignOf(1, { work: huntWork(null), leftMs: 60_000 });
+  live.started("seed 10");
+  end("seed 10", 0);
+  expect(live.line()).toMatch(/^1 runs {2}1 valid {2}about 60 s left {2}0.00 simulated hours .* 0 states/);
 });
 
 function spied(live: boolean): { terminal: Terminal; lines: string[] } {

@@ -1,58 +1,50 @@
 // Workers share a folder. Its summary holds every result that any of them recorded, and no more.
-import { appendFileSync, cpSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { appendFileSync, cpSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, expect, onTestFinished, test, vi } from "vitest";
+import { afterEach, expect, test, vi } from "vitest";
+import type { RunSummary } from "../batch/run-summary.js";
 import { StoreIndex } from "../browse/store-index.js";
-import { campaignOf } from "./campaign-file.js";
-import { CampaignRecord, headerOf } from "./campaign-record.js";
-import { isShardDone, openPlaces } from "./campaign-runs.js";
-import { canaryResult } from "./canary-campaign.js";
-import { summariseCanary } from "./canary-summary.js";
-import { canaryFile, summaryOfFolder } from "./folder-summary.js";
-import type { Ended } from "./run-states.js";
+import { campaignWork, newRecord, newStore, reopened, resultOf, unknownFor } from "../testing/records.js";
+import { BatchFolder } from "./folder.js";
+import type { BatchRecord } from "./record.js";
+import { isShardDone, openRuns } from "./session.js";
 import { offerStarved, starvedOnce, takeStarved } from "./starved-runs.js";
 import { summaryPage } from "./summary-page.js";
+import { summaryOfFolders } from "./summary.js";
 
 afterEach(() => void vi.unstubAllEnvs());
 
-function newStore(): string {
-  const store = mkdtempSync(join(tmpdir(), "minos-job-"));
-  onTestFinished(() => rmSync(store, { recursive: true }));
-  return store;
-}
-
 /** A worker of a job with four runs. Shard 1 has the runs 0 and 2. */
-function worker(store: string, index: number, { build = "a", of = 2, canary = false } = {}): CampaignRecord {
-  const asked = campaignOf({ matrix: { seeds: "1..4" }, canary });
-  const header = headerOf(asked, { parallel: 1, shard: null, flags: [], words: {}, build });
-  const record = CampaignRecord.join(store, { ...header, shard: { index, of } }, "night");
-  onTestFinished(() => record.close());
-  return record;
-}
+const worker = (
+  store: string,
+  index: number,
+  { of = 2, ...more }: { of?: number; build?: string; canary?: boolean } = {},
+) => newRecord(store, campaignWork(4, more), { index, of }, "night");
 
-function result(exitCode: 0 | 1 | 2, name: string): Ended {
+const summaryOfFolder = (directory: string) => summaryOfFolders([BatchFolder.at(directory)]);
+
+/** A result, and whether it is final. An unknown one is starved. */
+function result(exitCode: 0 | 1 | 2, name: string): readonly [RunSummary, boolean] {
   const machine = { name, processors: 2, busy_share: 0.5, load_average: 7 };
-  const unknown = exitCode === 2 ? [{ code: "starved", sentence: "" }] : [];
-  const paths = { directory: `/elsewhere/run-0001/${name}`, report: `/elsewhere/run-0001/${name}/report.html` };
-  const valid = exitCode === 2 ? "unknown" : exitCode === 0;
-  return { exitCode, document: { valid, unknown, machine, ...paths }, durationMs: 5, stderrTail: "" };
+  const more = { machine, directory: `/elsewhere/run-0001/${name}`, report: `/elsewhere/run-0001/${name}/report.html` };
+  return exitCode === 2 ? [unknownFor("starved", more), false] : [resultOf(exitCode, more), true];
 }
 
-function finish(record: CampaignRecord): CampaignRecord {
-  for (const place of openPlaces(record)) record.ended(place, result(0, "a"), false);
+/** Makes all open runs except those of the canary. */
+function finish(record: BatchRecord): BatchRecord {
+  for (const run of openRuns(record)) if (run < 4) record.ended(run, ...result(0, "a"));
   return record;
 }
 
 test("a job is valid only when every run is, and names the shards that lack one", () => {
   const store = newStore();
-  const { directory } = finish(worker(store, 1));
-  worker(store, 2).ended(1, result(0, "a"), false);
+  const { directory } = finish(worker(store, 1)).folder;
+  worker(store, 2).ended(1, ...result(0, "a"));
   const early = summaryOfFolder(directory);
   expect(early).toMatchObject({ valid: "unknown", runs: 3, not_run: 1, missing_shards: [2] });
   expect(summaryPage(early, directory)).toContain("Missing shards: 2.");
   const restarted = worker(store, 2);
-  expect(openPlaces(restarted)).toEqual([3]);
+  expect([...openRuns(restarted)]).toEqual([3]);
   finish(restarted);
   expect(summaryOfFolder(directory)).toMatchObject({ valid: true, runs: 4, missing_shards: [] });
 });
@@ -60,19 +52,19 @@ test("a job is valid only when every run is, and names the shards that lack one"
 test("a job without its canary lacks the first shard", () => {
   const store = newStore();
   const [first] = [1, 2].map((index) => finish(worker(store, index, { canary: true })));
-  expect(summaryOfFolder(first?.directory ?? "")).toMatchObject({ valid: "unknown", missing_shards: [1] });
+  expect(summaryOfFolder(first?.folder.directory ?? "")).toMatchObject({ valid: "unknown", missing_shards: [1] });
 });
 
 test("an unfinished canary keeps the first shard open, until its third attempt", () => {
   const store = newStore();
   finish(worker(store, 2, { canary: true }));
   const first = finish(worker(store, 1, { canary: true }));
-  const canary = summariseCanary([canaryResult("stale-read", undefined)], []);
-  writeFileSync(canaryFile(first.directory), JSON.stringify(canary));
-  expect(summaryOfFolder(first.directory)).toMatchObject({ valid: "unknown", missing_shards: [1] });
+  first.ended(4, resultOf(255), false);
+  expect(summaryOfFolder(first.folder.directory)).toMatchObject({ valid: "unknown", missing_shards: [1] });
   const done = [null, "the time is up", null].map((stopped) => {
-    first.beginSession(new Date());
-    return isShardDone(first, stopped, canary);
+    const isDone = isShardDone(first, stopped);
+    worker(store, 1, { canary: true }).begin();
+    return isDone;
   });
   expect(done).toEqual([false, false, true]);
 });
@@ -83,34 +75,34 @@ test.each([
 ] as const)("of two workers on one shard, the one with the violation counts: %i, then %i", (...codes) => {
   const store = newStore();
   const twins = codes.map((code) => ({ code, record: worker(store, 1) }));
-  for (const { code, record } of twins) record.ended(0, result(code, "a"), false);
+  for (const { code, record } of twins) record.ended(0, ...result(code, "a"));
   expect(summaryOfFolder(join(store, "campaigns/campaign/night")).valid).toBe(false);
 });
 
 test("a line that a worker is still writing is not read", () => {
   const record = finish(worker(newStore(), 1));
-  appendFileSync(record.job?.records()[0] ?? "", '{"type":"ended","cell":1,"exi');
-  expect(summaryOfFolder(record.directory).runs).toBe(2);
+  appendFileSync(record.folder.records()[0] ?? "", '{"type":"ended","cell":1,"exi');
+  expect(summaryOfFolder(record.folder.directory).runs).toBe(2);
 });
 
 test("a hidden file among the records is not one of them", () => {
-  const { directory } = finish(worker(newStore(), 1));
+  const { directory } = finish(worker(newStore(), 1)).folder;
   writeFileSync(join(directory, "records/._1.ndjson"), "\0\n");
   expect(summaryOfFolder(directory).runs).toBe(2);
 });
 
 test("another build or division cannot join a job, not even as a copy", () => {
   const [store, other] = [newStore(), newStore()];
-  const { directory } = finish(worker(store, 1));
+  const { directory } = finish(worker(store, 1)).folder;
   expect(() => worker(store, 2, { build: "b" })).toThrow("another build");
   expect(() => worker(store, 2, { of: 3 })).toThrow("has 2 shards");
-  cpSync(finish(worker(other, 2, { build: "b" })).directory, directory, { recursive: true });
-  expect(() => summaryOfFolder(directory)).toThrow("another build than job.json");
+  cpSync(finish(worker(other, 2, { build: "b" })).folder.directory, directory, { recursive: true });
+  expect(() => summaryOfFolder(directory)).toThrow("another build than batch.json");
 });
 
 test("the links of a page lead to the reports wherever the folder lies", () => {
   const store = newStore();
-  renameSync(finish(worker(store, 1)).directory, join(store, "moved"));
+  renameSync(finish(worker(store, 1)).folder.directory, join(store, "moved"));
   expect(summaryPage(summaryOfFolder(join(store, "moved")), join(store, "moved"))).toContain(
     'href="run-0001/a/report.html"',
   );
@@ -120,39 +112,38 @@ test("one worker of another machine takes a starved run, and the page shows both
   const store = newStore();
   const [busy, calm] = [worker(store, 1), worker(store, 2)];
   vi.stubEnv("MINOS_MACHINE", "busy");
-  busy.ended(0, result(2, "busy"), false);
+  busy.ended(0, ...result(2, "busy"));
   offerStarved(busy, 0);
-  expect([openPlaces(worker(store, 1)), takeStarved(busy)]).toEqual([[2], null]);
-  expect(starvedOnce(CampaignRecord.open(store, busy.directory))).toEqual([0]);
+  expect([[...openRuns(worker(store, 1))], takeStarved(busy)]).toEqual([[2], null]);
+  expect(starvedOnce(reopened(busy))).toEqual([0]);
   vi.stubEnv("MINOS_MACHINE", "calm");
   expect([takeStarved(calm), takeStarved(calm)]).toEqual([0, null]);
-  calm.ended(0, result(0, "calm"), false);
-  const page = summaryPage(summaryOfFolder(busy.directory), busy.directory);
+  calm.ended(0, ...result(0, "calm"));
+  const page = summaryPage(summaryOfFolder(busy.folder.directory), busy.folder.directory);
   expect(page).toMatch(/busy\/report.html.*? unknown on busy, load 7.*?calm\/report.html.*? valid on calm/);
 });
 
 test("a run that starves twice stays unknown, and is not repeated again", () => {
   const store = newStore();
-  for (const index of [1, 2]) worker(store, index).ended(0, result(2, `m${index}`), false);
-  const whole = CampaignRecord.open(store, join(store, "campaigns/campaign/night"));
-  expect([starvedOnce(whole), summaryOfFolder(whole.directory).starved]).toEqual([[], 1]);
+  for (const index of [1, 2]) worker(store, index).ended(0, ...result(2, `m${index}`));
+  const whole = reopened(worker(store, 1));
+  expect([starvedOnce(whole), summaryOfFolder(whole.folder.directory).starved]).toEqual([[], 1]);
 });
 
 test("the last step repeats a starved run whose repeat was interrupted", () => {
   const store = newStore();
   const record = worker(store, 1);
-  record.ended(0, result(2, "busy"), false);
-  const document = { valid: "unknown", unknown: [{ code: "interrupted", sentence: "" }] } as const;
-  record.ended(0, { ...result(2, "calm"), document }, true);
-  expect(starvedOnce(CampaignRecord.open(store, record.directory))).toEqual([0]);
+  record.ended(0, ...result(2, "busy"));
+  record.ended(0, unknownFor("interrupted"), false);
+  expect(starvedOnce(reopened(record))).toEqual([0]);
 });
 
 test("the store lists a job's progress and violations while its workers run", async () => {
   const store = newStore();
   const [record, index] = [worker(store, 1), new StoreIndex(store)];
-  record.ended(0, result(0, "a"), false);
+  record.ended(0, ...result(0, "a"));
   expect(await index.campaigns()).toMatchObject([{ valid: null, progress: { done: 1, of: 4 }, hasPage: true }]);
-  record.ended(2, result(1, "a"), false);
+  record.ended(2, ...result(1, "a"));
   expect(await index.campaigns()).toMatchObject([
     { valid: false, sentence: "2 runs: 1 valid, 1 violation, 2 not run" },
   ]);
@@ -162,8 +153,8 @@ test("the store lists a job's progress and violations while its workers run", as
 test("an early summary does not hide a later violation, whatever the times of the files say", async () => {
   const store = newStore();
   const record = worker(store, 1);
-  const early = summaryOfFolder(record.directory);
-  record.ended(0, result(1, "a"), false);
-  writeFileSync(join(record.directory, "summary.json"), JSON.stringify(early));
+  const early = summaryOfFolder(record.folder.directory);
+  record.ended(0, ...result(1, "a"));
+  writeFileSync(join(record.folder.directory, "summary.json"), JSON.stringify(early));
   expect(await new StoreIndex(store).campaigns()).toMatchObject([{ valid: false, progress: { done: 1, of: 4 } }]);
 });

@@ -9,14 +9,15 @@ export function sumCoverage(runs: readonly Coverage[]) {
   return { seen: seen.size, possible: possible.size, never_seen: [...possible].filter((pair) => !seen.has(pair)) };
 }
 
-/** Terminal lines for the coverage and, if there are no violations, the bound. */
+/** Terminal lines for the coverage, if the runs know any, and the bound, if they have no violation. */
 export function coverageLines(coverage: CampaignCoverage, valid: number, violations: number): readonly string[] {
   const { seen, possible, never_seen: never } = coverage;
   const some = never.slice(0, 5).join("; ");
   const rest = never.length > 5 ? `; and ${never.length - 5} more` : "";
   const bound = violationBound(valid);
+  const pairs = `pairs    ${seen} of ${possible} of fault kind, target role and operation in flight`;
   return [
-    `pairs    ${seen} of ${possible} of fault kind, target role and operation in flight${never.length === 0 ? "" : `; never: ${some}${rest}`}`,
+    ...(possible === 0 ? [] : [`${pairs}${never.length === 0 ? "" : `; never: ${some}${rest}`}`]),
     ...(bound === null || violations > 0
       ? []
       : [

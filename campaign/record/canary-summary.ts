@@ -3,6 +3,7 @@ import type { CanaryRow } from "../../reports/index.js";
 import type { CanaryOutcome } from "../../lies/canary.js";
 import { lieKinds, type LieName } from "../../lies/lies.js";
 import { exitCodes, type ExitCode } from "../../run/exit-code.js";
+import type { RunSummary } from "../batch/run-summary.js";
 
 /** A lie that no workload of the campaign allows. */
 export interface NotApplicable {
@@ -20,6 +21,28 @@ export interface CanaryResult {
   readonly broken?: string;
   readonly exit_code: number;
   readonly report: string | null;
+}
+
+/** Reasons for an unknown verdict that are unrelated to the lie. */
+const unrelatedCodes: ReadonlySet<string> = new Set(["interrupted", "infrastructure", "starved"]);
+
+/** The result of one lie. `run` is null if it never started. */
+export function canaryResult(lie: LieName, run: RunSummary | null): CanaryResult {
+  const broken = whyBroken(run);
+  return {
+    lie,
+    outcome: (run?.["canary"] ?? null) as CanaryOutcome | null,
+    ...(broken === null ? {} : { broken }),
+    exit_code: run?.exit_code ?? exitCodes.unknown,
+    report: run?.report ?? null,
+  };
+}
+
+function whyBroken(run: RunSummary | null): string | null {
+  if (run === null) return "its run was not begun";
+  if (run.exit_code >= exitCodes.usage) return `its run crashed (exit code ${run.exit_code})`;
+  const reason = run.unknown?.find((one) => unrelatedCodes.has(one.code));
+  return reason === undefined ? null : `its run was disturbed: ${reason.sentence}`;
 }
 
 export function summariseCanary(results: readonly CanaryResult[], notApplicable: readonly NotApplicable[]) {
@@ -43,7 +66,7 @@ export function summariseCanary(results: readonly CanaryResult[], notApplicable:
 }
 
 /** Why a lie's run did not finish. A caught lie counts as finished. */
-function whyUnfinished({ outcome, exit_code: exitCode, broken }: CanaryResult): string | null {
+export function whyUnfinished({ outcome, exit_code: exitCode, broken }: CanaryResult): string | null {
   if (outcome?.caught === true) return null;
   return broken ?? (outcome === null ? `its run gave no verdict (exit code ${exitCode})` : null);
 }

@@ -1,14 +1,15 @@
 // The last step of a job waits for the workers. Neither Kubernetes nor Swarm can order two jobs.
+import { existsSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { formatDuration } from "../../run/duration.js";
-import { growthOf, JobFolder } from "./job-folder.js";
+import { BatchFolder, headerFile } from "./folder.js";
 
 export interface Waiting {
   /** It need not exist yet. */
   readonly directory: string;
   readonly limitMs: number;
   /** How long all workers together may record nothing before they count as gone. */
-  patienceMs(folder: JobFolder | null): number;
+  patienceMs(folder: BatchFolder | null): number;
   readonly signal: AbortSignal;
   /** Called when the number of closed shards changes. */
   onProgress(closed: number, shards: number): void;
@@ -22,14 +23,15 @@ export async function waitForJob(waiting: Waiting): Promise<string | null> {
   // Only this machine's clock counts, so clocks that differ do no harm.
   let heard = { atMs: beganMs, bytes: 0 };
   let openBefore: number | null = null;
+  let folder: BatchFolder | null = null;
   let patienceMs = waiting.patienceMs(null);
   for (;;) {
-    const folder = JobFolder.at(directory);
+    folder ??= existsSync(headerFile(directory)) ? BatchFolder.at(directory) : null;
     const nowMs = performance.now();
     if (folder !== null) {
       if (openBefore === null) patienceMs = waiting.patienceMs(folder);
-      const open = folder.openShards().length;
-      if (open !== openBefore) waiting.onProgress(folder.job.shards - open, folder.job.shards);
+      const [open, shards] = [folder.openShards().length, folder.header.shards ?? 1];
+      if (open !== openBefore) waiting.onProgress(shards - open, shards);
       if (open === 0) return null;
       if (open !== openBefore) heard = { ...heard, atMs: nowMs };
       openBefore = open;
@@ -38,7 +40,7 @@ export async function waitForJob(waiting: Waiting): Promise<string | null> {
     if (nowMs - beganMs >= limitMs) return `the workers did not end within ${formatDuration(limitMs)}`;
     if (nowMs - heard.atMs >= patienceMs) {
       // A job can have thousands of records, so this look is rare.
-      const { bytes } = growthOf(folder?.records() ?? []);
+      const bytes = folder?.growth().bytes ?? 0;
       if (bytes === heard.bytes) return `no worker has recorded anything for ${formatDuration(patienceMs)}`;
       heard = { atMs: nowMs, bytes };
     }

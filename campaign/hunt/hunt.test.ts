@@ -1,0 +1,105 @@
+// The records of a hunt's workers add up to the hunt of one worker, and a gap is never valid.
+import { expect, test } from "vitest";
+import type { ExitCode } from "../../run/exit-code.js";
+import { StoreIndex } from "../browse/store-index.js";
+import { openRuns, performSession } from "../record/session.js";
+import { summaryPage } from "../record/summary-page.js";
+import { summarise, summaryOfFolders } from "../record/summary.js";
+import { Tally } from "../record/tally.js";
+import { huntWork, newRecord, newStore, resultOf } from "../testing/records.js";
+import { usualLoad } from "./hunt-plan.js";
+import { wordsOfLoad } from "./hunt.js";
+
+/** A run's number, and its result. */
+function ran(run: number, code: ExitCode = 0) {
+  const sizes = { simulated_ms: 5, operations: run, completed: run, faults: 1, skipped_faults: 0 };
+  return [run, resultOf(code, { sizes, states: ["always", `pair ${run >> 1}`] })] as const;
+}
+
+function newJob(work = huntWork(9)) {
+  const store = newStore();
+  const shard = (index: number, results: readonly ReturnType<typeof ran>[], id: string | null = "night") => {
+    const record = newRecord(store, work, { index, of: 2 }, id);
+    for (const [run, result] of results) record.ended(run, result, true);
+    record.close();
+    return record.folder;
+  };
+  return { store, shard };
+}
+
+const [even, odd] = [[0, 2, 4, 6, 8].map((run) => ran(run)), [1, 3, 5, 7].map((run) => ran(run))];
+
+test.each(["night", null])("shards add up to one hunt, with the job %s", (id) => {
+  const { shard } = newJob();
+  const folders = [shard(2, odd, id), shard(1, even, id)] as const;
+  const one = new Tally(folders[0].header, null);
+  for (const [run, result] of [...even, ...odd]) one.ended(run, result, true);
+  const summary = summaryOfFolders(folders);
+  one.spent.processorMs = summary.hunt?.processor_ms ?? 0;
+  expect(summary).toEqual(summarise(one, null));
+  const hunt = { states: 6, chance_of_news: 1 / 9, per_run: { operations: { least: 0, median: 4, most: 8 } } };
+  expect(summary).toMatchObject({ valid: true, runs: 9, results: [], missing_shards: [], hunt });
+});
+
+test("a missing seed is a gap, which neither a repeated nor a foreign seed closes", () => {
+  const { shard } = newJob();
+  shard(1, even);
+  const summary = summaryOfFolders([shard(2, [...odd.slice(0, -1), ran(8), ran(9)])]);
+  expect(summary).toMatchObject({ valid: "unknown", exit_code: 2, runs: 8, not_run: 1, missing_shards: [2] });
+  expect(summaryPage(summary, ".")).toContain("Missing shards: 2.");
+});
+
+test("a seed that one worker found valid and another wrong is a violation", () => {
+  const { shard } = newJob();
+  const { results, counts } = summaryOfFolders([shard(1, even, null), shard(1, [ran(2, 1)], null)]);
+  expect(results).toMatchObject([{ seed: 12, again: "minos hunt --seed 12 --runs 1 --set bug=M31" }]);
+  expect(counts).toEqual({ valid: 4, violation: 1 });
+});
+
+test("a shard that ends at its first violation is complete, and a resume adds nothing", () => {
+  const record = newRecord(newStore(), huntWork(9, { keep_going: false }), { index: 1, of: 2 });
+  record.ended(...ran(2, 1), true);
+  expect([summaryOfFolders([record.folder]).missing_shards, [...openRuns(record)]]).toEqual([[2], []]);
+});
+
+test("of many violations it lists the thousand lowest seeds, in whatever order they end", () => {
+  const tally = new Tally(newRecord(newStore(), huntWork(null)).header, null);
+  for (let run = 4999; run >= 0; run -= 1) tally.ended(...ran(run, 1), true);
+  const { counts, results } = summarise(tally, null);
+  expect([counts, results.length, results.at(-1)]).toMatchObject([
+    { violation: 5000 },
+    1000,
+    { seed: 1009, summary: "why" },
+  ]);
+  expect(tally.state(4999).last).not.toHaveProperty("sizes");
+});
+
+test("an error while a plan is drawn costs only that seed", async () => {
+  const record = newRecord(newStore(), huntWork(4));
+  const runner = { orderOf: () => expect.unreachable("boom"), isFinal: () => true };
+  await performSession({ record, runner, workers: 1, untilMs: Infinity }, { signal: new AbortController().signal });
+  expect(summarise(record.tally, null)).toMatchObject({ exit_code: 255, counts: { crash: 4 } });
+});
+
+test("the command of a seed names only what is not usual", () => {
+  expect(wordsOfLoad({ system: "store", ...usualLoad }, "store")).toEqual([]);
+  expect(wordsOfLoad({ system: "./a.js", timeLimitMs: 2000, ratePerS: 50 }, "store").join(" ")).toBe(
+    "--system ./a.js --time-limit 2000ms --search-time 1h",
+  );
+});
+
+test("the store lists a hunt's progress and violations while its workers run", async () => {
+  const { store, shard } = newJob();
+  shard(1, [ran(0), ran(2, 1)]);
+  const index = new StoreIndex(store);
+  expect(await index.campaigns()).toMatchObject([{ valid: false, progress: { done: 2, of: 9 } }]);
+  expect(await index.livePage("hunts/night")).toContain("minos hunt --seed 12");
+});
+
+test("a killed hunt is not listed as valid", async () => {
+  const store = newStore();
+  const record = newRecord(store, huntWork(null));
+  record.ended(...ran(0), true);
+  record.close();
+  expect(await new StoreIndex(store).campaigns()).toMatchObject([{ valid: null }]);
+});

@@ -1,0 +1,122 @@
+// The folder of a campaign or a hunt. The workers of a job share it. It may lie on a network, and an
+// engine may start a worker twice. So there are no locks: each process appends only to a record of
+// its own, and readers join the records.
+//
+//   batch.json          which runs to make, and in how many shards
+//   records/*.ndjson    one file for each session
+//   closed/3            shard 3 needs no worker any more
+import { randomBytes } from "node:crypto";
+import { existsSync, realpathSync, statSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { namesIn } from "../../cluster/index.js";
+import { UsageError } from "../../run/exit-code.js";
+import { DamagedFile, readStored } from "../../run/stored-runs/damage.js";
+import { createRunDirectory, makeStoreFolder, writeJson } from "../../run/stored-runs/store.js";
+import { hashOf, headerSchema, type Header } from "./header.js";
+import { allShards, type Shard } from "./shards.js";
+
+/** Throws UsageError unless the word can name a job's folder. */
+export function parseJobId(word: string): string {
+  if (/^[A-Za-z0-9][\w.-]{0,127}$/.test(word) && word !== "latest") return word;
+  throw new UsageError(`--job: "${word}" cannot name a folder`, 'use letters, digits, "-", "_" and "."');
+}
+
+export const headerFile = (directory: string): string => join(directory, "batch.json");
+
+export class BatchFolder {
+  /** Each record's name has it, because two first workers may race for `batch.json`. */
+  readonly hash: string;
+
+  private constructor(
+    readonly directory: string,
+    readonly header: Header,
+  ) {
+    this.hash = hashOf(header);
+  }
+
+  /** Throws DamagedFile. */
+  static at(path: string): BatchFolder {
+    const header = readStored(headerFile(path), headerSchema) as Header;
+    return new BatchFolder(realpathSync(path), header);
+  }
+
+  /** Makes a new folder in the store, or joins that of a job. Throws UsageError if that is other work. */
+  static begin(store: string, asked: Omit<Header, "version" | "began" | "shards">, job: string | null): BatchFolder {
+    const { work, shard } = asked;
+    const now = new Date();
+    const shards = shard?.of ?? null;
+    const header: Header = {
+      version: 2,
+      began: now.toISOString(),
+      shards,
+      ...asked,
+      shard: job === null ? shard : null,
+    };
+    const [kinds, name] = [resolve(store, `${work.kind}s`), work.kind === "hunt" ? "" : work.name];
+    const directory = job === null ? createRunDirectory(kinds, name, now).path : join(kinds, name, job);
+    if (!existsSync(headerFile(directory))) {
+      makeStoreFolder(directory);
+      writeJson(headerFile(directory), header);
+      return new BatchFolder(directory, header);
+    }
+    const known = BatchFolder.at(directory);
+    if (known.hash === hashOf(header)) return known;
+    const other =
+      known.header.shards === shards ? "other runs, options or another build" : `${known.header.shards ?? 1} shards`;
+    throw new UsageError(`the job ${directory} has ${other}`, "give each job its own name with --job");
+  }
+
+  /** The time since the first session began. */
+  get ageMs(): number {
+    return Math.max(0, Date.now() - Date.parse(this.header.began));
+  }
+
+  /** The path for the record of a new session. Records sort by the order of their sessions. */
+  newRecord(shard: Shard | null): string {
+    makeStoreFolder(this.#in("records"));
+    const place = String(namesIn(this.#in("records")).length).padStart(7, "0");
+    return this.#in(
+      "records",
+      `${place}-${shard?.index ?? "all"}-${this.hash}-${randomBytes(6).toString("hex")}.ndjson`,
+    );
+  }
+
+  /** The records of one shard, or all. Throws DamagedFile if one belongs to other work. */
+  records(shard: Shard | null = null): readonly string[] {
+    // Copies and shares of macOS keep a `._` file beside each file.
+    const names = namesIn(this.#in("records")).filter((name) => name.endsWith(".ndjson") && !name.startsWith("."));
+    const foreign = names.find((name) => !name.includes(`-${this.hash}-`));
+    if (foreign !== undefined)
+      throw new DamagedFile(
+        this.#in("records", foreign),
+        "comes from other runs, options, shards or another build than batch.json",
+        "start all workers with the same command and image, and give each job its own name",
+      );
+    const wanted = names.filter((name) => shard === null || name.split("-")[1] === String(shard.index));
+    return wanted.toSorted().map((name) => this.#in("records", name));
+  }
+
+  /** The bytes of all records, and when the last of them changed. */
+  growth(): { readonly bytes: number; readonly changedMs: number } {
+    const all = this.records().flatMap((path) => statSync(path, { throwIfNoEntry: false }) ?? []);
+    return {
+      bytes: all.reduce((sum, { size }) => sum + size, 0),
+      changedMs: all.reduce((last, { mtimeMs }) => Math.max(last, mtimeMs), 0),
+    };
+  }
+
+  close({ index }: Shard): void {
+    makeStoreFolder(this.#in("closed"));
+    writeFileSync(this.#in("closed", String(index)), "");
+  }
+
+  /** The shards that still need a worker. */
+  openShards(): readonly number[] {
+    const closed = new Set(namesIn(this.#in("closed")));
+    return allShards(this.header.shards ?? 1).filter((index) => !closed.has(String(index)));
+  }
+
+  #in(...names: readonly string[]): string {
+    return join(this.directory, ...names);
+  }
+}

@@ -1,0 +1,129 @@
+// `batch.json`: which runs a campaign or a hunt has to make. Runs are numbered from 0.
+import { createHash } from "node:crypto";
+import * as v from "valibot";
+import { lieNames } from "../../lies/lies.js";
+import { shardAt, shardsAtMost, type Shard } from "./shards.js";
+
+const [text, number] = [v.string(), v.number()];
+const whole = (least: number, most: number) => v.pipe(number, v.integer(), v.minValue(least), v.maxValue(most));
+const list = <S extends v.GenericSchema>(item: S) => v.pipe(v.array(item), v.readonly());
+export const runNumber = whole(0, 2 ** 32);
+
+export const shardSchema = v.pipe(
+  v.object({ index: whole(1, shardsAtMost), of: whole(1, shardsAtMost) }),
+  v.check(({ index, of }) => index <= of),
+);
+
+const cellSchema = v.object({
+  workload: v.nullable(text),
+  nemesis: v.nullable(text),
+  mutant: v.nullable(text),
+  seed: v.nullable(number),
+  /** Overrides the plan's cluster. */
+  on: v.exactOptional(text),
+  /** Index of the base plan among the campaign's plans. */
+  entry: v.exactOptional(runNumber),
+  /** The lie of a canary run. */
+  canary: v.exactOptional(v.picklist(lieNames)),
+});
+
+/** What varies from run to run of a campaign; each is given to `minos run` as flags. */
+export type Cell = Readonly<v.InferOutput<typeof cellSchema>>;
+
+/** `register standard M14 seed 3`. */
+export function cellTitle({ workload, nemesis, mutant, on, seed, canary }: Cell): string {
+  const named = Object.entries({ on, seed, canary }).flatMap(([name, word]) => (word == null ? [] : `${name} ${word}`));
+  return [workload, nemesis, mutant, ...named].filter((part) => part !== null).join(" ") || "default plan";
+}
+
+const campaignSchema = v.object({
+  kind: v.literal("campaign"),
+  name: text,
+  runs: runNumber,
+  /** The runs of the canary come last. `runs` does not count them. */
+  cells: list(cellSchema),
+  /** Null: the campaign has no canary. */
+  lies_not_applicable: v.nullable(list(v.object({ lie: v.picklist(lieNames), why: text }))),
+  plans: list(v.record(text, v.unknown())),
+  /** The options that every run gets, by their names in camel case. */
+  words: v.record(text, text),
+  /** The system's build. Resuming with another build would mix results. */
+  build: v.nullable(text),
+});
+
+const huntSchema = v.object({
+  kind: v.literal("hunt"),
+  name: text,
+  /** Null: until the time is up. */
+  runs: v.nullable(runNumber),
+  first_seed: runNumber,
+  keep_going: v.boolean(),
+  /** A valid run with fewer answered operations or confirmed faults is void. */
+  least: v.object({ completed: number, faults: number }),
+  load: v.object({
+    system: text,
+    timeLimitMs: number,
+    ratePerS: number,
+    workload: v.optional(text),
+    isolation: v.optional(text),
+    settings: v.optional(text),
+  }),
+  /** The options that give a hunt this load. */
+  load_words: list(text),
+  build: v.nullable(text),
+});
+
+export const headerSchema = v.object({
+  version: v.literal(2),
+  work: v.variant("kind", [campaignSchema, huntSchema]),
+  began: v.pipe(text, v.isoTimestamp()),
+  /** How many parts the runs are divided into; null: they are not. */
+  shards: v.nullable(whole(1, shardsAtMost)),
+  /** The part that this folder holds; null: all. */
+  shard: v.nullable(shardSchema),
+  /** The runs in the order in which shards get them; null: by their numbers. */
+  deal: v.nullable(list(runNumber)),
+  /** The limit of the working time. */
+  time_ms: v.nullable(number),
+  /** Null: as many runs at a time as the machine has room for. */
+  parallel: v.nullable(whole(1, 2 ** 20)),
+});
+
+export type Header = Readonly<v.InferOutput<typeof headerSchema>>;
+export type CampaignWork = Readonly<v.InferOutput<typeof campaignSchema>>;
+export type HuntWork = Readonly<v.InferOutput<typeof huntSchema>>;
+
+/** Equal for equal runs, options, builds and numbers of shards. Only such results add up. */
+export const hashOf = ({ work, shards }: Pick<Header, "work" | "shards">): string =>
+  createHash("sha256")
+    .update(JSON.stringify([work, shards]))
+    .digest("hex")
+    .slice(0, 16);
+
+/** Whether several workers share the folder. */
+export const isJob = ({ shards, shard }: Header): boolean => shards !== null && shard === null;
+
+/** Whether the run belongs to the canary. */
+export const isLie = ({ work }: Header, run: number): boolean => work.kind === "campaign" && run >= work.runs;
+
+/** The runs of a shard, or all, in the order in which they start. It may be endless. */
+export function* runsOf({ work, deal }: Header, shard: Shard | null): Generator<number> {
+  const { index, of } = shard ?? { index: 1, of: 1 };
+  for (let turn = index - 1; turn < (work.runs ?? Infinity); turn += of) yield deal?.[turn] ?? turn;
+  // The first shard runs the canary.
+  if (work.kind === "campaign" && index === 1) yield* [...work.cells.keys()].slice(work.runs);
+}
+
+/** Returns the function that gives the shard of a run. */
+export function shardsOf(header: Header): (run: number) => number {
+  const turns = new Map(header.deal?.map((run, turn) => [run, turn]));
+  return (run) => (isLie(header, run) ? 1 : shardAt(turns.get(run) ?? run, header.shards ?? 1));
+}
+
+/** What tells a run from the others. */
+export function cellOf({ work }: Header, run: number): Cell {
+  if (work.kind === "hunt") return { workload: null, nemesis: null, mutant: null, seed: work.first_seed + run };
+  const cell = work.cells[run];
+  if (cell === undefined) throw new Error(`the campaign has no run ${run}`);
+  return cell;
+}

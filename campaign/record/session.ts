@@ -1,0 +1,142 @@
+// A session makes the runs that its record lacks. A new campaign or hunt is the case of no records.
+import { join } from "node:path";
+import { exitCodes, UsageError } from "../../run/exit-code.js";
+import { batch, type BatchOptions, type Order } from "../batch/batch.js";
+import { isStarved } from "../batch/parallel.js";
+import { failureOf, type RunSummary } from "../batch/run-summary.js";
+import { longestTimerMs } from "../batch/threads.js";
+import { BatchFolder } from "./folder.js";
+import { isLie, runsOf, type Header } from "./header.js";
+import type { BatchRecord } from "./record.js";
+import { offerStarved } from "./starved-runs.js";
+
+/** How a campaign or a hunt makes its runs. */
+export interface Runner {
+  orderOf(run: number): Order;
+  /** Whether a result stays. If not, the next session repeats its run. */
+  isFinal(run: number, result: RunSummary, interrupted: boolean): boolean;
+  /** Called when a run has ended. Returns the result that counts. */
+  collect?(run: number, result: RunSummary): RunSummary;
+  /** Deals with what a killed session left, before the first run starts. */
+  settle?(): Promise<void>;
+}
+
+export interface Session extends Pick<BatchOptions<unknown>, "workers" | "program"> {
+  readonly record: BatchRecord;
+  readonly runner: Runner;
+  /** No run starts after this value of `performance.now()`, and a hunt ends then. The canary has no limit. */
+  readonly untilMs: number;
+}
+
+export interface SessionObserver {
+  readonly signal: AbortSignal;
+  onStart?(run: number): void;
+  onEnd?(run: number, result: RunSummary): void;
+  onFrozen?(run: number, line: string): void;
+}
+
+export const timeIsUp = "the time is up";
+/** This many consecutive runs without a verdict point to a broken machine. */
+const failuresInARow = 3;
+
+/** Opens a folder, or `latest`, for another session. Throws UsageError. */
+export function folderToResume<Kind extends Header["work"]["kind"]>(store: string, word: string, kind: Kind) {
+  const folder = BatchFolder.at(word === "latest" ? join(store, `${kind}s`, "latest") : word);
+  const { work } = folder.header;
+  if (work.kind !== kind) throw new UsageError(`${word} is a ${work.kind}`, `use minos ${work.kind} --resume`);
+  return { folder, work: work as Extract<Header["work"], { readonly kind: Kind }> };
+}
+
+/** Throws UsageError if the system has changed since the first session. */
+export function demandSameBuild({ work }: Header, build: string | null): void {
+  if (build === work.build) return;
+  const why = `the ${work.kind} was begun with another build of its system: its runs cannot be counted together`;
+  throw new UsageError(why, `start a new ${work.kind}`);
+}
+
+/** Whether a hunt has found what it looks for. */
+const hasFound = ({ header: { work }, tally }: BatchRecord): boolean =>
+  work.kind === "hunt" && !work.keep_going && tally.counts[exitCodes.violation] > 0;
+
+/** The runs that a session has to make. A worker leaves its starved runs to other machines. */
+export function* openRuns(record: BatchRecord): Generator<number> {
+  if (hasFound(record)) return;
+  for (const run of runsOf(record.header, record.shard)) {
+    const { final, last } = record.tally.state(run);
+    if (!final && !(record.isWorker && isStarved(last))) yield run;
+  }
+}
+
+/** Makes and records the open runs. Returns why it stopped early, or null. */
+export async function performSession(session: Session, observer: SessionObserver): Promise<string | null> {
+  const { record, runner } = session;
+  await runner.settle?.();
+  record.begin();
+  const onEnd = (run: number, result: RunSummary): void => {
+    if (record.isWorker && isStarved(result) && !record.tally.state(run).final) offerStarved(record, run);
+    observer.onEnd?.(run, result);
+  };
+  return performRuns(session, openRuns(record), { ...observer, onEnd });
+}
+
+/** Makes and records these runs. Returns why it stopped early, or null. */
+export async function performRuns(
+  { record, runner, untilMs, ...options }: Session,
+  runs: Iterable<number>,
+  { signal, onStart, onEnd, onFrozen }: SessionObserver,
+): Promise<string | null> {
+  const isHunt = record.header.work.kind === "hunt";
+  const leftMs = Math.ceil(Math.max(0, Math.min(untilMs - performance.now(), longestTimerMs)));
+  let stopped: string | null = null;
+  let failures = 0;
+  const take = (run: number, result: RunSummary): void => {
+    const final = runner.isFinal(run, result, signal.aborted);
+    record.ended(run, result, final);
+    onEnd?.(run, result);
+    failures = !final && result.exit_code >= exitCodes.usage ? failures + 1 : 0;
+    if (failures >= failuresInARow) stopped ??= `${failures} runs in a row came to no verdict`;
+  };
+  /** A user's system takes part in drawing a plan. Its error costs only that run. */
+  const orderOf = (run: number): readonly Order[] => {
+    try {
+      return [runner.orderOf(run)];
+    } catch (thrown) {
+      take(run, { ...failureOf(thrown), duration_ms: 0 });
+      return [];
+    }
+  };
+  function* orders() {
+    for (const run of runs) {
+      const isLimited = !isLie(record.header, run);
+      if (isLimited && performance.now() >= untilMs) stopped ??= timeIsUp;
+      if (stopped === null || !isLimited) yield* orderOf(run).map((order) => ({ ...order, run }));
+      else if (isHunt) return;
+    }
+  }
+  // A hunt does not wait for its runs at the end, so a seed that hangs cannot hold it.
+  const cutOff = isHunt ? AbortSignal.timeout(leftMs) : null;
+  cutOff?.addEventListener("abort", () => (stopped ??= timeIsUp));
+  for await (const [{ run }, made] of batch(orders(), {
+    ...options,
+    signal: cutOff === null ? signal : AbortSignal.any([signal, cutOff]),
+    onStart: ({ run }, pid) => {
+      if (pid !== null) record.started(run, pid);
+      onStart?.(run);
+    },
+    onFrozen: ({ run }, line) => onFrozen?.(run, line),
+  })) {
+    take(run, runner.collect?.(run, made) ?? made);
+    if (hasFound(record)) break;
+  }
+  return signal.aborted ? "interrupted" : stopped;
+}
+
+/** A shard whose runs crash is given up in this attempt, so that the last step need not wait for it. */
+const lastAttempt = 3;
+
+/** Whether another start of this worker is of no use. */
+export function isShardDone(record: BatchRecord, stopped: string | null): boolean {
+  if (record.folder.records(record.shard).length >= lastAttempt) return true;
+  for (const run of openRuns(record)) if (stopped !== timeIsUp || isLie(record.header, run)) return false;
+  return true;
+}

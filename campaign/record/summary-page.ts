@@ -1,0 +1,73 @@
+// Turns a summary into its page.
+import { relative, resolve } from "node:path";
+import { strengthOf } from "../../checker/index.js";
+import { campaignPage, type CampaignPageRun, type PreviousCampaign } from "../../reports/index.js";
+import { wordOf } from "../batch/run-summary.js";
+import { canaryRows } from "./canary-summary.js";
+import { previousCampaign } from "./previous-campaign.js";
+import { missingShardsSentence } from "./shards.js";
+import { confidenceLines, sentenceOf } from "./summary-text.js";
+import type { Summary, SummaryRow } from "./summary.js";
+
+/** The page, with links that lead from `directory` to the reports. A `live` page reloads itself. */
+export function summaryPage(summary: Summary, directory: string, live = false): string {
+  const { stopped, canary, hunt } = summary;
+  const sentences = [
+    `${sentenceOf(summary)}.`,
+    missingShardsSentence(summary.missing_shards),
+    stopped === null ? "" : `It was stopped: ${stopped}.`,
+  ];
+  return campaignPage({
+    name: summary.name,
+    valid: summary.valid,
+    headline: sentences.filter(Boolean).join(" "),
+    runs: summary.results.map((row) => pageRun(row, directory)),
+    ...(hunt === null ? {} : { allRuns: summary.runs }),
+    lines: confidenceLines(summary),
+    canary: canary === null ? null : canaryRows(canary),
+    previous: hunt === null ? previousOf(summary, directory) : null,
+    live,
+  });
+}
+
+const linkTo = (path: string | null | undefined, directory: string): string | null =>
+  path == null ? null : relative(resolve(directory), path).split("\\").join("/");
+
+function previousOf(summary: Summary, directory: string): PreviousCampaign | null {
+  const before = previousCampaign(summary, directory);
+  if (before === null) return null;
+  const { canary, results } = before.summary;
+  const runs = results.map((row) => pageRun(row, directory));
+  return { link: linkTo(before.page, directory), stamp: before.stamp, runs, canary };
+}
+
+function pageRun(row: SummaryRow, directory: string): CampaignPageRun {
+  const { run, title, workload, nemesis, on, mutant, seed, exit_code: code, attempts, counts, again } = row;
+  const state = code === null ? "not run" : wordOf[code];
+  const where = [workload ?? "default", ...(mutant === null ? [] : [mutant]), ...(on === null ? [] : [`on ${on}`])];
+  const { ok = 0, fail = 0, info = 0 } = counts ?? {};
+  const attemptOf = (one: Pick<SummaryRow, "summary" | "duration_ms" | "report" | "machine">) => ({
+    detail: one.summary ?? "",
+    durationMs: one.duration_ms ?? 0,
+    link: linkTo(one.report, directory),
+    machine: one.machine ?? null,
+  });
+  return {
+    ...attemptOf(row),
+    ...(state === "valid" ? { detail: "" } : {}),
+    ...(again === undefined ? {} : { again }),
+    run,
+    title,
+    row: where.join(" "),
+    column: nemesis ?? "default",
+    state,
+    seed,
+    mutant,
+    violations: row.violations ?? [],
+    unknownShare: ok + fail + info === 0 ? null : (fail + info) / (ok + fail + info),
+    attempts,
+    answered: counts?.ok ?? null,
+    faults: strengthOf(row).find(({ id }) => id === "confirmed_faults")?.value ?? null,
+    starvedBefore: row.starved_before === undefined ? null : attemptOf(row.starved_before),
+  };
+}

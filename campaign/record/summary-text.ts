@@ -1,0 +1,50 @@
+// The words of a summary, for the terminal and the page.
+import { coverageLines } from "./coverage.js";
+import type { Summary } from "./summary.js";
+import type { Tally } from "./tally.js";
+
+/** `24 runs: 23 valid, 1 violation`. */
+export function sentenceOf({ runs, counts, starved, not_run: notRun }: Summary): string {
+  const sum = Object.entries(counts).map(
+    ([name, count]) => `${count} ${name}${name === "unknown" && starved > 0 ? ` (${starved} starved)` : ""}`,
+  );
+  return `${runs} runs: ${[...sum, ...(notRun > 0 ? [`${notRun} not run`] : [])].join(", ") || "none has ended"}`;
+}
+
+const whole = (number: number): string => Math.round(number).toLocaleString("en-US");
+
+/** How far a hunt has come, and whether it still finds new behaviour. */
+export function figuresLine(figures: ReturnType<Tally["figures"]>): string {
+  const { simulated_ms: simulatedMs, elapsed_ms: elapsedMs, processor_ms: processorMs, chance_of_news: news } = figures;
+  return [
+    ...(figures.void > 0 ? [`${figures.void} void`] : []),
+    `${(simulatedMs / 3_600_000).toFixed(2)} simulated hours`,
+    `${whole(simulatedMs / (elapsedMs || 1))} simulated s/s (${whole(simulatedMs / (processorMs || 1))} a processor)`,
+    `${whole(figures.states)} states`,
+    `${(news * 100).toFixed(news < 0.1 ? 1 : 0)} % chance of a new one`,
+  ].join("  ");
+}
+
+const sizeTitles = [
+  ["operations", "operations", 1],
+  ["completed", "operations answered", 1],
+  ["faults", "confirmed faults", 1],
+  ["skipped_faults", "faults without a target", 1],
+  ["simulated_ms", "simulated seconds", 1000],
+] as const;
+
+/** What the runs covered, and what their silence proves. */
+export function confidenceLines({ hunt, pairs, counts: { valid = 0, violation = 0 } }: Summary): readonly string[] {
+  const covered = coverageLines(pairs, valid - (hunt?.void ?? 0), violation);
+  if (hunt?.per_run == null) return covered;
+  const { per_run: perRun } = hunt;
+  return [
+    `from seed ${hunt.first_seed}: ${figuresLine(hunt)}`,
+    "  in a run, least / p10 / median / p90 / most",
+    ...sizeTitles.map(([name, title, unit]) => {
+      const sizes = Object.values(perRun[name]).map((size) => whole(size / unit));
+      return `  ${title}: ${sizes.join(" / ")}`;
+    }),
+    ...covered,
+  ];
+}

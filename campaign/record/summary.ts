@@ -1,0 +1,148 @@
+// The summary of a campaign or a hunt: of one session, of a folder, or of the folders of its shards.
+import { quoted } from "../../run/command-line.js";
+import { violationBound } from "../../run/coverage.js";
+import { combineExitCodes, exitCodes, UsageError, type ExitCode } from "../../run/exit-code.js";
+import { isStarved } from "../batch/parallel.js";
+import { wordOf, type RunSummary } from "../batch/run-summary.js";
+import { canaryExitCode, canaryResult, summariseCanary } from "./canary-summary.js";
+import { sumCoverage } from "./coverage.js";
+import type { BatchFolder } from "./folder.js";
+import { cellOf, cellTitle, isJob, isLie, runsOf, shardsOf, type Cell } from "./header.js";
+import { tallyOf } from "./record.js";
+import { timeIsUp } from "./session.js";
+import { shardSize } from "./shards.js";
+import type { Tally } from "./tally.js";
+
+type KnownFields = { readonly [K in keyof RunSummary as string extends K ? never : K]?: RunSummary[K] };
+
+/** One run of a summary. It also has all fields of the run's own summary. */
+export interface SummaryRow
+  extends Omit<KnownFields, "exit_code" | "seed">, Pick<Cell, "workload" | "nemesis" | "mutant" | "seed"> {
+  /** Counted from 1. */
+  readonly run: number;
+  readonly title: string;
+  readonly on: string | null;
+  /** Null: not run. */
+  readonly exit_code: ExitCode | null;
+  /** Above 1 if earlier attempts had no verdict. */
+  readonly attempts: number;
+  /** The result of an earlier attempt on a machine that was too busy. */
+  readonly starved_before?: RunSummary;
+  /** The command that makes a run of a hunt again, and shrinks its violation. */
+  readonly again?: string;
+  readonly [more: string]: unknown;
+}
+
+export type Summary = Readonly<ReturnType<typeof summarise>>;
+
+function rowOf(tally: Tally, run: number): SummaryRow {
+  const { work } = tally.header;
+  const cell = cellOf(tally.header, run);
+  const { workload, nemesis, mutant, seed, on = null } = cell;
+  const { last, attempts, starvedBefore } = tally.state(run);
+  return {
+    ...last,
+    run: run + 1,
+    title: cellTitle(cell),
+    workload,
+    nemesis,
+    mutant,
+    on,
+    attempts,
+    seed: last?.seed ?? seed,
+    exit_code: last?.exit_code ?? null,
+    ...(starvedBefore === undefined ? {} : { starved_before: starvedBefore }),
+    ...(work.kind === "hunt"
+      ? { again: [`minos hunt --seed ${seed} --runs 1`, ...work.load_words.map((word) => quoted(word))].join(" ") }
+      : {}),
+  };
+}
+
+/** The shards that lack a result. A shard of a hunt that ends at its first violation is complete. */
+function missingShardsOf(tally: Tally): readonly number[] {
+  const { header, shard } = tally;
+  if (header.shards === null) return [];
+  const shardOf = shardsOf(header);
+  const endsEarly = header.work.kind === "hunt" && !header.work.keep_going;
+  const [missing, ended] = [new Set<number>(), new Set<number>()];
+  for (const run of runsOf(header, shard)) {
+    const { last, final } = tally.state(run);
+    if (last === null || (isLie(header, run) && !final)) missing.add(shardOf(run));
+    else if (endsEarly && last.exit_code === exitCodes.violation) ended.add(shardOf(run));
+  }
+  return [...missing].filter((index) => !ended.has(index)).toSorted((one, other) => one - other);
+}
+
+function canaryOf(tally: Tally) {
+  const { work } = tally.header;
+  if (work.kind === "hunt" || work.lies_not_applicable === null || (tally.shard?.index ?? 1) !== 1) return null;
+  const lies = work.cells.flatMap(({ canary }, run) => (canary ? [canaryResult(canary, tally.state(run).last)] : []));
+  return summariseCanary(lies, work.lies_not_applicable);
+}
+
+/** How many runs the shard has to make, without the canary; null: they have no end. */
+export const runsAsked = ({ header: { work }, shard }: Tally): number | null =>
+  work.runs === null || shard === null ? work.runs : shardSize(work.runs, shard);
+
+/** `stopped` says why the runs ended early. */
+export function summarise(tally: Tally, stopped: string | null) {
+  const { header, shard, counts, runs, without } = tally;
+  const { work } = header;
+  const isHunt = work.kind === "hunt";
+  const listed = isHunt ? tally.listed() : [...runsOf(header, shard)].filter((run) => !isLie(header, run));
+  const results = listed.map((run) => rowOf(tally, run)).toSorted((one, other) => one.run - other.run);
+  const notRun = (runsAsked(tally) ?? runs) - runs;
+  const missing = missingShardsOf(tally);
+  const canary = canaryOf(tally);
+  const silent = counts[exitCodes.valid] - without.substance;
+  const seen = Object.values(exitCodes).filter((code) => counts[code] > 0);
+  // A hunt ends at whichever limit comes first, and its rough faults leave some runs unknown.
+  // A campaign promises a verdict for each of its runs, and a shard promises all its seeds.
+  const isOpen = isHunt ? without.verdict > 0 : notRun > 0 || seen.includes(exitCodes.unknown);
+  const exitCode = combineExitCodes([
+    ...seen.filter((code) => code !== exitCodes.unknown),
+    isOpen || silent <= 0 || missing.length > 0 ? exitCodes.unknown : exitCodes.valid,
+    canary === null ? exitCodes.valid : canaryExitCode(canary),
+  ]);
+  return {
+    version: 2,
+    kind: work.kind,
+    name: work.name,
+    shard,
+    valid: exitCode === exitCodes.valid ? true : exitCode === exitCodes.violation ? false : ("unknown" as const),
+    exit_code: exitCode,
+    stopped,
+    runs,
+    not_run: notRun,
+    missing_shards: missing,
+    counts: Object.fromEntries(seen.map((code) => [wordOf[code], counts[code]])) as Counts,
+    /** Runs that are unknown because the machine was overloaded. */
+    starved: results.filter((row) => isStarved(row)).length,
+    /** All runs of a campaign. A hunt lists only those that are not valid: up to 1,000 of each kind. */
+    results,
+    pairs: sumCoverage(results.flatMap(({ coverage }) => coverage ?? [])),
+    violation_rate_below: counts[exitCodes.violation] > 0 ? null : violationBound(silent),
+    canary,
+    /** The working time of all sessions and workers together. */
+    elapsed_ms: tally.spent.elapsedMs,
+    hunt: isHunt ? { first_seed: work.first_seed, ...tally.figures(), per_run: tally.perRun() } : null,
+  };
+}
+
+type Counts = Readonly<Partial<Record<(typeof wordOf)[ExitCode], number>>>;
+
+/** Joins all that some folders of one work have recorded so far. Throws UsageError. */
+export function summaryOfFolders([first, ...others]: readonly BatchFolder[], stopped: string | null = null): Summary {
+  if (first === undefined) throw new UsageError("nothing to merge");
+  const { kind } = first.header.work;
+  const foreign = others.find(({ hash }) => hash !== first.hash);
+  if (foreign !== undefined)
+    throw new UsageError(
+      `${foreign.directory} belongs to a different ${kind} than ${first.directory}: their runs, options, shards or builds differ`,
+    );
+  const folders = new Map([first, ...others].map((folder) => [folder.directory, folder]));
+  const summary = summarise(tallyOf(first.header, [...folders.values()], null), stopped);
+  const isLate =
+    summary.missing_shards.length > 0 && isJob(first.header) && first.ageMs >= (first.header.time_ms ?? Infinity);
+  return stopped === null && isLate ? { ...summary, stopped: timeIsUp } : summary;
+}

@@ -1,0 +1,157 @@
+// The state of each run of a campaign or a hunt, and their sums. A hunt may have millions of runs,
+// so it keeps only the sizes of a valid one, and the details of only some others.
+import { exitCodes, type ExitCode } from "../../run/exit-code.js";
+import { isStarved } from "../batch/parallel.js";
+import { sizeNames, type RunSummary, type Sizes } from "../batch/run-summary.js";
+import { shardsOf, type Header } from "./header.js";
+import type { Shard } from "./shards.js";
+
+export interface RunState {
+  readonly attempts: number;
+  /** The process of an attempt whose end was not recorded. */
+  readonly openPid: number | null;
+  readonly last: RunSummary | null;
+  /** The result in `last` stays, and the run is not repeated. */
+  readonly final: boolean;
+  /** The first starved result, if the run has another one too. */
+  readonly starvedBefore?: RunSummary;
+}
+
+const notBegun: RunState = { attempts: 0, openPid: null, last: null, final: false };
+export const bareRun = (code: ExitCode): RunSummary => ({ exit_code: code, duration_ms: 0, summary: "" });
+const bare = (code: ExitCode): RunState => ({ attempts: 1, openPid: null, last: bareRun(code), final: true });
+/** All valid runs of a hunt share this state. */
+const bareValid = bare(exitCodes.valid);
+
+/** For each exit code, a hunt lists this many runs: those with the lowest numbers. */
+const listedMost = 1_000;
+
+export class Tally {
+  /** The runs of the shard by their exit codes, without the canary. */
+  readonly counts: Record<ExitCode, number> = { 0: 0, 1: 0, 2: 0, 254: 0, 255: 0 };
+  /** Runs that failed themselves, and valid runs that were too small to show anything. */
+  readonly without = { verdict: 0, substance: 0 };
+  readonly spent = { elapsedMs: 0, processorMs: 0 };
+  readonly #states = new Map<number, RunState>();
+  readonly #listed = new Map<ExitCode, number[]>();
+  readonly #sizes = sizeNames.map((name) => ({ name, sum: 0, all: [] as number[] }));
+  readonly #timesSeen = new Map<string, number>();
+  readonly #shardOf: (run: number) => number;
+
+  /** `shard` is the part whose runs count; null: all. */
+  constructor(
+    readonly header: Header,
+    readonly shard: Shard | null,
+  ) {
+    this.#shardOf = shardsOf(header);
+  }
+
+  state(run: number): RunState {
+    return this.#states.get(run) ?? notBegun;
+  }
+
+  /** How many runs have a result. */
+  get runs(): number {
+    return Object.values(this.counts).reduce((sum, count) => sum + count, 0);
+  }
+
+  /** How many runs have reached this protocol state. */
+  timesSeen(state: string): number {
+    return this.#timesSeen.get(state) ?? 0;
+  }
+
+  started(run: number, pid: number): void {
+    const before = this.state(run);
+    this.#states.set(run, { ...before, attempts: before.attempts + 1, openPid: pid });
+  }
+
+  ended(run: number, { states = [], ...result }: RunSummary, final: boolean): void {
+    const before = this.state(run);
+    // Two workers can make the same run. No other result undoes or hides a violation.
+    const { violation } = exitCodes;
+    const stays = before.final && (before.last?.exit_code === violation || result.exit_code !== violation);
+    const [last, other] = stays ? [before.last ?? result, result] : [result, before.last];
+    const starvedBefore = before.starvedBefore ?? (isStarved(other) ? other : null);
+    const state = { attempts: Math.max(1, before.attempts), openPid: null, last, final: stays || final };
+    const isHunt = this.header.work.kind === "hunt";
+    if (isHunt && last.exit_code === exitCodes.valid) this.#states.set(run, bareValid);
+    else this.#states.set(run, starvedBefore === null ? state : { ...state, starvedBefore });
+    if (stays || !this.#isCounted(run)) return;
+    this.counts[last.exit_code] += 1;
+    if (before.last === null) this.#measure(last, states);
+    else this.counts[before.last.exit_code] -= 1;
+    if (isHunt && last.exit_code !== exitCodes.valid) this.#list(run, last.exit_code);
+  }
+
+  /** The runs of a hunt that are not valid and still have their details. */
+  listed(): readonly number[] {
+    const lowest = [...this.#listed.values()].flatMap((runs) => runs.toSorted(ascending).slice(0, listedMost));
+    return [...new Set(lowest)].toSorted(ascending);
+  }
+
+  /** The sums over simulated runs. It takes no longer for more runs. */
+  figures() {
+    const once = [...this.#timesSeen.values()].filter((times) => times === 1).length;
+    return {
+      ...(Object.fromEntries(this.#sizes.map(({ name, sum }) => [name, Math.round(sum)])) as Sizes),
+      void: this.without.substance,
+      elapsed_ms: Math.round(this.spent.elapsedMs),
+      /** Of all threads together. */
+      processor_ms: Math.round(this.spent.processorMs),
+      states: this.#timesSeen.size,
+      /** Good-Turing estimate of the chance that the next run reaches a new state. */
+      chance_of_news: this.runs === 0 ? 1 : Math.min(1, once / this.runs),
+    };
+  }
+
+  /** The sizes of the simulated runs; null without such runs. */
+  perRun(): Readonly<Record<keyof Sizes, Distribution>> | null {
+    if (this.#sizes.some(({ all }) => all.length === 0)) return null;
+    const entries = this.#sizes.map(({ name, all }) => [name, distributionOf(all)]);
+    return Object.fromEntries(entries) as Record<keyof Sizes, Distribution>;
+  }
+
+  /** Any other run would seem to close a gap. */
+  #isCounted(run: number): boolean {
+    const { header, shard } = this;
+    if (run >= (header.work.runs ?? Infinity)) return false;
+    return shard === null || this.#shardOf(run) === shard.index;
+  }
+
+  #measure({ exit_code: code, error, sizes }: RunSummary, states: readonly string[]): void {
+    if (error !== undefined) this.without.verdict += 1;
+    if (sizes === undefined) return;
+    for (const size of this.#sizes) {
+      size.sum += sizes[size.name];
+      size.all.push(sizes[size.name]);
+    }
+    for (const state of states) this.#timesSeen.set(state, this.timesSeen(state) + 1);
+    const { work } = this.header;
+    const isSmall =
+      work.kind === "hunt" && (sizes.completed < work.least.completed || sizes.faults < work.least.faults);
+    if (isSmall && code === exitCodes.valid) this.without.substance += 1;
+  }
+
+  #list(run: number, code: ExitCode): void {
+    const runs = this.#listed.get(code) ?? [];
+    this.#listed.set(code, runs);
+    if (runs.push(run) <= 2 * listedMost) return;
+    for (const one of runs.sort(ascending).splice(listedMost))
+      if (this.state(one).last?.exit_code === code) this.#states.set(one, bare(code));
+  }
+}
+
+const ascending = (one: number, other: number): number => one - other;
+
+type Distribution = Readonly<Record<"least" | "p10" | "median" | "p90" | "most", number>>;
+
+/** Percentiles by nearest rank. Throws for an empty list. */
+export function distributionOf(numbers: readonly number[]): Distribution {
+  const sorted = numbers.toSorted(ascending);
+  const at = (share: number): number => {
+    const number = sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)];
+    if (number === undefined) throw new Error("no numbers");
+    return number;
+  };
+  return { least: at(0), p10: at(0.1), median: at(0.5), p90: at(0.9), most: at(1) };
+}

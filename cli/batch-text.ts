@@ -1,0 +1,46 @@
+// The summary of a campaign or a hunt, printed and written: shared by their commands and `minos merge`.
+import { join, resolve } from "node:path";
+import {
+  canaryLines,
+  confidenceLines,
+  exitCodes,
+  formatDuration,
+  makeFolder,
+  missingShardsSentence,
+  sentenceOf,
+  summaryPage,
+  wordOf,
+  writeJson,
+  writeText,
+  type Summary,
+  type SummaryRow,
+} from "../campaign/index.js";
+import type { Terminal } from "./terminal.js";
+
+/** A hunt can have thousands of violations. Its page lists more. */
+const shownOfHunt = 10;
+
+/** Whether a hunt names this run on the terminal. Its rough faults leave many runs unknown. */
+export const isNotable = ({ exit_code: code, error }: Pick<SummaryRow, "exit_code" | "error">): boolean =>
+  code === exitCodes.violation || error !== undefined;
+
+/** Prints the summary. With a `directory`, it also writes `summary.json` and `summary.html` there. */
+export function printSummary(summary: Summary, directory: string | null, terminal: Terminal): void {
+  const { results, canary, missing_shards: missing } = summary;
+  terminal.out(`\n${sentenceOf(summary)}, in ${formatDuration(summary.elapsed_ms)}`);
+  if (missing.length > 0) terminal.out(missingShardsSentence(missing));
+  for (const row of summary.hunt === null ? results : results.filter(isNotable).slice(0, shownOfHunt)) {
+    const { exit_code: code, starved_before: starved } = row;
+    if (code === null || (code === exitCodes.valid && starved === undefined)) continue;
+    terminal.out(`  ${wordOf[code].padEnd(9)} run ${row.run} ${row.title}  ${row.summary ?? ""}`);
+    for (const more of [row.report, row.again]) if (more !== undefined) terminal.out(`    ${more}`);
+    if (starved !== undefined)
+      terminal.out(`    starved on ${starved.machine?.name ?? "?"}, repeated on ${row.machine?.name ?? "?"}`);
+  }
+  for (const line of [...confidenceLines(summary), ...(canary === null ? [] : canaryLines(canary))]) terminal.out(line);
+  if (directory === null) return;
+  makeFolder(directory);
+  writeJson(join(directory, "summary.json"), summary);
+  writeText(join(directory, "summary.html"), summaryPage(summary, directory));
+  terminal.out(`summary  ${resolve(directory, "summary.html")}`);
+}

@@ -1,0 +1,146 @@
+// Performs a session of a campaign or a hunt, and prints its progress and its summary.
+import {
+  cellOf,
+  cellTitle,
+  classesOf,
+  exitCodes,
+  formatDuration,
+  isJob,
+  isLie,
+  isShardDone,
+  isStarved,
+  openRuns,
+  performRuns,
+  performSession,
+  quoted,
+  runsAsked,
+  runsOf,
+  summarise,
+  summaryOfFolders,
+  takeStarved,
+  type BatchRecord,
+  type ExitCode,
+  type RunSummary,
+  type Session,
+  type Summary,
+} from "../campaign/index.js";
+import { strengthOf } from "../checker/index.js";
+import { BatchLive, draw, loudWordOf, openEvents, type Events } from "./batch-live.js";
+import { isNotable, printSummary } from "./batch-text.js";
+import { interruptible } from "./interrupt.js";
+import type { Terminal } from "./terminal.js";
+
+export interface BatchSession extends Session {
+  /** Where events go; `-`: standard output. */
+  readonly eventsTo?: string | undefined;
+  /** Works on after the summary is written. Returns more fields for the document of `--json`. */
+  after?(summary: Summary): Promise<object>;
+}
+
+/** A run without a leader is vacuous in dozens of ways. */
+const mostReasons = 2;
+
+const titleOf = ({ header }: BatchRecord, run: number): string => cellTitle(cellOf(header, run));
+
+/** Formats the result of one run. The report and the summary page list all its reasons. */
+function line(title: string, run: RunSummary): string {
+  const reasons = (run.unknown ?? []).map(({ code, sentence }) => `${code}: ${sentence}`);
+  const more = reasons.splice(mostReasons).length;
+  const why = [...reasons, ...(more > 0 ? [`and ${more} more`] : [])].join("; ");
+  const what = [classesOf(run).join(", "), why, run.error?.message].filter(Boolean).join(" | ");
+  const { ok = 0, info = 0 } = run.counts ?? {};
+  const faults = run.sizes?.faults ?? strengthOf(run).find(({ id }) => id === "confirmed_faults")?.value;
+  const sizes = [`${ok} ok`, `${info} info`, ...(faults === undefined ? [] : [`${faults} faults`])].join(", ");
+  return `${loudWordOf(run.exit_code).padEnd(9)} ${title}  ${sizes}, ${formatDuration(run.duration_ms)}  ${what}`.trim();
+}
+
+/** Returns the summary's exit code. A worker returns whether its shard is done. */
+export async function performBatch(session: BatchSession, terminal: Terminal): Promise<ExitCode> {
+  const { record } = session;
+  const { folder, header, isWorker, shard } = record;
+  const events = openEvents(session.eventsTo);
+  const notice = "runs under way end cleanly, nothing more is started";
+  const stopped = await interruptible(terminal, notice, async (signal) => {
+    const why = await performShown(session, signal, terminal, events);
+    if (isWorker && why === null) await helpOthers(session, signal, terminal);
+    return signal.aborted ? "interrupted" : why;
+  }).finally(() => record.close());
+  // Workers may have recorded more since a person resumed their job.
+  const summary = isJob(header) && !isWorker ? summaryOfFolders([folder], stopped) : summarise(record.tally, stopped);
+  printSummary(summary, isWorker ? null : folder.directory, terminal);
+  terminal.document({ ...summary, directory: folder.directory, ...(await session.after?.(summary)) });
+  const { valid, exit_code, counts, not_run } = summary;
+  events({ type: "campaign-ended", valid, exit_code, counts, not_run, stopped });
+  if (!isWorker || shard === null) {
+    // A hunt without a number of seeds always has more.
+    const isCutShort = header.work.runs === null ? stopped === "interrupted" : openRuns(record).next().done !== true;
+    const more = summary.hunt !== null && stopped !== "interrupted" ? " --search-time MORE" : "";
+    if (isCutShort) terminal.err(`resume   minos ${summary.kind} --resume ${quoted(folder.directory)}${more}`);
+    return exit_code;
+  }
+  if (stopped === "interrupted" || !isShardDone(record, stopped)) {
+    // This exit code makes the engine start the worker again.
+    terminal.err("this shard is not done; the same command resumes it");
+    return exitCodes.unknown;
+  }
+  folder.close(shard);
+  terminal.err(`verdict  minos merge ${quoted(folder.directory)}`);
+  return exitCodes.valid;
+}
+
+/** Makes the open runs, and reports each. Returns why it stopped early, or null. */
+async function performShown(session: Session, signal: AbortSignal, terminal: Terminal, events: Events) {
+  const { record, workers, untilMs } = session;
+  const { folder, header, shard, tally } = record;
+  const limit = (): number => (typeof workers === "number" ? workers : workers.limit);
+  const all = runsAsked(tally);
+  const part = shard === null ? "" : ` of shard ${shard.index}/${shard.of}`;
+  const before = tally.runs === 0 ? "" : `, ${tally.runs} ended before`;
+  terminal.err(`${all ?? "endless"} runs${part}${before}, ${limit()} at a time, in ${folder.directory}`);
+  const left = all === null ? null : all - tally.runs;
+  events({ type: "campaign-started", directory: folder.directory, name: header.work.name, runs: all, left });
+  const live = new BatchLive(tally, limit, untilMs);
+  const drawing = draw(live, terminal);
+  const about = (run: number) => {
+    const { canary } = cellOf(header, run);
+    return { ...(canary === undefined ? { run: run + 1 } : { canary }), title: titleOf(record, run) };
+  };
+  return performSession(session, {
+    signal,
+    onFrozen: (run, text) => terminal.err(`run ${run + 1} ${text}`),
+    onStart(run) {
+      live.started(titleOf(record, run));
+      events({ type: "run-started", ...about(run) });
+    },
+    onEnd(run, result) {
+      const { valid, exit_code, duration_ms, report } = result;
+      live.ended(titleOf(record, run));
+      events({ type: "run-ended", ...about(run), valid, exit_code, duration_ms, report });
+      if (header.work.kind === "hunt" && !isNotable(result)) return;
+      const head = isLie(header, run)
+        ? "canary   "
+        : `${String(tally.runs).padStart(4)}${all === null ? "" : `/${all}`}`;
+      terminal.err(`${head} ${line(titleOf(record, run), result)}`);
+      drawing.refresh();
+    },
+  }).finally(() => drawing.stop());
+}
+
+/** Repeats the starved runs of other machines, unless this one is too busy as well. */
+async function helpOthers(session: Session, signal: AbortSignal, terminal: Terminal): Promise<void> {
+  const { record } = session;
+  const starves = (run: number): boolean => isStarved(record.tally.state(run).last);
+  for (const run of runsOf(record.header, record.shard)) if (starves(run)) return;
+  while (!signal.aborted) {
+    const run = takeStarved(record);
+    if (run === null) return;
+    if ((await repeatRuns(session, [run], signal, terminal)) !== null || starves(run)) return;
+  }
+}
+
+/** Makes starved runs again. Returns why it stopped early, or null. */
+export function repeatRuns(session: Session, runs: readonly number[], signal: AbortSignal, terminal: Terminal) {
+  const onEnd = (run: number, result: RunSummary): void =>
+    terminal.err(`repeated  ${line(titleOf(session.record, run), result)}`);
+  return performRuns(session, runs, { signal, onEnd });
+}
