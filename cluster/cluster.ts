@@ -1,6 +1,7 @@
 // The contract of a cluster: where a system runs and what can be done to it there.
 import type { Checker } from "../checker/index.js";
 import type { JsonValue } from "../history/index.js";
+import type { Executor, ExecutorRun } from "../nemesis/index.js";
 import type { CapabilityName } from "./capabilities.js";
 import type { Address, NodeName } from "./names.js";
 import type * as parts from "./parts.js";
@@ -23,6 +24,8 @@ export interface Cluster extends Partial<Parts> {
    * explains a missing one.
    */
   refuses?(name: CapabilityName): string | null;
+  /** An executor for a schedule that only this cluster can carry out; null for any other. */
+  executor?(run: ExecutorRun): Executor | null;
 
   /**
    * Starts proxies and nodes, and waits until every node is ready.

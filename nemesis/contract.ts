@@ -1,6 +1,6 @@
 // The interface of an executor, which carries a schedule out: its options, limits, events and final report.
 import type { Cluster, GroupLayout, NodeName, SystemTiming } from "../cluster/index.js";
-import type { FaultEvent, Random } from "../history/index.js";
+import type { FaultEvent, HistoryEvent, JsonValue, Random } from "../history/index.js";
 import type { ClientControl } from "./client-control.js";
 import type { Fault, FaultKinds } from "./faults/index.js";
 
@@ -79,6 +79,19 @@ export interface ExecutorOptions {
   readonly limits?: Partial<ExecutorLimits>;
 }
 
+/** What a run gives to a cluster that brings its own executor. */
+export interface ExecutorRun extends ExecutorOptions {
+  readonly plan: {
+    readonly nemesis: { readonly name: string; readonly options: Readonly<Record<string, JsonValue>> };
+    readonly time_limit_ms: number;
+    readonly recovery_bound_ms: number;
+  };
+  /** Calls the listener with each later event of the history. */
+  readonly subscribe: (listener: (event: HistoryEvent) => void) => unknown;
+  /** Brings `groups` and `leaderOf` up to date at once. */
+  readonly askStatuses: () => void;
+}
+
 export interface LoadWatch {
   /** Operations in flight. A fault waits briefly for one. */
   readonly underWay: () => number;
@@ -114,6 +127,8 @@ export interface RefusedNode {
 }
 
 export interface Executor {
+  /** If the schedule does not say how many faults there are: those that began, and those without a target. */
+  readonly tally?: { readonly faults: number; readonly skipped: number };
   /**
    * Executes the schedule and resolves when every fault is over. Times count from this call.
    * When `signal` aborts, pending faults are recorded as void, running confirmations finish, and

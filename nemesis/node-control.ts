@@ -1,6 +1,6 @@
 // What faults do to nodes in several calls: stop and wait, restart, pause for a moment.
 import { partOf, type Cluster, type NodeName, type NodeStatus } from "../cluster/index.js";
-import { messageOf } from "../history/index.js";
+import { messageOf, type JsonValue } from "../history/index.js";
 import type { ClientControl } from "./client-control.js";
 import type { Patience } from "./confirm.js";
 import type { ExecutorLimits } from "./contract.js";
@@ -19,6 +19,8 @@ export interface NodeControlOptions extends Patience, Pick<ExecutorLimits, "stop
   readonly cluster: Cluster;
   /** Null: no fault of clients can be carried out. */
   readonly clients: ClientControl | null;
+  /** Starts the time that a change of members may take. Default: most of a call's time. */
+  readonly deadline?: () => IsLate;
 }
 
 export class NodeControl {
@@ -65,12 +67,13 @@ export class NodeControl {
     await this.#cluster.processes.start(node);
   }
 
-  /** Works on changes of members for most of a call's time. Throws if one stays open. */
-  async changeMembers(work: (changes: MemberChanges, isLate: IsLate) => Promise<Sight>): Promise<void> {
-    const { nowMs } = this.#options;
+  /** Works on changes of members, and returns the evidence. Throws if one stays open. */
+  async changeMembers(work: (changes: MemberChanges, isLate: IsLate) => Promise<Sight>): Promise<JsonValue> {
+    const { nowMs, deadline } = this.#options;
     const giveUpMs = nowMs() + this.callLimitMs(true) - callTimeoutMs;
-    const { confirmed, evidence } = await work(this.members, () => nowMs() >= giveUpMs);
+    const { confirmed, evidence } = await work(this.members, deadline?.() ?? (() => nowMs() >= giveUpMs));
     if (!confirmed) throw new Error(`the members did not change: ${JSON.stringify(evidence)}`);
+    return evidence;
   }
 
   /** Completes and undoes the changes that faults have left open. Returns the problem, or null. */

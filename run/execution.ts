@@ -3,7 +3,7 @@
 import type { NodeDecisions, Violation } from "../checker/index.js";
 import { DescriptionError, type Cluster, type Driver, type NodeName, type Runtime } from "../cluster/index.js";
 import { createRandom, messageOf, Recorder } from "../history/index.js";
-import { createExecutor, kindsWith, limitsOf, type Executor, type HealReport } from "../nemesis/index.js";
+import { createExecutor, kindsWith, limitsOf, type Executor, type ExecutorRun, type HealReport } from "../nemesis/index.js";
 import type { WorkloadRun } from "../workloads/index.js";
 import { historyHeader } from "./cluster-records.js";
 import { DecisionCollector } from "./collect-decisions.js";
@@ -18,7 +18,6 @@ import { realRuntime } from "./real/runtime.js";
 import { Recording } from "./recording.js";
 import { RunLoop } from "./run-loop.js";
 import type { RunFolder } from "./run.js";
-import { swarmOf } from "./simulated/swarm-of.js";
 import { StatusWatch } from "./status-watch.js";
 import type { PreparedTest } from "./test.js";
 import { watchRun } from "./watch-run.js";
@@ -49,7 +48,7 @@ export class Execution {
   readonly #patient: number;
   #decisions: readonly NodeDecisions[] = [];
   #run: WorkloadRun | null = null;
-  #executor: (Executor & { readonly carriedOut?: number; readonly skipped?: number }) | null = null;
+  #executor: Executor | null = null;
   #seenLive: Violation | null = null;
 
   constructor(
@@ -120,9 +119,9 @@ export class Execution {
       samples: this.#watch.samples,
       workload: this.#run,
       decisions: this.#decisions,
-      faults: this.#executor?.carriedOut ?? plan.nemesis.faults.length,
-      /** Faults of a swarm that found no target; `faults` does not count them. */
-      skippedFaults: this.#executor?.skipped ?? 0,
+      faults: this.#executor?.tally?.faults ?? plan.nemesis.faults.length,
+      /** Faults that found no target; `faults` does not count them. */
+      skippedFaults: this.#executor?.tally?.skipped ?? 0,
       checker: this.cluster.checker,
       seenLive: this.#seenLive,
       cutShort: recording.brokenOff,
@@ -265,7 +264,8 @@ export class Execution {
     const { in_flight_at_fault: inFlight, called_during_fault: leastCalled = 0 } = plan.floors;
     const load = { underWay: () => loop.operationsUnderWay, called: () => loop.counts.called, leastCalled };
     const { nowMs, delay } = this.#freeze ?? this.#runtime;
-    const options: Parameters<typeof createExecutor>[0] = {
+    const options: ExecutorRun = {
+      plan,
       cluster: this.#freeze?.guarded(this.cluster) ?? this.cluster,
       nowMs,
       delay,
@@ -276,10 +276,12 @@ export class Execution {
       groups: this.#watch.groups,
       leaderOf: this.#watch.leaderOf,
       record: (event) => this.#recording.record(event),
+      subscribe: (listener) => recorder.subscribe(listener),
+      askStatuses: () => this.cluster.nodes.forEach((node) => this.#watch.refresh(node)),
       clients: loop.clients,
       // A schedule without such floors keeps to its times: a script may count on them.
       ...(inFlight === undefined && leastCalled === 0 ? {} : { load }),
     };
-    return swarmOf(this.input, options, recorder, this.#watch) ?? createExecutor(options);
+    return this.cluster.executor?.(options) ?? createExecutor(options);
   }
 }

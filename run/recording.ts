@@ -19,7 +19,7 @@ export class Recording {
   #diskFull: string | null = null;
 
   constructor(readonly note: (text: string) => void) {
-    // Every fault of a swarm waits on it.
+    // All faults may wait on it at once.
     setMaxListeners(0, this.stop.signal);
   }
 

@@ -20,6 +20,8 @@ import type {
   System,
   TeardownReport,
 } from "../cluster/index.js";
+import type { Executor, ExecutorRun } from "../nemesis/index.js";
+import { SwarmExecutor, swarmName } from "./swarm/swarm.js";
 import type { World } from "./world.js";
 
 const refusals: Refusals = {
@@ -168,14 +170,18 @@ export class SimulatedCluster implements Cluster {
     },
   };
 
+  executor(run: ExecutorRun): Executor | null {
+    return run.plan.nemesis.name === swarmName ? new SwarmExecutor(this.#world, this.system, run) : null;
+  }
+
   async healEverything(): Promise<void> {
     for (const { from, to } of this.#world.network.links)
       this.#world.heal({ from: this.#world.node(from).name, to: this.#world.node(to).name });
-    for (const name of this.nodes) {
-      const { state, machine } = this.#world.nodeNamed(name);
+    for (const { name, state, machine, lost } of this.#world.nodes) {
       machine.setClock(null);
+      this.#world.healDisk(name);
       if (state === "paused") this.#world.resume(name);
-      else if (state === "exited") this.#world.start(name);
+      else if (state === "exited" && lost === null) this.#world.start(name);
     }
   }
 

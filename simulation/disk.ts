@@ -93,6 +93,10 @@ export class SimulatedDisk {
     return this.usesFiles ? this.#durableWrites : (this.system.batchesOn?.(this.image) ?? 0);
   }
 
+  get hasBitsToFlip(): boolean {
+    return this.system.recoverDamaged !== undefined && this.batches >= 2 && this.#damage.length === 0;
+  }
+
   get busy(): boolean {
     return this.#underWay !== null;
   }
@@ -107,9 +111,8 @@ export class SimulatedDisk {
    * It spares the last batch, where damage would look like a torn tail.
    */
   flipBits(random: Random, bits: number): DiskDamage | null {
-    const count = this.batches;
-    if (this.system.recoverDamaged === undefined || count < 2 || this.#damage.length > 0) return null;
-    const damage = { batch: random.integer(0, count - 2), at: random.unit(), bits: Math.min(bits, sectorBits) };
+    if (!this.hasBitsToFlip) return null;
+    const damage = { batch: random.integer(0, this.batches - 2), at: random.unit(), bits: Math.min(bits, sectorBits) };
     this.#damage.push(damage);
     return damage;
   }

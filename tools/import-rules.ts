@@ -36,7 +36,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   workloads: { may: value("history", "checker", "cluster") },
   system: { may: value("history", "cluster") },
   toxiproxy: { may: value("cluster") },
-  simulation: { may: { ...value("history", "cluster"), ...type("checker") } },
+  simulation: { may: value("history", "checker", "cluster", "nemesis") },
   local: { may: value("cluster", "toxiproxy") },
   docker: { may: value("cluster", "toxiproxy") },
   campaign: { may: value(...allButCliAndBench) },

@@ -1,7 +1,7 @@
 // Varies a recorded run: redraws what its seed decided, and keeps what the user specified.
 import { isDeepStrictEqual } from "node:util";
 import { huntPlan, loadOf, usualLoad } from "../hunt/hunt-plan.js";
-import { swarmName } from "../../run/simulated/swarm.js";
+import { swarmName } from "../../simulation/index.js";
 import { noFloors, type Plan } from "../../run/plan.js";
 import type { System } from "../../cluster/index.js";
 import { backendNamed } from "../../plan/names.js";

@@ -2,7 +2,7 @@
 // random stream keeps the rest of the seed unchanged.
 import { createRandom } from "../../history/index.js";
 import type { BuiltInFault, Fault } from "../../nemesis/index.js";
-import { modes, type Trigger } from "../../run/simulated/triggers.js";
+import { modes, type Trigger } from "../../simulation/index.js";
 import { logUniform, timedUntil, type SwarmInput } from "./draw-swarm.js";
 
 const changeChance = 0.5;

@@ -1,6 +1,6 @@
 // Draws the triggers of a seed: faults that wait for an event of the protocol.
 import type { Random } from "../../history/index.js";
-import { modes, newFile, type Trigger } from "../../run/simulated/triggers.js";
+import { modes, newFile, type Trigger } from "../../simulation/index.js";
 import { logUniform } from "./draw-swarm.js";
 
 /** Draws triggers; most seeds have none. `names`: the protocol's messages, rare ones first. */

@@ -4,8 +4,7 @@ import type { JsonValue } from "../../history/index.js";
 import type { Fault } from "../../nemesis/index.js";
 import type { Plan } from "../../run/plan.js";
 import { listOption, parseOperations, type ListedOperation } from "../../run/listed-load.js";
-import { isConnectivity, parseScenes, type HandOverStep, type Scene } from "../../run/simulated/scenes.js";
-import { parseTriggers, type Trigger } from "../../run/simulated/triggers.js";
+import { isConnectivity, parseScenes, parseTriggers, type HandOverStep, type Scene, type Trigger } from "../../simulation/index.js";
 
 export interface ListIn<T> {
   of(plan: Plan): readonly T[];

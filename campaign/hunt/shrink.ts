@@ -8,8 +8,7 @@ import { isAsBad, type Verdict } from "../../checker/index.js";
 import type { DeterministicSystem, System } from "../../cluster/index.js";
 import type { Plan } from "../../run/plan.js";
 import { finalReadsOption, listOperations, type ListedOperation } from "../../run/listed-load.js";
-import { isConnectivity } from "../../run/simulated/scenes.js";
-import { settingsOption } from "../../simulation/index.js";
+import { isConnectivity, settingsOption } from "../../simulation/index.js";
 import { simulateAndJudge, type JudgedSimulation } from "../../plan/simulate-and-judge.js";
 import {
   faultsIn,

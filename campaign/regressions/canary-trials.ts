@@ -3,7 +3,7 @@ import { workloadNamed } from "../../plan/names.js";
 import { canaryOf, lying } from "../../lies/canary.js";
 import { lieKinds, lieNames, whyNotApplicable, type LieName } from "../../lies/lies.js";
 import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
-import { swarmName } from "../../run/simulated/swarm.js";
+import { swarmName } from "../../simulation/index.js";
 import type { Plan } from "../../run/plan.js";
 import { huntPlan, type HuntBase } from "../hunt/hunt-plan.js";
 import type { Outcome, Trial } from "./trial.js";

@@ -2,13 +2,16 @@
 import { linkName, type GroupLayout, type NodeName } from "../../cluster/index.js";
 import { keysOf } from "../../checker/index.js";
 import type { HistoryEvent, JsonValue, Random } from "../../history/index.js";
-import { builtInKinds, definitionOf, type ClusterView } from "../../nemesis/index.js";
-import type { SimulatedNode, World, WorldSettings } from "../../simulation/index.js";
+import { builtInKinds, definitionOf } from "../../nemesis/index.js";
+import type { SimulatedNode } from "../node.js";
+import type { WorldSettings } from "../settings.js";
+import type { World } from "../world.js";
 import { isConnectivity, type ConnectivityScene, type HandOverScene, type HandOverStep, type Scene } from "./scenes.js";
-import { cutLinks, linksOf, strikeNode, type Strike } from "./strike.js";
+import { cutLinks, linksOf, openView, strikeNode, type Strike } from "./strike.js";
 
 /** Starts and records a fault. The returned function ends it. */
-export type Begin = (strike: Strike, cause: JsonValue) => () => void;
+export type Begin = (strike: Strike | null, cause: JsonValue) => Promise<End>;
+type End = () => Promise<void>;
 
 export interface ScenePlayerOptions {
   readonly world: World;
@@ -156,14 +159,15 @@ export class ScenePlayer {
   }
 
   async #connectivity(scene: ConnectivityScene, leader: NodeName, random: Random, signal: AbortSignal): Promise<void> {
-    const { world, begin } = this.options;
+    const { world, begin, groups } = this.options;
     const { group, mode } = scene;
     const times = { at_ms: Math.round(this.#nowMs), for_ms: Math.max(1, scene.for_ms), glitch: true };
     const spec = { ...times, kind: "partition", shape: scene.scene, mode, group, scope: "group" } as const;
-    const planned = definitionOf(spec, builtInKinds).plan(spec, this.#view(group, leader), random);
+    const view = { ...openView(world, groups()), leaders: new Map([[group, leader]]) };
+    const planned = definitionOf(spec, builtInKinds).plan(spec, view, random);
     if (planned.type === "void" || !("links" in planned.action)) return;
     const { links } = planned.action;
-    const ends: (() => void)[] = [];
+    const ends: End[] = [];
     let rest = links;
     if (scene.scene === "constrained-election") {
       const hub = this.#membersOf(group).find(
@@ -173,15 +177,15 @@ export class ScenePlayer {
         (from === leader && to === hub) || (from === hub && to === leader);
       rest = links.filter((link) => !touches(link));
       const why = "the one node that will hear a majority misses the log's end";
-      ends.push(begin(cutLinks(spec, mode, links.filter(touches)), cause(scene, why)));
+      ends.push(await begin(cutLinks(world, spec, links.filter(touches)), cause(scene, why)));
       await world.delay(scene.lag_ms, signal);
     }
     if (!signal.aborted) {
       const open = rest.filter((link) => world.link(link).cut === null);
-      ends.push(begin(cutLinks(spec, mode, open), cause(scene)));
+      ends.push(await begin(cutLinks(world, spec, open), cause(scene)));
       await this.#demandService(scene, new Set(links.map(linkName)), signal);
     }
-    for (const end of ends) end();
+    for (const end of ends) await end();
   }
 
   /** Checks that the group serves, as long as no other fault affects it. */
@@ -221,7 +225,7 @@ export class ScenePlayer {
 
   async #handOver(scene: HandOverScene, first: NodeName, random: Random, signal: AbortSignal): Promise<void> {
     const { world, endMs } = this.options;
-    let former: (() => void) | null = null;
+    let former: End | null = null;
     const releases: Promise<void>[] = [];
     for (const [at, step] of scene.steps.entries()) {
       if (signal.aborted || this.#nowMs >= endMs) break;
@@ -229,22 +233,22 @@ export class ScenePlayer {
       const leading = leaderAmong(members.filter((node) => !isStruck(world, node, members)));
       if (leading === null) break;
       if (scene.scene === "leads-twice" && at > 0 && leading.node.name === first) break;
-      if (step.overlap_ms === 0) former?.();
+      if (step.overlap_ms === 0) await former?.();
       else if (former !== null) releases.push(world.delay(step.overlap_ms, signal).then(former));
-      former = this.#strike(scene, step, leading.node, members, random);
+      former = await this.#strike(scene, step, leading.node, members, random);
       await this.#newDecisions(scene, step, leading.decided, members, signal);
     }
     await Promise.all(releases);
-    former?.();
+    await former?.();
   }
 
-  #strike(
+  async #strike(
     scene: HandOverScene,
     step: HandOverStep,
     leader: SimulatedNode,
     members: readonly SimulatedNode[],
     random: Random,
-  ): (() => void) | null {
+  ): Promise<End | null> {
     const { world, begin } = this.options;
     const followers = members.filter((node) => node !== leader && node.state === "running");
     if (followers.length === 0) return null;
@@ -252,7 +256,7 @@ export class ScenePlayer {
     const names = members.map((member) => member.name);
     const links = linksOf(name, names).filter((link) => world.link(link).cut === null);
     const place = { nowMs: this.#nowMs, forMs: Math.max(1, scene.for_ms), group: scene.group, links };
-    return begin(strikeNode(name, step, place), cause(scene, `strikes the ${step.strikes}`));
+    return begin(strikeNode(world, name, step, place), cause(scene, `strikes the ${step.strikes}`));
   }
 
   /** Waits until a reachable leader has decided more, or the step times out. */
@@ -272,16 +276,6 @@ export class ScenePlayer {
     }
   }
 
-  #view(group: number, leader: NodeName): ClusterView {
-    const { world, groups } = this.options;
-    return {
-      nodes: world.names,
-      groups: groups(),
-      leaders: new Map([[group, leader]]),
-      processes: new Map(world.names.map((name) => [name, "running" as const])),
-      busyLinks: new Set(),
-    };
-  }
 }
 
 /** Not running, or all of its links to the others are cut. */
