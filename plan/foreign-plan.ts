@@ -9,8 +9,7 @@ import { UsageError } from "../run/exit-code.js";
 import { planFileOf } from "./plan-file.js";
 import type { Plan } from "../run/plan.js";
 import { listOption, parseOperations } from "../run/listed-load.js";
-import { parseScenes } from "../run/simulated/scenes.js";
-import { parseTriggers } from "../run/simulated/triggers.js";
+import { parseScenes, parseTriggers } from "../simulation/index.js";
 import { planSchema } from "../run/stored-runs/run-files.js";
 import { isPath } from "./systems.js";
 

@@ -50,6 +50,7 @@ const isChange = ({ kind }: Fault): boolean => kind.startsWith("member-");
 export class SwarmExecutor implements Executor {
   readonly tally = { faults: 0, skipped: 0 };
   readonly #open = new Set<OpenFault>();
+  readonly #stillOn: string[] = [];
   readonly #planner: Planner;
   readonly #control: NodeControl;
   readonly #patience = {
@@ -227,6 +228,8 @@ export class SwarmExecutor implements Executor {
   async #step(open: OpenFault, step: "begin" | "end"): Promise<boolean> {
     const { confirmed, evidence } = await this.#see(open, step, open.action[step](this.options.cluster, this.#control));
     if (!confirmed && isChange(open.spec) && this.#loading !== null) return false;
+    if (step === "end" && !confirmed && "watchOn" in open.action && open.action.outlastsFinalHeal === true)
+      this.#stillOn.push(`${unseen(open)}, and may still be on: ${JSON.stringify(evidence)}`);
     if (step === "end") this.#open.delete(open);
     else if (confirmed) open.stage = "confirmed-on";
     this.#record(open, !confirmed ? "unconfirmed" : step === "end" ? "confirmed-off" : "confirmed-on", evidence);
@@ -279,12 +282,12 @@ export class SwarmExecutor implements Executor {
     this.#loading = null;
     await this.options.cluster.healEverything();
     const dead = this.world.nodes.filter((node) => !node.alive && node.lost === null);
-    const unseen = [...this.#open].map(async (open) => {
+    const left = [...this.#open].map(async (open) => {
       const isOn = open.stage !== "requested" || !isChange(open.spec) || (await this.#step(open, "begin"));
-      return isOn && (await this.#end(open)) ? [] : [`fault ${open.fault} (${open.spec.kind}) was not seen to end`];
+      return isOn && (await this.#end(open)) ? [] : [unseen(open)];
     });
-    const problems = [...dead.map(({ name }) => `${name} cannot be started`), ...(await Promise.all(unseen)).flat()];
+    const problems = [...dead.map(({ name }) => `${name} cannot be started`), ...(await Promise.all(left)).flat()];
     this.#open.clear();
-    return { healed: problems.length === 0, problems, linksHealed: true, refused: [] };
+    return { healed: problems.length === 0, problems, linksHealed: true, refused: [], stillOn: this.#stillOn };
   }
 }
