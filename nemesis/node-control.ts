@@ -25,19 +25,19 @@ export interface NodeControlOptions extends Patience, Pick<ExecutorLimits, "stop
 
 export class NodeControl {
   readonly #options: NodeControlOptions;
-  readonly #cluster: Cluster;
+  protected readonly cluster: Cluster;
   /** Nodes whose disks were damaged, and how: they may be refused for good. */
   readonly damaged = new Map<NodeName, DiskDamage>();
   readonly members = new MemberChanges({
-    statuses: () => statusesOf(this.#cluster),
-    ask: (...words) => partOf(this.#cluster, "members").change(...words),
+    statuses: () => statusesOf(this.cluster),
+    ask: (...words) => partOf(this.cluster, "members").change(...words),
     renew: (node) => this.#renew(node),
     wait: (ms) => this.wait(ms),
   });
 
   constructor(options: NodeControlOptions) {
     this.#options = options;
-    this.#cluster = options.cluster;
+    this.cluster = options.cluster;
   }
 
   clients(): ClientControl {
@@ -47,24 +47,24 @@ export class NodeControl {
   }
 
   stop(node: NodeName, how: "kill" | "terminate"): Promise<void> {
-    return how === "kill" ? this.#cluster.processes.kill(node) : this.#cluster.processes.terminate(node);
+    return how === "kill" ? this.cluster.processes.kill(node) : this.cluster.processes.terminate(node);
   }
 
   async restart(node: NodeName, how: "kill" | "terminate"): Promise<void> {
     await this.stop(node, how);
     if (!(await this.until(node, "exited", how === "terminate" ? this.#options.stopMs : 0)))
       throw new Error(`${node} did not end, so it was not started again`);
-    await this.#cluster.processes.start(node);
+    await this.cluster.processes.start(node);
   }
 
   async #renew(node: NodeName): Promise<void> {
-    const { state } = await this.#cluster.processes.observe(node);
+    const { state } = await this.cluster.processes.observe(node);
     if (state === "running" || state === "paused") {
-      await this.#cluster.processes.kill(node);
+      await this.cluster.processes.kill(node);
       if (!(await this.until(node, "exited"))) throw new Error(`${node} did not end, so its disk was not touched`);
     }
-    await partOf(this.#cluster, "disks").wipe(node, true);
-    await this.#cluster.processes.start(node);
+    await partOf(this.cluster, "disks").wipe(node, true);
+    await this.cluster.processes.start(node);
   }
 
   /** Works on changes of members, and returns the evidence. Throws if one stays open. */
@@ -84,8 +84,8 @@ export class NodeControl {
 
   /** An action that was cut short may have left its node running. */
   async startIfDown(node: NodeName): Promise<void> {
-    const { state } = await this.#cluster.processes.observe(node);
-    if (state === "exited" || state === "never-started") await this.#cluster.processes.start(node);
+    const { state } = await this.cluster.processes.observe(node);
+    if (state === "exited" || state === "never-started") await this.cluster.processes.start(node);
   }
 
   wait(ms: number): Promise<void> {
@@ -111,7 +111,7 @@ export class NodeControl {
   async until(node: NodeName, state: "exited" | "paused", patienceMs = 0): Promise<boolean> {
     const giveUpMs = this.#options.nowMs() + Math.max(callTimeoutMs / 2, patienceMs);
     for (;;) {
-      if ((await this.#cluster.processes.observe(node)).state === state) return true;
+      if ((await this.cluster.processes.observe(node)).state === state) return true;
       if (this.#options.nowMs() >= giveUpMs) return false;
       await this.wait(this.#options.pollMs);
     }
@@ -134,7 +134,7 @@ export class NodeControl {
         nodes.some((one) => members.includes(one) && (leader === undefined || leader === one)),
       );
     for (let giveUpMs = nowMs() + bootMs + resolveMs; nowMs() < giveUpMs; await this.wait(statusPollMs)) {
-      const asked = nodes.map((node) => this.#cluster.status(node, AbortSignal.timeout(statusTimeoutMs)));
+      const asked = nodes.map((node) => this.cluster.status(node, AbortSignal.timeout(statusTimeoutMs)));
       const statuses = await Promise.all(asked).catch(() => null);
       if (statuses?.every(({ ready }) => ready) !== true) continue;
       // The new leader gets a moment to write under its ballot.
@@ -144,12 +144,12 @@ export class NodeControl {
   }
 
   async whilePaused<T>(node: NodeName, act: () => Promise<T>): Promise<T> {
-    await this.#cluster.processes.pause(node);
+    await this.cluster.processes.pause(node);
     try {
       if (!(await this.until(node, "paused"))) throw new Error(`${node} did not pause`);
       return await act();
     } finally {
-      await this.#cluster.processes.resume(node);
+      await this.cluster.processes.resume(node);
     }
   }
 }

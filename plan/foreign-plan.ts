@@ -3,13 +3,12 @@
 import * as v from "valibot";
 import { messageOf } from "../history/index.js";
 import { parseFaults } from "../nemesis/index.js";
-import { parseSettings, settingsOption } from "../simulation/index.js";
+import { parseScenes, parseSettings, parseTriggers, settingsOption } from "../simulation/index.js";
 import { bugOf } from "../system/index.js";
 import { UsageError } from "../run/exit-code.js";
 import { planFileOf } from "./plan-file.js";
 import type { Plan } from "../run/plan.js";
 import { listOption, parseOperations } from "../run/listed-load.js";
-import { parseScenes, parseTriggers } from "../simulation/index.js";
 import { planSchema } from "../run/stored-runs/run-files.js";
 import { isPath } from "./systems.js";
 

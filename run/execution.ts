@@ -3,7 +3,14 @@
 import type { NodeDecisions, Violation } from "../checker/index.js";
 import { DescriptionError, type Cluster, type Driver, type NodeName, type Runtime } from "../cluster/index.js";
 import { createRandom, messageOf, Recorder } from "../history/index.js";
-import { createExecutor, kindsWith, limitsOf, type Executor, type ExecutorRun, type HealReport } from "../nemesis/index.js";
+import {
+  createExecutor,
+  kindsWith,
+  limitsOf,
+  type Executor,
+  type ExecutorRun,
+  type HealReport,
+} from "../nemesis/index.js";
 import type { WorkloadRun } from "../workloads/index.js";
 import { historyHeader } from "./cluster-records.js";
 import { DecisionCollector } from "./collect-decisions.js";

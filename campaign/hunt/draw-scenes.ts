@@ -1,6 +1,16 @@
 // Draws the scenes of a seed. Every hunt draws from the same set with the same weights.
 import type { Random } from "../../history/index.js";
-import { connectivityCases, modes, scenesMax, stepActions, struck, type ConnectivityScene, type HandOverScene, type HandOverStep, type Scene } from "../../simulation/index.js";
+import {
+  connectivityCases,
+  modes,
+  scenesMax,
+  stepActions,
+  struck,
+  type ConnectivityScene,
+  type HandOverScene,
+  type HandOverStep,
+  type Scene,
+} from "../../simulation/index.js";
 
 export interface SceneInput {
   readonly groups: number;

@@ -4,7 +4,14 @@ import type { JsonValue } from "../../history/index.js";
 import type { Fault } from "../../nemesis/index.js";
 import type { Plan } from "../../run/plan.js";
 import { listOption, parseOperations, type ListedOperation } from "../../run/listed-load.js";
-import { isConnectivity, parseScenes, parseTriggers, type HandOverStep, type Scene, type Trigger } from "../../simulation/index.js";
+import {
+  isConnectivity,
+  parseScenes,
+  parseTriggers,
+  type HandOverStep,
+  type Scene,
+  type Trigger,
+} from "../../simulation/index.js";
 
 export interface ListIn<T> {
   of(plan: Plan): readonly T[];

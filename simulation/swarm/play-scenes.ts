@@ -275,7 +275,6 @@ export class ScenePlayer {
       if (leading !== null && leading.decided >= before + step.decides) return;
     }
   }
-
 }
 
 /** Not running, or all of its links to the others are cut. */

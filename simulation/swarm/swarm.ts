@@ -47,6 +47,15 @@ const never = new AbortController().signal;
 /** Unlike the other faults, a change of members takes time, and may have to wait for the final heal. */
 const isChange = ({ kind }: Fault): boolean => kind.startsWith("member-");
 
+const unseen = ({ fault, spec }: OpenFault): string => `fault ${fault} (${spec.kind}) was not seen to end`;
+
+/** A world acts at once, so one node is back before the next one stops. */
+class WorldControl extends NodeControl {
+  override async restart(node: NodeName, how: "kill" | "terminate"): Promise<void> {
+    await Promise.all([this.stop(node, how), this.cluster.processes.start(node)]);
+  }
+}
+
 export class SwarmExecutor implements Executor {
   readonly tally = { faults: 0, skipped: 0 };
   readonly #open = new Set<OpenFault>();
@@ -70,7 +79,7 @@ export class SwarmExecutor implements Executor {
     const { cluster, kinds, random } = options;
     this.#planner = new Planner(kinds, random);
     const deadline = () => this.#deadline();
-    this.#control = new NodeControl({ cluster, clients: null, ...defaultExecutorLimits, ...this.#patience, deadline });
+    this.#control = new WorldControl({ cluster, clients: null, ...defaultExecutorLimits, ...this.#patience, deadline });
   }
 
   active(): readonly ActiveFault[] {
@@ -244,7 +253,8 @@ export class SwarmExecutor implements Executor {
     } catch (error) {
       if (!(isOwn || isChange(spec) || error instanceof ClusterError)) throw error;
       // Another fault may have started or resumed a node already, and that is no failure.
-      if (isOwn || isChange(spec) || step === "begin") return { confirmed: false, evidence: { error: messageOf(error) } };
+      if (isOwn || isChange(spec) || step === "begin")
+        return { confirmed: false, evidence: { error: messageOf(error) } };
     }
     if (!isOwn) return { confirmed: true, evidence: this.#stateOf(action) };
     // The world does not show a user's fault.
