@@ -17,7 +17,7 @@ const [text, number] = [v.string(), v.number()];
 const staleness = v.object({ bins: v.array(v.object({ told: number, caught: number })) });
 
 /** The fields of a run's verdict or output that summaries rely on. */
-export const runSchema = <Fields extends v.ObjectEntries>(more: Fields) =>
+export const runSchema = (more: v.ObjectEntries): v.GenericSchema =>
   v.pipe(
     v.looseObject({
       valid: v.optional(validitySchema),
@@ -63,7 +63,7 @@ function* linesOf(path: string): Generator<Line> {
     const { success, output } = v.safeParse(v.pipe(text, v.parseJson()), line);
     const hint = "delete that line; --resume then repeats what it recorded";
     if (!success || !v.is(lineSchema, output)) throw new DamagedFile(path, `is damaged in line ${at + 1}`, hint);
-    yield output as unknown as Line;
+    yield output as Line;
   }
 }
 
