@@ -24,7 +24,7 @@ export { runsAsked, summarise, summaryOfFolders, type Summary, type SummaryRow }
 export { summaryPage } from "./record/summary-page.js";
 export { confidenceLines, figuresLine, sentenceOf } from "./record/summary-text.js";
 export { waitForJob } from "./record/wait-for-job.js";
-export { canaryLines, type CanarySummary } from "./record/canary-summary.js";
+export { canaryLines } from "./record/canary-summary.js";
 export { canaryOf } from "../lies/canary.js";
 export { canaryOfCells } from "./many-runs/canary-campaign.js";
 export { junitOf, sarifOf } from "./regressions/ci-files.js";

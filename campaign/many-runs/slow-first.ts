@@ -2,6 +2,7 @@
 // and no slow run starts when all other workers are done. Every worker computes the same deal.
 import { parseDuration } from "../../run/duration.js";
 import { isInShard, type Shard } from "../record/shards.js";
+import { isVirtualBackend } from "../../plan/names.js";
 import { knobByName } from "../../plan/run-flags.js";
 import type { Campaign } from "./campaign-file.js";
 import type { Cell } from "../record/header.js";
@@ -11,18 +12,17 @@ type Words = Readonly<Record<string, string>>;
 
 /** Rough costs of a run: its start and end, and each millisecond of its load. */
 const costs = {
-  simulation: { fixedMs: 1000, perMs: 0.03 },
-  local: { fixedMs: 5000, perMs: 1 },
-  docker: { fixedMs: 15_000, perMs: 1 },
+  virtual: { fixedMs: 1000, perMs: 0.03 },
+  real: { fixedMs: 10_000, perMs: 1 },
 };
 
-/** About how long a run takes, from its cluster and its time limit. */
+/** About how long a run takes, from its clock and its time limit. */
 export function estimatedRunMs(plans: Campaign["plans"], cell: Cell, words: Words = {}): number {
   const plan = plans[cell.entry ?? 0] ?? {};
   const limit = words["timeLimit"] ?? plan["time_limit_ms"] ?? knobByName("time_limit_ms").usual;
   const limitMs = typeof limit === "string" ? parseDuration(limit, "time_limit_ms") : Number(limit);
   const on = cell.on ?? words["on"] ?? plan["on"];
-  const { fixedMs, perMs } = on === "simulation" || on === "docker" ? costs[on] : costs.local;
+  const { fixedMs, perMs } = typeof on === "string" && isVirtualBackend(on) ? costs.virtual : costs.real;
   return fixedMs + perMs * limitMs;
 }
 

@@ -10,7 +10,7 @@ import type { BatchFolder } from "./folder.js";
 import { cellOf, cellTitle, isJob, isLie, runsOf, shardsOf, type Cell } from "./header.js";
 import { tallyOf } from "./record.js";
 import { timeIsUp } from "./session.js";
-import { shardSize } from "./shards.js";
+import { allShards, shardSize } from "./shards.js";
 import type { Tally } from "./tally.js";
 
 type KnownFields = { readonly [K in keyof RunSummary as string extends K ? never : K]?: RunSummary[K] };
@@ -62,15 +62,17 @@ function rowOf(tally: Tally, run: number): SummaryRow {
 function missingShardsOf(tally: Tally): readonly number[] {
   const { header, shard } = tally;
   if (header.shards === null) return [];
-  const shardOf = shardsOf(header);
-  const endsEarly = header.work.kind === "hunt" && !header.work.keep_going;
-  const [missing, ended] = [new Set<number>(), new Set<number>()];
-  for (const run of runsOf(header, shard)) {
-    const { last, final } = tally.state(run);
-    if (last === null || (isLie(header, run) && !final)) missing.add(shardOf(run));
-    else if (endsEarly && last.exit_code === exitCodes.violation) ended.add(shardOf(run));
-  }
-  return [...missing].filter((index) => !ended.has(index)).toSorted((one, other) => one - other);
+  const { work, shards: of } = header;
+  const violations = tally.listed().filter((run) => tally.state(run).last?.exit_code === exitCodes.violation);
+  const ended = new Set(work.kind === "hunt" && !work.keep_going ? violations.map(shardsOf(header)) : []);
+  const lacksRun = (index: number): boolean => {
+    for (const run of runsOf(header, { index, of })) {
+      const { last, final } = tally.state(run);
+      if (last === null || (isLie(header, run) && !final)) return true;
+    }
+    return false;
+  };
+  return (shard === null ? allShards(of) : [shard.index]).filter((index) => !ended.has(index) && lacksRun(index));
 }
 
 function canaryOf(tally: Tally) {
