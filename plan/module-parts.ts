@@ -24,20 +24,20 @@ export async function systemOfModule(path: string): Promise<SystemWithParts> {
 
 function withParts(file: string, exported: Readonly<Record<string, unknown>>): SystemWithParts {
   /** One of the `methods` tells a part from other values. */
-  const listOf = <Part>(name: string, ...methods: readonly string[]): readonly Part[] => {
+  const listOf = (name: string, ...methods: readonly string[]): readonly unknown[] => {
     const list = exported[name] ?? [];
     if (!Array.isArray(list)) throw new Error(`its export "${name}" is not a list`);
     const at = list.findIndex((one) =>
       methods.every((method) => typeof Reflect.get(Object(one), method) !== "function"),
     );
     if (at !== -1) throw new Error(`${name}[${at}] has no function "${methods[0]}"`);
-    return list as readonly Part[];
+    return list;
   };
   const { default: given } = exported;
   if (typeof given !== "object" || given === null || !("deterministic" in given || "launch" in given))
     throw new Error("its default export is not a system");
   const loaded = systemOf(file, given as System);
-  const workloads = listOf<Workload | WorkloadDefinition>("workloads", "begin", "create").map((one) =>
+  const workloads = (listOf("workloads", "begin", "create") as readonly (Workload | WorkloadDefinition)[]).map((one) =>
     workloadOf(file, one),
   );
   const system = {
@@ -45,8 +45,8 @@ function withParts(file: string, exported: Readonly<Record<string, unknown>>): S
     // Plans identify the module by its path, and its version by its content.
     name: file,
     buildHash: loaded.buildHash ?? sha256Of(file),
-    faults: [...(loaded.faults ?? []), ...listOf<FaultDefinition>("faults", "plan")],
-    parts: { workloads, backends: listOf<Backend>("backends", "create") },
+    faults: [...(loaded.faults ?? []), ...(listOf("faults", "plan") as readonly FaultDefinition[])],
+    parts: { workloads, backends: listOf("backends", "create") as readonly Backend[] },
   };
   // A stored plan must mean one value by each name.
   kindsWith(system.faults);

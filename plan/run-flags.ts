@@ -149,6 +149,6 @@ export const schemaOf = ({ type }: Knob) => v.pipe(v.unknown(), v.transform(type
 /** Throws UsageError that begins with `what`. */
 export function parseKnob<Name extends KnobName>(wanted: Name, given: unknown, what: string): ValueOf<Name> {
   const read = v.safeParse(schemaOf(knobByName(wanted)), given);
-  if (read.success) return read.output as ValueOf<Name>;
+  if (read.success) return read.output;
   throw new UsageError(`${what}: ${read.issues[0].message}`);
 }
