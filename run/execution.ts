@@ -200,23 +200,16 @@ export class Execution {
       groups: this.#watch.groups,
       statusOf: this.#watch.statusOf,
       recorder,
-      record: (record) => recording.record(record),
+      recording,
       loop,
       run,
       ...(this.#patient === 0 ? {} : { beside: (over: AbortSignal) => runPatientClients(patients, over) }),
       nemesis,
       nowNs: () => driver.now(),
-      pause: (ms) => runtime.delay(ms, new AbortController().signal),
-      noMoreFaults: recording.stop.signal,
-      noMoreLoad: recording.stopLoad.signal,
-      // After a violation, the final reads still show which conflicting value survived.
-      isBrokenOff: () => recording.brokenOff !== null,
-      isDecided: () => recording.decided.signal.aborted,
+      runtime,
       interrupted: AbortSignal.any([signal, recording.decided.signal]),
-      failed: (error) => recording.cutByError(error),
       ...(freeze === null ? {} : { faultsOver: () => freeze.done() }),
       healed: (report) => this.#healed(report),
-      loadOver: () => runtime.loadOver?.(),
     }).finally(stopWatching);
     if (end === null) return;
     if (!end.caughtUp) recording.note("a replica did not catch up with its group");

@@ -2,9 +2,10 @@
 import { expect, test } from "vitest";
 import { eventually } from "../test/testing/clock.js";
 import { performPhases, type PhasesOptions } from "./phases.js";
+import { Recording } from "./recording.js";
 
 /** Starts the phases of a run without faults. Its load ends only when it is told to. */
-function start(noMoreFaults: AbortSignal) {
+function start(recording: Recording) {
   const load: { signal?: AbortSignal; keepGoing?: () => boolean } = {};
   const drive: PhasesOptions["loop"]["drive"] = (_, signal, keepGoing) => {
     // Only the load has `keepGoing`; the final reads end at once.
@@ -20,30 +21,26 @@ function start(noMoreFaults: AbortSignal) {
     groups: () => [],
     statusOf: () => null,
     recorder: { subscribe: () => () => undefined },
-    record: () => undefined,
+    recording,
     loop: { drive },
     run: { load: { droppedArrivals: () => 0 }, finalReads: () => ({}) },
     nemesis: { run: () => Promise.resolve(), finalHeal: () => Promise.resolve({ healed: true }) },
     nowNs: () => 0,
-    pause: () => Promise.resolve(),
-    noMoreFaults,
-    noMoreLoad: never,
-    isBrokenOff: () => false,
+    runtime: { delay: () => Promise.resolve() },
     interrupted: never,
-    failed: () => undefined,
     healed: () => new Set(),
-    loadOver: () => undefined,
   } as unknown as PhasesOptions);
   return { load, done };
 }
 
 test.each(["before", "after"])("a violation %s the system has settled ends the load", async (when) => {
-  const violation = new AbortController();
-  if (when === "before") violation.abort();
-  const { load, done } = start(violation.signal);
+  const recording = new Recording(() => undefined);
+  const violate = (): void => recording.cut({ reason: "a violation was seen", cause: "violation" });
+  if (when === "before") violate();
+  const { load, done } = start(recording);
   await eventually(() => load.keepGoing?.() === false);
   expect(load.signal?.aborted).toBe(when === "before");
-  violation.abort();
+  violate();
   expect(load.signal?.aborted).toBe(true);
   expect(await done).toEqual({ groups: [], caughtUp: true });
 });

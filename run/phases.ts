@@ -1,10 +1,11 @@
 // The phases of every run: load with faults, final heal, settling, and final reads.
-import type { GroupLayout, GroupStatus, NodeName, System } from "../cluster/index.js";
+import type { GroupLayout, GroupStatus, NodeName, Runtime, System } from "../cluster/index.js";
 import type { Recorder } from "../history/index.js";
 import type { HealReport, Executor } from "../nemesis/index.js";
 import type { WorkloadRun } from "../workloads/index.js";
 import type { Plan } from "./plan.js";
 import { waitForCatchUp } from "./catch-up.js";
+import type { Recording } from "./recording.js";
 import type { RunLoop } from "./run-loop.js";
 import { Settling } from "./settling.js";
 
@@ -15,7 +16,8 @@ export interface PhasesOptions {
   readonly groups: () => readonly GroupLayout[];
   readonly statusOf: (node: NodeName, group: number) => Pick<GroupStatus, "decidedIndex" | "leader"> | null;
   readonly recorder: Pick<Recorder, "subscribe">;
-  readonly record: (record: Parameters<Recorder["record"]>[0]) => void;
+  /** Takes the records, and tells whether and why the run ends early. */
+  readonly recording: Recording;
   readonly loop: RunLoop;
   readonly run: WorkloadRun;
   /** Runs additional clients until the signal aborts. */
@@ -23,27 +25,17 @@ export interface PhasesOptions {
   readonly nemesis: Executor;
   /** The clock that stamps events. */
   readonly nowNs: () => number;
-  readonly pause: (ms: number) => Promise<void>;
-  /** No further fault begins, and the load ends as soon as the system has settled. */
-  readonly noMoreFaults: AbortSignal;
-  /** The load ends at once. */
-  readonly noMoreLoad: AbortSignal;
-  /** Whether an interrupt or a machine failure ended the run. Later behaviour is not judged. */
-  readonly isBrokenOff: () => boolean;
-  /** Whether a node's mistake has decided the verdict. The cluster is then only torn down. */
-  readonly isDecided?: () => boolean;
-  /** Ends the final reads too. */
+  readonly runtime: Pick<Runtime, "delay" | "loadOver">;
+  /** Ends the final reads. */
   readonly interrupted: AbortSignal;
-  /** Called if the load or the nemesis fails. It must stop the other one. */
-  readonly failed: (error: unknown) => void;
   /** The faults are over. Resolves when the final heal may begin. */
   readonly faultsOver?: () => Promise<void>;
   /** Called after the final heal. Returns the nodes that permanently refuse to serve. */
   readonly healed: (report: HealReport) => ReadonlySet<NodeName>;
-  readonly loadOver: () => void;
 }
 
 const lookEveryMs = 20;
+const pause = ({ runtime }: PhasesOptions): Promise<void> => runtime.delay(lookEveryMs, new AbortController().signal);
 const notNeeded: HealReport = { healed: true, problems: [], linksHealed: true, refused: [] };
 
 /** A slow load may not reach every node and group. After this time, unasked ones are ignored. */
@@ -57,7 +49,7 @@ const defaultAfterReturnMs = 10_000;
  * refusing nodes, and whether all replicas caught up.
  */
 export async function performPhases(options: PhasesOptions) {
-  const { recorder, record, loop, run, groups, statusOf, nowNs, pause, interrupted } = options;
+  const { recorder, recording, loop, run, groups, statusOf, nowNs, interrupted } = options;
   const settling = new Settling({
     nodes: options.nodes,
     groups,
@@ -70,10 +62,11 @@ export async function performPhases(options: PhasesOptions) {
   const nowMs = (): number => nowNs() / 1e6;
   const { sinceNs, refused } = await loadAndHeal(options, settling).finally(unsubscribe);
   const dropped = run.load.droppedArrivals();
-  if (dropped > 0) record({ type: "runner", what: "dropped-arrivals", detail: { count: dropped } });
-  options.loadOver();
-  if (options.isBrokenOff() || options.isDecided?.() === true) return null;
-  record({ type: "phase", phase: "final-read" });
+  if (dropped > 0) recording.record({ type: "runner", what: "dropped-arrivals", detail: { count: dropped } });
+  options.runtime.loadOver?.();
+  // After a violation, the final reads still show which conflicting value survived.
+  if (recording.brokenOff !== null || recording.decided.signal.aborted) return null;
+  recording.record({ type: "phase", phase: "final-read" });
   await loop.drive(run.finalReads(boundMs, notServing(options, refused)), interrupted);
   const left = groups().map(({ group, members }) => ({
     group,
@@ -84,7 +77,7 @@ export async function performPhases(options: PhasesOptions) {
     statusOf,
     boundMs: Math.max(0, sinceNs / 1e6 + boundMs - nowMs()),
     nowMs,
-    pause: () => pause(lookEveryMs),
+    pause: () => pause(options),
     signal: interrupted,
   });
   return { groups: left, caughtUp };
@@ -92,18 +85,19 @@ export async function performPhases(options: PhasesOptions) {
 
 /** Load and faults, the final heal, and the time that the system needs after it. */
 async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<Quiet> {
-  const { loop, run, nemesis, record, nowNs, noMoreFaults, noMoreLoad, failed } = options;
+  const { loop, run, nemesis, recording, nowNs } = options;
+  const [noMoreFaults, noMoreLoad] = [recording.stop.signal, recording.stopLoad.signal];
   const failures: unknown[] = [];
   const fail = (error: unknown): void => {
     failures.push(error);
-    failed(error);
+    recording.cutByError(error);
   };
   const ended = new AbortController();
   const endLoad = (): void => ended.abort();
   noMoreLoad.addEventListener("abort", endLoad, { once: true });
   if (noMoreLoad.aborted) endLoad();
   let [isOver, isLoaded] = [false, true];
-  record({ type: "phase", phase: "load" });
+  recording.record({ type: "phase", phase: "load" });
   const loading = loop
     .drive(run.load, ended.signal, () => !isOver)
     .catch(fail)
@@ -114,15 +108,15 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
   const beside = options.beside?.(besideOver.signal).catch(fail);
   await nemesis.run(noMoreFaults).catch(fail);
   await options.faultsOver?.();
-  record({ type: "phase", phase: "heal" });
+  recording.record({ type: "phase", phase: "heal" });
   // Never interrupt healing: it must not leave paused nodes or cut links.
-  const report = options.isDecided?.() === true ? notNeeded : await nemesis.finalHeal(new AbortController().signal);
+  const report = recording.decided.signal.aborted ? notNeeded : await nemesis.finalHeal(new AbortController().signal);
   const quiet = { sinceNs: nowNs(), refused: options.healed(report) };
   // The checkers demand no recovery of a run that was interrupted.
-  for (const detail of report.stillOn ?? []) record({ type: "runner", what: "interrupted", detail });
+  for (const detail of report.stillOn ?? []) recording.record({ type: "runner", what: "interrupted", detail });
   // Whatever was still broken is back only now.
   if (!report.healed) settling.returned(quiet.sinceNs);
-  record({ type: "phase", phase: "quiet" });
+  recording.record({ type: "phase", phase: "quiet" });
   if (options.system.owesRecovery !== false) await untilSettled(options, settling, quiet, () => isLoaded);
   isOver = true;
   // Most of the load may still lie ahead, so a later violation must end it too.
@@ -158,19 +152,23 @@ async function untilSettled(
   { sinceNs, refused }: Quiet,
   isLoaded: () => boolean,
 ): Promise<void> {
-  const { nowNs, pause, isBrokenOff, record, plan } = options;
+  const { nowNs, recording, plan } = options;
   for (;;) {
     const fromNs = settling.countsFromNs;
-    if (fromNs === null || isBrokenOff()) return;
+    if (fromNs === null || recording.brokenOff !== null) return;
     const sinceMs = (nowNs() - fromNs) / 1e6;
     const missing = settling.missing({ asked: sinceMs >= unaskedMs, without: notServing(options, refused) });
     const isWhole = missing.nodes.length === 0 && missing.groups.length === 0;
     if (sinceMs >= 0 && (isWhole || !isLoaded())) return;
     const waitedMs = nowNs() / 1e6 - Math.max(fromNs, sinceNs) / 1e6;
     if (waitedMs >= plan.recovery_bound_ms) {
-      record({ type: "runner", what: "not-settled", detail: { ...missing, waited_ms: Math.round(waitedMs) } });
+      recording.record({
+        type: "runner",
+        what: "not-settled",
+        detail: { ...missing, waited_ms: Math.round(waitedMs) },
+      });
       return;
     }
-    await pause(lookEveryMs);
+    await pause(options);
   }
 }

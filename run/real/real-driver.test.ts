@@ -1,6 +1,6 @@
 // Tests clients that connect eagerly or forget to stamp their calls.
 import { expect, test } from "vitest";
-import { nodeNames, type Client, type ClientReply, type NodeName, type System } from "../../cluster/index.js";
+import { nodeNames, type Client, type ClientReply, type NodeName } from "../../cluster/index.js";
 import { Recorder } from "../../history/index.js";
 import type { Generator } from "../../workloads/index.js";
 import { createRealDriver } from "./real-driver.js";
@@ -16,12 +16,7 @@ const answer: ClientReply = { outcome: "ok", output: null, error: null, attempts
 async function outcomesOf(count: number, connect: () => Promise<Client>): Promise<readonly string[]> {
   const header = { model: "cas-register", initial: null, keyed: true, plan: "p", run: "r", build: null, startedAt: "" };
   const recorder = new Recorder({ clock: () => 0, sink: null, header: { ...header, concurrency: 1 } });
-  const driver = createRealDriver({
-    system: { connect } as Partial<System> as System,
-    clientAddress: () => ({ host: "127.0.0.1", port: 1 }),
-    now: () => 0,
-    signal: new AbortController().signal,
-  });
+  const driver = createRealDriver(connect, () => 0);
   const loop = new RunLoop({ driver, recorder, nodes: [n1], concurrency: 1, operationTimeoutMs: 100 });
   const what = { thread: 0, function: "put", key: "k", input: 1, intendedMs: 0, phase: "load" as const };
   let asked = 0;

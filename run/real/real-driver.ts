@@ -1,14 +1,11 @@
 // The driver of real clusters: timers of the event loop, clients over sockets.
 import {
   invokeClient,
-  type Address,
   type Client,
   type Driver,
   type Invocation,
   type InvocationEvents,
-  type Messages,
   type NodeName,
-  type System,
 } from "../../cluster/index.js";
 import type { TimeNs } from "../../history/index.js";
 
@@ -16,17 +13,11 @@ export interface RealDriver extends Driver {
   close(): void;
 }
 
-export interface RealDriverOptions {
-  readonly system: System;
-  readonly clientAddress: (node: NodeName) => Address;
-  /** Replaces the system's clients. */
-  readonly connect?: Messages["clientOf"] | undefined;
-  readonly now: () => TimeNs;
-  readonly signal: AbortSignal;
-}
-
 /** Creates a driver with one client per thread. Clients connect on demand. */
-export function createRealDriver(options: RealDriverOptions): RealDriver {
+export function createRealDriver(
+  connect: (node: NodeName, thread: number) => Promise<Client>,
+  now: () => TimeNs,
+): RealDriver {
   const clients = new Map<number, Promise<Client>>();
   const timers = new Set<NodeJS.Timeout>();
   /** One controller per open operation. Closing the client aborts it. */
@@ -35,9 +26,7 @@ export function createRealDriver(options: RealDriverOptions): RealDriver {
   function clientOf(thread: number, node: NodeName): Promise<Client> {
     const existing = clients.get(thread);
     if (existing !== undefined) return existing;
-    const own = options.connect?.(node, thread);
-    const made =
-      own === undefined ? options.system.connect(options.clientAddress(node), options.signal) : Promise.resolve(own);
+    const made = connect(node, thread);
     clients.set(thread, made);
     // If connecting fails, the next operation tries again.
     made.catch(() => clients.get(thread) === made && clients.delete(thread));
@@ -55,9 +44,9 @@ export function createRealDriver(options: RealDriverOptions): RealDriver {
   }
 
   return {
-    now: options.now,
+    now,
     at(time, callback) {
-      const delayMs = Math.max(0, (time - options.now()) / 1e6);
+      const delayMs = Math.max(0, (time - now()) / 1e6);
       const timer = setTimeout(() => {
         timers.delete(timer);
         callback();

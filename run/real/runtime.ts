@@ -27,13 +27,11 @@ export function realRuntime(cluster: Cluster, system: System, directory: string,
   let clock = systemClock();
   let sampling = Promise.resolve();
   let lag: ReturnType<typeof recordLag> | null = null;
-  const driver = createRealDriver({
-    system,
-    clientAddress: (node) => cluster.clientAddress(node),
-    connect: messages?.clientOf.bind(messages),
-    now: () => clock(),
-    signal: new AbortController().signal,
-  });
+  const { signal: never } = new AbortController();
+  const driver = createRealDriver(
+    async (node, thread) => messages?.clientOf(node, thread) ?? system.connect(cluster.clientAddress(node), never),
+    () => clock(),
+  );
   return {
     nowMs: () => performance.now(),
     delay: delayWithTimer,

@@ -93,7 +93,7 @@ async function carryOut(
   const signal = AbortSignal.timeout(60_000);
   const header = { model: "cas-register", initial: null, keyed: true, plan: "p", run: "r", build: null, startedAt: "" };
   const recorder = new Recorder({ clock, sink: null, header: { ...header, concurrency: 6 } });
-  const real = createRealDriver({ system, clientAddress: (node) => cluster.clientAddress(node), now: clock, signal });
+  const real = createRealDriver((node) => system.connect(cluster.clientAddress(node), signal), clock);
   const driver = change(real);
   const loop = new RunLoop({ driver, recorder, nodes, concurrency: 6, operationTimeoutMs: 30_000 });
   const records: FaultRecord[] = [];
