@@ -8,10 +8,13 @@ import { campaignWork, huntWork, newRecord, newStore, resultOf } from "../campai
 import { BatchLive, besideEvents, draw, openEvents } from "./batch-live.js";
 import { createTerminal, type Terminal } from "./terminal.js";
 
-function campaignOf(
-  all: number,
-  { parallel = 1, leftMs = Infinity, work = campaignWork(all) as Tally["header"]["work"] } = {},
-) {
+interface Asked {
+  readonly parallel?: number;
+  readonly leftMs?: number;
+  readonly work?: Tally["header"]["work"];
+}
+
+function campaignOf(all: number, { parallel = 1, leftMs = Infinity, work = campaignWork(all) }: Asked = {}) {
   const tally = new Tally(newRecord(newStore(), work).header, null);
   const live = new BatchLive(tally, () => parallel, performance.now() + leftMs);
   const end = (title: string, code: 0 | 1 | 2): void => {
