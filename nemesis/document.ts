@@ -150,6 +150,7 @@ ${table(
 ${example}\`\`\`
 
 - The seed draws each of the \`fields\`: a whole number from \`{ min, max }\`, or a word from a list.
+- Each run gets it at least once. Minos refuses a load that is too short for that.
 - It strikes one member of a group. \`target: "leader"\`, or another [target](#targets) of a group, changes that.
 - \`start\` gets the cluster, the nodes and the fields. Minos then calls \`seenOn\` until it confirms, later \`heal\`,
   and then \`seenOff\` until it confirms. Both give \`true\`, \`false\` or \`{ confirmed, evidence }\`.

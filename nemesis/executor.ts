@@ -1,5 +1,6 @@
 // Executes a schedule on a cluster and confirms each step. The timetable decides when a fault
 // starts, `compile.ts` resolves its targets, and each action's watchers judge the evidence.
+import { setMaxListeners } from "node:events";
 import { linkName, type Cluster, type DirectedLink, type NodeName } from "../cluster/index.js";
 import { fieldOf, type FaultStage, type JsonValue } from "../history/index.js";
 import { bringBack } from "./bring-back.js";
@@ -22,7 +23,7 @@ import { delayWithTimer } from "./delay.js";
 import type { Fault } from "./faults/index.js";
 import { groupsDisturbed } from "./groups.js";
 import { bounded, createObserver, type Looks, type Observer, type Sample } from "./observe.js";
-import { createTimetable, type Timetable } from "./timetable.js";
+import { keepTimetable } from "./timetable.js";
 import { watchFlowing, type Sight, type Watcher } from "./watcher.js";
 import { watchUsed } from "./unused-links.js";
 import type { ClusterView } from "./view.js";
@@ -55,7 +56,6 @@ class ConfirmingExecutor implements Executor {
   readonly #delay: (ms: number, signal: AbortSignal) => Promise<void>;
   readonly #patience: Patience;
   readonly #observer: Observer;
-  readonly #timetable: Timetable;
   readonly #open = new Map<number, OpenFault>();
   /** Links that any fault has touched: each must deliver in the end. */
   readonly #touched = new Map<string, DirectedLink>();
@@ -64,9 +64,8 @@ class ConfirmingExecutor implements Executor {
   readonly #planner: Planner;
   /** A failed history write, or a bug. The schedule stops, faults are healed, `run` rejects. */
   #failure: Error | null = null;
-  #originMs = 0;
-  /** Ends the present wait of the schedule's loop. */
-  #wake: () => void = () => undefined;
+  /** Ends the waits of the schedule. */
+  readonly #stop = new AbortController();
 
   constructor(options: ExecutorOptions) {
     this.#options = options;
@@ -79,8 +78,6 @@ class ConfirmingExecutor implements Executor {
     this.#planner = new Planner(options.kinds, options.random);
     this.#patience = { nowMs: this.#nowMs, delay: this.#delay, pollMs: this.#limits.pollMs };
     this.#control = new NodeControl({ cluster: this.#cluster, clients, ...this.#limits, ...this.#patience });
-    const lanes = (fault: Fault) => groupsDisturbed(fault, options.groups());
-    this.#timetable = createTimetable(options.faults, lanes, this.#limits.gapMs);
   }
 
   active(): readonly ActiveFault[] {
@@ -93,46 +90,44 @@ class ConfirmingExecutor implements Executor {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    this.#originMs = this.#nowMs();
-    const tasks = new Set<Promise<void>>();
-    const start = (task: Promise<void>): void => {
-      const tracked = task
-        .catch((error: unknown) => void (this.#failure ??= asError(error)))
-        .finally(() => {
-          tasks.delete(tracked);
-          this.#wake();
-        });
-      tasks.add(tracked);
+    const { faults, groups } = this.#options;
+    const [originMs, stopped] = [this.#nowMs(), this.#stop.signal];
+    const nowMs = (): number => this.#nowMs() - originMs;
+    const sleepUntil = async (atMs: number): Promise<void> => {
+      while (!stopped.aborted && nowMs() < atMs) await this.#delay(atMs - nowMs(), stopped);
     };
-    const onAbort = (): void => this.#wake();
-    signal.addEventListener("abort", onAbort, { once: true });
-    while (this.#failure === null) {
-      if (signal.aborted) this.#timetable.stop();
-      const step = this.#timetable.next(this.#sinceStartMs());
-      if (step.type === "done") break;
-      if (step.type === "begin") start(this.#begin(step.fault, signal));
-      else if (step.type === "heal") start(this.#heal(step.fault, signal));
-      else await this.#sleep(step.untilMs);
-    }
-    signal.removeEventListener("abort", onAbort);
-    await Promise.all(tasks);
+    const pending = new Map(faults.entries());
+    const carryOut = async (spec: Fault, index: number): Promise<void> => {
+      if (stopped.aborted) return;
+      pending.delete(index);
+      const open = await this.#begin(spec, index, signal);
+      if (open?.stage === "confirmed-on") await sleepUntil(nowMs() + spec.for_ms);
+      if (open !== null) await this.#heal(open, signal);
+    };
+    const stop = (): void => this.#stop.abort();
+    // All faults of a schedule may wait on this signal at once.
+    setMaxListeners(0, stopped);
+    signal.addEventListener("abort", stop, { once: true });
+    if (signal.aborted) stop();
+    await keepTimetable(faults, {
+      groupsOf: (fault) => groupsDisturbed(fault, groups()),
+      gapMs: this.#limits.gapMs,
+      nowMs,
+      sleepUntil,
+      carryOut: (spec, index) => carryOut(spec, index).catch((error: unknown) => this.#fail(error)),
+    });
+    signal.removeEventListener("abort", stop);
     if (this.#failure !== null) {
       await Promise.all([...this.#open.values()].map((open) => this.#healOpen(open, signal)));
       throw this.#failure;
     }
-    for (const fault of this.#timetable.pending()) this.#recordVoid(fault, "load ended before it could start");
+    for (const [fault, spec] of pending)
+      this.#record({ fault, spec, targets: [] }, "void", { reason: "load ended before it could start" });
   }
 
-  #sinceStartMs(): number {
-    return this.#nowMs() - this.#originMs;
-  }
-
-  /** Sleeps until a time of the schedule, or until a task wakes the loop. */
-  async #sleep(untilMs: number | null): Promise<void> {
-    const waking = new AbortController();
-    this.#wake = () => waking.abort();
-    // Without a time only a task wakes the loop. The hour is just an upper bound.
-    await this.#delay(untilMs === null ? 3_600_000 : untilMs - this.#sinceStartMs(), waking.signal);
+  #fail(error: unknown): void {
+    this.#failure ??= asError(error);
+    this.#stop.abort();
   }
 
   #record(
@@ -146,32 +141,21 @@ class ConfirmingExecutor implements Executor {
       record({ type: "fault", fault, stage, kind: spec.kind, spec, targets, evidence, ...words });
     } catch (error) {
       // A failed write must not prevent healing, so `run` rejects only at its end.
-      this.#failure ??= asError(error);
+      this.#fail(error);
     }
   }
 
-  #recordVoid(fault: number, reason: string): void {
-    this.#record({ fault, spec: this.#fault(fault), targets: [] }, "void", { reason });
-  }
-
-  #fault(index: number): Fault {
-    const spec = this.#options.faults[index];
-    if (spec === undefined) throw new Error(`no fault ${index}`);
-    return spec;
-  }
-
-  /** Starts a due fault and waits for its confirmation. */
-  async #begin(index: number, signal: AbortSignal): Promise<void> {
-    const planned = await this.#resolve(index, signal);
+  /** Starts a due fault and waits for its confirmation. Null: it found no target. */
+  async #begin(spec: Fault, index: number, signal: AbortSignal): Promise<OpenFault | null> {
+    const planned = await this.#resolve(spec, index, signal);
     if (planned.type === "void") {
-      this.#recordVoid(index, planned.reason);
-      return this.#timetable.update({ type: "over", fault: index, nowMs: this.#sinceStartMs() });
+      this.#record({ fault: index, spec, targets: [] }, "void", { reason: planned.reason });
+      return null;
     }
     const { action, targets } = planned;
     const before = await this.#lookBefore(action, signal);
     await this.#untilLoad((load) => load.underWay() > 0, this.#limits.inFlightMs, signal);
-    const about = { fault: index, spec: this.#fault(index), targets, action, before };
-    const open: OpenFault = { ...about, stage: "requested", calledBefore: 0 };
+    const open: OpenFault = { fault: index, spec, targets, action, before, stage: "requested", calledBefore: 0 };
     this.#open.set(index, open);
     for (const link of linksOf(action)) this.#touched.set(linkName(link), link);
     this.#record(open, "requested", null);
@@ -187,18 +171,14 @@ class ConfirmingExecutor implements Executor {
     if (sight.confirmed) open.stage = "confirmed-on";
     open.calledBefore = this.#options.load?.called() ?? 0;
     this.#record(open, sight.confirmed ? "confirmed-on" : "unconfirmed", withProblem(problem, sight.evidence));
-    this.#timetable.update({
-      type: sight.confirmed ? "on" : "not-seen",
-      fault: index,
-      nowMs: this.#sinceStartMs(),
-    });
+    return open;
   }
 
   /** Plans a fault, and waits a bounded time for a missing target. */
-  async #resolve(index: number, signal: AbortSignal): Promise<PlannedFault> {
+  async #resolve(spec: Fault, index: number, signal: AbortSignal): Promise<PlannedFault> {
     const giveUpMs = this.#nowMs() + this.#limits.resolveMs;
     for (;;) {
-      const planned = this.#planner.plan(this.#fault(index), `fault ${index}`, await this.#view());
+      const planned = this.#planner.plan(spec, `fault ${index}`, await this.#view());
       if (planned.type === "planned" || !planned.transient || this.#nowMs() >= giveUpMs) return planned;
       if (signal.aborted) return { ...planned, reason: `load ended; ${planned.reason}` };
       await this.#delay(this.#limits.pollMs, signal);
@@ -269,22 +249,15 @@ class ConfirmingExecutor implements Executor {
   }
 
   /** Heals a fault and waits for its confirmation. */
-  async #heal(index: number, loading: AbortSignal): Promise<void> {
-    const open = this.#open.get(index);
-    if (open !== undefined) {
-      const { spec, stage, calledBefore, action } = open;
-      // If all clients wait for another group that is down, a short fault may see no calls, so
-      // prolong it. The faults of a series are short on purpose, and count as one.
-      if (stage === "confirmed-on" && spec.series === undefined)
-        await this.#untilLoad(
-          (load) => load.called() - calledBefore >= load.leastCalled,
-          this.#limits.prolongMs,
-          loading,
-        );
-      // Clients get no more answers if the load ended early.
-      await this.#healOpen(open, action.endsWithLoad === true ? loading : new AbortController().signal);
-    }
-    this.#timetable.update({ type: "over", fault: index, nowMs: this.#sinceStartMs() });
+  async #heal(open: OpenFault, loading: AbortSignal): Promise<void> {
+    const { spec, stage, calledBefore, action } = open;
+    const hasSeenCalls = (load: LoadWatch): boolean => load.called() - calledBefore >= load.leastCalled;
+    // If all clients wait for another group that is down, a short fault may see no calls, so
+    // prolong it. The faults of a series are short on purpose, and count as one.
+    if (stage === "confirmed-on" && spec.series === undefined)
+      await this.#untilLoad(hasSeenCalls, this.#limits.prolongMs, loading);
+    // Clients get no more answers if the load ended early.
+    await this.#healOpen(open, action.endsWithLoad === true ? loading : new AbortController().signal);
   }
 
   async #healOpen(open: OpenFault, signal: AbortSignal): Promise<string | null> {

@@ -22,7 +22,6 @@ export * from "./parse.js";
 export { presetFloors, unseatsLeader, type FloorsBeyond, type PresetFloor } from "./preset-floors.js";
 export { presetNames, presets, type PresetName } from "./presets.js";
 export { fitsFewElections } from "./schedule.js";
-export { createTimetable, type Timetable, type TimetableStep, type TimetableUpdate } from "./timetable.js";
 export { agreedLeader, type ClusterView } from "./view.js";
 export type { Sight } from "./watcher.js";
 export * from "./words.js";

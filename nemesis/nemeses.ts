@@ -1,8 +1,8 @@
 // A nemesis decides which faults a run gets, and when. The executor carries its schedule out.
-import { createRandom, messageOf, type JsonValue } from "../history/index.js";
+import { createRandom, messageOf, type JsonValue, type Random } from "../history/index.js";
 import { kindsOn, type Card } from "./cards.js";
 import { checkSchedule, type ScheduleLimits } from "./check-schedule.js";
-import { definitionOf, type Fault, type FaultDefinition } from "./faults/index.js";
+import { builtInKinds, definitionOf, type Fault, type FaultDefinition } from "./faults/index.js";
 import { parseFaults } from "./parse.js";
 import { unseatsLeader, type FloorsBeyond } from "./preset-floors.js";
 import { deckOfKinds, hasCard, keepsLeaders, presetNames, presets, type Preset } from "./presets.js";
@@ -55,7 +55,7 @@ export const schedule = (list: readonly JsonValue[], ...kinds: readonly FaultDef
 /**
  * A nemesis that draws faults from the run's seed. Give it one preset, as in `faults("standard")`, or
  * kinds of faults, as in `faults("kill", "partition", myFault)`; docs/faults.md lists both. `run`
- * refuses a kind that is unknown, or that the cluster cannot do, before anything starts.
+ * refuses a kind that is unknown or that the cluster cannot do, and a load too short for your own kinds.
  */
 export function faults(...asked: readonly (string | FaultDefinition)[]): Nemesis {
   const names = asked.map((one) => (typeof one === "string" ? one : one.kind));
@@ -73,36 +73,45 @@ export function faults(...asked: readonly (string | FaultDefinition)[]): Nemesis
     },
     draw(seed, limits) {
       demand(names, limits);
-      return dealSchedule(playable(deckOfKinds(names), limits), limits, createRandom(seed, "nemesis"));
+      // A run without the fault that its author is trying out must not pass for one with it.
+      const own = names.filter((kind) => !builtInKinds.has(kind));
+      const hasOwn = (drawn: Schedule): boolean => own.every((kind) => drawn.some((fault) => fault.kind === kind));
+      const deck = playable(deckOfKinds(names), limits);
+      const drawn = drawUntil(hasOwn, seed, (random) => dealSchedule(deck, limits, random));
+      if (hasOwn(drawn)) return drawn;
+      throw new Error(`a load of ${limits.timeLimitMs} ms has no room for ${own.join(", ")}: raise the time limit`);
     },
   };
 }
 
-const mostDraws = 20;
+const mostDraws = 200;
 
-function ofPreset(name: string, preset: Preset): Nemesis {
-  const { deck, marks = [], floorsBeyond } = preset;
-  const drawOnce = (limits: ScheduleLimits, seed: number, label: string): Schedule => {
-    const random = createRandom(seed, label);
+/** The first schedule of a seed that is good, or else its first one. */
+function drawUntil(isGood: (drawn: Schedule) => boolean, seed: number, draw: (random: Random) => Schedule): Schedule {
+  for (let attempt = 0; attempt < mostDraws; attempt += 1) {
+    const drawn = draw(createRandom(seed, attempt === 0 ? "nemesis" : `nemesis ${attempt}`));
+    if (isGood(drawn)) return drawn;
+  }
+  return draw(createRandom(seed, "nemesis"));
+}
+
+const ofPreset = (name: string, { deck, marks = [], deposes = false, floorsBeyond }: Preset): Nemesis => ({
+  name,
+  floorsBeyond,
+  draw(seed, limits) {
+    demand(marks, limits);
     const able = [...limits.kinds.values()].filter(({ kind }) => whyUnable(kind, limits) === null);
-    const cards = typeof deck === "function" ? deck(random.fork("features"), able) : deck;
     // A smaller group cannot lose a member, so it gets only faults that are asked for by name.
     const groups = limits.groups.filter(({ members }) => members.length >= 3);
-    return dealSchedule(playable(cards, limits), { ...limits, groups }, random);
-  };
-  const draw: Nemesis["draw"] = (seed, limits) => {
-    demand(marks, limits);
-    const first = drawOnce(limits, seed, "nemesis");
-    if (preset !== presets.standard || !fitsFewElections(limits)) return first;
     // A few cards may all leave the leader in its place, and such a run is too weak to be valid.
-    for (let attempt = 0; attempt < mostDraws; attempt += 1) {
-      const drawn = attempt === 0 ? first : drawOnce(limits, seed, `nemesis ${attempt}`);
-      if (drawn.some((fault) => unseatsLeader(fault, limits.kinds))) return drawn;
-    }
-    return first;
-  };
-  return { name, floorsBeyond, draw };
-}
+    const isStrong = (drawn: Schedule): boolean =>
+      !deposes || !fitsFewElections(limits) || drawn.some((fault) => unseatsLeader(fault, limits.kinds));
+    return drawUntil(isStrong, seed, (random) => {
+      const cards = typeof deck === "function" ? deck(random.fork("features"), able) : deck;
+      return dealSchedule(playable(cards, limits), { ...limits, groups }, random);
+    });
+  },
+});
 
 /** Why the cluster cannot run some mode of the kind; null if it can run all. */
 function whyUnable(kind: string, { kinds, capabilities }: ScheduleLimits): string | null {

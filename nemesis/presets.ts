@@ -14,6 +14,8 @@ export interface Preset {
   readonly deck: readonly Card[] | ((random: Random, able: readonly FaultDefinition[]) => readonly Card[]);
   /** It must not quietly go without these kinds, which set it apart. */
   readonly marks?: readonly string[];
+  /** Even if slow elections leave room for only a few faults, one of them deposes a leader. */
+  readonly deposes?: boolean;
   readonly floorsBeyond: FloorsBeyond;
 }
 
@@ -142,6 +144,7 @@ export const presets = {
     description:
       "Kills, pauses, partitions and latency. Long runs contain sequences around elections, such as a leader that misses two. A group loses its majority only for moments.",
     deck: [...cuts, ...stops, ...mixed],
+    deposes: true,
     floorsBeyond: {},
   },
   varied: {

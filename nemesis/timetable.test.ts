@@ -1,101 +1,75 @@
-// Tests when the timetable starts and heals faults, without a cluster or a clock.
+// Tests when faults begin, in virtual time and without a cluster.
 import { expect, test } from "vitest";
 import type { Fault } from "./faults/index.js";
-import { createTimetable } from "./timetable.js";
+import { groupsDisturbed } from "./groups.js";
+import { fourStages, never, setUp } from "./testing/fake-executor.js";
+import { createVirtualTime } from "./testing/virtual-time.js";
+import { keepTimetable } from "./timetable.js";
 
-const kill = (group: number, at_ms: number, for_ms = 1_000): Fault => ({
+const kill = (group: number | "random", at_ms: number, for_ms = 1_000): Fault => ({
   kind: "kill",
   target: { by: "leader", group },
   at_ms,
   for_ms,
 });
-const lane = (fault: Fault): ReadonlySet<number> | "all" =>
-  fault.kind === "kill" && fault.target.by === "leader" && typeof fault.target.group === "number"
-    ? new Set([fault.target.group])
-    : "all";
-const timetable = (...faults: readonly Fault[]) => createTimetable(faults, lane, 500);
 
-test("an empty schedule is done", () => {
-  expect(timetable().next(0)).toEqual({ type: "done" });
+const pause = (at_ms: number): Fault => ({ kind: "pause", target: { by: "leader", group: 0 }, at_ms, for_ms: 1_000 });
+
+/** When each fault begins, if the first one takes `lateMs` longer than planned. */
+async function beginnings(lateMs: number, ...faults: readonly Fault[]): Promise<readonly number[]> {
+  const { nowMs, delay, drive } = createVirtualTime();
+  const begun: number[] = [];
+  const kept = keepTimetable(faults, {
+    groupsOf: (fault) => groupsDisturbed(fault, []),
+    gapMs: 500,
+    nowMs,
+    sleepUntil: (atMs) => delay(atMs - nowMs(), never),
+    carryOut({ for_ms }, index) {
+      begun[index] = nowMs();
+      return delay(for_ms + (index === 0 ? lateMs : 0), never);
+    },
+  });
+  await drive(kept);
+  return begun;
+}
+
+test("an empty schedule is done", async () => {
+  expect(await beginnings(0)).toEqual([]);
 });
 
-test("a fault begins on time, and its length counts from its confirmation", () => {
-  const table = timetable(kill(0, 100));
-  expect(table.next(0)).toEqual({ type: "wait", untilMs: 100 });
-  expect(table.next(100)).toEqual({ type: "begin", fault: 0 });
-  expect(table.next(100)).toEqual({ type: "wait", untilMs: null });
-  table.update({ type: "on", fault: 0, nowMs: 300 });
-  expect(table.next(300)).toEqual({ type: "wait", untilMs: 1_300 });
-  expect(table.next(1_300)).toEqual({ type: "heal", fault: 0 });
-  expect(table.next(1_300)).toEqual({ type: "wait", untilMs: null });
-  table.update({ type: "over", fault: 0, nowMs: 1_500 });
-  expect(table.next(1_500)).toEqual({ type: "done" });
+test("faults begin on time, in whatever order they are listed", async () => {
+  expect(await beginnings(0, kill(0, 3_000), kill(0, 100))).toEqual([3_000, 100]);
 });
 
-test("a fault that was not seen is healed at once", () => {
-  const table = timetable(kill(0, 0));
-  table.next(0);
-  table.update({ type: "not-seen", fault: 0, nowMs: 50 });
-  expect(table.next(50)).toEqual({ type: "heal", fault: 0 });
+test("a fault that ran late pushes the next one of its group back by the gap, but no other group's", async () => {
+  expect(await beginnings(1_400, kill(0, 0), kill(0, 2_000), kill(1, 2_000))).toEqual([0, 2_900, 2_000]);
+  expect(await beginnings(1_400, kill("random", 0), kill(1, 2_000))).toEqual([0, 2_900]);
 });
 
-test("a fault that ran late pushes the next one of its group back by the gap, but no other group's", () => {
-  const table = timetable(kill(0, 0), kill(0, 2_000), kill(1, 2_000));
-  table.next(0);
-  table.update({ type: "on", fault: 0, nowMs: 900 });
-  expect(table.next(1_900)).toEqual({ type: "heal", fault: 0 });
-  expect(table.next(2_000)).toEqual({ type: "begin", fault: 2 });
-  expect(table.next(2_000)).toEqual({ type: "wait", untilMs: null });
-  table.update({ type: "over", fault: 0, nowMs: 2_400 });
-  expect(table.next(2_400)).toEqual({ type: "wait", untilMs: 2_900 });
-  expect(table.next(2_900)).toEqual({ type: "begin", fault: 1 });
+test("a gap that the plan made shorter is not made longer", async () => {
+  expect(await beginnings(100, kill(0, 0), kill(0, 1_200))).toEqual([0, 1_300]);
 });
 
-test("a gap that the plan made shorter is not made longer", () => {
-  const table = timetable(kill(0, 0), kill(0, 1_200));
-  table.next(0);
-  table.update({ type: "on", fault: 0, nowMs: 0 });
-  table.next(1_000);
-  table.update({ type: "over", fault: 0, nowMs: 1_100 });
-  expect(table.next(1_100)).toEqual({ type: "wait", untilMs: 1_300 });
+test("faults that overlap in the plan overlap in the run", async () => {
+  expect(await beginnings(5_000, kill(0, 0), kill(0, 0), kill(0, 500))).toEqual([0, 0, 500]);
 });
 
-test("faults that overlap in the plan overlap in the run", () => {
-  const table = timetable(kill(0, 0), kill(0, 500));
-  expect(table.next(0)).toEqual({ type: "begin", fault: 0 });
-  expect(table.next(500)).toEqual({ type: "begin", fault: 1 });
+test("faults that overlap keep the time between their beginnings when the first begins late", async () => {
+  expect(await beginnings(1_600, kill(0, 0), kill(0, 2_000, 1_500), kill(0, 2_300))).toEqual([0, 3_100, 3_400]);
 });
 
-test("faults that overlap keep the time between their beginnings when the first begins late", () => {
-  const table = timetable(kill(0, 0), kill(0, 2_000, 1_500), kill(0, 2_300));
-  table.next(0);
-  table.update({ type: "on", fault: 0, nowMs: 1_500 });
-  expect(table.next(2_500)).toEqual({ type: "heal", fault: 0 });
-  table.update({ type: "over", fault: 0, nowMs: 2_600 });
-  expect(table.next(3_100)).toEqual({ type: "begin", fault: 1 });
-  expect(table.next(3_100)).toEqual({ type: "wait", untilMs: 3_400 });
-  expect(table.next(3_400)).toEqual({ type: "begin", fault: 2 });
+test("the length of a fault counts from its confirmation", async () => {
+  const { nemesis, time, stage } = setUp([pause(100)]);
+  await time.drive(nemesis.run(never));
+  expect(stage("confirmed-on").atMs).toBeGreaterThan(stage("requested").atMs);
+  expect(stage("heal-requested").atMs - stage("confirmed-on").atMs).toBe(1_000);
 });
 
-test("after a stop no fault begins, and active or starting ones are healed", () => {
-  const table = timetable(kill(0, 0), kill(1, 0), kill(0, 9_000));
-  table.next(0);
-  table.next(0);
-  table.update({ type: "on", fault: 0, nowMs: 10 });
-  table.stop();
-  expect(table.next(20)).toEqual({ type: "heal", fault: 0 });
-  expect(table.next(20)).toEqual({ type: "wait", untilMs: null });
-  table.update({ type: "on", fault: 1, nowMs: 30 });
-  expect(table.next(30)).toEqual({ type: "heal", fault: 1 });
-  table.update({ type: "over", fault: 0, nowMs: 40 });
-  table.update({ type: "over", fault: 1, nowMs: 40 });
-  expect(table.next(9_999)).toEqual({ type: "done" });
-  expect(table.pending()).toEqual([2]);
-});
-
-test("impossible updates are refused", () => {
-  const table = timetable(kill(0, 0));
-  expect(() => table.update({ type: "on", fault: 0, nowMs: 0 })).toThrow("waiting");
-  expect(() => table.update({ type: "over", fault: 0, nowMs: 0 })).toThrow("waiting");
-  expect(() => table.update({ type: "over", fault: 7, nowMs: 0 })).toThrow("no fault 7");
+test("after a stop no fault begins, and one that is starting is healed as soon as it is seen", async () => {
+  const { nemesis, time, stages, stage } = setUp([pause(0), kill(0, 9_000)]);
+  const stop = new AbortController();
+  time.at(20, () => stop.abort());
+  await time.drive(nemesis.run(stop.signal));
+  expect(stages()).toEqual([...fourStages, "1 void"]);
+  expect(stage("heal-requested").atMs).toBe(stage("confirmed-on").atMs);
 });

@@ -51,7 +51,8 @@ test("it is mixed with built-in kinds, confirmed, named in the history, and repe
   );
   expect(own[0]).toContain(`"title":"nap, depth ${fields?.depth}, place ${fields?.place}"`);
   const again = await run({ ...usual, nemesis: schedule(plan.nemesis.faults, nap) }, options());
-  expect(historyOf(again)).toEqual(historyOf(first));
+  const eventsOf = (ran: Run) => historyOf(ran).map((line): unknown => line && JSON.parse(line));
+  expect(eventsOf(again)).toEqual(eventsOf(first));
 });
 
 test("the seed decides its times, its target and its fields", async () => {
@@ -61,6 +62,13 @@ test("the seed decides its times, its target and its fields", async () => {
   const atLeader = defineFault({ kind: "doze", target: "leader", start: stop });
   expect((await drawnBy(faults(atLeader)))[0]).toMatchObject({ target: { by: "leader", group: 0 } });
   expect(await drawnBy(faults(nap), { nodes: 1, replication: 1 })).not.toEqual([]);
+});
+
+test("each seed draws it, however many kinds compete, and a load without room for it is refused", async () => {
+  const nemesis = faults("kill", "pause", "partition", nap);
+  for (const seed of [1, 2, 3, 4, 5, 6])
+    expect((await drawnBy(nemesis, { seed })).map(({ kind }) => kind)).toContain("nap");
+  await expect(drawnBy(nemesis, { load: { timeLimitMs: 3_000 } })).rejects.toThrow("no room for nap: raise the time");
 });
 
 test("a system brings it to the words of --nemesis and to stored plans; without it both are refused", async () => {
