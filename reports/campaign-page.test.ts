@@ -11,7 +11,7 @@ function run(
 ): CampaignPageRun {
   const common = {
     seed: place,
-    mutant: null,
+    settings: null,
     violations: [],
     unknownShare: 0.01,
     detail: state === "valid" ? "" : `why ${place}`,
@@ -112,7 +112,7 @@ test("no word of a run is markup, and the page loads nothing", () => {
       run(1, evil, evil, "violation", {
         title: evil,
         detail: evil,
-        mutant: evil,
+        settings: evil,
         violations: [{ fingerprint: evil, class: evil, sentence: evil }],
         link: `"><script>`,
       }),
@@ -159,16 +159,16 @@ test("violations are grouped by fingerprint, each run once, the most frequent fi
 
 test("a planted bug's score counts the runs that convicted it, and the headline says that the system is not to blame", () => {
   const runs = [
-    run(1, "set", "none", "violation", { mutant: "M14" }),
-    run(2, "set", "none", "valid", { mutant: "M14" }),
-    run(3, "set", "none", "valid", { mutant: "M3" }),
+    run(1, "set", "none", "violation", { settings: "bug=M14" }),
+    run(2, "set", "none", "valid", { settings: "bug=M14" }),
+    run(3, "set", "none", "valid", { settings: "bug=M3" }),
   ];
   const html = page(runs, false);
-  const part = sectionOf(html, "Planted bugs and lies caught");
+  const part = sectionOf(html, "Settings and lies");
   expect(part).toContain("convicted: 1 of 2");
   expect(part).toContain("missed in all</span>: 0 of 1");
-  expect(html).toContain("Only runs with a planted bug");
-  expect(page([...runs, run(4, "set", "none", "violation")], false)).not.toContain("Only runs with a planted bug");
+  expect(html).toContain("Only runs with bug=M14 have violations.");
+  expect(page([...runs, run(4, "set", "none", "violation")], false)).not.toContain("Only runs with");
 });
 
 test("the trend shows counts, changed verdicts, and new and vanished kinds of violations", () => {

@@ -15,7 +15,7 @@ export interface CampaignPageRun {
   readonly state: RunState;
   readonly seed: number | null;
   /** The planted bug; null: none. */
-  readonly mutant: string | null;
+  readonly settings: string | null;
   readonly violations: readonly { readonly fingerprint: string; readonly class: string; readonly sentence: string }[];
   /** The share of operations that were not answered; null without operations. */
   readonly unknownShare: number | null;
@@ -72,7 +72,7 @@ export function campaignPage(page: CampaignPage): string {
     kind: looks[verdictNames[`${valid}`]].kind,
     heading: verdict,
     live,
-    headline: markup`<strong>${name}</strong> · ${headline}${planted(runs)}`,
+    headline: markup`<strong>${name}</strong> · ${headline}${onlyVariants(runs)}`,
   };
   if (allRuns !== undefined)
     return htmlPage({
@@ -99,11 +99,11 @@ export function campaignPage(page: CampaignPage): string {
   });
 }
 
-/** A note for the headline if only runs with planted bugs have violations. */
-function planted(runs: readonly CampaignPageRun[]): string {
+/** A note for the headline if only runs with settings of their own, such as a planted bug, have violations. */
+function onlyVariants(runs: readonly CampaignPageRun[]): string {
   const wrong = runs.filter(({ state }) => state === "violation");
-  if (wrong.length === 0 || wrong.some(({ mutant }) => mutant === null)) return "";
-  return " Only runs with a planted bug have violations.";
+  if (wrong.length === 0 || wrong.some(({ settings }) => settings === null)) return "";
+  return ` Only runs with ${[...new Set(wrong.map(({ settings }) => settings))].join(" or ")} have violations.`;
 }
 
 const distinct = (words: readonly string[]): readonly string[] => [...new Set(words)];

@@ -69,22 +69,22 @@ const scoreOf = (canary: readonly CanaryRow[]) => ({
   of: canary.filter(({ outcome }) => outcome !== "not applicable").length,
 });
 
-/** Shows how many planted bugs and lies the suite caught. */
+/** Shows which settings, such as planted bugs, and which lies led to violations. */
 export function scores({ runs, mark }: SectionsInput, canary: readonly CanaryRow[] | null): Content {
-  const planted = runs.filter(({ mutant }) => mutant !== null);
-  const mutants = grouped(planted, ({ mutant }) => mutant ?? "");
+  const varied = runs.filter(({ settings }) => settings !== null);
+  const variants = grouped(varied, ({ settings }) => settings ?? "");
   const parts: Html[] = [];
-  if (mutants.size > 0) {
-    const rows = [...mutants].map(([mutant, own]) => {
+  if (variants.size > 0) {
+    const rows = [...variants].map(([settings, own]) => {
       const ran = own.filter(({ state }) => state !== "not run");
       const convicted = ran.filter(({ state }) => state === "violation");
       return [
-        markup`<strong>${mutant}</strong>`,
+        markup`<strong>${settings}</strong>`,
         markup`${convicted.length === 0 ? markup`<span class="unsure">missed in all</span>` : "convicted"}: ${convicted.length} of ${ran.length}`,
         marks(own, mark),
       ];
     });
-    parts.push(markup`<h3>Planted bugs</h3>${table(["bug", "score", "runs"], rows)}`);
+    parts.push(markup`<h3>Settings</h3>${table(["settings", "score", "runs"], rows)}`);
   }
   if (canary !== null) {
     const { caught, of } = scoreOf(canary);
@@ -95,7 +95,7 @@ export function scores({ runs, mark }: SectionsInput, canary: readonly CanaryRow
     ]);
     parts.push(markup`<h3>Canary: ${caught} of ${of} lies caught</h3>${table(["outcome", "lie", "how"], rows)}`);
   }
-  return parts.length > 0 && section("Planted bugs and lies caught", parts);
+  return parts.length > 0 && section("Settings and lies", parts);
 }
 
 export function extremes({ runs, mark }: SectionsInput): Content {

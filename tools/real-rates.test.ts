@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { realRateCells, realRates, renewedRates } from "./real-rates.js";
 
 const run = (mutant: string | null, seed: number, valid: boolean | "unknown", ...classes: readonly string[]) => ({
-  mutant,
+  settings: mutant === null ? null : `bug=${mutant}`,
   seed,
   valid,
   violations: classes.map((name) => ({ class: name })),

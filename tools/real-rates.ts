@@ -29,7 +29,7 @@ export interface RealRates {
 }
 
 interface SummaryRun {
-  readonly mutant: string | null;
+  readonly settings: string | null;
   readonly seed: number;
   readonly valid: boolean | "unknown";
   readonly violations: readonly { readonly class: string }[];
@@ -39,7 +39,7 @@ interface SummaryRun {
 export function realRates(summaries: readonly (readonly SummaryRun[])[]): readonly RealRate[] {
   return [...mutants.keys()].flatMap((id) => {
     const own = summaries
-      .map((runs) => runs.filter(({ mutant }) => mutant === id))
+      .map((runs) => runs.filter(({ settings }) => settings === `bug=${id}`))
       .findLast(({ length }) => length > 0);
     return own === undefined ? [] : [rateOf(id, own)];
   });

@@ -1,6 +1,7 @@
 // Turns what `minos jobs` was asked into a job, and refuses what could not work on the engine.
 import { isVirtualBackend } from "../../plan/names.js";
 import { UsageError } from "../../run/exit-code.js";
+import { cellKnobs } from "../many-runs/matrix.js";
 import type { Campaign } from "../many-runs/campaign-file.js";
 import { parsePlanFile } from "../../plan/plan-file.js";
 import { givenKnobs, needsOf, refuseUnknownNames } from "../../plan/request.js";
@@ -94,10 +95,10 @@ function kindsOfRuns({ work, flags }: JobRequest): readonly KnobValues[] {
   if ("seeds" in work) return [givenKnobs({ flags: { ...flags, on: "simulation" }, file: null })];
   const { plans, cells } = work.campaign;
   const kinds = new Map(cells.map((cell) => [JSON.stringify({ ...cell, seed: null }), cell]));
-  return [...kinds.values()].map(({ entry = 0, workload, nemesis, mutant, on }) => {
-    const varied = Object.entries({ workload, nemesis, mutant, on }).filter(([, value]) => value != null);
+  return [...kinds.values()].map((cell) => {
+    const { entry = 0 } = cell;
     const file = parsePlanFile(JSON.stringify(plans[entry] ?? {}), `plan ${entry}`);
-    return givenKnobs({ flags: { ...flags, ...Object.fromEntries(varied) }, file });
+    return givenKnobs({ flags: cellKnobs(cell, flags), file });
   });
 }
 

@@ -10,6 +10,7 @@ import { parseKnob, type KnobName } from "../../plan/run-flags.js";
 import type { Cell } from "../record/header.js";
 import { matrixOf, parseSeeds } from "./matrix.js";
 import { planFileOf } from "../../plan/plan-file.js";
+import { settingOfMutant } from "../../plan/planted-bugs.js";
 import { refuseUnknownNames } from "../../plan/request.js";
 import { readText } from "../../run/stored-runs/store.js";
 
@@ -151,7 +152,7 @@ export function campaignOf(value: unknown, place: (field: string) => string = ()
     const request = {
       workloads: wordsOf("workloads", "workload"),
       nemeses: wordsOf("nemeses", "nemesis"),
-      mutants: wordsOf("mutants", "mutant"),
+      settings: wordsOf("mutants", "mutant").map((bug) => settingOfMutant(program ?? system, bug)),
       seeds: placed(`${where}.seeds`, () =>
         [one.seeds ?? []].flat().flatMap((seeds) => parseSeeds(String(seeds), `${where}.seeds`)),
       ),
@@ -163,8 +164,11 @@ export function campaignOf(value: unknown, place: (field: string) => string = ()
   });
   const isExcluded = new Set<Cell>();
   for (const [at, one] of exclude.entries()) {
-    const given = Object.entries(one);
-    const agreeing = cells.filter((cell) => given.every(([field, word]) => cell[field as keyof typeof one] === word));
+    const { mutant: bug, ...rest } = one;
+    const given = Object.entries(
+      bug === undefined ? rest : { ...rest, settings: bug === null ? null : settingOfMutant("store", String(bug)) },
+    );
+    const agreeing = cells.filter((cell) => given.every(([field, word]) => cell[field as keyof Cell] === word));
     // An entry without a match is probably a typo.
     if (given.length === 0 || agreeing.length === 0)
       throw new UsageError(`${place("exclude")}: exclude.${at}: no run of the matrix is ${JSON.stringify(one)}`);

@@ -12,14 +12,14 @@ test.each(["", "a", "3..1", "1..", "-1", "0..99999999"])("refuses %j as seeds", 
 });
 
 test("every combination once, seeds fastest", () => {
-  const cells = matrixOf({ workloads: ["register"], nemeses: ["kill", "pause"], mutants: [], seeds: [1, 2] });
+  const cells = matrixOf({ workloads: ["register"], nemeses: ["kill", "pause"], settings: [], seeds: [1, 2] });
   expect(cells.map(cellTitle)).toEqual([
     "register kill seed 1",
     "register kill seed 2",
     "register pause seed 1",
     "register pause seed 2",
   ]);
-  expect(cellFlags(cells[3] ?? { workload: null, nemesis: null, mutant: null, seed: null })).toEqual([
+  expect(cellFlags(cells[3] ?? { workload: null, nemesis: null, settings: null, seed: null })).toEqual([
     "--workload",
     "register",
     "--nemesis",
@@ -30,7 +30,7 @@ test("every combination once, seeds fastest", () => {
 });
 
 test("an empty request is one run of the default plan", () => {
-  const cells = matrixOf({ workloads: [], nemeses: [], mutants: [], seeds: [] });
+  const cells = matrixOf({ workloads: [], nemeses: [], settings: [], seeds: [] });
   expect(cells.map(cellTitle)).toEqual(["default plan"]);
   expect(cells.flatMap(cellFlags)).toEqual([]);
 });

@@ -1,11 +1,13 @@
-// A campaign: many runs of one request, over seeds, workloads, nemeses and mutants.
+// A campaign: many runs of one request, over seeds, workloads, nemeses and settings.
+import { knobByName, type KnobValues } from "../../plan/run-flags.js";
 import { UsageError } from "../../run/exit-code.js";
 import type { Cell } from "../record/header.js";
 
 export interface MatrixRequest {
   readonly workloads: readonly string[];
   readonly nemeses: readonly string[];
-  readonly mutants: readonly string[];
+  /** Each is `NAME=VALUE,…`, and adds to the settings of the plan. */
+  readonly settings: readonly string[];
   readonly seeds: readonly number[];
 }
 
@@ -17,8 +19,8 @@ export function matrixOf(request: MatrixRequest): readonly Cell[] {
   const orDefault = <T>(values: readonly T[]): readonly (T | null)[] => (values.length === 0 ? [null] : values);
   const cells = orDefault(request.workloads).flatMap((workload) =>
     orDefault(request.nemeses).flatMap((nemesis) =>
-      orDefault(request.mutants).flatMap((mutant) =>
-        orDefault(request.seeds).map((seed) => ({ workload, nemesis, mutant, seed })),
+      orDefault(request.settings).flatMap((settings) =>
+        orDefault(request.seeds).map((seed) => ({ workload, nemesis, settings, seed })),
       ),
     ),
   );
@@ -40,6 +42,13 @@ export function parseSeeds(text: string, what = "--seeds"): readonly number[] {
 }
 
 export function cellFlags(cell: Cell): readonly string[] {
-  const flags = ["workload", "nemesis", "mutant", "seed", "on", "canary"] as const;
-  return flags.flatMap((flag) => (cell[flag] == null ? [] : [`--${flag}`, String(cell[flag])]));
+  const names = ["workload", "nemesis", "settings", "seed", "on", "canary"] as const;
+  return names.flatMap((name) => (cell[name] == null ? [] : [`--${knobByName(name).flag}`, String(cell[name])]));
+}
+
+/** The flags of a cell's run, without its seed. */
+export function cellKnobs({ workload, nemesis, settings, on }: Cell, flags: KnobValues): KnobValues {
+  const all = settings === null ? null : [flags.settings ?? [], settings].flat().join(",");
+  const varied = Object.entries({ workload, nemesis, settings: all, on }).filter(([, value]) => value != null);
+  return { ...flags, ...Object.fromEntries(varied) };
 }

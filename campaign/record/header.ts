@@ -17,7 +17,8 @@ export const shardSchema = v.pipe(
 const cellSchema = v.object({
   workload: v.nullable(text),
   nemesis: v.nullable(text),
-  mutant: v.nullable(text),
+  /** Adds to the settings of the plan. */
+  settings: v.nullable(text),
   seed: v.nullable(number),
   /** Overrides the plan's cluster. */
   on: v.exactOptional(text),
@@ -30,10 +31,10 @@ const cellSchema = v.object({
 /** What varies from run to run of a campaign; each is given to `minos run` as flags. */
 export type Cell = Readonly<v.InferOutput<typeof cellSchema>>;
 
-/** `register standard M14 seed 3`. */
-export function cellTitle({ workload, nemesis, mutant, on, seed, canary }: Cell): string {
+/** `register standard bug=M14 seed 3`. */
+export function cellTitle({ workload, nemesis, settings, on, seed, canary }: Cell): string {
   const named = Object.entries({ on, seed, canary }).flatMap(([name, word]) => (word == null ? [] : `${name} ${word}`));
-  return [workload, nemesis, mutant, ...named].filter((part) => part !== null).join(" ") || "default plan";
+  return [workload, nemesis, settings, ...named].filter((part) => part !== null).join(" ") || "default plan";
 }
 
 const campaignSchema = v.object({
@@ -122,7 +123,7 @@ export function shardsOf(header: Header): (run: number) => number {
 
 /** What tells a run from the others. */
 export function cellOf({ work }: Header, run: number): Cell {
-  if (work.kind === "hunt") return { workload: null, nemesis: null, mutant: null, seed: work.first_seed + run };
+  if (work.kind === "hunt") return { workload: null, nemesis: null, settings: null, seed: work.first_seed + run };
   const cell = work.cells[run];
   if (cell === undefined) throw new Error(`the campaign has no run ${run}`);
   return cell;

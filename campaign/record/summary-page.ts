@@ -42,9 +42,9 @@ function previousOf(summary: Summary, directory: string): PreviousCampaign | nul
 }
 
 function pageRun(row: SummaryRow, directory: string): CampaignPageRun {
-  const { run, title, workload, nemesis, on, mutant, seed, exit_code: code, attempts, counts, again } = row;
+  const { run, title, workload, nemesis, on, settings, seed, exit_code: code, attempts, counts, again } = row;
   const state = code === null ? "not run" : wordOf[code];
-  const where = [workload ?? "default", ...(mutant === null ? [] : [mutant]), ...(on === null ? [] : [`on ${on}`])];
+  const where = [workload ?? "default", ...(settings === null ? [] : [settings]), ...(on === null ? [] : [`on ${on}`])];
   const { ok = 0, fail = 0, info = 0 } = counts ?? {};
   const attemptOf = (one: Pick<SummaryRow, "summary" | "duration_ms" | "report" | "machine">) => ({
     detail: one.summary ?? "",
@@ -62,7 +62,7 @@ function pageRun(row: SummaryRow, directory: string): CampaignPageRun {
     column: nemesis ?? "default",
     state,
     seed,
-    mutant,
+    settings,
     violations: row.violations ?? [],
     unknownShare: ok + fail + info === 0 ? null : (fail + info) / (ok + fail + info),
     attempts,

@@ -17,7 +17,7 @@ type KnownFields = { readonly [K in keyof RunSummary as string extends K ? never
 
 /** One run of a summary. It also has all fields of the run's own summary. */
 export interface SummaryRow
-  extends Omit<KnownFields, "exit_code" | "seed">, Pick<Cell, "workload" | "nemesis" | "mutant" | "seed"> {
+  extends Omit<KnownFields, "exit_code" | "seed">, Pick<Cell, "workload" | "nemesis" | "settings" | "seed"> {
   /** Counted from 1. */
   readonly run: number;
   readonly title: string;
@@ -38,7 +38,7 @@ export type Summary = Readonly<ReturnType<typeof summarise>>;
 function rowOf(tally: Tally, run: number): SummaryRow {
   const { work } = tally.header;
   const cell = cellOf(tally.header, run);
-  const { workload, nemesis, mutant, seed, on = null } = cell;
+  const { workload, nemesis, settings, seed, on = null } = cell;
   const { last, attempts, starvedBefore } = tally.state(run);
   return {
     ...last,
@@ -46,7 +46,7 @@ function rowOf(tally: Tally, run: number): SummaryRow {
     title: cellTitle(cell),
     workload,
     nemesis,
-    mutant,
+    settings,
     on,
     attempts,
     seed: last?.seed ?? seed,

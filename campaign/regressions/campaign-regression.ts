@@ -79,7 +79,7 @@ export async function makeCampaign(
   if (convicted < leastConvicted)
     throw new UsageError(
       `${knownBad} is convicted in ${convicted} of ${tries} runs like ${from}: too rarely to be relied on`,
-      "find the bug in simulation, where it comes every time: minos hunt --mutant, then minos ci add",
+      "find the bug in simulation, where it comes every time: minos hunt, then minos ci add",
     );
   return {
     format: "minos-regression",

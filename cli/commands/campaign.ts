@@ -13,7 +13,11 @@ import {
   folderToResume,
   isJob,
   leftoverNotes,
+  cellKnobs,
+  givenKnobs,
   matrixOf,
+  parseKnob,
+  settingOfMutant,
   ModuleError,
   onModuleError,
   parseDuration,
@@ -106,7 +110,7 @@ async function performWords(file: string | undefined, words: CampaignWords, term
   const cells = matrixOf({
     workloads: list(words.workloads),
     nemeses: list(words.nemeses),
-    mutants: list(words.mutants),
+    settings: list(words.mutants).map((bug) => settingOfMutant(testedBy(words), parseKnob("mutant", bug, "--mutants"))),
     seeds: words.seeds === undefined ? [] : parseSeeds(words.seeds),
   });
   if (words.parallel !== undefined) parallelFrom(words.parallel);
@@ -158,14 +162,17 @@ function printRuns({ plans, cells }: Pick<Campaign, "plans" | "cells">, words: C
 const list = (text: string | undefined): readonly string[] =>
   text === undefined ? [] : text.split(",").filter(Boolean);
 
+function testedBy(words: CampaignWords): string {
+  const { program, system = "store" } = givenKnobs(requestFrom(words));
+  return program ?? system;
+}
+
 async function oneRun(words: CampaignWords, cell: Cell | undefined, terminal: Terminal): Promise<ExitCode> {
-  const flags = {
-    ...words,
-    ...(cell?.workload == null ? {} : { workload: cell.workload }),
-    ...(cell?.nemesis == null ? {} : { nemesis: cell.nemesis }),
-    ...(cell?.mutant == null ? {} : { mutant: cell.mutant }),
-  };
-  const prepared = await prepareRun(requestFrom(flags), settingsFrom(words));
+  const { flags, file } = requestFrom(words);
+  const prepared = await prepareRun(
+    { flags: cell === undefined ? flags : cellKnobs(cell, flags), file },
+    settingsFrom(words),
+  );
   const { plan } = prepared;
   terminal.err(
     `campaign "${plan.name}" on ${plan.on}: ${plan.nodes} nodes in groups of ${plan.replication}, ` +
@@ -192,11 +199,10 @@ async function prepareAll(
   words: CampaignWords,
   { plans, cells }: Pick<Campaign, "plans" | "cells">,
 ): Promise<PreparedRun> {
-  const prepare = ({ entry = 0, workload, nemesis, mutant, on }: Omit<Cell, "seed">): Promise<PreparedRun> => {
-    const varied = { workload, nemesis, mutant, on: on ?? null };
-    const given = Object.fromEntries(Object.entries(varied).filter(([, value]) => value !== null));
+  const prepare = (cell: Cell): Promise<PreparedRun> => {
+    const { entry = 0 } = cell;
     const file = parsePlanFile(JSON.stringify(plans[entry] ?? {}), `plan ${entry}`);
-    return prepareRun({ flags: knobsFrom({ ...words, ...given }), file }, settingsFrom(words));
+    return prepareRun({ flags: cellKnobs(cell, knobsFrom(words)), file }, settingsFrom(words));
   };
   const kinds = new Map(cells.map((cell) => [JSON.stringify({ ...cell, seed: null }), cell]));
   let first: PreparedRun | null = null;
