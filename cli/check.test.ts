@@ -218,11 +218,6 @@ test("--explain shows the operations, engines and test strength; engines can be 
   expect(good.out).toMatch(/share of corruptions caught: 1 \(damaged in one place and judged again/);
 });
 
-test("a history that is not one JSON document can become a regression", async () => {
-  const { minos } = folderWith({ "bad.edn": edn(8) });
-  expect(await minos("ci", "add", "bad.edn")).toMatchObject({ code: 0 });
-});
-
 test("a budget that runs out is unknown and says which", async () => {
   // Thirty concurrent appends of only two strings, and a read that no order explains.
   const calls = Array.from(

@@ -294,9 +294,10 @@ class Bisection {
     this.#progress(suspect, "building");
     const untilMs = this.#beganMs + budgetMs;
     let isEnough: boolean | "at once" = false;
+    const goesOn = (): boolean => isEnough === false && performance.now() <= untilMs;
     const seeds = function* () {
-      if (isSimulated && suspect.tally.recorded === null && performance.now() <= untilMs) yield null;
-      while (isEnough === false && performance.now() <= untilMs) yield nextSeed();
+      if (isSimulated && suspect.tally.recorded === null && goesOn()) yield null;
+      while (goesOn()) yield nextSeed();
     };
     const reason = await lookAt(suspect.commit, {
       seeds: seeds(),
