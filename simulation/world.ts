@@ -72,6 +72,8 @@ export class World {
   readonly #listeners: ((event: ClusterEvent) => void)[] = [];
   readonly #logs: string[][];
   readonly #trace: Trace | null;
+  /** The stream that decides which bits of a node flip. */
+  flipsOn: (node: NodeName) => Random;
   #pauseAsked = false;
   #watcher: MessageWatcher | null = null;
 
@@ -82,6 +84,8 @@ export class World {
     this.#logs = this.names.map(() => []);
     this.#trace = options.trace ?? null;
     const stream = (label: string): Random => createRandom(seed, label);
+    const flips = stream("bit flips");
+    this.flipsOn = () => flips;
     const hooks = {
       send: (from: number, to: number, messages: readonly unknown[]) => {
         const node = this.node(from);
@@ -222,9 +226,7 @@ export class World {
   }
 
   /** Corrupts a node's disk for its next start. Returns null if there is nothing to corrupt. */
-  flipBits(name: NodeName, bits: number, random?: Random): DiskDamage | null {
-    // Draw by place and time, so that the draws survive the removal of other faults.
-    random ??= createRandom(this.options.seed, "nemesis").fork(`flip on ${name} at ${this.queue.nowNs}`);
+  flipBits(name: NodeName, bits: number, random: Random = this.flipsOn(name)): DiskDamage | null {
     const node = this.nodeNamed(name);
     const damage = node.disk.flipBits(random, bits);
     const where = node.disk.usesFiles ? "a file" : `batch ${damage?.batch}`;

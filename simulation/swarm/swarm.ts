@@ -78,6 +78,8 @@ export class SwarmExecutor implements Executor {
   ) {
     const { cluster, kinds, random } = options;
     this.#planner = new Planner(kinds, random);
+    // Fork by place and time, so that the draws survive the removal of other faults.
+    world.flipsOn = (node) => random.fork(`flip on ${node} at ${world.queue.nowNs}`);
     const deadline = () => this.#deadline();
     this.#control = new WorldControl({ cluster, clients: null, ...defaultExecutorLimits, ...this.#patience, deadline });
   }
