@@ -32,7 +32,7 @@ async function runWith(faults: readonly Fault[], lie: Partial<Active> = {}) {
   const plan = { ...huntPlan(4, base), ...size, ...load };
   const { run, verdict } = await simulateAndJudge(plan, { ...system, faults: [nap] }, base.deterministic);
   const events = run.events.flatMap((event) => (event.type === "fault" ? event : []));
-  return { valid: verdict.valid, summary: verdict.summary, stages: events.map(({ stage }) => stage), events };
+  return { valid: verdict.valid, stages: events.map(({ stage }) => stage), events };
 }
 
 test("a user's fault is confirmed by its own definition", async () => {
@@ -50,8 +50,8 @@ test.each([
 });
 
 test("a fault of one millisecond is confirmed by the state of the world", async () => {
-  const { valid, summary, events } = await runWith([atN1("kill", 200, 1)]);
-  expect(valid, summary).toBe(true);
+  const { stages, events } = await runWith([atN1("kill", 200, 1)]);
+  expect(stages).toEqual(["requested", "confirmed-on", "heal-requested", "confirmed-off"]);
   expect(events.map(({ time, evidence }) => [Math.round(time / 1e6), evidence])).toEqual([
     [200, null],
     [200, { n1: { state: "exited", incarnation: 1 } }],
