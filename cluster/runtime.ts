@@ -36,6 +36,10 @@ export interface Inside {
   refused(): readonly { readonly node: NodeName; readonly reason: string }[];
   /** Reports a group that has no leader before any fault. No busy machine can be the cause. */
   leaderless(group: GroupLayout): void;
+  logOf(node: NodeName): readonly string[];
+  /** The content of `trace.jsonl`. */
+  trace(): string;
+  counts(): Readonly<Record<"events" | "messages" | "writes", number>>;
   /** The listener is called as soon as a node takes a snapshot. A crash may then trim its log. */
   onSnapshot(listener: (node: NodeName, group: number) => void): void;
   onViolation(listener: (violation: { readonly invariant: string; readonly sentence: string }) => void): void;

@@ -17,6 +17,7 @@ import { prepare, withKindsLoaded } from "./prepare.js";
 import { noProgress, silentObserver, type RunObserver } from "./progress.js";
 import { explainBootFailure } from "./real/boot-failure.js";
 import type { FrozenReport } from "./real/freeze.js";
+import { keepInside, speedOf } from "./simulated/keep-inside.js";
 import { isPrepared, type PreparedTest, type Test } from "./test.js";
 import { trimData } from "./trim-data.js";
 
@@ -95,9 +96,15 @@ export async function run(test: Test | PreparedTest, options: RunOptions = {}): 
     prepare: plan.nemesis.faults.flatMap((fault) => needsOf(fault, kindsWith(system.faults))),
     plan,
   });
+  const cpuBefore = process.cpuUsage();
   const executed = await new Execution(input, cluster, folder).perform().catch(async (error: unknown) => {
     throw await explainBootFailure(directory.path, error);
   });
+  const inside = cluster.runtime?.inside;
+  if (inside !== undefined) {
+    observer.note(speedOf(inside, executed, process.cpuUsage(cpuBefore)));
+    keepInside(inside, cluster.nodes, directory, executed);
+  }
   const { bootMs, teardownMs, leftBehind, frozen } = executed;
   const { verdict, coverage } = judgeRun(input, folder, executed);
   const machine = loadSoFar();

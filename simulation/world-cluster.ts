@@ -1,11 +1,8 @@
 // The cluster of a simulated run: a world, which is also the run's clock and a checker of invariants.
-// No real clock decides anything, so equal plan, build and seed give the same history, byte for byte.
-import { mkdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+// It reads no real clock, so equal plan, build and seed give the same history, byte for byte.
 import type { Checker } from "../checker/index.js";
 import type {
   BootReport,
-  ClusterEvent,
   ClusterOptions,
   DeterministicSystem,
   Inside,
@@ -14,7 +11,6 @@ import type {
   StatusSample,
   TeardownReport,
 } from "../cluster/index.js";
-import { writeWhole } from "../history/index.js";
 import { SimulatedCluster } from "./cluster.js";
 import { createSimulatedDriver } from "./driver.js";
 import type { InvariantViolation } from "./invariants.js";
@@ -25,8 +21,6 @@ import { World } from "./world.js";
 
 export interface WorldClusterOptions extends Pick<ClusterOptions, "system" | "nodes" | "replication" | "plan"> {
   readonly deterministic: DeterministicSystem;
-  /** Gets the logs, the statuses and the trace of the nodes. Default: nothing is kept. */
-  readonly directory?: string;
   /** Default true. */
   readonly invariants?: boolean;
   readonly trace?: Trace;
@@ -41,13 +35,10 @@ const graceNs = 600e9;
 
 export class WorldCluster extends SimulatedCluster {
   readonly world: World;
-  readonly #samples: StatusSample[] = [];
   readonly #snapshots = new Map<NodeName, number>();
   #onSnapshot: Parameters<Inside["onSnapshot"]>[0] | null = null;
   #onViolation: Parameters<Inside["onViolation"]>[0] | null = null;
   #originNs: number | null = null;
-  #say: ((event: ClusterEvent) => void) | null = null;
-  readonly #cpuBefore = process.cpuUsage();
 
   constructor(private readonly options: WorldClusterOptions) {
     const { system, nodes, replication, plan, deterministic, invariants = true, trace } = options;
@@ -94,11 +85,6 @@ export class WorldCluster extends SimulatedCluster {
     return { bootMs, details: { ...details, settings: describeSettings(this.world.settings) } };
   }
 
-  override onEvent(listener: (event: ClusterEvent) => void): void {
-    this.#say = listener;
-    super.onEvent(listener);
-  }
-
   readonly #inside: Inside = {
     statusOf: (name) => {
       const { node, state } = this.world.nodeNamed(name);
@@ -112,6 +98,9 @@ export class WorldCluster extends SimulatedCluster {
       if (invariants === null || member === undefined) throw new Error(sentence);
       invariants.serves(this.world.nodeNamed(member), false, () => sentence);
     },
+    logOf: (name) => this.world.log(name),
+    trace: () => this.options.trace?.text() ?? "",
+    counts: () => this.world.counts,
     onSnapshot: (listener) => void (this.#onSnapshot = listener),
     onViolation: (listener) => void (this.#onViolation = listener),
   };
@@ -121,9 +110,7 @@ export class WorldCluster extends SimulatedCluster {
     nowMs: () => this.world.queue.nowNs / 1e6,
     delay: (ms, signal) => this.world.delay(ms, signal),
     sample: (take) => {
-      const samples = this.nodes.map((name) => this.#sample(name));
-      if (this.#originNs !== null && this.options.directory !== undefined) this.#samples.push(...samples);
-      take(samples);
+      take(this.nodes.map((name) => this.#sample(name)));
       this.world.queue.after(sampleEveryNs, () => this.runtime.sample(take));
     },
     idle: async () => this.world.runUntil(this.world.queue.nowNs + sampleEveryNs),
@@ -152,30 +139,6 @@ export class WorldCluster extends SimulatedCluster {
 
   /** Kills no node: the world is only memory, and the trace must end with the history. */
   override async teardown(): Promise<TeardownReport> {
-    const { directory, trace } = this.options;
-    if (directory !== undefined && this.#originNs !== null) {
-      for (const node of this.nodes) {
-        const folder = join(directory, "nodes", node);
-        const statuses = this.#samples.flatMap((sample) => (sample.node === node ? JSON.stringify(sample) : []));
-        mkdirSync(folder, { recursive: true });
-        writeFileSync(join(folder, "log.txt"), linesOf(this.world.log(node)));
-        writeFileSync(join(folder, "status.jsonl"), linesOf(statuses));
-      }
-      if (trace !== undefined) writeWhole(join(directory, "trace.jsonl"), trace.text());
-      this.#say?.({ type: "output", line: this.#speed() });
-    }
     return { teardownMs: 0, leftBehind: [] };
   }
-
-  #speed(): string {
-    const { user, system } = process.cpuUsage(this.#cpuBefore);
-    const { events, messages, writes } = this.world.counts;
-    const text = (count: number): string => Math.round(count).toLocaleString("en-US");
-    return (
-      `${text(this.elapsedNs / 1e9)} simulated s, ${text(this.elapsedNs / 1e3 / (user + system))} simulated s per processor second; ` +
-      `${text(events)} events, ${text(messages)} messages, ${text(writes)} writes`
-    );
-  }
 }
-
-const linesOf = (lines: readonly string[]): string => lines.map((line) => `${line}\n`).join("");
