@@ -39,6 +39,8 @@ test("a fault has a title and words for its start and end, even if its kind give
   const words = (kind: string, ...targets: string[]) => wordsOf({ kind, ...common }, targets, builtInKinds);
   expect(words("kill", "n1", "n2")).toEqual({ title: "kill", begins: "kill n1, n2", ends: "Started again: n1, n2" });
   expect(words("flood", "n1")).toEqual({ title: "flood", begins: "flood n1", ends: "The flood ends" });
+  const slow = { kind: "latency", ...common, latency_ms: 40, jitter_ms: 15 } as const;
+  expect(wordsOf(slow, ["n1>n2"], builtInKinds).title).toBe("latency 40 ± 15 ms");
   const cut = { kind: "partition", shape: "halves", mode: "drop", group: 0, scope: "group" } as const;
   expect(wordsOf({ ...cut, at_ms: 0, for_ms: 1 }, ["n1>n2", "n2>n1"], builtInKinds)).toEqual({
     title: "partition halves, drop",

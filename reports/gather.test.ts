@@ -1,6 +1,6 @@
 // Tests how events and samples become records of faults, phases and leaders.
 import { expect, test } from "vitest";
-import type { FaultEvent, FaultStage, HistoryEvent, JsonValue } from "../history/index.js";
+import type { FaultEvent, FaultStage, HistoryEvent } from "../history/index.js";
 import { nodeNames } from "../cluster/index.js";
 import { gatherFaults, gatherGroups, gatherPhases } from "./gather.js";
 import type { ReportStatusSample } from "./nodes.js";
@@ -54,14 +54,10 @@ test("a fault that was never seen, never ended or never carried out is not shown
   expect(records.map((record) => record.state)).toEqual(["unconfirmed", "void", "still on", "unconfirmed"]);
 });
 
-test("a fault's title describes it, and a deleted kind keeps its name as title", () => {
-  const lasts = { at_ms: 0, for_ms: 900 };
-  const target = { by: "all" };
-  const titleOf = (kind: string, fields: { readonly [name: string]: JsonValue }): string | undefined =>
-    gatherFaults([{ ...stage(0, "requested", 1), kind, spec: { kind, ...lasts, ...fields } }])[0]?.title;
-  expect(titleOf("latency", { target, latency_ms: 40, jitter_ms: 15 })).toBe("latency 40 ± 15 ms");
-  expect(titleOf("pause", { target })).toBe("pause");
-  expect(titleOf("packet-duplicate", { target, percent: 5 })).toBe("packet-duplicate");
+test("a fault has the words of its first event, and its kind as title if the history has none", () => {
+  const words = { title: "latency 40 ± 15 ms", begins: "latency n1", ends: "The latency ends" };
+  expect(gatherFaults([{ ...stage(0, "requested", 1), words }, stage(0, "confirmed-on", 2)])).toMatchObject([words]);
+  expect(gatherFaults([{ ...stage(0, "requested", 1), kind: "packet-duplicate" }])[0]?.title).toBe("packet-duplicate");
 });
 
 test("phases end where the next begins, the last at the end of the run", () => {

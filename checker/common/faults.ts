@@ -70,10 +70,10 @@ function spanOf(fault: number, stages: readonly FaultEvent[]): FaultSpan {
   };
 }
 
-/** Gives a sentence as it is, and describes nodes that did not get ready. Shows other evidence as JSON. */
+/** Gives the error of a call that left nothing to see, and describes nodes that did not get ready. Shows other evidence as JSON. */
 function whyOf(evidence: JsonValue): string {
-  const sentence = fieldOf(evidence, "seen") === null ? fieldOf(evidence, "error") : evidence;
-  if (typeof sentence === "string") return sentence;
+  const error = fieldOf(evidence, "seen") === null ? fieldOf(evidence, "error") : null;
+  if (typeof error === "string") return error.slice(0, 200);
   const late = fieldOf(evidence, "not_ready") ?? fieldOf(fieldOf(evidence, "seen") ?? null, "not_ready") ?? null;
   if (typeof late !== "object" || late === null || Array.isArray(late)) return JSON.stringify(evidence).slice(0, 200);
   return Object.entries(late)

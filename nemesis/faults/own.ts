@@ -65,12 +65,13 @@ const activeSchema = v.object(
  * unknown unless each such fault is seen on, healed and seen off. `start`, `heal` and each of the two
  * confirmations have ten seconds. Throws an Error that names a wrong part of the definition.
  */
-export function defineFault<const F extends Fields = Record<never, Field>>(own: OwnFault<F>): FaultDefinition {
+export function defineFault<const F extends Fields>(own: OwnFault<F>): FaultDefinition {
   const { kind, fields = {}, target: by } = read(ownSchema, own, "defineFault(…)");
   const mapped = <T>(of: (field: Field, name: string) => T): Record<string, T> =>
     Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, of(field, name)]));
   const schemas: object = mapped((field) => ("min" in field ? whole(field.min, field.max) : oneOf(field)));
-  const valuesOf = (fault: JsonValue) => mapped((_, name) => fieldOf(fault, name));
+  // The schema has checked the values against the fields.
+  const valuesOf = (fault: JsonValue) => mapped((_, name) => fieldOf(fault, name) as string | number);
   return defineKind(
     kind,
     { ...schemas },
@@ -81,7 +82,6 @@ export function defineFault<const F extends Fields = Record<never, Field>>(own: 
       title: (fault) => [kind, ...Object.entries(valuesOf(fault)).map((pair) => pair.join(" "))].join(", "),
       layer: "processes",
       needs: [],
-      // The schema has checked the values against the fields.
       plan: strikeNodes((nodes, fault) => ownAction((cluster) => own.start(cluster, nodes, valuesOf(fault) as never))),
       draw: ({ group, members, random, between }) => ({
         target: by === undefined ? { by: "name", nodes: [random.pick(members)] } : { by, group },
