@@ -77,7 +77,7 @@ export function judge({ checker, others = [], ...given }: JudgeInput): Verdict {
   };
   const checkVacuity = (): Result => doubtsOnly([...doubtsOf(run), ...(unsettled === null ? [] : [unsettled])]);
   const checkers = [
-    ...found.map(({ measures: _, ...result }) => result),
+    ...found.map(withoutMeasures),
     ...resultsOf({ name: "strength", check: checkStrength }, run),
     ...resultsOf({ name: "vacuity", check: checkVacuity }, run),
   ]
@@ -116,6 +116,12 @@ export const unseenInHistories: readonly string[] = [
   "A recorded history shows only what its clients saw. Which faults there were, and whether the system was disturbed at all, is unknown.",
   "Nothing is said about keys, nodes and times that the history does not contain.",
 ];
+
+/** The verdict lists all measures in one place. */
+function withoutMeasures(result: CheckerResult): CheckerResult {
+  const { measures: _, ...rest } = result;
+  return rest;
+}
 
 /** Turns the violations of a result into doubts. */
 function excused(result: CheckerResult, code: UnknownReason["code"], excuse: string): CheckerResult {
