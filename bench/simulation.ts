@@ -3,12 +3,22 @@
 import { execFileSync } from "node:child_process";
 import { cpus } from "node:os";
 import { parseArgs } from "node:util";
+import { build } from "esbuild";
 import type { HuntBase, Plan } from "../campaign/index.js";
 import { packageRoot } from "../system/index.js";
 import { machine, writePart } from "./results.js";
 
 // Measure the built code that users run, not the loader's version of the sources.
-const built = `${packageRoot()}/dist/campaign/index.js`;
+const built = `${packageRoot()}/dist/chunks/bench-simulation.js`;
+const parts = `export * from "./campaign/index.js"; export * from "./plan/index.js"; export * from "./run/index.js";`;
+await build({
+  stdin: { contents: parts, resolveDir: packageRoot() },
+  outfile: built,
+  bundle: true,
+  packages: "external",
+  platform: "node",
+  format: "esm",
+});
 const { deterministicOf, huntPlan, simulate, simulateAndJudge, storedTest, systemNamed } = (await import(
   built
 )) as typeof import("../campaign/index.js");

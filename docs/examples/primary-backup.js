@@ -1,7 +1,7 @@
 // A key-value store with one primary, n1, and backups: the smallest system of one's own that
 // `minos hunt --system` can take. Only the primary writes, and it tells the backups afterwards. It
 // has a bug: a backup answers reads, too, from what it has heard so far.
-import { simulatedSystem } from "minos-suite/simulation";
+import { simulatedSystem } from "minos-suite";
 
 class Node {
   constructor({ node, nodes, incarnation }, disk) {

@@ -1,5 +1,5 @@
 // A client of one MongoDB node, with majority writes and linearizable reads.
-import { type Address, type Client, type JsonValue, libraryClient } from "minos-suite/cluster";
+import { type Address, type Client, type JsonValue, libraryClient } from "minos-suite";
 import { type Collection, MongoClient } from "mongodb";
 
 type Register = { _id: string; value: JsonValue; writes: number };

@@ -1,7 +1,7 @@
 // A MongoDB replica set. With mongod on your PATH, in this folder:
 //   npm install && npx minos run --system ./system.mts
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Address, System } from "minos-suite/cluster";
+import type { Address, System } from "minos-suite";
 import type { Document, MongoClient } from "mongodb";
 import { connect, driverFor } from "./client.mjs";
 

@@ -1,6 +1,6 @@
 // A client of one node. It sends one operation at a time and reports an honest outcome.
 import { request } from "node:http";
-import type { Address, Client, ClientAnswer, ClientHooks, ClientInvocation, JsonValue } from "minos-suite/cluster";
+import type { Address, Client, ClientAnswer, ClientHooks, ClientInvocation, JsonValue } from "minos-suite";
 
 /**
  * Errors that guarantee that the operation did not and will not happen.

@@ -1,6 +1,6 @@
 // Describes your system to Minos. Run it: npx minos run --plan plan.yaml
 import { fileURLToPath } from "node:url";
-import type { Address, NodeStatus, System } from "minos-suite/cluster";
+import type { Address, NodeStatus, System } from "minos-suite";
 import { ToyClient } from "./client.mjs";
 import { handOver } from "./workload.mjs";
 

@@ -1,0 +1,16 @@
+import { readFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import * as library from "./index.js";
+
+test("the main entry has at most 60 values, and docs/library.md lists exactly these", () => {
+  const [, table = ""] = readFileSync("docs/library.md", "utf8").split("## The values of `minos-suite`");
+  const firstCells = table.match(/^\| `[^|]+/gm) ?? [];
+  const listed = firstCells.flatMap((cell) => cell.match(/(?<=[ ]`)\w+/g) ?? []);
+  expect(listed.toSorted()).toEqual(Object.keys(library).toSorted());
+  expect(listed.length).toBeLessThanOrEqual(60);
+});
+
+test("the package has three entries", () => {
+  const { exports } = JSON.parse(readFileSync("package.json", "utf8")) as { readonly exports: object };
+  expect(Object.keys(exports)).toEqual([".", "./checker", "./vitest", "./package.json"]);
+});
