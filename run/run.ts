@@ -3,7 +3,6 @@ import type { Verdict } from "../checker/index.js";
 import { nodesOn, steadyUnixMs, type BootReport } from "../cluster/index.js";
 import { FileSink, messageOf } from "../history/index.js";
 import { kindsWith, needsOf } from "../nemesis/index.js";
-import { quoted } from "./command-line.js";
 import type { Plan } from "./plan.js";
 import { createRunDirectory, writeJson, type RunDirectory } from "./stored-runs/store.js";
 import type { Coverage } from "./coverage.js";
@@ -32,7 +31,7 @@ export interface RunOptions {
   readonly freezeForMs?: number | null;
   /** Where each value of the plan came from, for environment.json. */
   readonly provenance?: Provenance;
-  /** The command that the report shows to repeat the run. Default: `minos run --plan FILE`. */
+  /** The command that the report shows to repeat the run. Default: the call with this seed. */
   readonly rerun?: (planFile: string) => string;
 }
 
@@ -76,7 +75,8 @@ export async function run(test: Test | PreparedTest, options: RunOptions = {}): 
     observer: options.observer ?? silentObserver,
     freezeForMs: options.freezeForMs ?? null,
     provenance: options.provenance ?? {},
-    rerun: options.rerun ?? ((planFile) => `minos run --plan ${quoted(planFile)}`),
+    // No command can repeat a test whose parts exist only in the caller's code.
+    rerun: options.rerun ?? (() => `await run({ ...test, seed: ${input.plan.seed} })`),
   };
   const unknown = Object.keys(options).find((name) => !(name in chosen));
   if (unknown !== undefined) throw unknownWord("option of a run", unknown, Object.keys(chosen));
