@@ -13,7 +13,7 @@ describe.each([...workloads.keys()].filter((name) => name !== "queue"))("%s", (n
     expect(verdict).toMatchObject({ valid: true, unknown: [] });
     expect(plan.on).toBe("simulation");
 
-    expect(run.workload?.load.droppedArrivals()).toBeGreaterThanOrEqual(0);
+    expect(run.workload?.load.droppedArrivals?.() ?? 0).toBeGreaterThanOrEqual(0);
     if (own !== null) expect(own).toMatchObject({ valid: true, unknown: [] });
     const threads = new Map<number, Set<string | null>>();
     for (const event of run.events)

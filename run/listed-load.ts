@@ -101,6 +101,5 @@ export function listedLoad(operations: readonly ListedOperation[]): Generator {
       return { type: "operation", operation };
     },
     update: () => undefined,
-    droppedArrivals: () => 0,
   };
 }

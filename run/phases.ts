@@ -61,7 +61,7 @@ export async function performPhases(options: PhasesOptions) {
   const boundMs = options.plan.recovery_bound_ms;
   const nowMs = (): number => nowNs() / 1e6;
   const { sinceNs, refused } = await loadAndHeal(options, settling).finally(unsubscribe);
-  const dropped = run.load.droppedArrivals();
+  const dropped = run.load.droppedArrivals?.() ?? 0;
   if (dropped > 0) recording.record({ type: "runner", what: "dropped-arrivals", detail: { count: dropped } });
   options.runtime.loadOver?.();
   // After a violation, the final reads still show which conflicting value survived.

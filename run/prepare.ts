@@ -161,7 +161,6 @@ export function workloadOptionsOf({ system, on, plan }: SizedTest, groups: reado
     nodes: nodesOn(on, plan.nodes),
     groups,
     groupOfKey: (key) => system.groupOfKey(key, groups),
-    initialValue: system.initialValue,
     concurrency: plan.concurrency,
     keys: plan.keys,
     ratePerS: plan.rate_per_s,

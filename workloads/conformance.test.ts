@@ -28,7 +28,7 @@ function finalOf(run: ReturnType<Workload["create"]>): ReturnType<typeof run.fin
   return {
     next: (context) => made().next(context),
     update: (update) => made().update(update),
-    droppedArrivals: () => made().droppedArrivals(),
+    droppedArrivals: () => made().droppedArrivals?.() ?? 0,
   };
 }
 
@@ -50,7 +50,7 @@ describe.each(generated.map((workload) => [workload.name, workload] as const))("
     expect(new Set(load.map((operation) => operation.function))).toEqual(new Set(workload.functions));
     expect(new Set(load.map(({ thread }) => thread)).size).toBe(testOptions.concurrency);
     expect(load.length).toBeGreaterThan(1_200);
-    expect(run.load.droppedArrivals()).toBeLessThan(200);
+    expect(run.load.droppedArrivals?.()).toBeLessThan(200);
     const reads = planned.filter(({ phase }) => phase === "final-read");
     expect(new Set(reads.map(({ key, thread }) => `${JSON.stringify(key)}@${thread % 6}`)).size).toBe(
       run.keys.length * 6,
@@ -85,7 +85,7 @@ describe.each(generated.map((workload) => [workload.name, workload] as const))("
     // Each thread may begin one and then waits for its answer.
     const during = planned.filter(({ intendedMs }) => intendedMs > 3_000 && intendedMs < 4_900);
     expect(during.length).toBeLessThanOrEqual(testOptions.concurrency);
-    expect(run.load.droppedArrivals()).toBe(0);
+    expect(run.load.droppedArrivals?.() ?? 0).toBe(0);
     expect(planned.length).toBeGreaterThan(800);
   });
 });

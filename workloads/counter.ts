@@ -2,8 +2,8 @@
 // two nodes grant, finds the value it expects. Only the sum reveals it.
 import { checkCounter, countsOf, type CheckerResult, type Recorded } from "../checker/index.js";
 import type { Operation } from "../history/index.js";
-import { derivedOf, derivedRead, judgeDerived, objectKey } from "./derived.js";
-import { objectText, sightings, swapOf, swapTask, type Change } from "./objects.js";
+import { derivedOf, judgeDerived } from "./derived.js";
+import { objectText, swap, transitionsOf, type Change } from "./objects.js";
 import { objectWorkload } from "./object-workload.js";
 import { share, wholeNumber } from "./options.js";
 import type { Workload } from "./workload.js";
@@ -11,21 +11,11 @@ import type { Workload } from "./workload.js";
 const totalOf = (text: string): number | null => (/^-?\d+$/.test(text) ? Number(text) : null);
 
 /** Derives the counters' history of `add` and `get`. Omits each cas that certainly failed. */
-export function counterHistory(operations: readonly Operation[]): readonly Operation[] {
-  const derived: Operation[] = [];
-  for (const operation of operations) {
-    for (const { made, rest } of sightings(operation)) {
-      const total = totalOf(rest);
-      if (total !== null) derived.push(derivedRead(operation, objectKey(operation.key, made), total));
-    }
-    const swap = swapOf(operation);
-    if (swap === null || swap.effect === "none") continue;
-    const [from, to] = [totalOf(swap.from), totalOf(swap.to)];
-    if (from === null || to === null) continue;
-    const call = { function: "add", key: objectKey(operation.key, swap.made), input: to - from, output: to };
-    derived.push(derivedOf([swap], call));
-  }
-  return derived;
+export function counterHistory(operations: readonly Operation[], countIn = totalOf): readonly Operation[] {
+  return transitionsOf(operations, countIn).flatMap((one) => {
+    const call = one.isRead ? { function: "get", input: null } : { function: "add", input: one.to - one.from };
+    return one.effect === "none" ? [] : derivedOf([one], { ...call, output: one.to });
+  });
 }
 
 function check({ operations }: Recorded): CheckerResult {
@@ -56,7 +46,7 @@ export const counter: Workload = objectWorkload({
         const total = totalOf(rest);
         return total === null ? null : objectText(made, `${total + amount}`);
       };
-      return swapTask(key, add, random.chance(0.5) ? known : null);
+      return swap(key, add, random.chance(0.5) ? known : null);
     };
   },
 });

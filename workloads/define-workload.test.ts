@@ -29,7 +29,6 @@ const options: WorkloadOptions = {
   nodes,
   groups: [{ group: 0, members: nodes }],
   groupOfKey: () => 0,
-  initialValue: null,
   concurrency: 6,
   keys: 4,
   ratePerS: 100,

@@ -11,6 +11,7 @@ import {
   type Violation,
 } from "../checker/index.js";
 import type { JsonValue, Operation, Outcome } from "../history/index.js";
+import type { Transition } from "./objects.js";
 
 /** Checks the registers below the objects too. `minos check` judges only these. */
 export const overRegisters = (checker: Checker): Checker => ({
@@ -19,10 +20,7 @@ export const overRegisters = (checker: Checker): Checker => ({
 });
 
 /** One try of a derived operation: an operation of the store that may have carried it out. */
-export interface Attempt {
-  readonly operation: Operation;
-  readonly effect: "done" | "unknown" | "none";
-}
+type Attempt = Transition<unknown>;
 
 /** `ok` if any try succeeded, else `info` if any is unknown, else `fail`. */
 function outcomeOf(attempts: readonly Attempt[]): Outcome {
@@ -30,18 +28,11 @@ function outcomeOf(attempts: readonly Attempt[]): Outcome {
   return attempts.some(({ effect }) => effect === "unknown") ? "info" : "fail";
 }
 
-export interface DerivedCall {
-  readonly function: string;
-  readonly key: JsonValue;
-  readonly input: JsonValue;
-  readonly output: JsonValue;
-}
-
 /**
  * Merges tries into one operation. It spans from the first call that may have worked to the return
  * of the one that did. Throws without a try.
  */
-export function derivedOf(attempts: readonly Attempt[], call: DerivedCall): Operation {
+export function derivedOf(attempts: readonly Attempt[], call: Pick<Operation, "function" | "input" | "output">): Operation {
   const outcome = outcomeOf(attempts);
   const able = outcome === "fail" ? attempts : attempts.filter(({ effect }) => effect !== "none");
   const [first] = able;
@@ -50,6 +41,7 @@ export function derivedOf(attempts: readonly Attempt[], call: DerivedCall): Oper
   return {
     ...decisive.operation,
     ...call,
+    key: decisive.object,
     output: outcome === "ok" ? call.output : null,
     outcome,
     callNs: first.operation.callNs,
@@ -57,13 +49,7 @@ export function derivedOf(attempts: readonly Attempt[], call: DerivedCall): Oper
   };
 }
 
-/** A read of a derived object at the time of an operation of the store. */
-export function derivedRead(operation: Operation, key: JsonValue, output: JsonValue): Operation {
-  return { ...operation, function: "get", key, input: null, output, outcome: "ok" };
-}
-
-/** The key of a derived history that stands for one object; `keyOf` undoes it. */
-export const objectKey = (key: JsonValue, made: number): JsonValue => [key, made];
+/** The key in the store of a derived object. */
 const keyOf = (derived: JsonValue): JsonValue =>
   Array.isArray(derived) ? ((derived as readonly JsonValue[])[0] ?? null) : derived;
 

@@ -53,8 +53,4 @@ export class Drain implements Generator {
     this.#pending.push({ key, thread });
     this.#roundFromMs = Math.ceil(nowMs) + retryAfterMs;
   }
-
-  droppedArrivals(): number {
-    return 0;
-  }
 }

@@ -1,6 +1,6 @@
 // Reads each key through each node at the end of a run, which exposes a node that diverged.
 import type { ClientRequest, JsonValue } from "../cluster/index.js";
-import type { Generator, GeneratorStep } from "./generator.js";
+import { getOf, type Generator, type GeneratorStep } from "./generator.js";
 
 /** Delay before an unanswered read is retried. */
 const retryAfterMs = 100;
@@ -10,8 +10,7 @@ interface PendingRead {
   readonly notBeforeMs: number;
 }
 
-export const getsOf = (keys: readonly JsonValue[]): readonly ClientRequest[] =>
-  keys.map((key) => ({ function: "get", key, input: null }));
+export const getsOf = (keys: readonly JsonValue[]): readonly ClientRequest[] => keys.map(getOf);
 
 /**
  * Reads until each node has answered each request `ok` or `boundMs` has passed. Thread t belongs to
@@ -54,6 +53,5 @@ export function finalReads(
       if (reply.outcome === "ok") return;
       pending[operation.thread % nodes.length]?.push({ request: operation, notBeforeMs: nowMs + retryAfterMs });
     },
-    droppedArrivals: () => 0,
   };
 }

@@ -88,14 +88,16 @@ export function nextStep(
 export const readsOnly = (thread: number, { nodes, concurrency, allThreadsWrite = false }: WorkloadOptions): boolean =>
   !allThreadsWrite && thread < nodes.length && concurrency >= 2 * nodes.length;
 
-/** Picks a node with a free thread uniformly, and prefers its read-only thread. */
+/** Picks a node with a free thread uniformly, if possible not the `avoided` one. Prefers its read-only thread. */
 export function readerAmong(
   threads: readonly number[],
+  avoided: number | undefined,
   nodeOf: (thread: number) => number,
   random: Random,
   options: WorkloadOptions,
 ): number {
-  const node = random.pick([...new Set(threads.map(nodeOf))]);
+  const nodes = new Set(threads.map(nodeOf));
+  const node = random.pick([...nodes].filter((one) => one !== avoided || nodes.size === 1));
   const there = threads.filter((thread) => nodeOf(thread) === node);
   return there.find((thread) => readsOnly(thread, options)) ?? random.pick(there);
 }

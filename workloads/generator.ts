@@ -1,5 +1,5 @@
 // The interface between a workload's generator and the run loop.
-import type { ClientReply, JsonValue, NodeName } from "../cluster/index.js";
+import type { ClientReply, ClientRequest, JsonValue, NodeName } from "../cluster/index.js";
 import type { Phase } from "../history/index.js";
 
 /** The input of `Generator.next`. Times are milliseconds since the load (or phase) began. */
@@ -15,11 +15,8 @@ export interface GeneratorContext {
 }
 
 /** An operation that a thread is to start now. */
-export interface PlannedOperation {
+export interface PlannedOperation extends ClientRequest {
   readonly thread: number;
-  readonly function: string;
-  readonly key: JsonValue;
-  readonly input: JsonValue;
   /** The scheduled start, on the clock of `nowMs`. Latency is measured from here. */
   readonly intendedMs: number;
   readonly phase: Phase;
@@ -51,6 +48,8 @@ export interface GeneratorUpdate {
 export interface Generator {
   next(context: GeneratorContext): GeneratorStep;
   update(update: GeneratorUpdate): void;
-  /** The number of arrivals so far that found neither a free thread nor room in the backlog. */
-  droppedArrivals(): number;
+  /** The number of arrivals so far that found neither a free thread nor room in the backlog. Default: 0. */
+  droppedArrivals?(): number;
 }
+
+export const getOf = (key: JsonValue): ClientRequest => ({ function: "get", key, input: null });

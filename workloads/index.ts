@@ -8,7 +8,7 @@ export * from "./generator.js";
 export { generatedWorkload, type Beginning } from "./generated-workload.js";
 export { burstOption, shapeOptions } from "./load-shape.js";
 export { wholeNumber, type OwnOption } from "./options.js";
-export { getOf, TaskLoad, type Task, type TaskSource, type TaskStep } from "./task-load.js";
+export { once, TaskLoad, type Task, type TaskSource } from "./task-load.js";
 export { stepOptions, Transactions } from "./transactions.js";
 export * from "./workload.js";
 export * from "./registry.js";

@@ -33,6 +33,10 @@ export function spreadKeys(
   return keys;
 }
 
+/** Splits keys into chains of this length. The last one may be shorter. */
+export const chainsOf = <Key>(keys: readonly Key[], length: number): readonly (readonly Key[])[] =>
+  Array.from({ length: Math.ceil(keys.length / length) }, (_, at) => keys.slice(at * length, (at + 1) * length));
+
 /** Returns a function that gives the next unused name in the group of a key. */
 export function keySuccessors(
   keys: readonly string[],

@@ -5,19 +5,20 @@
 import {
   checkCounter,
   describeAnswers,
+  grouped,
   violationAt,
   type CheckerResult,
   type Recorded,
   type Violation,
 } from "../checker/index.js";
-import type { ClientReply, JsonValue } from "../cluster/index.js";
 import { countWhile, type Operation } from "../history/index.js";
-import { derivedOf, derivedRead, judgeDerived, objectKey } from "./derived.js";
-import { objectWorkload, type ObjectContext } from "./object-workload.js";
-import { answerOf, objectText, parseObject, sightings, swapOf, type Swap } from "./objects.js";
+import { counterHistory } from "./counter.js";
+import { judgeDerived } from "./derived.js";
+import { getOf } from "./generator.js";
+import { objectWorkload } from "./object-workload.js";
+import { casOf, objectText, swap, transitionsOf, type Change, type Steps, type Transition } from "./objects.js";
 import { wholeNumber } from "./options.js";
-import { checkRising, type Observation } from "./rising.js";
-import { getOf, readOf, type Task, type TaskStep } from "./task-load.js";
+import { checkRising } from "./rising.js";
 import type { Workload } from "./workload.js";
 
 interface Lock {
@@ -44,39 +45,28 @@ function guardedIn(text: string): Guarded | null {
 const lockText = ({ token, owner }: Lock): string => `${token}:${owner}`;
 const guardedText = ({ token, count }: Guarded): string => `${token},${count}`;
 
-/** A cas that acquires or releases a lock. Breaking a lock counts as a release. */
-interface LockSwap extends Swap {
-  readonly kind: "acquire" | "release";
-  readonly owner: string;
-  readonly token: number;
-}
+type LockStep = Transition<Lock>;
 
-function lockSwapOf(swap: Swap): LockSwap | null {
-  const [from, to] = [lockIn(swap.from), lockIn(swap.to)];
-  if (from === null || to === null) return null;
-  if (from.owner === "" && to.owner !== "") return { ...swap, kind: "acquire", owner: to.owner, token: to.token };
-  if (from.owner !== "" && to.owner === "") return { ...swap, kind: "release", owner: from.owner, token: to.token };
-  return null;
-}
+const isAcquire = ({ from, to }: LockStep): boolean => from.owner === "" && to.owner !== "";
+/** Breaking a lock counts as a release. */
+const isRelease = ({ from, to }: LockStep): boolean => from.owner !== "" && to.owner === "";
 
 /** When an owner surely held a lock: from its acquire's return to the first possible release. */
 interface Holding {
-  readonly acquire: LockSwap;
+  readonly acquire: LockStep;
   readonly fromNs: number;
   readonly untilNs: number;
 }
 
-function holdingsOf(swaps: readonly LockSwap[]): readonly Holding[] {
+function holdingsOf(acquires: readonly LockStep[], releases: readonly LockStep[]): readonly Holding[] {
   const released = new Map<string, number>();
-  for (const { kind, owner, effect, operation } of swaps)
-    if (kind === "release" && effect !== "none")
-      released.set(owner, Math.min(released.get(owner) ?? Infinity, operation.callNs));
-  return swaps
-    .filter(({ kind, effect }) => kind === "acquire" && effect === "done")
+  for (const { from, effect, operation } of releases)
+    if (effect !== "none") released.set(from.owner, Math.min(released.get(from.owner) ?? Infinity, operation.callNs));
+  return acquires
     .map((acquire) => ({
       acquire,
       fromNs: acquire.operation.returnNs ?? Infinity,
-      untilNs: released.get(acquire.owner) ?? Infinity,
+      untilNs: released.get(acquire.to.owner) ?? Infinity,
     }))
     .filter(({ fromNs, untilNs }) => fromNs < untilNs)
     .toSorted((one, other) => one.fromNs - other.fromNs);
@@ -99,96 +89,54 @@ const shapes = {
 } as const;
 
 /** Finds up to five cases of two owners at once, or of a read that missed the owner. */
-function checkLock({ swaps, sights }: LockHistory): readonly Violation[] {
+function checkLock(steps: readonly LockStep[]): readonly Violation[] {
   const violations: Violation[] = [];
   const found = (kind: keyof typeof shapes, operation: Operation, but: string, by: Operation): void => {
     if (violations.length >= shownAtMost) return;
     const sentence = `${describeAnswers(operation, by).join(", though ")} ${but}.`;
     violations.push(violationAt(kind, ["mutex", shapes[kind]], [by, operation], sentence));
   };
-  const holdings = holdingsOf(swaps);
-  const tokens = new Map<number, LockSwap>();
-  for (const swap of swaps) {
-    if (swap.kind !== "acquire" || swap.effect !== "done") continue;
-    const same = tokens.get(swap.token);
-    if (same !== undefined) found("forked CAS", swap.operation, "and was given the same token", same.operation);
-    tokens.set(swap.token, same ?? swap);
-    const held = heldDuring(holdings, swap.operation);
-    if (held !== null && same === undefined)
-      found("lock held twice", swap.operation, "and the lock had not been released", held.acquire.operation);
-  }
-  for (const { operation, owner } of sights) {
+  const acquires = steps.filter((step) => isAcquire(step) && step.effect === "done");
+  const holdings = holdingsOf(acquires, steps.filter(isRelease));
+  const tokens = new Map<number, Operation>();
+  for (const { operation, to } of acquires) {
+    const same = tokens.get(to.token);
+    if (same !== undefined) found("forked CAS", operation, "and was given the same token", same);
+    tokens.set(to.token, same ?? operation);
     const held = heldDuring(holdings, operation);
-    if (held !== null && held.acquire.owner !== owner)
+    if (held !== null && same === undefined)
+      found("lock held twice", operation, "and the lock had not been released", held.acquire.operation);
+  }
+  for (const { operation, to } of steps.filter(({ isRead }) => isRead)) {
+    const held = heldDuring(holdings, operation);
+    if (held !== null && held.acquire.to.owner !== to.owner)
       found("stale read", operation, "and held the lock all the while", held.acquire.operation);
   }
   return violations;
 }
 
-interface LockHistory {
-  readonly swaps: LockSwap[];
-  readonly sights: { readonly operation: Operation; readonly owner: string }[];
-}
-
 function check({ operations }: Recorded): CheckerResult {
-  const locks = new Map<string, LockHistory>();
-  const tokens: Observation[] = [];
-  const fences: Observation[] = [];
-  /** The guarded counters, for the checker of counters. */
-  const guarded: Operation[] = [];
-  for (const operation of operations) {
-    const objectOf = (made: number): JsonValue => objectKey(operation.key, made);
-    const lockAt = (made: number): LockHistory => {
-      const name = JSON.stringify(objectOf(made));
-      const known = locks.get(name) ?? { swaps: [], sights: [] };
-      locks.set(name, known);
-      return known;
-    };
-    const observe = (list: Observation[], made: number, low: number, high: number): void =>
-      void list.push({ operation, object: objectOf(made), position: 0, low, high });
-    for (const { made, rest } of sightings(operation)) {
-      const lock = lockIn(rest);
-      const count = guardedIn(rest);
-      if (lock !== null) {
-        lockAt(made).sights.push({ operation, owner: lock.owner });
-        observe(tokens, made, lock.token, lock.token);
-      }
-      if (count === null) continue;
-      guarded.push(derivedRead(operation, objectOf(made), count.count));
-      observe(fences, made, count.token, count.token);
-    }
-    const swap = swapOf(operation);
-    if (swap === null) continue;
-    const change = lockSwapOf(swap);
-    if (change !== null) {
-      lockAt(swap.made).swaps.push(change);
-      const before = change.kind === "acquire" ? change.token - 1 : change.token;
-      if (swap.effect === "done") observe(tokens, swap.made, before, change.token);
-    }
-    const [from, to] = [guardedIn(swap.from), guardedIn(swap.to)];
-    if (from === null || to === null || swap.effect === "none") continue;
-    const call = { function: "add", key: objectOf(swap.made), input: to.count - from.count, output: to.count };
-    guarded.push(derivedOf([swap], call));
-    if (swap.effect === "done") observe(fences, swap.made, from.token, to.token);
-  }
-  const histories = [...locks.values()];
-  const swaps = histories.flatMap((one) => one.swaps);
-  const count = (kind: LockSwap["kind"], effect: LockSwap["effect"]): number =>
-    swaps.filter((swap) => swap.kind === kind && swap.effect === effect).length;
-  const acquired = count("acquire", "done");
+  const steps = transitionsOf(operations, lockIn);
+  const locks = grouped(steps, ({ object }) => JSON.stringify(object));
+  const tokens = transitionsOf(operations, (text) => lockIn(text)?.token ?? null);
+  const fences = transitionsOf(operations, (text) => guardedIn(text)?.token ?? null);
+  const guarded = counterHistory(operations, (text) => guardedIn(text)?.count ?? null);
+  const count = (isKind: typeof isAcquire, effect: LockStep["effect"]): number =>
+    steps.filter((step) => isKind(step) && step.effect === effect).length;
+  const acquired = count(isAcquire, "done");
   const written = guarded.filter((operation) => operation.function === "add" && operation.outcome === "ok").length;
   const results = [
-    { violations: histories.flatMap(checkLock) },
+    { violations: [...locks.values()].flatMap(checkLock) },
     checkRising("mutex", "stale read", "with token", tokens),
     checkRising("mutex", "resurrected write", "with token", fences),
     checkCounter(guarded, 0),
   ];
-  const sentence = `Locks were taken ${acquired} times and released ${count("release", "done")} times; ${written} writes were made under their tokens.`;
+  const sentence = `Locks were taken ${acquired} times and released ${count(isRelease, "done")} times; ${written} writes were made under their tokens.`;
   const details = {
     acquired,
-    acquires_unknown: count("acquire", "unknown"),
-    released: count("release", "done"),
-    releases_unknown: count("release", "unknown"),
+    acquires_unknown: count(isAcquire, "unknown"),
+    released: count(isRelease, "done"),
+    releases_unknown: count(isRelease, "unknown"),
     guarded_writes: written,
   };
   return judgeDerived("mutex", results, { done: acquired, what: "lock", sentence, details });
@@ -200,91 +148,31 @@ interface Memory {
   readonly sinceMs: number;
 }
 
+/** Whether clients have seen this text in the lock for too long. */
+type IsOverdue = (text: string, seenMs: number) => boolean;
+
 /** Acquires a lock, reads it back, writes the guarded key, and releases the lock. */
-class LockTask implements Task {
-  readonly first: TaskStep;
-  #stage: "taking" | "looking" | "writing" | "releasing" = "taking";
-  /** The text of the lock while this client holds it. */
-  #mine: { readonly made: number; readonly lock: Lock } | null = null;
-
-  constructor(
-    readonly lockKey: string,
-    readonly guardedKey: string | null,
-    readonly owner: string,
-    readonly breakAfterMs: number,
-    readonly memory: Map<string, Memory>,
-  ) {
-    this.first = getOf(lockKey);
-  }
-
-  after(reply: ClientReply, step: TaskStep, nowMs: number): TaskStep | null {
-    const answer = answerOf(reply, step);
-    if (answer === null) return null;
-    switch (this.#stage) {
-      case "taking":
-        return answer.swapped ? this.#taken(step) : this.#take(answer.seen, nowMs);
-      case "looking":
-        if (this.guardedKey === null) return this.#release();
-        this.#stage = "writing";
-        return getOf(this.guardedKey);
-      case "writing":
-        return answer.swapped ? this.#release() : this.#write(answer.seen);
-      case "releasing":
-        return null;
-    }
-  }
-
-  #taken(step: TaskStep): TaskStep | null {
-    // This client only broke the lock, so it is free now.
-    if (this.#mine === null) return null;
-    this.#stage = "looking";
-    return getOf(step.key);
-  }
-
-  #take(seen: JsonValue, nowMs: number): TaskStep | null {
-    const object = parseObject(seen);
-    const lock = object === null ? null : lockIn(object.rest);
-    if (object === null || lock === null || typeof seen !== "string") return null;
-    if (lock.owner === "") {
-      const mine = { token: lock.token + 1, owner: this.owner };
-      this.#mine = { made: object.made, lock: mine };
-      return swap(this.lockKey, seen, objectText(object.made, lockText(mine)));
-    }
-    this.#mine = null;
-    const known = this.memory.get(this.lockKey);
-    if (known?.text !== seen) {
-      this.memory.set(this.lockKey, { text: seen, sinceMs: nowMs });
-      return null;
-    }
-    if (nowMs - known.sinceMs < this.breakAfterMs) return null;
-    return swap(this.lockKey, seen, objectText(object.made, lockText({ token: lock.token, owner: "" })));
-  }
-
-  #write(seen: JsonValue): TaskStep | null {
-    const object = parseObject(seen);
-    const guarded = object === null ? null : guardedIn(object.rest);
-    const token = this.#mine?.lock.token ?? 0;
+function* underLock(lockKey: string, guardedKey: string | null, owner: string, isOverdue: IsOverdue): Steps {
+  /** The lock as this client's last cas leaves it. */
+  let mine = { made: 0, token: 0, owner: "" };
+  const take: Change = ({ made, rest }, seenMs) => {
+    const lock = lockIn(rest);
+    if (lock === null || (lock.owner !== "" && !isOverdue(objectText(made, rest), seenMs))) return null;
+    mine = lock.owner === "" ? { made, token: lock.token + 1, owner } : { made, token: lock.token, owner: "" };
+    return objectText(made, lockText(mine));
+  };
+  const write: Change = ({ made, rest }) => {
+    const guarded = guardedIn(rest);
     // A later token means that this client's lock was broken, so it must not write.
-    if (object === null || guarded === null || guarded.token > token || this.guardedKey === null)
-      return this.#release();
-    const next = objectText(object.made, guardedText({ token, count: guarded.count + 1 }));
-    return swap(this.guardedKey, seen, next);
-  }
-
-  #release(): TaskStep | null {
-    this.#stage = "releasing";
-    if (this.#mine === null) return null;
-    const { made, lock } = this.#mine;
-    const held = objectText(made, lockText(lock));
-    return swap(this.lockKey, held, objectText(made, lockText({ token: lock.token, owner: "" })));
-  }
+    if (guarded === null || guarded.token > mine.token) return null;
+    return objectText(made, guardedText({ token: mine.token, count: guarded.count + 1 }));
+  };
+  // A client that only broke the lock leaves it free.
+  if (!(yield* swap(lockKey, take)) || mine.owner === "") return;
+  yield getOf(lockKey);
+  if (guardedKey !== null) yield* swap(guardedKey, write);
+  yield casOf(lockKey, objectText(mine.made, lockText(mine)), objectText(mine.made, lockText({ ...mine, owner: "" })));
 }
-
-const swap = (key: string, expected: JsonValue, next: string): TaskStep => ({
-  function: "cas",
-  key,
-  input: { expected, new: next },
-});
 
 export const mutex: Workload = objectWorkload({
   name: "mutex",
@@ -299,25 +187,29 @@ export const mutex: Workload = objectWorkload({
       "other clients break a lock that one owner has held for this long",
     ),
   ],
-  empty: (_key, place) => (place % 2 === 0 ? lockText({ token: 0, owner: "" }) : guardedText({ token: 0, count: 0 })),
+  empty: (place) => (place % 2 === 0 ? lockText({ token: 0, owner: "" }) : guardedText({ token: 0, count: 0 })),
   checker: {
     name: "mutex",
     question:
       "whether two owners held a lock at once, a token fell, an old owner wrote after a new one, or a guarded write was lost",
     check,
   },
-  writer(context: ObjectContext) {
-    const { objects, own } = context;
+  writer({ objects, keys, own }) {
     const memory = new Map<string, Memory>();
     let clients = 0;
     return (key) => {
-      const place = Math.floor(objects.keys.indexOf(key) / 2) * 2;
-      const [lockKey = key, guardedKey] = objects.keys.slice(place, place + 2);
+      const place = Math.floor(keys.indexOf(key) / 2) * 2;
+      const [lockKey = key, guardedKey] = keys.slice(place, place + 2);
       clients += 1;
-      const { there } = objects;
-      const guards = guardedKey !== undefined && there.includes(guardedKey) ? guardedKey : null;
-      if (!there.includes(lockKey)) return readOf(key);
-      return new LockTask(lockKey, guards, `c${clients}`, own("break_after_ms"), memory);
+      if (!objects.has(lockKey)) return [getOf(key)].values();
+      const isOverdue: IsOverdue = (text, seenMs) => {
+        const known = memory.get(lockKey);
+        if (known?.text === text) return seenMs - known.sinceMs >= own("break_after_ms");
+        memory.set(lockKey, { text, sinceMs: seenMs });
+        return false;
+      };
+      const guards = guardedKey !== undefined && objects.has(guardedKey) ? guardedKey : null;
+      return underLock(lockKey, guards, `c${clients}`, isOverdue);
     };
   },
 });

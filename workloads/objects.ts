@@ -2,9 +2,9 @@
 // Each string begins with the unique number of the put that created the object (`7:…`). A put with
 // an unknown outcome may take effect late and legally erase later additions. The number shows that
 // this is a different object, so checkers do not report a loss.
-import type { ClientReply, JsonValue } from "../cluster/index.js";
+import type { ClientReply, ClientRequest, JsonValue } from "../cluster/index.js";
 import { fieldOf, type Operation } from "../history/index.js";
-import { getOf, type Task, type TaskStep } from "./task-load.js";
+import { getOf } from "./generator.js";
 
 /** A parsed object string. */
 export interface ObjectText {
@@ -14,7 +14,7 @@ export interface ObjectText {
 }
 
 /** Parses an object string; null for any other value. */
-export function parseObject(value: JsonValue | undefined): ObjectText | null {
+function parseObject(value: JsonValue | undefined): ObjectText | null {
   if (typeof value !== "string") return null;
   const found = /^(\d+):(.*)$/.exec(value);
   return found === null ? null : { made: Number(found[1]), rest: found[2] ?? "" };
@@ -24,108 +24,91 @@ export const objectText = (made: number, rest: string): string => `${made}:${res
 
 export const numberIn = (text: string): number | null => (/^\d+$/.test(text) ? Number(text) : null);
 
-/** Creates the objects of a run, each by one put, and tracks which exist. */
-export class Objects {
-  readonly #made = new Map<JsonValue, "being made" | "there">();
-  #last = 0;
-
-  constructor(
-    readonly keys: readonly string[],
-    /** What a new object holds. */
-    readonly empty: (key: string, place: number) => string,
-  ) {}
-
-  /** The number of the next object. */
-  nextNumber(): number {
-    this.#last += 1;
-    return this.#last;
-  }
-
-  /** A task that creates the next missing object; null if none is missing. */
-  make(): Task | null {
-    const key = this.keys.find((one) => !this.#made.has(one));
-    if (key === undefined) return null;
-    this.#made.set(key, "being made");
-    return {
-      first: { function: "put", key, input: objectText(this.nextNumber(), this.empty(key, this.keys.indexOf(key))) },
-      after: ({ outcome }) => {
-        if (outcome === "ok") this.#made.set(key, "there");
-        else this.#made.delete(key);
-        return null;
-      },
-    };
-  }
-
-  /** Keys that hold an object. */
-  get there(): readonly string[] {
-    return this.keys.filter((key) => this.#made.get(key) === "there");
-  }
+/** What an `ok` answer says: the key's value after the step, whether the step wrote it, and when. */
+export interface Answer {
+  readonly seen: JsonValue;
+  readonly swapped: boolean;
+  readonly atMs: number;
 }
 
-/** Returns the string that replaces the object, or null for no change. */
-export type Change = (object: ObjectText) => string | null;
+/** A client's program. Each `yield` sends a request and gives its answer. Any other outcome than `ok` ends it. */
+export type Steps<Result = void> = Generator<ClientRequest, Result, Answer>;
+
+export const casOf = (key: string, expected: JsonValue, next: string): ClientRequest => ({
+  function: "cas",
+  key,
+  input: { expected, new: next },
+});
+
+/** Returns the string that replaces the object, or null for no change. `seenMs` is the time of its answer. */
+export type Change = (object: ObjectText, seenMs: number) => string | null;
 
 /**
- * Reads a key and applies `change` by cas. `known` saves the read. Retries only after a mismatch:
- * after an unknown outcome, a second cas could apply the change twice.
+ * Reads a key and applies `change` by cas; returns whether it did. `known` saves the read. Retries
+ * only after a mismatch: after an unknown outcome, a second cas could apply the change twice.
  */
-export function swapTask(key: string, change: Change, known: string | null): Task {
-  const swap = (seen: JsonValue): TaskStep | null => {
+export function* swap(key: string, change: Change, known: Answer | null = null): Steps<boolean> {
+  const casAfter = ({ seen, atMs }: Answer): ClientRequest | null => {
     const object = parseObject(seen);
-    const next = object === null ? null : change(object);
-    return next === null ? null : { function: "cas", key, input: { expected: seen, new: next } };
+    const next = object === null ? null : change(object, atMs);
+    return next === null ? null : casOf(key, seen, next);
   };
-  return {
-    first: swap(known) ?? getOf(key),
-    after(reply, step) {
-      const answer = answerOf(reply, step);
-      return answer === null || answer.swapped ? null : swap(answer.seen);
-    },
-  };
+  let step: ClientRequest | null = (known === null ? null : casAfter(known)) ?? getOf(key);
+  while (step !== null) {
+    const answer: Answer = yield step;
+    if (answer.swapped) return true;
+    step = casAfter(answer);
+  }
+  return false;
 }
 
-/** The key's value after a step, and whether the step wrote it; null unless the step was ok. */
-export function answerOf(
-  { outcome, output }: ClientReply,
-  step: TaskStep,
-): { readonly seen: JsonValue; readonly swapped: boolean } | null {
+/** Null unless the step was ok. */
+export function answerOf({ outcome, output }: ClientReply, step: ClientRequest, atMs: number): Answer | null {
   if (outcome !== "ok") return null;
-  if (step.function === "get") return { seen: output, swapped: false };
-  if (step.function === "put") return { seen: step.input, swapped: true };
+  if (step.function === "get") return { seen: output, swapped: false, atMs };
+  if (step.function === "put") return { seen: step.input, swapped: true, atMs };
   return fieldOf(output, "status") === "ok"
-    ? { seen: fieldOf(step.input, "new") ?? null, swapped: true }
-    : { seen: fieldOf(output, "observed") ?? null, swapped: false };
+    ? { seen: fieldOf(step.input, "new") ?? null, swapped: true, atMs }
+    : { seen: fieldOf(output, "observed") ?? null, swapped: false, atMs };
 }
 
-/** The object that an operation observed: by a get, a refused cas, or a put's previous value. */
-export function sightings(operation: Operation): readonly ObjectText[] {
-  const { function: name, output, outcome } = operation;
-  if (outcome !== "ok") return [];
-  if (name === "get") return listOf(parseObject(output));
-  if (name === "put") return listOf(parseObject(fieldOf(output, "previous")));
-  return fieldOf(output, "status") === "ok" ? [] : listOf(parseObject(fieldOf(output, "observed")));
-}
-
-const listOf = <T>(value: T | null): readonly T[] => (value === null ? [] : [value]);
-
-/** A cas between two states of the same object. */
-export interface Swap {
+/** An operation of the store saw a state of an object, or tried a cas between two of its states. */
+export interface Transition<State> {
   readonly operation: Operation;
-  readonly made: number;
-  readonly from: string;
-  readonly to: string;
+  /** Names the object: its key and its number. */
+  readonly object: readonly [key: JsonValue, made: number];
+  /** A get, a refused cas, or a put's previous value. Its effect is `done`, and its states are equal. */
+  readonly isRead: boolean;
   /** `none`: it certainly changed nothing. */
   readonly effect: "done" | "unknown" | "none";
+  readonly from: State;
+  readonly to: State;
 }
 
-/** Parses a cas within one object; null for any other operation. */
-export function swapOf(operation: Operation): Swap | null {
-  if (operation.function !== "cas") return null;
-  const from = parseObject(fieldOf(operation.input, "expected"));
-  const to = parseObject(fieldOf(operation.input, "new"));
-  if (from === null || to === null || from.made !== to.made) return null;
-  const { outcome, output } = operation;
-  const done = outcome === "ok" && fieldOf(output, "status") === "ok";
-  const effect = outcome === "info" ? "unknown" : done ? "done" : "none";
-  return { operation, made: from.made, from: from.rest, to: to.rest, effect };
+/** The transitions of all objects whose text `stateOf` can parse, in the order of the operations. */
+export function transitionsOf<State>(
+  operations: readonly Operation[],
+  stateOf: (text: string) => State | null,
+): readonly Transition<State>[] {
+  const transitions: Transition<State>[] = [];
+  for (const operation of operations) {
+    const { function: name, key, input, output, outcome } = operation;
+    const add = (isRead: boolean, effect: Transition<State>["effect"], ...values: (JsonValue | undefined)[]): void => {
+      const [before, after] = values.map(parseObject);
+      if (before == null || after?.made !== before.made) return;
+      const [from, to] = [stateOf(before.rest), stateOf(after.rest)];
+      if (from !== null && to !== null)
+        transitions.push({ operation, object: [key, before.made], isRead, effect, from, to });
+    };
+    const isSwapped = name === "cas" && outcome === "ok" && fieldOf(output, "status") === "ok";
+    const seen = name === "get" ? output : fieldOf(output, name === "put" ? "previous" : "observed");
+    if (outcome === "ok" && !isSwapped) add(true, "done", seen, seen);
+    const effect = outcome === "info" ? "unknown" : isSwapped ? "done" : "none";
+    if (name === "cas") add(false, effect, fieldOf(input, "expected"), fieldOf(input, "new"));
+  }
+  return transitions;
 }
+
+/** The cas among the transitions that had this effect. */
+export const swapsThat = <One extends Transition<unknown>>(all: readonly One[], effect: One["effect"]): One[] =>
+  all.filter((one) => !one.isRead && one.effect === effect);

@@ -5,10 +5,9 @@ import { Drain } from "./drain.js";
 import { generatedWorkload } from "./generated-workload.js";
 import { pickerOf, shapeOptions } from "./load-shape.js";
 import { share } from "./options.js";
-import { TaskLoad, type Task, type TaskSource, type TaskStep } from "./task-load.js";
+import { once, TaskLoad, type TaskSource } from "./task-load.js";
 import type { Workload } from "./workload.js";
 
-const only = (first: TaskStep): Task => ({ first, after: () => null });
 const noReads = "a queue has no reads, and the drain exposes every lost message";
 
 export const queue: Workload = generatedWorkload(
@@ -29,15 +28,16 @@ export const queue: Workload = generatedWorkload(
     share("dequeue_share", 0.4, "share of dequeues; below a half, the queue holds messages that a fault can destroy"),
     ...shapeOptions,
   ],
-  ({ keys, options, seed, own }) => {
+  (beginning) => {
+    const { keys, options, own } = beginning;
     const pick = pickerOf(options);
     let lastMessage = 0;
     const source = (random: Random): TaskSource => ({
-      read: (key) => only({ function: "dequeue", key: key ?? pick(random, keys), input: null }),
-      write: () => only({ function: "enqueue", key: pick(random, keys), input: (lastMessage += 1) }),
+      read: (key) => once("dequeue", null, key ?? pick(random, keys)),
+      write: () => once("enqueue", (lastMessage += 1), pick(random, keys)),
     });
     return {
-      load: new TaskLoad(source, options, "queue", seed, own("dequeue_share")),
+      load: new TaskLoad(source, beginning, "queue", own("dequeue_share")),
       finalReads: (boundMs, without) => new Drain(keys, options.nodes, boundMs, without),
     };
   },

@@ -1,33 +1,28 @@
 // Generates get, put and cas over several keys. `register.ts` explains the design.
+import { grouped } from "../checker/index.js";
 import type { NodeName } from "../cluster/index.js";
 import { createRandom, type JsonValue, type Random } from "../history/index.js";
 import type { Arrival, ArrivalSource } from "./arrivals.js";
-import { nextStep, readerAmong, readsOnly } from "./generated-workload.js";
+import { nextStep, readerAmong, readsOnly, type Beginning } from "./generated-workload.js";
 import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate, PlannedOperation } from "./generator.js";
 import { keySuccessors } from "./keys.js";
 import { arrivalsOf, pickerOf } from "./load-shape.js";
 import { answerOf } from "./objects.js";
+import type { OwnOption } from "./options.js";
 import type { WorkloadOptions } from "./workload.js";
 
 /** The parameters in which register workloads differ. */
 export interface RegisterShape {
   /** Names the random stream. */
-  readonly label: string;
-  /** Share of operations, and of keys. */
-  readonly readShare: number;
-  readonly casShare: number;
-  readonly smallDomainShare: number;
-  readonly followUpShare: number;
+  readonly name: string;
   /** The values of a small-domain key, in the order in which cas cycles through them. */
   readonly domain: readonly string[];
   /** Chance that a cas expects the newest value. The others cause mismatches on purpose. */
   readonly expectNewest: number;
-  /** Chance of changing nodes before an operation; errors always cause a change. Null: pinned. */
-  readonly roamShare: number | null;
-  /** A new key of the same group replaces a key after this many operations. Null: never. */
-  readonly retireAfter: number | null;
-  /** Operations that are due at once, on one key. */
-  readonly burst: number;
+  /** The chance of changing nodes before an operation; errors always cause a change. Default: pinned. */
+  readonly roam?: OwnOption;
+  /** After so many operations, a new key of the same group replaces a key. Default: never. */
+  readonly retire?: OwnOption;
 }
 
 /** How many recent values of a key are kept for cas to expect. */
@@ -66,7 +61,7 @@ export class RegisterLoad implements Generator {
   readonly #byKey: Map<JsonValue, KeyState>;
   readonly #retired: KeyState[] = [];
   readonly #followUps: { readonly state: KeyState; readonly node: number }[] = [];
-  readonly #nodes: number;
+  readonly #own: Beginning["own"];
   readonly #shape: RegisterShape;
   readonly #options: WorkloadOptions;
   /** The node that each thread asks. */
@@ -76,21 +71,21 @@ export class RegisterLoad implements Generator {
   /** When the last burst was due, and the key that it is on. */
   #burst: { readonly intendedMs: number; readonly state: KeyState } | null = null;
 
-  constructor(keys: readonly string[], options: WorkloadOptions, seed: number, shape: RegisterShape) {
-    const random = createRandom(seed, shape.label);
+  constructor({ keys, options, seed, own }: Beginning, shape: RegisterShape) {
+    const random = createRandom(seed, shape.name);
     this.#random = random.fork("choices");
-    this.#arrivals = arrivalsOf(random.fork("arrivals"), options, shape.burst);
+    this.#arrivals = arrivalsOf(random.fork("arrivals"), options, own("burst"));
     this.#pick = pickerOf(options);
     this.#shape = shape;
+    this.#own = own;
     this.#options = options;
-    const small = smallDomainKeys(keys, options, shape.smallDomainShare);
+    const small = smallDomainKeys(keys, options, own("small_domain_share"));
     this.#states = keys.map((key, place) => {
       // Stagger the counts, so that the keys do not all retire at once.
-      const used = shape.retireAfter === null ? 0 : Math.floor((place * shape.retireAfter) / keys.length);
+      const used = shape.retire === undefined ? 0 : Math.floor((place * own(shape.retire.name)) / keys.length);
       return { ...fresh(key, small.has(key)), operations: used };
     });
     this.#byKey = new Map(this.#states.map((state) => [state.key, state]));
-    this.#nodes = options.nodes.length;
     this.#at = Array.from({ length: options.concurrency }, (_, thread) => thread % options.nodes.length);
     this.#successorOf = keySuccessors(keys, options.groupOfKey);
   }
@@ -98,7 +93,7 @@ export class RegisterLoad implements Generator {
   /** All keys; if keys retire, only those with an acknowledged write. */
   get keys(): readonly string[] {
     const states = [...this.#byKey.values()];
-    const wanted = this.#shape.retireAfter === null ? states : states.filter(({ acknowledged }) => acknowledged);
+    const wanted = this.#shape.retire === undefined ? states : states.filter(({ acknowledged }) => acknowledged);
     return wanted.map(({ key }) => key);
   }
 
@@ -112,7 +107,7 @@ export class RegisterLoad implements Generator {
     // A retired key is only read.
     const burstOnLive = burst !== null && this.#states.includes(burst) ? burst : null;
     const plan = (thread: number, state: KeyState, name: string, input: JsonValue): PlannedOperation => {
-      this.#burst = this.#shape.burst > 1 ? { intendedMs, state } : null;
+      this.#burst = this.#own("burst") > 1 ? { intendedMs, state } : null;
       this.#count(state);
       const key = { key: state.key, input, intendedMs, phase: "load" as const };
       return { thread, function: name, ...key, ...this.#roam(thread) };
@@ -121,11 +116,10 @@ export class RegisterLoad implements Generator {
     const writers = freeThreads.filter((thread) => !readsOnly(thread, this.#options));
     const unwritten = this.#states.find((state) => !state.written);
     // If only read-only threads are free, a write becomes a read. Reads reveal most just then.
-    if (writers.length === 0 || (unwritten === undefined && draw < this.#shape.readShare)) {
-      const followUp = burst === null && random.chance(this.#shape.followUpShare) ? this.#followUps.pop() : undefined;
-      const elsewhere = freeThreads.filter((thread) => this.#nodeOf(thread) !== followUp?.node);
+    if (writers.length === 0 || (unwritten === undefined && draw < this.#own("read_share"))) {
+      const followUp = burst === null && random.chance(this.#own("follow_up_share")) ? this.#followUps.pop() : undefined;
       const nodeOf = (one: number): number => this.#nodeOf(one);
-      const thread = readerAmong(elsewhere.length > 0 ? elsewhere : freeThreads, nodeOf, random, this.#options);
+      const thread = readerAmong(freeThreads, followUp?.node, nodeOf, random, this.#options);
       return plan(thread, burst ?? followUp?.state ?? this.#toRead(), "get", null);
     }
     const thread = random.pick(writers);
@@ -134,26 +128,26 @@ export class RegisterLoad implements Generator {
       return plan(thread, unwritten, "put", this.#valueFor(unwritten));
     }
     const state = burstOnLive ?? this.#pick(random, this.#states);
-    const expected = draw < this.#shape.readShare + this.#shape.casShare ? this.#expectedOf(state) : null;
+    const expected = draw < this.#own("read_share") + this.#own("cas_share") ? this.#expectedOf(state) : null;
     if (expected === null) return plan(thread, state, "put", this.#valueFor(state));
     return plan(thread, state, "cas", { expected, new: this.#successor(state, expected) });
   }
 
   #nodeOf(thread: number): number {
-    return this.#at[thread] ?? thread % this.#nodes;
+    return this.#at[thread] ?? thread % this.#options.nodes.length;
   }
 
   #moveOn(thread: number): void {
-    if (this.#shape.roamShare === null || this.#nodes < 2) return;
-    const node = this.#nodeOf(thread);
-    this.#at[thread] = (node + this.#random.integer(1, this.#nodes - 1)) % this.#nodes;
+    const nodes = this.#options.nodes.length;
+    if (this.#shape.roam === undefined || nodes < 2) return;
+    this.#at[thread] = (this.#nodeOf(thread) + this.#random.integer(1, nodes - 1)) % nodes;
   }
 
   /** The node that a roaming client asks. */
   #roam(thread: number): { readonly node?: NodeName } {
-    const { roamShare } = this.#shape;
-    if (roamShare === null) return {};
-    if (this.#random.chance(roamShare)) this.#moveOn(thread);
+    const { roam } = this.#shape;
+    if (roam === undefined) return {};
+    if (this.#random.chance(this.#own(roam.name))) this.#moveOn(thread);
     const node = this.#options.nodes[this.#nodeOf(thread)];
     return node === undefined ? {} : { node };
   }
@@ -166,9 +160,9 @@ export class RegisterLoad implements Generator {
 
   /** Counts an operation. Retires the key at its limit, once a write was acknowledged. */
   #count(state: KeyState): void {
-    const { retireAfter } = this.#shape;
+    const { retire } = this.#shape;
     state.operations += 1;
-    if (retireAfter === null || state.operations < retireAfter || !state.acknowledged) return;
+    if (retire === undefined || state.operations < this.#own(retire.name) || !state.acknowledged) return;
     const place = this.#states.indexOf(state);
     if (place === -1) return;
     const born = fresh(this.#successorOf(state.key), state.smallDomain);
@@ -203,7 +197,7 @@ export class RegisterLoad implements Generator {
 
   update({ nowMs, operation, reply }: GeneratorUpdate): void {
     this.#arrivals.completed(operation.thread, nowMs);
-    const answer = answerOf(reply, operation);
+    const answer = answerOf(reply, operation, nowMs);
     if (answer === null) return this.#moveOn(operation.thread);
     const state = this.#byKey.get(operation.key);
     if (state === undefined) return;
@@ -225,10 +219,6 @@ export class RegisterLoad implements Generator {
 
 /** Takes the first keys of each group, so that every group gets both sorts of keys. */
 function smallDomainKeys(keys: readonly string[], options: WorkloadOptions, share: number): ReadonlySet<string> {
-  const byGroup = new Map<number, string[]>();
-  for (const key of keys) {
-    const group = options.groupOfKey(key);
-    byGroup.set(group, [...(byGroup.get(group) ?? []), key]);
-  }
+  const byGroup = grouped(keys, options.groupOfKey);
   return new Set([...byGroup.values()].flatMap((inGroup) => inGroup.slice(0, Math.floor(inGroup.length * share))));
 }

@@ -21,7 +21,6 @@ function verdictOf(seed: number, misbehaviour: Partial<StoreBehaviour>) {
       nodes,
       groups,
       groupOfKey: (key) => Number(String(key).slice(1)) % 2,
-      initialValue: null,
       concurrency: 18,
       keys: 12,
       ratePerS: 200,

@@ -19,7 +19,6 @@ const options: WorkloadOptions = {
   nodes,
   groups,
   groupOfKey,
-  initialValue: null,
   concurrency: 18,
   keys: 12,
   ratePerS: 200,
@@ -154,8 +153,8 @@ describe("the load", () => {
 test("a stall leaves arrivals waiting, counts those it drops, and stamps when they were due", () => {
   const { run, planned } = runOf(3, {}, { stall: { fromMs: 5_000, toMs: 8_000 } });
   const load = loadOf(planned);
-  expect(run.load.droppedArrivals()).toBeGreaterThan(400);
-  expect(run.load.droppedArrivals() + load.length).toBeGreaterThan(3_700);
+  expect(run.load.droppedArrivals?.()).toBeGreaterThan(400);
+  expect((run.load.droppedArrivals?.() ?? 0) + load.length).toBeGreaterThan(3_700);
   // Each thread had one operation open and one waiting, all due during the stall.
   const due = load.filter(({ intendedMs }) => intendedMs > 5_000 && intendedMs < 8_000);
   expect(due.length).toBeGreaterThanOrEqual(30);

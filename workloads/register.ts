@@ -15,28 +15,21 @@ import { linearizable } from "../checker/index.js";
 import { generatedWorkload } from "./generated-workload.js";
 import { burstOption, shapeOptions } from "./load-shape.js";
 import { share, wholeNumber, type OwnOption } from "./options.js";
-import { RegisterLoad } from "./register-load.js";
+import { RegisterLoad, type RegisterShape } from "./register-load.js";
 import type { Workload } from "./workload.js";
 
 /** The values of a small-domain key, in the order in which cas cycles through them. */
 export const smallDomain = ["A", "B", "C"] as const;
 
-interface RegisterSpecification {
-  readonly name: string;
-  readonly description: string;
-  readonly prefers?: NonNullable<Workload["prefers"]>;
+interface RegisterSpecification extends RegisterShape, Pick<Workload, "description" | "prefers"> {
   /** Defaults of the shares. */
   readonly reads: number;
   readonly cas: number;
   readonly small: number;
-  readonly domain: readonly string[];
-  readonly expectNewest: number;
-  readonly roam?: OwnOption;
-  readonly retire?: OwnOption;
 }
 
 function registerWorkload(specification: RegisterSpecification): Workload {
-  const { name, description, prefers, roam, retire, domain, expectNewest } = specification;
+  const { name, description, prefers, roam, retire } = specification;
   const table: readonly OwnOption[] = [
     share("read_share", specification.reads, "share of gets among the operations"),
     share("cas_share", specification.cas, "share of cas; what remains is put"),
@@ -57,19 +50,8 @@ function registerWorkload(specification: RegisterSpecification): Workload {
       ...(prefers === undefined ? {} : { prefers }),
     },
     table,
-    ({ keys, options, seed, own }) => {
-      const load = new RegisterLoad(keys, options, seed, {
-        label: name,
-        readShare: own("read_share"),
-        casShare: own("cas_share"),
-        smallDomainShare: own("small_domain_share"),
-        followUpShare: own("follow_up_share"),
-        domain,
-        expectNewest,
-        roamShare: roam === undefined ? null : own(roam.name),
-        retireAfter: retire === undefined ? null : own(retire.name),
-        burst: own("burst"),
-      });
+    (beginning) => {
+      const load = new RegisterLoad(beginning, specification);
       return retire === undefined ? { load } : { load, keys: () => load.keys };
     },
     (own) =>

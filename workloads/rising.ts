@@ -1,18 +1,12 @@
 // Checks numbers that only rise, such as ids, tokens and versions. An operation must not see less
 // than an answer that came before its call. This takes one pass in time order, and no search.
 import { describeAnswers, grouped, violationAt, type Violation, type ViolationClass } from "../checker/index.js";
-import type { JsonValue, Operation } from "../history/index.js";
+import type { Transition } from "./objects.js";
 
-/** During the operation the number went from `low` to `high`. For a read they are equal. */
-export interface Observation {
-  /** The operation of the store itself. */
-  readonly operation: Operation;
-  /** Observations of different objects are not compared. */
-  readonly object: JsonValue;
-  /** The key's place in its object, or 0. A number seen here also bounds all lower positions. */
-  readonly position: number;
-  readonly low: number;
-  readonly high: number;
+/** Observations of different objects are not compared. */
+interface Observation extends Transition<number> {
+  /** The key's place in its object; default: 0. A number seen here also bounds all lower positions. */
+  readonly position?: number;
 }
 
 export interface RisingResult {
@@ -23,14 +17,15 @@ export interface RisingResult {
 
 const shownAtMost = 5;
 
-/** Reports up to five violations of class `kind` per object. */
+/** Reports up to five violations of class `kind` per object. Only operations that took effect count. */
 export function checkRising(
   checker: string,
   kind: ViolationClass,
   what: string,
   observations: readonly Observation[],
 ): RisingResult {
-  const objects = grouped(observations, ({ object }) => JSON.stringify(object));
+  const done = observations.filter(({ effect }) => effect === "done");
+  const objects = grouped(done, ({ object }) => JSON.stringify(object));
   const results = [...objects.values()].map((own) => checkOne(checker, kind, what, own));
   return {
     violations: results.flatMap(({ violations }) => violations),
@@ -58,16 +53,16 @@ function checkOne(
       const answered = byReturn[next];
       // Operations that touch in time count as concurrent.
       if (answered === undefined || returned(answered) >= observation.operation.callNs) break;
-      const before = most[answered.position];
-      if (before === undefined || answered.high > before.high) most[answered.position] = answered;
+      const before = most[answered.position ?? 0];
+      if (before === undefined || answered.to > before.to) most[answered.position ?? 0] = answered;
     }
-    const known = highest(most, observation.position);
+    const known = highest(most, observation.position ?? 0);
     if (known === undefined) continue;
     compared += 1;
-    if (observation.low >= known.high || violations.length >= shownAtMost) continue;
+    if (observation.from >= known.to || violations.length >= shownAtMost) continue;
     const { operation } = observation;
     const [answer = "", before = ""] = describeAnswers(operation, known.operation);
-    const sentence = `${answer}, ${what} ${observation.low}, though ${before}: it was ${known.high} by then.`;
+    const sentence = `${answer}, ${what} ${observation.from}, though ${before}: it was ${known.to} by then.`;
     violations.push(violationAt(kind, [checker, "less"], [known.operation, operation], sentence));
   }
   return { violations, compared };
@@ -77,7 +72,7 @@ function highest(most: readonly (Observation | undefined)[], from: number): Obse
   let best: Observation | undefined;
   for (let position = from; position < most.length; position += 1) {
     const known = most[position];
-    if (known !== undefined && (best === undefined || known.high > best.high)) best = known;
+    if (known !== undefined && (best === undefined || known.to > best.to)) best = known;
   }
   return best;
 }

@@ -16,7 +16,6 @@ const options: WorkloadOptions = {
     { group: 1, members: nodes.slice(3) },
   ],
   groupOfKey: (key) => Number(key) % 2,
-  initialValue: null,
   concurrency: 6,
   keys: 11,
   ratePerS: 100,

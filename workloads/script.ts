@@ -1,11 +1,8 @@
 // Runs short chains of operations with expected answers. Chains run in parallel, steps in order.
-import type { JsonValue } from "../cluster/index.js";
-import type { Generator, GeneratorStep, PlannedOperation } from "./generator.js";
+import type { ClientRequest, JsonValue } from "../cluster/index.js";
+import type { Generator, GeneratorStep } from "./generator.js";
 
-export interface ScriptStep {
-  readonly function: string;
-  readonly key: JsonValue;
-  readonly input: JsonValue;
+export interface ScriptStep extends ClientRequest {
   /** The output that it must have. */
   readonly expected: JsonValue;
 }
@@ -69,16 +66,8 @@ export function scriptLoad(script: Script, nodes: number): Generator {
         const thread = threadFor(chain, freeThreads);
         if (step === undefined || thread === undefined) continue;
         chain.thread = thread;
-        const { key, input } = step;
-        const operation: PlannedOperation = {
-          thread,
-          function: step.function,
-          key,
-          input,
-          intendedMs: Math.max(script.startMs, nowMs),
-          phase: "load",
-        };
-        return { type: "operation", operation };
+        const request = { function: step.function, key: step.key, input: step.input };
+        return { type: "operation", operation: { thread, ...request, intendedMs: nowMs, phase: "load" } };
       }
       return { type: "wait", untilMs: soonestMs };
     },
@@ -95,6 +84,5 @@ export function scriptLoad(script: Script, nodes: number): Generator {
       chain.tries += 1;
       chain.notBeforeMs = nowMs + retryAfterMs;
     },
-    droppedArrivals: () => 0,
   };
 }

@@ -1,9 +1,9 @@
 // One grow-only set per key, changed by cas. A lost cas, a stale read, and a cas that two nodes
 // granted each show as a missing element.
-import { checkMonotonic, checkSet, countsOf, type CheckerResult, type Recorded } from "../checker/index.js";
-import type { JsonValue, Operation } from "../history/index.js";
-import { derivedOf, derivedRead, judgeDerived, objectKey, type Attempt } from "./derived.js";
-import { objectText, sightings, swapOf, swapTask, type Change } from "./objects.js";
+import { checkMonotonic, checkSet, countsOf, grouped, type CheckerResult, type Recorded } from "../checker/index.js";
+import type { Operation } from "../history/index.js";
+import { derivedOf, judgeDerived } from "./derived.js";
+import { objectText, swap, transitionsOf, type Change } from "./objects.js";
 import { wholeNumber } from "./options.js";
 import { objectWorkload } from "./object-workload.js";
 import type { Workload } from "./workload.js";
@@ -20,23 +20,15 @@ function addedBy(from: string, to: string): number | null {
 
 /** The history of the sets: `add` of an element, and `get` of all. */
 export function setHistory(operations: readonly Operation[]): readonly Operation[] {
-  const derived: Operation[] = [];
-  const attempts = new Map<string, { readonly key: JsonValue; readonly element: number; readonly tries: Attempt[] }>();
-  for (const operation of operations) {
-    for (const { made, rest } of sightings(operation))
-      derived.push(derivedRead(operation, objectKey(operation.key, made), elementsOf(rest)));
-    const swap = swapOf(operation);
-    const element = swap === null ? null : addedBy(swap.from, swap.to);
-    if (swap === null || element === null) continue;
-    const key = objectKey(operation.key, swap.made);
-    const name = JSON.stringify([key, element]);
-    const known = attempts.get(name) ?? { key, element, tries: [] };
-    attempts.set(name, known);
-    known.tries.push(swap);
-  }
-  for (const { key, element, tries } of attempts.values())
-    derived.push(derivedOf(tries, { function: "add", key, input: element, output: null }));
-  return derived;
+  const all = transitionsOf(operations, String);
+  const reads = all.flatMap((one) =>
+    one.isRead ? derivedOf([one], { function: "get", input: null, output: elementsOf(one.to) }) : [],
+  );
+  const tries = all.map((one) => ({ ...one, added: addedBy(one.from, one.to) })).filter(({ added }) => added !== null);
+  const adds = [...grouped(tries, ({ object, added }) => JSON.stringify([object, added])).values()].map((own) =>
+    derivedOf(own, { function: "add", input: own[0]?.added ?? null, output: null }),
+  );
+  return [...reads, ...adds];
 }
 
 function check({ operations }: Recorded): CheckerResult {
@@ -75,7 +67,7 @@ export const set: Workload = objectWorkload({
         if (elements.length >= own("max_elements")) return objectText(objects.nextNumber(), "");
         return objectText(object.made, [...elements, element].join(","));
       };
-      return swapTask(key, grow, random.chance(0.5) ? known : null);
+      return swap(key, grow, random.chance(0.5) ? known : null);
     };
   },
 });

@@ -1,27 +1,21 @@
 // A load of multi-step tasks. One thread runs the steps of a task, each chosen from the last
 // answer. For example, adding to a set is a get, a cas, and a retry after each mismatch.
-import type { ClientReply, JsonValue } from "../cluster/index.js";
+import type { ClientReply, ClientRequest, JsonValue } from "../cluster/index.js";
 import { createRandom, type Random } from "../history/index.js";
 import type { ArrivalSource } from "./arrivals.js";
-import { nextStep, readerAmong, readsOnly } from "./generated-workload.js";
+import { nextStep, readerAmong, readsOnly, type Beginning } from "./generated-workload.js";
 import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate, PlannedOperation } from "./generator.js";
 import { arrivalsOf } from "./load-shape.js";
 import type { WorkloadOptions } from "./workload.js";
 
-export interface TaskStep {
-  readonly function: string;
-  readonly key: JsonValue;
-  readonly input: JsonValue;
-}
-
 /** What one arrival makes a thread do. */
 export interface Task {
-  readonly first: TaskStep;
+  readonly first: ClientRequest;
   /**
    * Returns the next step, or null when the task is done. It also gets unknown outcomes, after
    * which the task may continue as a new process.
    */
-  after(reply: ClientReply, step: TaskStep, nowMs: number): TaskStep | null;
+  after(reply: ClientReply, step: ClientRequest, nowMs: number): ClientRequest | null;
 }
 
 export interface TaskSource {
@@ -30,10 +24,11 @@ export interface TaskSource {
   write(): Task;
 }
 
-export const getOf = (key: JsonValue): TaskStep => ({ function: "get", key, input: null });
-
-/** A task that only reads one key. */
-export const readOf = (key: JsonValue): Task => ({ first: getOf(key), after: () => null });
+/** A task of one request. */
+export const once = (name: string, input: JsonValue = null, key: JsonValue = null): Task => ({
+  first: { function: name, key, input },
+  after: () => null,
+});
 
 /** Keys just written that wait for a read through another node. */
 const maxFollowUps = 32;
@@ -45,7 +40,7 @@ interface Underway {
   readonly task: Task;
   steps: number;
   /** The step that waits for its thread, and when it became due. */
-  next: { readonly step: TaskStep; readonly dueMs: number } | null;
+  next: { readonly step: ClientRequest; readonly dueMs: number } | null;
 }
 
 export class TaskLoad implements Generator {
@@ -55,15 +50,13 @@ export class TaskLoad implements Generator {
   readonly #underway = new Map<number, Underway>();
   readonly #followUps: { readonly key: JsonValue; readonly node: number }[] = [];
   readonly #options: WorkloadOptions;
-  readonly #readShare: number;
 
   /** `label` names the random stream. */
   constructor(
     source: (random: Random) => TaskSource,
-    options: WorkloadOptions,
+    { options, seed }: Beginning,
     label: string,
-    seed: number,
-    readShare: number,
+    private readonly readShare: number,
     burst = 1,
   ) {
     const random = createRandom(seed, label);
@@ -71,7 +64,6 @@ export class TaskLoad implements Generator {
     this.#arrivals = arrivalsOf(random.fork("arrivals"), options, burst);
     this.#source = source(random.fork("choices"));
     this.#options = options;
-    this.#readShare = readShare;
   }
 
   next(context: GeneratorContext): GeneratorStep {
@@ -101,7 +93,7 @@ export class TaskLoad implements Generator {
   #begin(threads: readonly number[], intendedMs: number): PlannedOperation {
     const random = this.#random;
     const writers = threads.filter((thread) => !readsOnly(thread, this.#options));
-    const wantsRead = random.chance(this.#readShare);
+    const wantsRead = random.chance(this.readShare);
     // If only read-only threads are free, a write becomes a read. Reads reveal most just then.
     if (writers.length > 0 && !wantsRead) {
       const thread = random.pick(writers);
@@ -109,8 +101,7 @@ export class TaskLoad implements Generator {
     }
     const followUp = random.chance(followUpShare) ? this.#followUps.pop() : undefined;
     const nodeOf = (thread: number): number => thread % this.#options.nodes.length;
-    const elsewhere = threads.filter((thread) => nodeOf(thread) !== followUp?.node);
-    const thread = readerAmong(elsewhere.length > 0 ? elsewhere : threads, nodeOf, random, this.#options);
+    const thread = readerAmong(threads, followUp?.node, nodeOf, random, this.#options);
     return this.#start(thread, this.#source.read(followUp?.key ?? null), intendedMs);
   }
 
@@ -142,6 +133,6 @@ export class TaskLoad implements Generator {
   }
 }
 
-function planned(thread: number, step: TaskStep, intendedMs: number): PlannedOperation {
+function planned(thread: number, step: ClientRequest, intendedMs: number): PlannedOperation {
   return { thread, function: step.function, key: step.key, input: step.input, intendedMs, phase: "load" };
 }

@@ -1,6 +1,7 @@
 // Transactions over lists or registers. Source of both workloads: Kingsbury and Alvaro, "Elle:
 // Inferring Isolation Anomalies from Experimental Observations" (2020).
 import { grouped, isolation } from "../checker/index.js";
+import type { ClientRequest } from "../cluster/index.js";
 import {
   transactionFunction,
   type JsonValue,
@@ -10,10 +11,10 @@ import {
 } from "../history/index.js";
 import { finalReads } from "./final-reads.js";
 import { generatedWorkload, type Beginning } from "./generated-workload.js";
-import { keySuccessors } from "./keys.js";
+import { chainsOf, keySuccessors } from "./keys.js";
 import { burstOption, pickerOf, shapeOptions } from "./load-shape.js";
 import { share, wholeNumber } from "./options.js";
-import { TaskLoad, type Task, type TaskStep } from "./task-load.js";
+import { TaskLoad, type Task } from "./task-load.js";
 import type { Workload, WorkloadOptions } from "./workload.js";
 
 const mostSteps = 64;
@@ -36,18 +37,15 @@ const table = [
   { ...burstOption, default: 2 },
 ];
 
-const transactionOf = (input: readonly MicroOperation[]): TaskStep => ({
+const transactionOf = (input: readonly MicroOperation[]): ClientRequest => ({
   function: transactionFunction,
   key: null,
   input,
 });
 
-function readsOf(keys: readonly JsonValue[], { groupOfKey }: WorkloadOptions): readonly TaskStep[] {
-  return [...grouped(keys, groupOfKey).values()].flatMap((own) =>
-    Array.from({ length: Math.ceil(own.length / keysInFinalRead) }, (_, part) =>
-      transactionOf(own.slice(part * keysInFinalRead, (part + 1) * keysInFinalRead).map((key) => ["r", key, null])),
-    ),
-  );
+function readsOf(keys: readonly JsonValue[], { groupOfKey }: WorkloadOptions): readonly ClientRequest[] {
+  const parts = [...grouped(keys, groupOfKey).values()].flatMap((own) => chainsOf(own, keysInFinalRead));
+  return parts.map((part) => transactionOf(part.map((key) => ["r", key, null])));
 }
 
 interface KeyState {
@@ -146,10 +144,10 @@ function transactionWorkload(name: TransactionModel, action: "append" | "w", des
     },
     table,
     (beginning) => {
-      const { options, seed, own } = beginning;
+      const { options, own } = beginning;
       const transactions = new Transactions(action, beginning);
       return {
-        load: new TaskLoad(transactions.source, options, name, seed, own("read_only_share"), own("burst")),
+        load: new TaskLoad(transactions.source, beginning, name, own("read_only_share"), own("burst")),
         keys: () => transactions.owedKeys,
         finalReads: (boundMs, without) =>
           finalReads(readsOf(transactions.allKeys, options), options.nodes, boundMs, without),

@@ -1,52 +1,30 @@
 // One id sequence per key. A client that increments it by cas owns the new id. Nearly every
 // operation is a contended cas, and an id granted twice is an obvious violation.
 import { describeAnswers, violationAt, type CheckerResult, type Recorded, type Violation } from "../checker/index.js";
-import type { Operation } from "../history/index.js";
-import { judgeDerived, objectKey } from "./derived.js";
-import { numberIn, objectText, sightings, swapOf, swapTask, type Change } from "./objects.js";
+import { judgeDerived } from "./derived.js";
+import { numberIn, objectText, swap, swapsThat, transitionsOf, type Change, type Transition } from "./objects.js";
 import { objectWorkload } from "./object-workload.js";
-import { checkRising, type Observation } from "./rising.js";
+import { checkRising } from "./rising.js";
 import type { Workload } from "./workload.js";
 
 const shownAtMost = 5;
 
-/** Collects granted ids and observations. `unknown` counts cas with an unknown outcome. */
-function idsOf(operations: readonly Operation[]): {
-  readonly granted: readonly Observation[];
-  readonly seen: readonly Observation[];
-  readonly unknown: number;
-} {
-  const granted: Observation[] = [];
-  const seen: Observation[] = [];
-  let unknown = 0;
-  for (const operation of operations) {
-    const { key } = operation;
-    for (const { made, rest } of sightings(operation)) {
-      const last = numberIn(rest);
-      if (last !== null) seen.push({ operation, object: objectKey(key, made), position: 0, low: last, high: last });
-    }
-    const swap = swapOf(operation);
-    const [low, high] = swap === null ? [null, null] : [numberIn(swap.from), numberIn(swap.to)];
-    if (swap === null || low === null || high === null) continue;
-    if (swap.effect === "unknown") unknown += 1;
-    if (swap.effect === "done") granted.push({ operation, object: objectKey(key, swap.made), position: 0, low, high });
-  }
-  return { granted, seen, unknown };
-}
+type Id = Transition<number>;
 
 function check({ operations }: Recorded): CheckerResult {
-  const { granted, seen, unknown } = idsOf(operations);
-  const rising = checkRising("unique-ids", "stale read", "from", [...granted, ...seen]);
+  const ids = transitionsOf(operations, numberIn);
+  const [granted, unknown] = [swapsThat(ids, "done"), swapsThat(ids, "unknown").length];
+  const rising = checkRising("unique-ids", "stale read", "from", [...granted, ...ids.filter(({ isRead }) => isRead)]);
   const twice = grantedTwice(granted);
   const sentence = `${granted.length} ids were handed out, ${new Set(granted.map(nameOf)).size} of them different; ${unknown} tries are of unknown outcome.`;
   const details = { ids: granted.length, unknown, compared: rising.compared };
   return judgeDerived("unique-ids", [twice, rising], { done: granted.length, what: "id", sentence, details });
 }
 
-const nameOf = ({ object, high }: Observation): string => JSON.stringify([object, high]);
+const nameOf = ({ object, to }: Id): string => JSON.stringify([object, to]);
 
-function grantedTwice(granted: readonly Observation[]): { readonly violations: readonly Violation[] } {
-  const owners = new Map<string, Observation>();
+function grantedTwice(granted: readonly Id[]): { readonly violations: readonly Violation[] } {
+  const owners = new Map<string, Id>();
   const violations: Violation[] = [];
   for (const id of granted) {
     const first = owners.get(nameOf(id));
@@ -55,7 +33,7 @@ function grantedTwice(granted: readonly Observation[]): { readonly violations: r
       continue;
     }
     if (violations.length >= shownAtMost) continue;
-    const sentence = `Id ${id.high} was handed out twice: ${describeAnswers(first.operation, id.operation).join(", and ")}.`;
+    const sentence = `Id ${id.to} was handed out twice: ${describeAnswers(first.operation, id.operation).join(", and ")}.`;
     violations.push(violationAt("forked CAS", ["unique-ids", "twice"], [first.operation, id.operation], sentence));
   }
   return { violations };
@@ -80,6 +58,6 @@ export const uniqueIds: Workload = objectWorkload({
       const last = numberIn(rest);
       return last === null ? null : objectText(made, `${last + 1}`);
     };
-    return (key, known) => swapTask(key, raise, random.chance(0.8) ? known : null);
+    return (key, known) => swap(key, raise, random.chance(0.8) ? known : null);
   },
 });

@@ -10,7 +10,6 @@ export interface WorkloadOptions {
   readonly groups: readonly GroupLayout[];
   /** `System.groupOfKey` with these groups. */
   readonly groupOfKey: (key: JsonValue) => number;
-  readonly initialValue: JsonValue;
   /** Threads; at least the number of nodes, so that the final reads reach every node. */
   readonly concurrency: number;
   readonly keys: number;

@@ -1,13 +1,14 @@
 // Logs with offsets: clients send messages, poll them, and commit how far they have come.
+import type { ClientRequest } from "../../cluster/index.js";
 import type { JsonValue, Random } from "../../history/index.js";
-import { wholeNumber, type Generator, type Task, type TaskSource, type TaskStep } from "../../workloads/index.js";
+import { wholeNumber, type Generator, type Task, type TaskSource } from "../../workloads/index.js";
 import { programCheckers } from "../checkers/checkers.js";
 import { calls } from "../cluster/calls.js";
 import { programWorkload } from "./load.js";
 
 type Offsets = Record<string, number>;
 
-const step = (name: string, input: JsonValue, key: JsonValue = null): TaskStep => ({ function: name, key, input });
+const step = (name: string, input: JsonValue, key: JsonValue = null): ClientRequest => ({ function: name, key, input });
 
 /** The highest offset that a poll returned for each key. */
 function highestIn(output: JsonValue): Offsets {
@@ -54,7 +55,7 @@ class Logs {
 
   #consume(random: Random): Task {
     const keys = random.shuffle(this.#inUse.map(({ key }) => key)).slice(0, random.integer(1, 3));
-    const poll = (from: Offsets): TaskStep =>
+    const poll = (from: Offsets): ClientRequest =>
       step("poll", Object.fromEntries(keys.map((key) => [key, Math.max(0, from[key] ?? 0)])));
     return {
       first: random.chance(newConsumerShare) ? step("list-committed", keys) : poll(this.#next),
@@ -104,7 +105,6 @@ function finalPolls(acknowledged: ReadonlyMap<string, number>, nodes: number, bo
         if (next > from) reader.dueMs = nowMs;
       }
     },
-    droppedArrivals: () => 0,
   };
 }
 

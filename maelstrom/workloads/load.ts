@@ -1,5 +1,5 @@
 // What Maelstrom's workloads share. Their keys and values are those that its programs expect.
-import type { JsonValue, Random } from "../../history/index.js";
+import type { Random } from "../../history/index.js";
 import {
   burstOption,
   finalReads,
@@ -9,7 +9,6 @@ import {
   TaskLoad,
   type Beginning,
   type OwnOption,
-  type Task,
   type TaskSource,
   type Workload,
   type WorkloadOptions,
@@ -56,25 +55,12 @@ export function programWorkload(
   const head = { ...about, functions: Object.keys(calls), checker: withCauses(about.checker), floors };
   const workload = generatedWorkload(head, table, (beginning) => {
     const { source, readShare, finalReads: last = () => finalReads([], [], 0) } = begin(beginning);
-    const { seed, own } = beginning;
-    const load = new TaskLoad(
-      source,
-      { ...beginning.options, allThreadsWrite: true },
-      about.name,
-      seed,
-      readShare,
-      own("burst"),
-    );
+    const allWrite = { ...beginning, options: { ...beginning.options, allThreadsWrite: true } };
+    const load = new TaskLoad(source, allWrite, about.name, readShare, beginning.own("burst"));
     return { load, keys: () => [], finalReads: last };
   });
   return { ...workload, calls, timeoutMs, needsTopology };
 }
-
-/** A task of one request. */
-export const once = (name: string, input: JsonValue = null, key: JsonValue = null): Task => ({
-  first: { function: name, key, input },
-  after: () => null,
-});
 
 /**
  * Gives the nodes `pauseMs` to converge, as Maelstrom does, and then reads through each.

@@ -2,11 +2,11 @@
 // https://github.com/jepsen-io/maelstrom. `maelstrom/cluster/calls.ts` turns their functions into messages.
 import { isolation, linearizable } from "../../checker/index.js";
 import { fieldOf, type JsonValue, type Random, type TransactionModel } from "../../history/index.js";
-import { stepOptions, Transactions, type Task } from "../../workloads/index.js";
+import { once, stepOptions, Transactions, type Task } from "../../workloads/index.js";
 import { programCheckers } from "../checkers/checkers.js";
 import { calls } from "../cluster/calls.js";
 import { kafka } from "./kafka.js";
-import { once, programWorkload, readsAfterPause, type ProgramWorkload } from "./load.js";
+import { programWorkload, readsAfterPause, type ProgramWorkload } from "./load.js";
 
 /** A load of one kind of request. `count` numbers them. */
 const only = (task: (count: number) => Task) => () => {

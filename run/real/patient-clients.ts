@@ -43,7 +43,6 @@ function patientReads(reads: () => readonly ClientRequest[], waitedMs: number): 
       const quickUntilMs = hadToWait ? nowMs + quickForMs : (due.get(thread)?.quickUntilMs ?? 0);
       due.set(thread, { atMs: nowMs + (nowMs < quickUntilMs ? quickEveryMs : calmEveryMs), quickUntilMs });
     },
-    droppedArrivals: () => 0,
   };
 }
 

@@ -14,7 +14,6 @@ export const testOptions: WorkloadOptions = {
     { group: 1, members: nodes.slice(3) },
   ],
   groupOfKey,
-  initialValue: null,
   concurrency: 18,
   keys: 6,
   ratePerS: 200,
