@@ -90,6 +90,7 @@ export {
   makeFolder,
   makeStoreFolder,
   runDirectoryAt,
+  runWithHistoryAt,
   storedNodes,
   writeJson,
   writeText,

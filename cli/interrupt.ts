@@ -2,11 +2,6 @@
 import { setMaxListeners } from "node:events";
 import type { Terminal } from "./terminal.js";
 
-export interface Interrupt {
-  readonly signal: AbortSignal;
-  release(): void;
-}
-
 const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /** A signal ended a command that has no clean shutdown. */
@@ -28,40 +23,30 @@ export class LeftAtOnce extends Error {
 
 const underWay = new Set<AbortController>();
 
-/** Calls `onFirst` and aborts on the first signal. The second throws LeftAtOnce. */
-export function listenForInterrupt(onFirst: () => void = () => undefined): Interrupt {
-  const controller = new AbortController();
-  // A large cluster makes many engine calls at once, and each one listens.
-  setMaxListeners(0, controller.signal);
-  const listener = (): void => {
-    if (controller.signal.aborted) throw new LeftAtOnce();
-    onFirst();
-    controller.abort();
-  };
-  for (const name of signals) process.on(name, listener);
-  underWay.add(controller);
-  return {
-    signal: controller.signal,
-    release: () => {
-      underWay.delete(controller);
-      for (const name of signals) process.off(name, listener);
-    },
-  };
-}
-
-/** Runs `work` with a signal that Ctrl-C aborts, printing `notice`. Then clears the status line. */
+/**
+ * Runs `work` with a signal that Ctrl-C aborts, printing `notice`. A second Ctrl-C throws LeftAtOnce.
+ * In the end it clears the status line.
+ */
 export async function interruptible<T>(
   { err, status }: Pick<Terminal, "err" | "status">,
   notice: string | null,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  const interrupt = listenForInterrupt(() => {
+  const controller = new AbortController();
+  // A large cluster makes many engine calls at once, and each one listens.
+  setMaxListeners(0, controller.signal);
+  const listener = (): void => {
+    if (controller.signal.aborted) throw new LeftAtOnce();
     if (notice !== null) err(`\ninterrupted: ${notice}`);
-  });
+    controller.abort();
+  };
+  for (const name of signals) process.on(name, listener);
+  underWay.add(controller);
   try {
-    return await work(interrupt.signal);
+    return await work(controller.signal);
   } finally {
-    interrupt.release();
+    underWay.delete(controller);
+    for (const name of signals) process.off(name, listener);
     status("");
   }
 }

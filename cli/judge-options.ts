@@ -8,32 +8,20 @@ import {
   modelNames,
   type BudgetLimits,
   type EngineName,
-  type IsolationLevel,
 } from "../checker/index.js";
-import {
-  historyFormats,
-  sessionFormats,
-  transactionModels,
-  type HistoryFormat,
-  type JsonValue,
-  type SessionFormat,
-} from "../history/index.js";
-import { durationOption, failedCasMeanings, jsonOption, numberOption } from "./options.js";
+import { historyFormats, sessionFormats, transactionModels, type JsonValue } from "../history/index.js";
+import { durationOption, jsonOption, numberOption } from "./options.js";
 
-export interface JudgeWords {
-  readonly format: HistoryFormat | SessionFormat | "auto";
-  readonly isolation?: IsolationLevel;
-  readonly transactionOrder?: string;
-  readonly model?: string;
+export interface JudgeWords extends Omit<Asked, "initial"> {
   readonly initial?: { readonly value: JsonValue };
-  readonly keyed?: boolean;
-  readonly failedCas?: (typeof failedCasMeanings)[number];
   readonly engine?: EngineName;
   readonly timeBudget: number;
   readonly memoryBudget: number;
   readonly configurations: number;
 }
 
+/** What a failed cas may mean in a Jepsen history. */
+const failedCasMeanings = ["mismatch", "unknown-reason"] as const;
 const beyond = "beyond it the verdict is unknown";
 
 export function withJudgeOptions(command: Command): Command {
@@ -77,18 +65,10 @@ export interface JudgeSettings {
 }
 
 export function judgeSettings(words: JudgeWords): JudgeSettings {
-  const { format, model, initial, keyed, failedCas, isolation, transactionOrder, engine = null } = words;
+  const { initial, engine = null, timeBudget: timeMs, memoryBudget: memoryMb, configurations, ...asked } = words;
   return {
-    reading: {
-      format,
-      ...(isolation === undefined ? {} : { isolation }),
-      ...(transactionOrder === undefined ? {} : { transactionOrder }),
-      ...(keyed === undefined ? {} : { keyed }),
-      ...(failedCas === undefined ? {} : { failedCas }),
-      ...(model === undefined ? {} : { model }),
-      ...(initial === undefined ? {} : { initial: initial.value }),
-    },
-    budget: { timeMs: words.timeBudget, memoryMb: words.memoryBudget, configurations: words.configurations },
+    reading: initial === undefined ? asked : { ...asked, initial: initial.value },
+    budget: { timeMs, memoryMb, configurations },
     engine,
   };
 }

@@ -60,9 +60,6 @@ export function refuseFileAsStore(store: string): void {
     throw new UsageError(`the store ${store} is not a folder`, "name another folder with --store");
 }
 
-/** What a failed cas may mean in a Jepsen history. */
-export const failedCasMeanings = ["mismatch", "unknown-reason"] as const;
-
 export const threadsOption = (meaning: string): Option =>
   numberOption("--threads <n>", meaning, [1, 256]).default(availableParallelism(), "one per processor");
 

@@ -60,7 +60,6 @@ export function createTerminal(json: boolean, options: TerminalOptions = {}): Co
     if (drawn) process.stderr.write("\r\u001B[2K");
     drawn = false;
   };
-  const document = new JsonDocument(json, output, called);
   const hasColors = wantsColor(json ? process.stderr : process.stdout, environment);
   const shown = hasColors ? visibleWithColors : visible;
   return {
@@ -73,11 +72,7 @@ export function createTerminal(json: boolean, options: TerminalOptions = {}): Co
       clear();
       output.write(`${shown(asTyped(text, called))}\n`);
     },
-    document: (value) => document.give(value),
-    line: (value) => document.line(value),
-    list: (name, before) => document.list(name, before),
-    fail: (error) => document.fail(error),
-    end: () => document.end(),
+    ...jsonOutput(json, output, called),
     err(text) {
       clear();
       // GitHub annotations are read on other machines, so their commands are not rewritten.
@@ -97,63 +92,48 @@ export function createTerminal(json: boolean, options: TerminalOptions = {}): Co
 const commandFields: ReadonlySet<string> = new Set(["again", "command", "hint", "next", "rerun"]);
 
 /** The output of --json: one complete document. */
-class JsonDocument {
-  readonly #isWanted: boolean;
-  readonly #output: Output;
-  readonly #called: () => string;
-  #value: object | null = null;
+function jsonOutput(
+  isWanted: boolean,
+  output: Output,
+  called: () => string,
+): Pick<CommandTerminal, "document" | "fail" | "line" | "list" | "end"> {
+  let document: object | null = null;
   /** What was printed: nothing, whole lines, the beginning up to its open list, or all of it. */
-  #printed: "nothing" | "lines" | "open list" | "all" = "nothing";
-
-  constructor(isWanted: boolean, output: Output, called: () => string) {
-    this.#isWanted = isWanted;
-    this.#output = output;
-    this.#called = called;
-  }
-
-  #text(value: unknown, indent?: number): string {
-    const typed = (one: unknown): unknown => (typeof one === "string" ? asTyped(one, this.#called) : one);
-    const replace = (name: string, one: unknown): unknown =>
-      commandFields.has(name) ? (Array.isArray(one) ? one.map(typed) : typed(one)) : one;
-    return visible(JSON.stringify(value, replace, indent));
-  }
-
-  give(value: object): void {
-    this.#value = value;
-  }
-
-  fail(error: object): void {
-    this.#value = { ...this.#value, ...error };
-  }
-
-  line(value: unknown): void {
-    if (!this.#isWanted) return;
-    this.#printed = "lines";
-    this.#output.write(`${this.#text(value)}\n`);
-  }
-
-  list(name: string, before: object): (entry: unknown) => Promise<boolean> {
-    if (!this.#isWanted) throw new Error("a streamed list needs --json");
-    const head = this.#text(before).slice(0, -1);
-    this.#output.write(`${head}${head === "{" ? "" : ", "}${JSON.stringify(name)}: [`);
-    this.#printed = "open list";
-    let separator = "\n";
-    return (entry) => {
-      this.#output.write(`${separator}${visible(JSON.stringify(entry))}`);
-      separator = ",\n";
-      return this.#output.drained();
-    };
-  }
-
-  end(): void {
-    const [printed, value] = [this.#printed, this.#value];
-    if (!this.#isWanted || printed === "all" || (value === null && printed !== "open list")) return;
-    this.#printed = "all";
-    if (printed === "nothing") this.#output.write(`${this.#text(value, 2)}\n`);
-    else if (printed === "lines") this.#output.write(`${this.#text(value)}\n`);
-    else {
-      const rest = value === null ? "}" : `, ${this.#text(value).slice(1)}`;
-      this.#output.write(`\n]${rest}\n`);
-    }
-  }
+  let printed: "nothing" | "lines" | "open list" | "all" = "nothing";
+  const typed = (one: unknown): unknown => (typeof one === "string" ? asTyped(one, called) : one);
+  const replace = (name: string, one: unknown): unknown =>
+    commandFields.has(name) ? (Array.isArray(one) ? one.map(typed) : typed(one)) : one;
+  const text = (value: unknown, indent?: number): string => visible(JSON.stringify(value, replace, indent));
+  return {
+    document(value) {
+      document = value;
+    },
+    fail(error) {
+      document = { ...document, ...error };
+    },
+    line(value) {
+      if (!isWanted) return;
+      printed = "lines";
+      output.write(`${text(value)}\n`);
+    },
+    list(name, before) {
+      if (!isWanted) throw new Error("a streamed list needs --json");
+      const head = text(before).slice(0, -1);
+      output.write(`${head}${head === "{" ? "" : ", "}${JSON.stringify(name)}: [`);
+      printed = "open list";
+      let separator = "\n";
+      return (entry) => {
+        output.write(`${separator}${visible(JSON.stringify(entry))}`);
+        separator = ",\n";
+        return output.drained();
+      };
+    },
+    end() {
+      const before = printed;
+      if (!isWanted || before === "all" || (document === null && before !== "open list")) return;
+      printed = "all";
+      if (before === "open list") output.write(`\n]${document === null ? "}" : `, ${text(document).slice(1)}`}\n`);
+      else output.write(`${text(document, before === "nothing" ? 2 : 0)}\n`);
+    },
+  };
 }

@@ -22,23 +22,16 @@ export function addTraceOptions(command: Command): Command {
     .option("--all", "trace: also show heartbeats");
 }
 
-function timeNs(text: string | undefined, what: string): number | undefined {
-  if (text === undefined) return undefined;
+function timeNs(text: string, what: string): number {
   const sign = text.startsWith("-") ? -1 : 1;
   return sign * parseDuration(text.replace(/^-/, ""), what) * 1e6;
 }
 
 function filterOf(words: TraceWords): TraceFilter {
-  const fromNs = timeNs(words.from, "--from");
-  const toNs = timeNs(words.to, "--to");
-  if (fromNs !== undefined && toNs !== undefined && fromNs > toNs) throw new UsageError("--from is after --to");
-  return {
-    ...(fromNs === undefined ? {} : { fromNs }),
-    ...(toNs === undefined ? {} : { toNs }),
-    nodes: words.node?.split(",").map((name) => name.trim()) ?? [],
-    ...(words.key === undefined ? {} : { key: words.key }),
-    all: words.all === true,
-  };
+  const fromNs = words.from === undefined ? -Infinity : timeNs(words.from, "--from");
+  const toNs = words.to === undefined ? Infinity : timeNs(words.to, "--to");
+  if (fromNs > toNs) throw new UsageError("--from is after --to");
+  return { ...words, fromNs, toNs, nodes: words.node?.split(",").map((name) => name.trim()) ?? [] };
 }
 
 /** Prints the selected events of a trace as text, or with --json as one object per line. */

@@ -32,7 +32,10 @@ function outcomeOf(attempts: readonly Attempt[]): Outcome {
  * Merges tries into one operation. It spans from the first call that may have worked to the return
  * of the one that did. Throws without a try.
  */
-export function derivedOf(attempts: readonly Attempt[], call: Pick<Operation, "function" | "input" | "output">): Operation {
+export function derivedOf(
+  attempts: readonly Attempt[],
+  call: Pick<Operation, "function" | "input" | "output">,
+): Operation {
   const outcome = outcomeOf(attempts);
   const able = outcome === "fail" ? attempts : attempts.filter(({ effect }) => effect !== "none");
   const [first] = able;

@@ -117,7 +117,8 @@ export class RegisterLoad implements Generator {
     const unwritten = this.#states.find((state) => !state.written);
     // If only read-only threads are free, a write becomes a read. Reads reveal most just then.
     if (writers.length === 0 || (unwritten === undefined && draw < this.#own("read_share"))) {
-      const followUp = burst === null && random.chance(this.#own("follow_up_share")) ? this.#followUps.pop() : undefined;
+      const followUp =
+        burst === null && random.chance(this.#own("follow_up_share")) ? this.#followUps.pop() : undefined;
       const nodeOf = (one: number): number => this.#nodeOf(one);
       const thread = readerAmong(freeThreads, followUp?.node, nodeOf, random, this.#options);
       return plan(thread, burst ?? followUp?.state ?? this.#toRead(), "get", null);

@@ -42,7 +42,7 @@ export async function serveStore({ store, port, onError }: StoreServerOptions): 
       // A client that disconnects is not an error.
       if (!response.destroyed && !isGone(error)) onError(error);
       if (response.headersSent) response.destroy();
-      else send(response, 500, html, messagePage("It failed", "The answer could not be made; see the terminal."));
+      else send(response, 500, messagePage("It failed", "The answer could not be made; see the terminal."));
     });
   });
   await once(server.listen(port, "127.0.0.1"), "listening");
@@ -77,21 +77,21 @@ interface Context {
 
 async function answer(request: IncomingMessage, response: ServerResponse, context: Context): Promise<void> {
   if (request.method !== "GET" && request.method !== "HEAD")
-    return send(response, 405, html, messagePage("Not allowed", "This server is for reading."), { allow: "GET, HEAD" });
+    return send(response, 405, messagePage("Not allowed", "This server is for reading."), { allow: "GET, HEAD" });
   const hosts = ["127.0.0.1", "localhost"].map((name) => `${name}:${context.port}`);
   if (!hosts.includes(request.headers.host ?? ""))
-    return send(response, 421, html, messagePage("Wrong host", `Ask for it as http://${hosts[0] ?? ""}/`));
+    return send(response, 421, messagePage("Wrong host", `Ask for it as http://${hosts[0] ?? ""}/`));
   const url = new URL(request.url ?? "/", "http://store");
   const [first = "", ...rest] = url.pathname.slice(1).split("/");
   const path = decoded(rest);
   if (path === null) return notFound(response);
   switch (first) {
     case "":
-      return send(response, 200, html, await listOf(url, context));
+      return send(response, 200, await listOf(url, context));
     case "campaigns":
-      return send(response, 200, html, campaignsPage(await context.index.campaigns()));
+      return send(response, 200, campaignsPage(await context.index.campaigns()));
     case "violations":
-      return send(response, 200, html, await violationsOf(context));
+      return send(response, 200, await violationsOf(context));
     case "runs":
       return oneRun(response, path, context);
     case "files":
@@ -137,12 +137,12 @@ async function oneRun(response: ServerResponse, id: string, { index }: Context):
   const details = await index.judgedRun(id.replace(/\/$/, ""));
   if (details === null) return notFound(response);
   const { violations = [], unknown = [], warnings = [] } = details.verdict ?? {};
-  send(response, 200, html, runPage({ ...details, violations, unknown, warnings }));
+  send(response, 200, runPage({ ...details, violations, unknown, warnings }));
 }
 
 async function file(response: ServerResponse, path: string, { store, index }: Context): Promise<void> {
   const live = basename(path) === "summary.html" ? await index.livePage(dirname(path)) : null;
-  if (live !== null) return send(response, 200, html, live);
+  if (live !== null) return send(response, 200, live);
   const found = await storedFile(store, path);
   const run = basename(path) === "report.html" ? await index.run(dirname(path)) : null;
   const isWhole = async (): Promise<boolean> =>
@@ -150,13 +150,12 @@ async function file(response: ServerResponse, path: string, { store, index }: Co
   // Without a verdict that counts, the stored report may say "valid" about another history.
   if (run !== null && (run.verdict === null || !(await isWhole()))) {
     const report = index.report(run);
-    if (report instanceof DamagedFile) return send(response, 404, html, messagePage("No report", report.brief));
-    return send(response, 200, html, reportPage(report), { "content-security-policy": policies.file });
+    if (report instanceof DamagedFile) return send(response, 404, messagePage("No report", report.brief));
+    return send(response, 200, reportPage(report), { "content-security-policy": policies.file });
   }
   if (found === null) return notFound(response);
-  head(response, 200, types[extname(path)] ?? "text/plain; charset=utf-8", policies.file, {
-    "content-length": String(found.bytes),
-  });
+  const type = types[extname(path)] ?? "text/plain; charset=utf-8";
+  response.writeHead(200, headersOf(type, policies.file, found.bytes));
   if (response.req.method === "HEAD") return void response.end();
   const input = found.open();
   // `pipeline` may refuse a response that is closed already, and then it leaves the input open.
@@ -164,33 +163,24 @@ async function file(response: ServerResponse, path: string, { store, index }: Co
 }
 
 function notFound(response: ServerResponse): void {
-  send(response, 404, html, messagePage("Not here", "This store has no such thing."));
+  send(response, 404, messagePage("Not here", "This store has no such thing."));
 }
 
-function head(
-  response: ServerResponse,
-  status: number,
-  type: string,
-  policy: string,
-  more: Readonly<Record<string, string>>,
-): void {
-  response.writeHead(status, {
-    "content-type": type,
-    "content-security-policy": policy,
-    "x-content-type-options": "nosniff",
-    "referrer-policy": "no-referrer",
-    "cache-control": "no-store",
-    ...more,
-  });
-}
+const headersOf = (type: string, policy: string, bytes: number) => ({
+  "content-type": type,
+  "content-security-policy": policy,
+  "x-content-type-options": "nosniff",
+  "referrer-policy": "no-referrer",
+  "cache-control": "no-store",
+  "content-length": String(bytes),
+});
 
+/** Sends a page. Node.js leaves out the body of an answer to HEAD. */
 function send(
   response: ServerResponse,
   status: number,
-  type: string,
-  body: string,
+  page: string,
   more: Readonly<Record<string, string>> = {},
 ): void {
-  head(response, status, type, policies.page, { "content-length": String(Buffer.byteLength(body)), ...more });
-  response.end(response.req.method === "HEAD" ? undefined : body);
+  response.writeHead(status, { ...headersOf(html, policies.page, Buffer.byteLength(page)), ...more }).end(page);
 }

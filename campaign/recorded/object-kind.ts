@@ -1,5 +1,5 @@
 // Detects which kind of object a history records, because a wrong model gives wrong verdicts.
-import { transactionModelOf, type JsonValue, type Operation } from "../../history/index.js";
+import { fieldOf, transactionModelOf, type JsonValue, type Operation } from "../../history/index.js";
 import { isCompound, isPart, isTransaction, listOf, mayMeet, shapeOf } from "./shapes.js";
 
 /** A candidate model, and when it applies. */
@@ -87,13 +87,7 @@ const withoutModel: readonly (readonly [found: string, isTheirs: (operation: Ope
 function notModelled({ operations }: Seen): ObjectKind | null {
   const model = transactionModelOf(operations);
   if (model !== null)
-    return {
-      found: "the operations are transactions",
-      example: null,
-      model: null,
-      choices: [{ model, when: "this is so" }],
-      keyedOrNot: true,
-    };
+    return { ...open("the operations are transactions", undefined, { model, when: "this is so" }), keyedOrNot: true };
   for (const [found, isTheirs] of withoutModel) {
     const example = operations.find(isTheirs);
     if (example !== undefined) return { ...unjudged(found, example), keyedOrNot: true };
@@ -183,6 +177,5 @@ function registers(seen: Seen): ObjectKind | null {
 
 function writtenBy(name: string, input: JsonValue): readonly JsonValue[] {
   if (name !== "cas" || input === null || typeof input !== "object" || Array.isArray(input)) return [input];
-  const { expected = null, new: replacement = null } = input as { readonly [name: string]: JsonValue };
-  return [expected, replacement];
+  return [fieldOf(input, "expected") ?? null, fieldOf(input, "new") ?? null];
 }

@@ -3,9 +3,8 @@ import { fieldOf, type JsonValue } from "../../history/index.js";
 
 /** EDN values without a JSON form are stored as `{"edn": "<text>"}`. */
 function carriedEdn(value: JsonValue): string | null {
-  if (value === null || typeof value !== "object" || Array.isArray(value)) return null;
-  const { edn, ...rest } = value as { readonly [name: string]: JsonValue };
-  return typeof edn === "string" && Object.keys(rest).length === 0 ? edn : null;
+  const edn = fieldOf(value, "edn");
+  return typeof edn === "string" && Object.keys(value ?? {}).length === 1 ? edn : null;
 }
 
 export function listOf(value: JsonValue): readonly JsonValue[] | null {

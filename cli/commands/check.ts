@@ -16,7 +16,7 @@ import { checkFile, type Checked } from "../check-file.js";
 import type { Session } from "../cli.js";
 import { printExplanation } from "../explanation-text.js";
 import { historyFiles } from "../history-files.js";
-import { listenForInterrupt } from "../interrupt.js";
+import { interruptible } from "../interrupt.js";
 import { judgeSettings, withJudgeOptions, type JudgeWords } from "../judge-options.js";
 import type { Terminal } from "../terminal.js";
 import { printStrength, printVerdict } from "../verdict-text.js";
@@ -46,36 +46,36 @@ export function registerCheck(program: Command, session: Session): void {
     .addHelpText("after", help)
     .action(async (words: readonly string[], flags: CheckWords) => {
       const { terminal } = session;
-      const settings = judgeSettings(flags);
-      const files = historyFiles(words);
-      const documents: Readonly<Record<string, unknown>>[] = [];
-      const codes: ExitCode[] = [];
+      const checkAll = (signal: AbortSignal | null) => checkFiles(words, flags, signal, terminal);
       // Only --json needs a clean end, for its document. Otherwise a signal ends the process.
-      const interrupt = terminal.json ? listenForInterrupt() : null;
-      for (const [place, file] of files.entries()) {
-        await setImmediate();
-        if (interrupt?.signal.aborted === true) {
-          documents.push({ file, error: "not judged: interrupted" });
-          codes.push(exitCodes.unknown);
-          continue;
-        }
-        const of = files.length > 1 ? `[${place + 1}/${files.length}] ` : "";
-        const checked = checkFile(file, settings, progressTo(terminal, of));
-        terminal.status("");
-        if (checked.judged === null) terminal.err(`${file}: ${checked.error}`);
-        else {
-          if (files.length > 1) terminal.out(`\n${file}`);
-          printResult(file, checked.judged, settings.reading, flags.explain === true, terminal);
-        }
-        if (terminal.json) documents.push(documentOf(checked, settings.reading));
-        codes.push(checked.exitCode);
-      }
-      interrupt?.release();
-      // The answer for a single history of transactions is also at the top.
-      const { level, levels, class: anomaly } = (files.length === 1 ? documents[0] : undefined) ?? {};
-      terminal.document({ level, levels, class: anomaly, results: documents });
-      session.exitCode = combineExitCodes(codes);
+      session.exitCode = await (terminal.json ? interruptible(terminal, null, checkAll) : checkAll(null));
     });
+}
+
+async function checkFiles(words: readonly string[], flags: CheckWords, signal: AbortSignal | null, terminal: Terminal) {
+  const settings = judgeSettings(flags);
+  const files = historyFiles(words);
+  const documents: Readonly<Record<string, unknown>>[] = [];
+  const codes: ExitCode[] = [];
+  for (const [place, file] of files.entries()) {
+    await setImmediate();
+    const of = files.length > 1 ? `[${place + 1}/${files.length}] ` : "";
+    const checked: Checked =
+      signal?.aborted === true
+        ? { file, judged: null, error: "not judged: interrupted", exitCode: exitCodes.unknown }
+        : checkFile(file, settings, progressTo(terminal, of));
+    terminal.status("");
+    if (checked.judged !== null) {
+      if (files.length > 1) terminal.out(`\n${file}`);
+      printResult(file, checked.judged, settings.reading, flags.explain === true, terminal);
+    } else if (signal?.aborted !== true) terminal.err(`${file}: ${checked.error}`);
+    if (terminal.json) documents.push(documentOf(checked, settings.reading));
+    codes.push(checked.exitCode);
+  }
+  // The answer for a single history of transactions is also at the top.
+  const { level, levels, class: anomaly } = (files.length === 1 ? documents[0] : undefined) ?? {};
+  terminal.document({ level, levels, class: anomaly, results: documents });
+  return combineExitCodes(codes);
 }
 
 /** Shows progress: a redrawn line on a terminal, otherwise a line every two seconds. */

@@ -31,11 +31,13 @@ export function registerClean(program: Command, session: Session): void {
         return;
       }
       if (words.dryRun === true) throw new UsageError("--dry-run goes with --older");
-      const report = merge([
+      const reports = [
         await cleanLocal(),
         ...[...privateFolders(), words.store].map(removeDeadDrafts),
         await cleanContainers(terminal.err),
-      ]);
+      ];
+      const all = (what: keyof CleanReport): readonly string[] => reports.flatMap((one) => one[what]);
+      const report = { removed: all("removed"), kept: all("kept"), failed: all("failed") };
       for (const thing of report.removed) terminal.out(`removed  ${thing}`);
       for (const thing of report.kept) terminal.out(`kept     ${thing}`);
       for (const thing of report.failed) terminal.err(`failed   ${thing}`);
@@ -91,12 +93,4 @@ async function cleanContainers(say: (text: string) => void): Promise<CleanReport
     return { removed: [], kept: [], failed: [] };
   }
   return cleanDocker();
-}
-
-function merge(reports: readonly CleanReport[]): CleanReport {
-  return {
-    removed: reports.flatMap((report) => report.removed),
-    kept: reports.flatMap((report) => report.kept),
-    failed: reports.flatMap((report) => report.failed),
-  };
 }

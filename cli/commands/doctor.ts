@@ -158,26 +158,10 @@ function control(last: JsonValue): readonly HistoryEvent[] {
     ["put", 2, { previous: 1 }],
     ["get", null, last],
   ];
-  return [
-    {
-      type: "header",
-      format: "minos-history",
-      version: 1,
-      model: "cas-register",
-      initial: null,
-      keyed: true,
-      clock: { unit: "ns", origin: "run-start" },
-      plan: "doctor",
-      run: "doctor",
-      build: null,
-      concurrency: 1,
-      startedAt: new Date(0).toISOString(),
-    },
-    ...steps.flatMap(([name, input, output], index): HistoryEvent[] => [
-      { type: "invoke", time: index * 10 + 1, process: 0, thread: 0, node: null, function: name, key: "k", input },
-      { type: "ok", time: index * 10 + 5, process: 0, function: name, key: "k", output },
-    ]),
-  ];
+  return steps.flatMap(([name, input, output], index): HistoryEvent[] => [
+    { type: "invoke", time: index * 10 + 1, process: 0, thread: 0, node: null, function: name, key: "k", input },
+    { type: "ok", time: index * 10 + 5, process: 0, function: name, key: "k", output },
+  ]);
 }
 
 function selfTest(): readonly Finding[] {

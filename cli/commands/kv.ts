@@ -3,12 +3,11 @@ import { join } from "node:path";
 import type { Command } from "commander";
 import { exitCodes, UsageError, type ExitCode, type RunAddresses } from "../../campaign/index.js";
 import type { Address } from "../../cluster/index.js";
-import type { JsonValue } from "../../history/index.js";
+import { maxBytesOf, readBounded, type JsonValue } from "../../history/index.js";
 import { describeKvReply, runKv, shippedBuild, type KvCommand } from "../../system/index.js";
 import type { Session } from "../cli.js";
 import { durationOption } from "../options.js";
 import type { Terminal } from "../terminal.js";
-import { maxBytesOf, readBounded } from "../../history/index.js";
 
 interface KvWords {
   readonly address?: string;

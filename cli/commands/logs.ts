@@ -9,7 +9,7 @@ import {
   readStoredPlan,
   storedNodes,
   readStoredVerdict,
-  runDirectoryAt,
+  runWithHistoryAt,
   UsageError,
   type LogEntry,
   type LogQuery,
@@ -47,18 +47,15 @@ export function registerLogs(program: Command, session: Session): void {
     .option("--grep <pattern>", "only lines that match this regular expression; events are always shown")
     .option("--no-events", "omit faults, starts and ends of nodes, and the notes of Minos")
     .option("--errors", "also show clients' operations that failed or whose outcome is unknown")
-    .option("--json", "print one JSON document on standard output")
     .addHelpText("after", footer)
     .action(async (path: string, words: LogWords) => {
       const { terminal } = session;
-      const directory = runDirectoryAt(path);
+      const directory = runWithHistoryAt(path);
       await printLogs(directory, await queryOf(directory, path, words), terminal);
     });
 }
 
 async function queryOf(directory: RunDirectory, path: string, words: LogWords): Promise<LogQuery> {
-  if (!existsSync(directory.historyFile))
-    throw new UsageError(`${path} is not a run: it has no history.jsonl`, "give a folder below store/");
   const plan = readStoredPlan(directory);
   if (plan.on === "simulation")
     throw new UsageError("nodes of a simulated run write no logs", `minos trace ${path} shows what happened inside`);

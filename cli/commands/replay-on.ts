@@ -16,19 +16,12 @@ import type { System } from "../../cluster/index.js";
 import { performRun } from "../perform-run.js";
 import type { Terminal } from "../terminal.js";
 
-export interface ReplayOn {
-  readonly path: string;
-  readonly file: ReplayFile;
-  readonly system: System;
-  readonly on: string;
-  readonly times: number;
-  readonly ratePerS: number | null;
-  readonly store: string;
-  readonly terminal: Terminal;
-}
-
-export async function replayOn(replay: ReplayOn): Promise<ExitCode> {
-  const { path, file, system, on, times, ratePerS, store, terminal } = replay;
+export async function replayOn(
+  { path, file, system }: { readonly path: string; readonly file: ReplayFile; readonly system: System },
+  words: { readonly on: string; readonly times: number; readonly rate?: number; readonly store: string },
+  terminal: Terminal,
+): Promise<ExitCode> {
+  const { on, times, rate: ratePerS = null, store } = words;
   const deterministic = await deterministicOf(system);
   const { plan } = file;
   const simulated = await simulateAndJudge(plan, system, deterministic);

@@ -75,17 +75,7 @@ export function registerReplay(program: Command, session: Session): void {
       );
     }
     if (words.on === "local" || words.on === "docker") {
-      const { on, times, rate: ratePerS = null } = words;
-      session.exitCode = await replayOn({
-        path,
-        file: { ...file, plan },
-        system,
-        on,
-        times,
-        ratePerS,
-        store: words.store,
-        terminal,
-      });
+      session.exitCode = await replayOn({ path, file: { ...file, plan }, system }, words, terminal);
       return;
     }
     const observer = { note: (text: string) => terminal.err(terminal.colors.dim(text)), progress: () => undefined };

@@ -4,8 +4,7 @@ import { extensions, prepareRun, type CommandHost } from "../../campaign/index.j
 import type { Register, Session } from "../cli.js";
 import { addFreezeOptions, freezeForMs, type FreezeWords } from "../freeze-options.js";
 import { addRunOptions, knobsFrom, requestFrom, settingsFrom, type RunWords } from "../knob-options.js";
-import { numberOption } from "../options.js";
-import { allowCodeOption } from "../options.js";
+import { allowCodeOption, numberOption } from "../options.js";
 import { announce, runAndPrint } from "../perform-run.js";
 
 export function registerRun(program: Command, session: Session): void {

@@ -1,7 +1,6 @@
 // minos trace: prints the messages, requests, writes, state changes and faults of a simulated run.
-import { existsSync } from "node:fs";
 import type { Command } from "commander";
-import { runDirectoryAt, UsageError } from "../../campaign/index.js";
+import { runWithHistoryAt } from "../../campaign/index.js";
 import type { Session } from "../cli.js";
 import { addTraceOptions, printTrace, type TraceWords } from "../trace-options.js";
 
@@ -14,11 +13,5 @@ export function registerTrace(program: Command, session: Session): void {
       )
       .argument("[run]", "the run's directory", "store/latest")
       .option("--json", "print one JSON object per line"),
-  ).action((path: string, words: TraceWords & { readonly json?: boolean }) => {
-    const directory = runDirectoryAt(path);
-    if (!existsSync(directory.historyFile)) {
-      throw new UsageError(`${path} is not a run: it has no history.jsonl`, "give a folder below store/");
-    }
-    printTrace(directory, words, session.terminal);
-  });
+  ).action((path: string, words: TraceWords) => printTrace(runWithHistoryAt(path), words, session.terminal));
 }

@@ -38,6 +38,13 @@ export function runDirectoryAt(path: string) {
   };
 }
 
+/** The run in a folder that the user named. Throws UsageError if it has no history. */
+export function runWithHistoryAt(path: string): RunDirectory {
+  const directory = runDirectoryAt(path);
+  if (existsSync(directory.historyFile)) return directory;
+  throw new UsageError(`${path} is not a run: it has no history.jsonl`, "give a folder below store/");
+}
+
 /** `20261122T194530.123Z`: sorts by time and is a file name everywhere. */
 export function timestampName(date: Date): string {
   return date.toISOString().replaceAll(/[-:]/g, "");
