@@ -1,11 +1,5 @@
 // The checkers that a workload can choose from.
-import {
-  transactionFunction,
-  transactionModels,
-  type HistoryEvent,
-  type Operation,
-  type TransactionModel,
-} from "../history/index.js";
+import { transactionFunction, transactionModels, type Operation, type TransactionModel } from "../history/index.js";
 import { checkCounter } from "./checkers/counter.js";
 import { checkDelivery } from "./checkers/delivery.js";
 import { checkDurability } from "./checkers/durability.js";
@@ -14,11 +8,10 @@ import { checkIsolation } from "./checkers/isolation.js";
 import { checkMonotonic } from "./checkers/monotonic.js";
 import { checkQueue } from "./checkers/queue.js";
 import { checkSet } from "./checkers/set.js";
-import { attemptsOf } from "./common/attempts.js";
+import { attemptsOf, leaderChanges, startOfPhase } from "./common/events.js";
 import { composed, resultsOf, type Checker } from "./common/checker.js";
 import { isolationLevels, type IsolationLevel } from "./common/isolation.js";
 import type { Recorded } from "./common/judge-input.js";
-import type { Measure } from "./common/measure.js";
 import type { AnyModel } from "./common/model.js";
 import { canonical } from "./common/values.js";
 import type { CheckerResult, Result, Violation } from "./common/verdict.js";
@@ -60,7 +53,7 @@ export function linearizable(model: string | AnyModel): Checker {
   const name = "linearizability";
   const measured = (run: Recorded): CheckerResult => {
     const result = search(run, chosen);
-    return result.valid === true ? { ...result, measures: corruptionsOf(run, chosen, result) } : result;
+    return result.valid === true ? { ...result, measures: measureCorruptions(run, chosen, result.keys) } : result;
   };
   const growing = new WeakMap<readonly Operation[], GrowingHistory>();
   return {
@@ -92,23 +85,17 @@ export function linearizable(model: string | AnyModel): Checker {
 const rejections: readonly string[] = ["malformed", "checker-threw"];
 
 function search(run: Recorded, model: AnyModel): LinearizabilityResult {
-  const { events, operations, initial, budget, engine, watch, logs = null, isUnsettled = false } = run;
+  const { events, operations, initial, budget, engine, logs = null, isUnsettled = false } = run;
   return checkLinearizability(operations, model, {
     initial,
     attemptsOf: (operation) => attemptsOf(events, operation),
-    leaderChangesNs: events.flatMap((one) => (one.type === "node" && one.what === "leader-change" ? [one.time] : [])),
-    settledNs: isUnsettled ? null : settledSince(events),
+    leaderChangesNs: leaderChanges(events).map(({ time }) => time),
+    // The final reads wait for the system to settle.
+    settledNs: isUnsettled ? null : startOfPhase(events, "final-read"),
     logOnKey: logs === null || isUnsettled ? undefined : (key) => logs.onKey(key),
     budget,
     engine,
-    watch,
   });
-}
-
-/** When the final reads began, which wait for the system to settle. Null without them. */
-function settledSince(events: readonly HistoryEvent[]): number | null {
-  const reads = events.find((event) => event.type === "phase" && event.phase === "final-read");
-  return reads === undefined || reads.type === "header" ? null : reads.time;
 }
 
 /** Drops the violations that the search has already proved. */
@@ -116,27 +103,6 @@ function withoutRepeats(result: CheckerResult, proved: readonly Violation[]): Ch
   const idOf = ({ class: name, key }: Violation): string => `${name} ${canonical(key)}`;
   const said = new Set(proved.map(idOf));
   return { ...result, violations: result.violations.filter((one) => !said.has(idOf(one))) };
-}
-
-function corruptionsOf(run: Recorded, model: AnyModel, { keys }: LinearizabilityResult): readonly Measure[] {
-  const { operations, initial, corruptions = {}, floors = {}, floorsNotAsked, nearFaultNs, faults } = run;
-  return measureCorruptions({
-    operations,
-    model,
-    initial,
-    keys,
-    seed: corruptions.seed ?? 1,
-    count: corruptions.count,
-    exposingReadShare: floors.exposing_read_share,
-    exposingReadsNearFaults: floors.exposing_reads_near_faults,
-    floorsNotAsked,
-    // From the fault's confirmed start until `nearFaultNs` after its confirmed end, if any.
-    nearFaults: faults.flatMap(({ confirmedOn, confirmedOff }) =>
-      confirmedOn === null || nearFaultNs === undefined
-        ? []
-        : [{ fromNs: confirmedOn, untilNs: (confirmedOff ?? Infinity) + nearFaultNs }],
-    ),
-  });
 }
 
 const durability: Checker = { name: "durability", check: checkDurability };

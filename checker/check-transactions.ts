@@ -15,6 +15,7 @@ import {
   type TransactionModel,
 } from "../history/index.js";
 import { initialOf, operationsIn, type GivenHistory } from "./check.js";
+import type { BudgetLimits } from "./common/budget.js";
 import { isolationLevels } from "./common/isolation.js";
 import { judgeLevelByLevel, unusableResult } from "./transactions/judge-transactions.js";
 import type { TransactionOptions, TransactionResult } from "./transactions/result.js";
@@ -52,7 +53,8 @@ export interface TransactionProgress {
   readonly configurations: number;
 }
 
-export interface CheckTransactionsOptions extends Omit<TransactionOptions, "watch"> {
+export interface CheckTransactionsOptions extends TransactionOptions {
+  readonly budget?: BudgetLimits;
   /** Default: told from the steps. */
   readonly model?: TransactionModel;
   /** What every register holds at first. Default: the value in the history's header, or null. */
@@ -89,10 +91,8 @@ export async function checkTransactions(
     return unusableResult(options, { code: "malformed", sentence: error.message });
   }
   let configurations = 0;
-  const judging = judgeLevelByLevel(history, {
-    ...options,
-    watch: { signal, onVisited: (more) => (configurations += more) },
-  });
+  const onVisited = (more: number): void => void (configurations += more);
+  const judging = judgeLevelByLevel(history, { ...options, budget: { ...options.budget, onVisited } });
   for (;;) {
     const step = judging.next();
     if (step.done === true) return step.value;

@@ -7,18 +7,11 @@ import {
   type JsonValue,
   type Operation,
 } from "../history/index.js";
-import { Budget, type BudgetLimits } from "./common/budget.js";
+import type { BudgetLimits } from "./common/budget.js";
 import type { AnyFunctions, DefinedModel, FunctionTable } from "./models/define-model.js";
 import type { EngineName } from "./engines/engine.js";
 import { byClock } from "./explain/in-words.js";
-import { splitByKey, validateOperations, type KeyHistory } from "./common/keys.js";
-import {
-  checkLinearizability,
-  explainedKeys,
-  joinKeys,
-  malformedResult,
-  type LinearizabilityResult,
-} from "./linearizability/linearizability.js";
+import { judgeKeyByKey, malformedResult, type LinearizabilityResult } from "./linearizability/linearizability.js";
 import { resolveModel } from "./models/index.js";
 import type { AnyModel } from "./common/model.js";
 
@@ -104,46 +97,39 @@ export async function check(
   const { signal } = options;
   signal?.throwIfAborted();
   const chosen = resolveModel(model);
-  const whole = new Budget(options.budget);
   let operations: readonly Operation[];
   try {
     operations = operationsIn(history);
-    validateOperations(operations, chosen);
   } catch (error) {
-    if (!isMalformed(error)) throw error;
+    if (!(error instanceof MalformedHistory)) throw error;
     return malformedResult(error);
   }
-  const parts = splitByKey(operations, chosen.partition);
-  const results = new Map<KeyHistory, LinearizabilityResult>();
-  const totals = { operationsJudged: 0, violations: 0, configurations: 0 };
-  const initial = options.initial ?? initialOf(history);
+  const totals = {
+    operations: operations.length,
+    keysJudged: 0,
+    operationsJudged: 0,
+    violations: 0,
+    configurations: 0,
+  };
   const onVisited = (configurations: number): void => void (totals.configurations += configurations);
-  let sliceBeganMs = performance.now();
-  // Judge small keys first, so that a hard key cannot use up their time.
-  for (const part of parts.toSorted((left, right) => left.operations.length - right.operations.length)) {
+  const initial = options.initial ?? initialOf(history);
+  const judging = judgeKeyByKey(operations, chosen, { ...options, initial, budget: { ...options.budget, onVisited } });
+  for (let sliceBeganMs = performance.now(); ;) {
+    const step = judging.next();
+    if (step.done === true)
+      return byClock(step.value, operations, isDocument(history) ? history.reading.clock : "times");
+    const [result, keys] = step.value;
+    totals.keysJudged += 1;
+    totals.operationsJudged += result.keys[0]?.operations ?? 0;
+    totals.violations += result.violations.length;
+    options.onProgress?.({ keys, ...totals });
+    if (totals.keysJudged === keys) continue;
     if (performance.now() - sliceBeganMs > sliceMs) {
       await new Promise((resolve) => setImmediate(resolve));
       sliceBeganMs = performance.now();
     }
     signal?.throwIfAborted();
-    const result = checkLinearizability(part.operations, chosen, {
-      ...options,
-      initial,
-      budget: { ...options.budget, timeMs: whole.leftMs },
-      explainKeys: Math.max(0, explainedKeys - totals.violations),
-      watch: { signal, onVisited },
-    });
-    results.set(part, result);
-    totals.operationsJudged += part.operations.length;
-    if (result.valid === false) totals.violations += 1;
-    options.onProgress?.({ keys: parts.length, keysJudged: results.size, operations: operations.length, ...totals });
   }
-  const clock = isDocument(history) ? history.reading.clock : "times";
-  return byClock(joinKeys(parts.flatMap((part) => results.get(part) ?? [])), operations, clock);
-}
-
-function isMalformed(error: unknown): error is Error {
-  return error instanceof Error && error.name === "MalformedHistory";
 }
 
 /** The accepted forms of a history. Operations read from a file count as recorded operations. */

@@ -42,31 +42,26 @@ test("a malformed history and a budget that runs out are unknown, with the reaso
 
 const on = (key: string, list: readonly Operation[]) => list.map((one) => ({ ...one, key }));
 
-test("the smallest wrong key is named, also if it is the only key", () => {
+test("a wrong key is found wherever it stands, also if it is the only key", () => {
   const stale = operations(put(1, 0, 1), put(2, 2, 3), get(1, 4, 5));
   expect(decide(stale, "register", { initial: null })).toEqual({
     valid: false,
     engine: "no-search",
-    spent: expect.any(Number) as number,
-    violated: { key: "k" },
     reason: null,
   });
   const small = on("small", operations(get(7, 0, 1))).map((one) => ({ ...one, index: 10 }));
   expect(decide([...stale, ...small], "register", { initial: null })).toMatchObject({
     valid: false,
-    violated: { key: "small" },
   });
   expect(decide([...small, ...stale], "register", { initial: null })).toMatchObject({
     valid: false,
-    violated: { key: "small" },
   });
   const fine = on("fine", operations(put(7, 0, 1))).map((one) => ({ ...one, index: 10 }));
   expect(decide([...fine, ...stale], "register", { initial: null })).toMatchObject({
     valid: false,
-    violated: { key: "k" },
   });
-  expect(decide(fine, "register", { initial: null })).toMatchObject({ valid: true, violated: null, reason: null });
-  expect(decide([], "register", { initial: null })).toMatchObject({ valid: true, engine: null, spent: 0 });
+  expect(decide(fine, "register", { initial: null })).toMatchObject({ valid: true, reason: null });
+  expect(decide([], "register", { initial: null })).toMatchObject({ valid: true, engine: null });
 });
 
 test("an engine that does not apply makes it unknown, for one key and for several", () => {
@@ -75,7 +70,6 @@ test("an engine that does not apply makes it unknown, for one key and for severa
   for (const list of [twice, [...twice, ...other], [...other, ...twice]])
     expect(decide(list, "register", { initial: null, engine: "no-search" })).toMatchObject({
       valid: "unknown",
-      violated: null,
       reason: expect.stringMatching(/^key "k": no-search cannot judge it: ./) as string,
     });
 });

@@ -2,11 +2,12 @@
 // work. `judge` combines all checkers. `check` judges linearizability for any history and model,
 // and `checkLinearizability` is its synchronous form. The verifier checks their answers.
 export { MalformedHistory, readHistory, readTransactions } from "../history/index.js";
-export type { BudgetLimits } from "./common/budget.js";
+export type { BudgetLimits, WatchedLimits } from "./common/budget.js";
 export { atLeastOnceQueue, isolation, linearizable } from "./built-in.js";
-export { all, composed, demandChecker, resultsOf, withResults, type Checker } from "./common/checker.js";
+export { all, composed, demandChecker, resultsOf, type Checker } from "./common/checker.js";
 export { seconds } from "./explain/moments.js";
 export { CertificateMismatch } from "./common/certificate.js";
+export { isCalledIn } from "./common/events.js";
 export { faultSpans, type FaultSpan } from "./common/faults.js";
 export { answers as describeAnswers } from "./explain/sentence.js";
 export { formatExplanation } from "./explain/format.js";

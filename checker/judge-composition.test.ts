@@ -111,9 +111,9 @@ describe("the search for a linearization", () => {
     expect(reasons(judged(simple, { budget: { configurations: 0 }, engine: "wing-gong" }))[0]).toMatch(
       /more than 0 configurations/,
     );
-    expect(reasons(judged(simple, { watch: { signal: AbortSignal.abort() } }))[0]).toMatch(
-      /^interrupted: .*asked to stop/,
-    );
+    const heard: number[] = [];
+    judged(simple, { budget: { configurations: 0, onVisited: (count) => heard.push(count) }, engine: "wing-gong" });
+    expect(heard).not.toEqual([]);
   });
 
   // Write 1 is seen again after 2 had replaced it, and stays.

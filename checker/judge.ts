@@ -2,7 +2,7 @@
 import { MalformedHistory, messageOf, operationsOf, type HistoryEvent, type Operation } from "../history/index.js";
 import { checkAcknowledged } from "./checkers/acknowledged.js";
 import { checkAgreement } from "./checkers/agreement.js";
-import { checkAvailability, quietSince } from "./checkers/availability.js";
+import { checkAvailability } from "./checkers/availability.js";
 import { checkBallots } from "./checkers/ballots.js";
 import { checkCatchUp } from "./checkers/catch-up.js";
 import { checkCrashes } from "./checkers/crash.js";
@@ -11,6 +11,7 @@ import { all, resultsOf, type Checker } from "./common/checker.js";
 import { checkStats } from "./checkers/stats.js";
 import { decidedLogs, type DecidedLogs } from "./checkers/decided-logs.js";
 import { byClock } from "./explain/in-words.js";
+import { startOfPhase } from "./common/events.js";
 import { faultSpans } from "./common/faults.js";
 import type { Observed, Recorded } from "./common/judge-input.js";
 import { countErrors } from "./common/errors.js";
@@ -168,7 +169,11 @@ function checkersOfReplicas(run: Recorded, logs: DecidedLogs | null): readonly C
     if (groupOfKey !== undefined)
       add("availability", () => checkAvailability({ events, operations, groups, groupOfKey, boundMs, faults }), bound);
     if (statuses !== undefined)
-      add("catch-up", () => checkCatchUp({ statuses, groups, quietSinceNs: quietSince(events), boundMs }), bound);
+      add(
+        "catch-up",
+        () => checkCatchUp({ statuses, groups, quietSinceNs: startOfPhase(events, "quiet"), boundMs }),
+        bound,
+      );
   }
   if (decisions !== undefined || statuses !== undefined)
     add("agreement", () => checkAgreement(decisions ?? [], statuses ?? []));
@@ -215,9 +220,7 @@ function troubleOf(input: Observed): readonly UnknownReason[] {
 
 const textOf = (detail: unknown): string => (typeof detail === "string" ? detail : JSON.stringify(detail));
 
-function endsProperly({ events }: Observed): boolean {
-  return events.some((event) => event.type === "phase" && event.phase === "end");
-}
+const endsProperly = ({ events }: Observed): boolean => startOfPhase(events, "end") !== null;
 
 function warningsOf(events: readonly HistoryEvent[]): string[] {
   return events.flatMap((event) => {

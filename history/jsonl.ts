@@ -14,15 +14,8 @@ export function formatEvent(event: HistoryEvent): string {
   return `${JSON.stringify(event)}\n`;
 }
 
-export interface JsonLines {
-  readonly header: HeaderEvent;
-  /** Header first. */
-  readonly events: readonly HistoryEvent[];
-  readonly torn: TornLine | null;
-}
-
 /** Parses and validates the events of a `history.jsonl`. Throws MalformedHistory. */
-export function parseJsonLines(text: string): JsonLines {
+export function readJsonLines(text: string, options: ReadOptions = {}): HistoryDocument {
   const events: HistoryEvent[] = [];
   let torn: TornLine | null = null;
   let header: HeaderEvent | null = null;
@@ -67,12 +60,6 @@ export function parseJsonLines(text: string): JsonLines {
         : "the header on the first line is torn: nothing was recorded",
       { line: 1, column: 1 },
     );
-  return { header, events, torn };
-}
-
-/** Throws MalformedHistory. */
-export function readJsonLines(text: string, options: ReadOptions = {}): HistoryDocument {
-  const { header, events, torn } = parseJsonLines(text);
   const placeOf = (event: number) => ({ line: event + 1, column: 1 });
   return {
     kind: "history",

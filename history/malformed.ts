@@ -34,10 +34,7 @@ function shortened(problem: string): string {
   return problem.length <= 1000 ? problem : `${problem.slice(0, 200)}…${problem.slice(-200)}`;
 }
 
-function describePlace(place: Partial<HistoryPlace>): string {
-  const parts: string[] = [];
-  if (place.line !== null && place.line !== undefined) parts.push(`line ${place.line}`);
-  if (place.column !== null && place.column !== undefined) parts.push(`column ${place.column}`);
-
+function describePlace({ line = null, column = null }: Partial<HistoryPlace>): string {
+  const parts = [...(line === null ? [] : [`line ${line}`]), ...(column === null ? [] : [`column ${column}`])];
   return parts.length === 0 ? "" : `${parts.join(", ")}: `;
 }

@@ -1,7 +1,7 @@
 // The recorder's order and clock rules: a fake clock that is coarse, stands still, or goes back; a
 // sink that keeps the text; and the lies that a run loop could tell it.
 import { describe, expect, test, vi } from "vitest";
-import { parseJsonLines } from "./jsonl.js";
+import { readJsonLines } from "./jsonl.js";
 import { operationsOf } from "./operations.js";
 import { Recorder, RecorderMisuse, systemClock, type HeaderRecord } from "./recorder.js";
 import { SinkError } from "./sink.js";
@@ -37,7 +37,7 @@ describe("the recorder", () => {
     time.now = 25;
     const completed = recorder.complete({ process: 0, ...ok }, recorder.ticket());
     recorder.record({ type: "phase", phase: "end" });
-    const { events, torn } = parseJsonLines(sink.text());
+    const { events, torn } = readJsonLines(sink.text());
     expect(torn).toBeNull();
     expect(events).toEqual(recorder.events);
     expect(events[0]).toMatchObject({ type: "header", format: "minos-history", version: 1, run: "test-1" });
@@ -93,7 +93,6 @@ describe("the recorder", () => {
         sink.append(text);
       },
       close: () => {},
-      bytesWritten: 0,
     };
     const recorder = new Recorder({ clock: () => 0, sink: full, header });
     room = false;
@@ -164,7 +163,6 @@ describe("the recorder", () => {
     const recorder = new Recorder({ clock: () => 7, sink: null, header });
     recorder.record({ type: "phase", phase: "end" });
     expect(recorder.events.map(({ type }) => type)).toEqual(["header", "phase"]);
-    expect(recorder.bytesWritten).toBe(0);
   });
 
   test("a runner that stalls for 200 ms only makes operations longer", () => {

@@ -77,10 +77,6 @@ export class Recorder {
     return this.#events;
   }
 
-  get bytesWritten(): number {
-    return this.#sink?.bytesWritten ?? 0;
-  }
-
   /**
    * Records a call. Send the request directly afterwards, and only if this does not throw.
    * Throws RecorderMisuse if the process is busy or ended with an `info`, and SinkError if writing

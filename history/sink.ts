@@ -18,7 +18,6 @@ export class SinkError extends Error {
 export interface AppendSink {
   /** Appends whole lines, synchronously. Throws SinkError. */
   append(text: string): void;
-  readonly bytesWritten: number;
   /** Safe to call twice. */
   close(): void;
 }

@@ -8,7 +8,7 @@ import {
   modelNames,
   notJudged,
   refusedOperation,
-  type BudgetLimits,
+  type WatchedLimits,
   type EngineName,
   type Verdict,
 } from "../../checker/index.js";
@@ -28,11 +28,9 @@ import { nameInFile, objectKind, type ModelChoice, type ObjectKind } from "./obj
 export interface DocumentSettings {
   /** The user's read options. They override any guess. */
   readonly asked: Asked;
-  readonly budget: BudgetLimits;
+  readonly budget: WatchedLimits;
   /** Null: chosen for each key. */
   readonly engine: EngineName | null;
-  /** Receives the number of configurations that the search visits. */
-  readonly onVisited?: (configurations: number) => void;
 }
 
 /** Alternative options for the check, and when they apply. */
@@ -94,11 +92,7 @@ export function judgeDocument(given: HistoryDocument, settings: DocumentSettings
   };
 }
 
-function judgeBy(
-  document: HistoryDocument,
-  { asked, budget, engine, onVisited }: DocumentSettings,
-  by: JudgedBy,
-): Verdict {
+function judgeBy(document: HistoryDocument, { asked, budget, engine }: DocumentSettings, by: JudgedBy): Verdict {
   const torn = document.torn === null ? [] : [`line ${document.torn.line} is torn and was dropped`];
   const ended = document.events.some((event) => event.type === "phase" && event.phase === "end");
   const ours = document.format === "jsonl" && document.events.some((event) => event.type === "phase");
@@ -114,7 +108,6 @@ function judgeBy(
     isolation: asked.isolation,
     clock: document.reading.clock,
     budget,
-    ...(onVisited === undefined ? {} : { watch: { onVisited } }),
     ...(engine === null ? {} : { engine }),
     interrupted: ours && !ended ? "the run that wrote this history never came to its end" : null,
     warnings: [...document.warnings, ...torn],

@@ -13,11 +13,10 @@ const mostForOtherLevels = 100;
 
 export function judgeTransactionDocument(
   { format, history, leftOut, warnings }: TransactionDocument,
-  { asked: { isolation }, budget, onVisited }: DocumentSettings,
+  { asked: { isolation }, budget }: DocumentSettings,
 ): JudgedDocument {
   const question = isolation === undefined ? {} : { level: isolation, onlyLevel: history.count > mostForOtherLevels };
-  const watch = onVisited === undefined ? {} : { onVisited };
-  const verdict = transactionVerdict(history, { ...question, budget, watch }, warnings);
+  const verdict = transactionVerdict(history, { ...question, budget }, warnings);
   return {
     // Only a report needs these objects.
     document: {

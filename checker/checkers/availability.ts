@@ -1,6 +1,7 @@
 // Availability: after all faults are healed, each group answers within the bound. This checker also
 // measures the longest gap between answers, and the recovery time after each fault.
 import type { HistoryEvent, JsonValue, Operation, TimeNs } from "../../history/index.js";
+import { dueNs, startOfPhase } from "../common/events.js";
 import type { FaultSpan } from "../common/faults.js";
 import { secondsOf } from "../explain/moments.js";
 import type { JudgeGroup } from "../common/judge-input.js";
@@ -16,16 +17,13 @@ export interface AvailabilityInput {
   readonly faults?: readonly FaultSpan[];
 }
 
-/** When the quiet phase began, with all faults healed. Null if the run did not reach it. */
-export function quietSince(events: readonly HistoryEvent[]): TimeNs | null {
-  for (const event of events) if (event.type === "phase" && event.phase === "quiet") return event.time;
-  return null;
-}
-
 export function checkAvailability(input: AvailabilityInput): CheckerResult {
   const { events, operations, groups, groupOfKey, boundMs } = input;
-  const since = quietSince(events);
-  if (since === null) return unjudged("the run never reached its quiet phase");
+  const since = startOfPhase(events, "quiet");
+  if (since === null)
+    return resultOf("availability", [], undefined, [
+      { code: "vacuous", sentence: "the run never reached its quiet phase" },
+    ]);
   const last = events.at(-1);
   const end = last !== undefined && last.type !== "header" ? last.time : since;
   const violations: Violation[] = [];
@@ -34,7 +32,7 @@ export function checkAvailability(input: AvailabilityInput): CheckerResult {
   for (const { group } of groups) {
     const own = operations.filter((one) => one.callNs >= since && keysOf(one).some((key) => groupOfKey(key) === group));
     // Time without requests does not count.
-    const asked = own.reduce((least, one) => Math.min(least, askedNs(one, events)), Infinity);
+    const asked = own.reduce((least, one) => Math.min(least, dueNs(events, one)), Infinity);
     const deadline = (own.length === 0 ? since : Math.max(since, asked)) + boundMs * 1e6;
     const [first = null] = answersOf(own);
     served.push({ group, after_ms: first === null ? null : Math.round((first - since) / 1e6) });
@@ -60,12 +58,6 @@ export function checkAvailability(input: AvailabilityInput): CheckerResult {
     });
   }
   return resultOf("availability", violations, { quiet_since_ns: since, served, ...gapsOf(input) }, unknown);
-}
-
-/** When an operation was due. A client without a connection calls late, or never. */
-function askedNs({ callNs, callEvent }: Operation, events: readonly HistoryEvent[]): TimeNs {
-  const call = events[callEvent];
-  return call?.type === "invoke" ? Math.min(callNs, call.intended ?? callNs) : callNs;
 }
 
 /** The longest gap between answers, per group and overall, and each fault's recovery time. */
@@ -114,8 +106,4 @@ function longestGap(
 
 function milliseconds(nanoseconds: number): number {
   return Math.round(nanoseconds / 1e6);
-}
-
-function unjudged(sentence: string): CheckerResult {
-  return { checker: "availability", valid: "unknown", violations: [], unknown: [{ code: "vacuous", sentence }] };
 }

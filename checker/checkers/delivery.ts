@@ -43,7 +43,7 @@ export function checkDelivery(
     const doubts: UnknownReason[] = [];
     if (loss !== null && "code" in loss) doubts.push({ ...loss, sentence: `queue ${show(key)} ${loss.sentence}` });
     else if (loss !== null) found.push(loss);
-    const proved = found.flatMap((one) => violationOf("delivery", one, own) ?? []);
+    const proved = found.map((one) => violationOf("delivery", one, own));
     violations.push(...proved);
     unknown.push(...doubts);
     const { valid } = resultOf("delivery", proved, undefined, doubts);

@@ -2,6 +2,7 @@
 // real time allow a lost append, because they can order its transaction after all reads.
 import type { Operation, TimeNs } from "../../history/index.js";
 import { byTouchedKey, stepsIn } from "../common/access.js";
+import { isCalledIn } from "../common/events.js";
 import type { Recorded } from "../common/judge-input.js";
 import { canonical, grouped, listOf, show } from "../common/values.js";
 import { resultOf, violationAt, type CheckerResult, type UnknownReason, type Violation } from "../common/verdict.js";
@@ -15,10 +16,7 @@ type DurabilityInput = Pick<Recorded, "events" | "operations" | "onlyLeaderServe
  * An append that only some nodes lack is unknown too: no read tells a loss from a replica's lag.
  */
 export function checkDurability({ events, operations, onlyLeaderServes = false }: DurabilityInput): CheckerResult {
-  const isFinal = ({ callEvent }: Operation): boolean => {
-    const call = events[callEvent];
-    return call?.type === "invoke" && call.phase === "final-read";
-  };
+  const isFinal = (operation: Operation): boolean => isCalledIn(events, operation, "final-read");
   const committed = operations.filter(({ outcome }) => outcome === "ok");
   const shownThrough = new Map(
     [...grouped(committed.filter(isFinal), ({ node }) => node)].map(([node, reads]) => [

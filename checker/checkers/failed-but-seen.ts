@@ -6,6 +6,7 @@
 import type { JsonValue, Operation } from "../../history/index.js";
 import { denial, type Claim } from "../explain/claims.js";
 import { wrongAnswer } from "../explain/in-words.js";
+import { valueWritten } from "../common/access.js";
 import { splitByKey } from "../common/keys.js";
 import { canonical, fieldOf, listOf } from "../common/values.js";
 import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
@@ -19,7 +20,7 @@ export function checkFailedButSeen(operations: readonly Operation[], initial: Js
     // A queue's initial value is the list of its elements.
     const possible = new Set([initial, null, ...listOf(initial)].map((value) => canonical(value)));
     for (const operation of own) {
-      const value = writtenValue(operation);
+      const value = valueWritten(operation);
       if (value === undefined) continue;
       const text = canonical(value);
       const known = failed.get(text);
@@ -53,11 +54,6 @@ function firstSeen(operations: readonly Operation[], failed: ReadonlyMap<string,
 /** Whether the operation failed, or its comparison did. */
 function certainlyNot({ function: name, outcome, output }: Operation): boolean {
   return outcome === "fail" || (name === "cas" && outcome === "ok" && fieldOf(output, "status") !== "ok");
-}
-
-function writtenValue({ function: name, input }: Operation): JsonValue | undefined {
-  if (name === "put" || name === "enqueue") return input;
-  return name === "cas" ? fieldOf(input, "new") : undefined;
 }
 
 function seenValues({ function: name, outcome, output }: Operation): readonly JsonValue[] {

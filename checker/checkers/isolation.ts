@@ -13,7 +13,7 @@ import { judgeTransactions } from "../transactions/judge-transactions.js";
 import type { TransactionOptions, TransactionResult } from "../transactions/result.js";
 
 export function checkIsolation(run: Recorded, model: TransactionModel, isPrefix = false): CheckerResult {
-  const { events, operations, initial, clock = "times", budget = {}, watch = {} } = run;
+  const { events, operations, initial, clock = "times", budget = {} } = run;
   const asked = run.isolation ?? events.find((event) => event.type === "header")?.isolation ?? defaultIsolation;
   const level = isolationLevels.find((one) => one === asked);
   if (level === undefined) return malformed(`"${asked}" is not an isolation level`);
@@ -22,7 +22,7 @@ export function checkIsolation(run: Recorded, model: TransactionModel, isPrefix 
     return resultOf("isolation", [], undefined, [{ code: "not-applicable", sentence: `${level} needs a whole run` }]);
   try {
     const history = transactionsOf(operations, { model, initial, time: clock === "times" ? "nanoseconds" : "order" });
-    return isolationResult(history, { level, budget, watch, onlyLevel: isPrefix });
+    return isolationResult(history, { level, budget, onlyLevel: isPrefix });
   } catch (error) {
     if (error instanceof MalformedHistory) return malformed(error.message);
     throw error;

@@ -35,17 +35,16 @@ export function checkQueue(operations: readonly Operation[], initial: JsonValue)
     counts.elements += elements.length;
     for (const found of [...taken(elements), ...leftIn(elements, own)]) {
       counts[found.kind] += 1;
-      const violation = violationOf("queue", found, own);
-      if (violation !== null) violations.push(violation);
+      violations.push(violationOf("queue", found, own));
     }
   }
   return resultOf("queue", violations, counts);
 }
 
 /** Puts a finding into words. `operations` are those of its key. */
-export function violationOf(checker: string, found: Found, operations: readonly Operation[]): Violation | null {
+export function violationOf(checker: string, found: Found, operations: readonly Operation[]): Violation {
   const { kind, name, operations: core, claims } = found;
-  return core.length === 0 ? null : wrongAnswer(name, [checker, kind], core, claims, operations);
+  return wrongAnswer(name, [checker, kind], core, claims, operations);
 }
 
 export interface Found {

@@ -27,6 +27,12 @@ export function keysWritten(request: Request, reads: readonly string[] = ["get",
   return reads.includes(request.function) || request.function === "dequeue" ? [] : [request.key];
 }
 
+/** The value that a put, an enqueue or a cas writes if it succeeds. */
+export function valueWritten({ function: name, input }: Pick<Request, "function" | "input">): JsonValue | undefined {
+  if (name === "put" || name === "enqueue") return input;
+  return name === "cas" ? fieldOf(input, "new") : undefined;
+}
+
 /** A cas that answers `mismatch` or `not-found` has written nothing. */
 export const isRefusedCas = ({ function: name, output }: Pick<Operation, "function" | "output">): boolean =>
   name === "cas" && (fieldOf(output, "status") ?? "ok") !== "ok";

@@ -121,11 +121,11 @@ describe("what a budget looks at", () => {
   /** A clock that is advanced by hand, and counters of how often it and the heap were asked. */
   function watched(
     limits: ConstructorParameters<typeof Budget>[0],
-    watch: ConstructorParameters<typeof Budget>[3] = {},
+    watch: ConstructorParameters<typeof Budget>[0] = {},
   ) {
     const state = { now: 100, heap: 0, clockAsked: 0, heapAsked: 0 };
     const budget = new Budget(
-      limits,
+      { ...limits, ...watch },
       () => {
         state.clockAsked += 1;
         return state.now;
@@ -134,7 +134,6 @@ describe("what a budget looks at", () => {
         state.heapAsked += 1;
         return state.heap;
       },
-      watch,
     );
     return { state, budget };
   }
@@ -142,7 +141,7 @@ describe("what a budget looks at", () => {
     try {
       work();
     } catch (error) {
-      if (error instanceof BudgetExhausted) return `${error.name} of ${error.budget}: ${error.sentence}`;
+      if (error instanceof BudgetExhausted) return `${error.name} of ${error.budget}: ${error.message}`;
       throw error;
     }
     return "none";
@@ -212,7 +211,6 @@ describe("what a budget looks at", () => {
     expect(failure(() => time.budget.look())).toBe("none");
     time.state.now += 0.1;
     expect(failure(() => time.budget.look())).toBe("BudgetExhausted of time: more than 10 ms");
-    expect(time.budget.elapsedMs).toBeCloseTo(10.5);
     const memory = watched({ memoryMb: 2 });
     memory.state.now += 1;
     memory.budget.look();
@@ -256,14 +254,6 @@ describe("what a budget looks at", () => {
     const idle = watched({}, { onVisited: (count) => heard.push(count) });
     idle.budget.look();
     expect(heard).toHaveLength(before);
-  });
-
-  test("a signal ends it at the next look", () => {
-    const abort = new AbortController();
-    const { budget } = watched({}, { signal: abort.signal });
-    expect(failure(() => budget.look())).toBe("none");
-    abort.abort();
-    expect(failure(() => budget.look())).toBe("BudgetExhausted of signal: it was asked to stop");
   });
 
   test("progress comes from the engine, and is null until then", () => {

@@ -10,17 +10,12 @@ export interface BudgetLimits {
   readonly configurations?: number;
 }
 
-export type BudgetName = "time" | "memory" | "configurations" | "signal";
+export type BudgetName = "time" | "memory" | "configurations";
 
-/** Lets a caller abort a search and follow its progress. */
-export interface BudgetWatch {
-  /**
-   * Ends the search as if its budget had run out.
-   * A search blocks the event loop, so only `onVisited` or the user's model can abort it meanwhile.
-   */
-  readonly signal?: AbortSignal | undefined;
+/** Limits whose caller follows the search. */
+export interface WatchedLimits extends BudgetLimits {
   /** Called periodically with the number of configurations visited since the last call. */
-  readonly onVisited?: (configurations: number) => void;
+  readonly onVisited?: ((configurations: number) => void) | undefined;
 }
 
 /** Thrown by `Budget.spend`; engines turn it into an unknown. */
@@ -28,9 +23,9 @@ export class BudgetExhausted extends Error {
   override readonly name = "BudgetExhausted";
   constructor(
     readonly budget: BudgetName,
-    readonly sentence: string,
+    message: string,
   ) {
-    super(sentence);
+    super(message);
   }
 }
 
@@ -83,16 +78,15 @@ export class Budget {
   #reached: (() => number) | null = null;
 
   constructor(
-    limits: BudgetLimits = {},
+    private readonly given: WatchedLimits = {},
     private readonly nowMs: () => number = () => performance.now(),
     private readonly heapBytes: () => number = heapInUse,
-    private readonly watch: BudgetWatch = {},
     private readonly heapLimit: number = Infinity,
   ) {
     this.#limits = {
-      timeMs: limits.timeMs ?? 60_000,
-      memoryMb: limits.memoryMb ?? 1024,
-      configurations: limits.configurations ?? 20_000_000,
+      timeMs: given.timeMs ?? 60_000,
+      memoryMb: given.memoryMb ?? 1024,
+      configurations: given.configurations ?? 20_000_000,
     };
     this.#startedMs = nowMs();
     this.#lookedMs = this.#startedMs;
@@ -107,10 +101,10 @@ export class Budget {
         timeMs: Math.min(limits.timeMs ?? left, left),
         memoryMb: Math.min(limits.memoryMb ?? this.#limits.memoryMb, this.#limits.memoryMb),
         configurations: Math.min(limits.configurations ?? this.#limits.configurations, this.#limits.configurations),
+        onVisited: this.given.onVisited,
       },
       this.nowMs,
       this.heapBytes,
-      this.watch,
       this.#limit(),
     );
   }
@@ -126,10 +120,6 @@ export class Budget {
 
   get leftMs(): number {
     return Math.max(0, this.#deadlineMs - this.nowMs());
-  }
-
-  get elapsedMs(): number {
-    return this.nowMs() - this.#startedMs;
   }
 
   /** Registers a function that returns the engine's progress through the events, from 0 to 1. */
@@ -152,14 +142,13 @@ export class Budget {
     if (this.#spent >= this.#nextLook) this.look();
   }
 
-  /** Checks the signal, the clock and the heap now. */
+  /** Checks the clock and the heap now. */
   look(): void {
     const now = this.nowMs();
     this.#lookAfter = now - this.#lookedMs > lookWithinMs ? 1 : Math.min(lookEvery, 2 * this.#lookAfter);
     this.#lookedMs = now;
     this.#nextLook = this.#spent + this.#lookAfter;
     this.#report();
-    if (this.watch.signal?.aborted === true) throw new BudgetExhausted("signal", "it was asked to stop");
     if (now > this.#deadlineMs) throw new BudgetExhausted("time", `more than ${Math.round(this.#limits.timeMs)} ms`);
     // Measuring the heap costs as much as judging a small history, which cannot fill the heap.
     if (this.#spent < heapAfter && now - this.#startedMs < heapAfterMs) return;
@@ -171,7 +160,7 @@ export class Budget {
   }
 
   #report(): void {
-    if (this.#spent > this.#reported) this.watch.onVisited?.(this.#spent - this.#reported);
+    if (this.#spent > this.#reported) this.given.onVisited?.(this.#spent - this.#reported);
     this.#reported = this.#spent;
   }
 }

@@ -51,11 +51,6 @@ export function all(...checkers: readonly Checker[]): Checker {
   };
 }
 
-/** A checker that changes each result of another, for example to add advice. */
-export function withResults(checker: Checker, change: (result: CheckerResult) => CheckerResult): Checker {
-  return { ...checker, check: (run) => composed(resultsOf(checker, run).map(change)) };
-}
-
 /** Throws an Error that begins with `what`, unless the value is a checker. */
 export function demandChecker(value: unknown, what: string): void {
   const { name, check } = (value ?? {}) as Partial<Checker>;

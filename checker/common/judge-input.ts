@@ -1,6 +1,6 @@
 // What `judge` is given, and what it gives to a checker.
 import type { HistoryEvent, JsonValue, Operation, Reading, TimeNs } from "../../history/index.js";
-import type { BudgetLimits, BudgetWatch } from "./budget.js";
+import type { WatchedLimits } from "./budget.js";
 import type { EngineName } from "../engines/engine.js";
 import type { FurtherFloors } from "../strength/floors.js";
 import type { FaultSpan } from "./faults.js";
@@ -79,11 +79,9 @@ export interface Observed {
   readonly isolation?: IsolationLevel | undefined;
   /** Whether event times are nanoseconds (the default) or positions in a file without times. */
   readonly clock?: Reading["clock"];
-  readonly budget?: BudgetLimits;
+  readonly budget?: WatchedLimits;
   /** Default: chosen for each key. */
   readonly engine?: EngineName;
-  /** Aborts the search for a linearization, or follows its progress. */
-  readonly watch?: BudgetWatch;
   readonly floors?: JudgeFloors;
   /** The reason for each floor that does not apply to this run. It is shown with the measure. */
   readonly floorsNotAsked?: { readonly [floor: string]: string };

@@ -1,7 +1,7 @@
 // Splitting by key and validation, including long and oddly numbered histories.
 import { describe, expect, test } from "vitest";
 import { createRandom, type JsonValue, type Operation } from "../../history/index.js";
-import { refusedOperation, splitByKey, validateOperations } from "./keys.js";
+import { refusedOperation, splitByKey } from "./keys.js";
 import { anyModel } from "./model.js";
 import { casRegister } from "../models/index.js";
 import { get, operation, operations, put } from "../testing/builders.js";
@@ -97,9 +97,9 @@ describe("operations are refused", () => {
       expect(refusedOperation(random.shuffle(good), casRegister)).toBeNull();
       const victim = random.pick(good.filter(({ returnNs }) => returnNs !== null));
       const bad = good.map((one) => (one === victim ? { ...one, returnNs: one.callNs - 1 } : one));
-      expect(() => validateOperations(random.shuffle(bad), casRegister)).toThrow(/returns before it is called/);
+      expect(refusedOperation(random.shuffle(bad), casRegister)?.message).toMatch(/returns before it is called/);
       const twice = good.map((one) => ({ ...one, process: 1 }));
-      expect(() => validateOperations(random.shuffle(twice), casRegister)).toThrow(/process 1 (is busy|calls again)/);
+      expect(refusedOperation(random.shuffle(twice), casRegister)?.message).toMatch(/process 1 (is busy|calls again)/);
     }
   });
 });

@@ -40,22 +40,29 @@ export function splitByKey(
   return parts;
 }
 
+/** The order in which keys are judged, so that a hard key cannot use up the time of the others. */
+export function smallestFirst(keys: readonly KeyHistory[]): readonly KeyHistory[] {
+  return keys.toSorted((left, right) => left.operations.length - right.operations.length);
+}
+
 /**
- * Rejects operations that sequential clients cannot have produced.
- * Throws MalformedHistory, which names the operation's call event.
+ * Finds an operation that sequential clients cannot have produced, or that the model refuses.
+ * The error names the operation's call event. Null if there is none.
  */
-export function validateOperations(operations: readonly Operation[], model: AnyModel): void {
-  const inOrder = inOrderOfCall(operations);
+export function refusedOperation(operations: readonly Operation[], model: AnyModel): MalformedHistory | null {
   const clients = new Clients();
   const indices = new Indices();
-  model.open((opened) => {
-    for (const operation of inOrder) {
+  return model.open((opened) => {
+    for (const operation of inOrderOfCall(operations)) {
       const problem =
         (indices.take(operation.index) ? null : "its index is taken") ??
         clients.take(operation) ??
         (operation.outcome === "fail" ? null : opened.refuses(operation));
-      if (problem !== null) throw malformed(operation, problem);
+      if (problem === null) continue;
+      const { index, function: name, callEvent: event } = operation;
+      return new MalformedHistory(`operation ${index} (${name}, event ${event}): ${problem}`, { event });
     }
+    return null;
   });
 }
 
@@ -129,24 +136,4 @@ export class Clients {
     this.#last.set(process, operation);
     return earlier;
   }
-}
-
-/** Like `validateOperations`, but returns the error instead of throwing it. */
-export function refusedOperation(operations: readonly Operation[], model: AnyModel): MalformedHistory | null {
-  try {
-    validateOperations(operations, model);
-    return null;
-  } catch (error) {
-    if (error instanceof MalformedHistory) return error;
-    throw error;
-  }
-}
-
-function malformed(operation: Operation, problem: string): MalformedHistory {
-  return new MalformedHistory(
-    `operation ${operation.index} (${operation.function}, event ${operation.callEvent}): ${problem}`,
-    {
-      event: operation.callEvent,
-    },
-  );
 }

@@ -42,3 +42,11 @@ export function getOrCreate<Name, Item>(items: Map<Name, Item>, name: Name, crea
 export function listOf(value: JsonValue | undefined): readonly JsonValue[] {
   return Array.isArray(value) ? (value as readonly JsonValue[]) : [];
 }
+
+/** Runs a generator to its end, and returns its result. */
+export function finished<Result>(steps: Generator<unknown, Result>): Result {
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+  }
+}

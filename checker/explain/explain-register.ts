@@ -40,9 +40,9 @@ export function explainRegister(
   found: EngineAnswer & { readonly valid: false },
 ): UnwordedViolation {
   if (!("values" in normal)) return selfContradiction(input, normal.operations);
-  const time = new ExplainingTime(input.timeMs);
+  const time = new Budget({ timeMs: input.timeMs });
   const facts = new RegisterFacts(normal.operations, input.operations);
-  const wrongWrites = withoutReads(normal, input.operations, time.oneSearch());
+  const wrongWrites = withoutReads(normal, input.operations, oneSearch(time));
   const ofWrites = wrongWrites === null ? null : explainPart(input, facts, wrongWrites, time);
   // A comparison that saw an old value may do so because what was read before was undone.
   if (ofWrites !== null && ofWrites.class !== "stale read" && ofWrites.class !== "wrong answer") return ofWrites;
@@ -50,20 +50,8 @@ export function explainRegister(
   return (ofAll?.class === "dirty read" ? ofAll : (ofWrites ?? ofAll)) ?? unexplained(input);
 }
 
-class ExplainingTime {
-  readonly #deadlineMs: number;
-
-  constructor(timeMs: number) {
-    this.#deadlineMs = performance.now() + timeMs;
-  }
-
-  get leftMs(): number {
-    return this.#deadlineMs - performance.now();
-  }
-
-  oneSearch(): Budget {
-    return new Budget({ timeMs: Math.max(50, this.leftMs / 4), configurations: configurationsPerSearch });
-  }
+function oneSearch({ leftMs }: Budget): Budget {
+  return new Budget({ timeMs: Math.max(50, leftMs / 4), configurations: configurationsPerSearch });
 }
 
 /** An inconsistent subset of the operations, and what is known about the conflict. */
@@ -77,10 +65,10 @@ function explainPart(
   input: ExplainInput,
   allFacts: RegisterFacts,
   { focus, known }: Part,
-  time: ExplainingTime,
+  time: Budget,
 ): UnwordedViolation | null {
   const { operations, log } = input;
-  const first = firstContradiction(focus, known, () => time.oneSearch());
+  const first = firstContradiction(focus, known, () => oneSearch(time));
   if (first === null) return null;
   const { operation: last, trouble } = first;
   const few = coreOfRegister(focus, last.return, Math.max(200, time.leftMs), trouble.conflict);

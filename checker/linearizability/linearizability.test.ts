@@ -103,16 +103,6 @@ describe("a result", () => {
       ),
     ]);
   });
-
-  test("of an aborted check says interrupted, not budget", () => {
-    const result = checkLinearizability(operations(...twice), "cas-register", {
-      ...register,
-      watch: { signal: AbortSignal.abort() },
-    });
-    expect(result.unknown).toEqual([
-      { code: "interrupted", sentence: 'key "k": it was asked to stop after 0 configurations of 4 operations' },
-    ]);
-  });
 });
 
 describe("explanations", () => {

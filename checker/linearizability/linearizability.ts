@@ -1,6 +1,6 @@
 // Checks linearizability key by key: validates, searches, explains and verifies.
 import type { JsonValue, Operation } from "../../history/index.js";
-import { Budget, BudgetExhausted, withinBudget, type BudgetLimits, type BudgetWatch } from "../common/budget.js";
+import { Budget, BudgetExhausted, withinBudget, type WatchedLimits } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
 import {
   EngineDoesNotApply,
@@ -8,16 +8,14 @@ import {
   judgeOperations,
   type EngineAnswer,
   type EngineName,
-  type Prepared,
 } from "../engines/engine.js";
+import type { ExplainInput } from "../explain/explain-register.js";
 import { explainViolation } from "../explain/explain-violation.js";
 import type { LoggedCommand } from "../common/judge-input.js";
-import { refusedOperation, splitByKey, type KeyHistory } from "../common/keys.js";
+import { refusedOperation, smallestFirst, splitByKey, type KeyHistory } from "../common/keys.js";
 import type { AnyModel, Model } from "../common/model.js";
 import { casRegister, resolveModel } from "../models/index.js";
-import { readOneKey, type OneKey } from "./one-key.js";
-import { bytesPerOperation } from "../engines/register/columns.js";
-import { withScratch } from "../common/scratch.js";
+import { withOneKey, type OneKey } from "./one-key.js";
 import { verifyCore } from "../verifier/verifier-core.js";
 import { registerSpecification, verifyLinearization, type Specification } from "../verifier/verifier.js";
 import {
@@ -28,24 +26,19 @@ import {
   type Validity,
   type Violation,
 } from "../common/verdict.js";
-import { show } from "../common/values.js";
+import { finished, show } from "../common/values.js";
 
-export interface LinearizabilityOptions {
+/** What a run knows beside the answers. It is used only to classify a violation. */
+type Circumstances = Pick<ExplainInput, "attemptsOf" | "leaderChangesNs" | "settledNs">;
+
+export interface LinearizabilityOptions extends Partial<Circumstances> {
   readonly initial: JsonValue;
-  readonly budget?: BudgetLimits | undefined;
-  /** Aborts the search, or follows its progress. */
-  readonly watch?: BudgetWatch | undefined;
+  readonly budget?: WatchedLimits | undefined;
   /**
    * Default: the first of `engineNames` that applies to each key.
    * A requested engine that cannot judge a key leaves it unknown.
    */
   readonly engine?: EngineName | undefined;
-  /** How many attempts the client made for an operation. Used only to classify a violation. */
-  readonly attemptsOf?: (operation: Operation) => number | null;
-  /** When leaders changed, where that is known; only for the class of a violation. */
-  readonly leaderChangesNs?: readonly number[];
-  /** When the system had settled. Used only to classify a violation. */
-  readonly settledNs?: number | null;
   /** A key's commands in the decided log, in order. Used only to classify a violation. */
   readonly logOnKey?: ((key: JsonValue) => readonly LoggedCommand[] | null) | undefined;
   /** Time for explaining one key's violation. Default 5,000. */
@@ -53,8 +46,6 @@ export interface LinearizabilityOptions {
   /** How many violated keys are explained in full; the others only get their core. Default 20. */
   readonly explainKeys?: number;
 }
-
-export const explainedKeys = 20;
 
 export interface LinearizabilityResult extends CheckerResult {
   readonly checker: "linearizability";
@@ -71,34 +62,35 @@ export function checkLinearizability(
   model: string | AnyModel,
   options: LinearizabilityOptions,
 ): LinearizabilityResult {
-  const chosen = resolveModel(model);
-  const quick = withScratch(bytesPerOperation * operations.length, (scratch) => {
-    const one = readOneKey(operations, chosen, options.initial, scratch);
-    if (one === null) return null;
-    const budget = new Budget(options.budget, undefined, undefined, options.watch);
-    const explain = (options.explainKeys ?? explainedKeys) > 0;
-    return judgeKey({ key: one.key, operations }, chosen, options, budget, explain, { ...one, scratch });
-  });
-  if (quick !== null) return quick;
-  const malformed = refusedOperation(operations, chosen);
-  if (malformed !== null) return malformedResult(malformed);
-  const budget = new Budget(options.budget, undefined, undefined, options.watch);
-  const judged = new Map<KeyHistory, LinearizabilityResult>();
-  const split = splitByKey(operations, chosen.partition);
-  // Judge small keys first, so that a hard key cannot use up their time.
-  const bySize = [...split].sort((left, right) => left.operations.length - right.operations.length);
-  let explained = 0;
-  for (const key of bySize) {
-    const explain = explained < (options.explainKeys ?? explainedKeys);
-    const result = judgeKey(key, chosen, options, budget, explain);
-    explained += result.violations.length;
-    judged.set(key, result);
-  }
-  return joinKeys(split.flatMap((key) => judged.get(key) ?? []));
+  return finished(judgeKeyByKey(operations, resolveModel(model), options));
 }
 
-/** Combines the results of several keys. */
-export function joinKeys(results: readonly LinearizabilityResult[]): LinearizabilityResult {
+/** Yields the result of each key, with the number of all keys. */
+export function* judgeKeyByKey(
+  operations: readonly Operation[],
+  model: AnyModel,
+  options: LinearizabilityOptions,
+): Generator<readonly [result: LinearizabilityResult, keys: number], LinearizabilityResult> {
+  let toExplain = options.explainKeys ?? 20;
+  const quick = withOneKey(operations, model, options.initial, (key, prepared) =>
+    judgeKey(key, model, options, new Budget(options.budget), toExplain > 0, prepared),
+  );
+  if (quick !== null) {
+    yield [quick, 1];
+    return quick;
+  }
+  const malformed = refusedOperation(operations, model);
+  if (malformed !== null) return malformedResult(malformed);
+  const budget = new Budget(options.budget);
+  const judged = new Map<KeyHistory, LinearizabilityResult>();
+  const keys = splitByKey(operations, model.partition);
+  for (const key of smallestFirst(keys)) {
+    const result = judgeKey(key, model, options, budget, toExplain > 0);
+    toExplain -= result.violations.length;
+    judged.set(key, result);
+    yield [result, keys.length];
+  }
+  const results = keys.flatMap((key) => judged.get(key) ?? []);
   return {
     checker: "linearizability",
     valid: composeValidity(results.map(({ valid }) => valid)),
@@ -137,7 +129,7 @@ function judgeKey(
   options: LinearizabilityOptions,
   budget: Budget,
   explain: boolean,
-  prepared: (Prepared & Pick<OneKey, "indices">) | null = null,
+  prepared: OneKey | null = null,
 ): LinearizabilityResult {
   const { history, model } = asRegister(given, givenModel);
   let engine: EngineName = options.engine ?? firstEngine(model);
@@ -172,7 +164,7 @@ function judgeKey(
 export function indicesOf(
   positions: readonly number[] | Int32Array,
   operations: readonly Operation[],
-  prepared: Pick<OneKey, "indices"> | null,
+  prepared: OneKey | null,
 ): number[] {
   if (prepared !== null && prepared.indices === null) return Array.from(positions);
   const indices: number[] = [];
@@ -214,9 +206,7 @@ function whyUnknown(error: unknown, { key, operations }: KeyHistory, budget: Bud
   const { reached, spent } = budget;
   const share = reached === null ? "" : `, ${Math.floor(100 * reached)} % of its events swept`;
   const howFar = `after ${spent} configurations of ${operations.length} operations${share}`;
-  if (error.budget === "signal")
-    return { code: "interrupted", sentence: `key ${show(key)}: ${error.sentence} ${howFar}` };
-  const sentence = `key ${show(key)}: the ${error.budget} budget ran out (${error.sentence}) ${howFar}`;
+  const sentence = `key ${show(key)}: the ${error.budget} budget ran out (${error.message}) ${howFar}`;
   return { code: "budget", sentence };
 }
 

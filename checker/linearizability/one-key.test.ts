@@ -2,19 +2,15 @@
 import { describe, expect, test } from "vitest";
 import type { Operation } from "../../history/index.js";
 import { anyModel } from "../common/model.js";
-import { readOneKey } from "./one-key.js";
+import { withOneKey } from "./one-key.js";
 import { resolveModel } from "../models/index.js";
-import { withScratch } from "../common/scratch.js";
 import { get, operation, operations, put } from "../testing/builders.js";
 
 const register = resolveModel("cas-register");
 
 /** Copies the columns' positions and the indices. Null if the fast path does not apply. */
 function read(history: readonly Operation[], model = register) {
-  return withScratch(0, (scratch) => {
-    const one = readOneKey(history, model, null, scratch);
-    if (one === null) return null;
-    const { key, columns, indices } = one;
+  return withOneKey(history, model, null, ({ key }, { columns, indices }) => {
     const contradiction = "operations" in columns ? columns.operations : null;
     const positions = "operations" in columns ? null : Array.from(columns.position.subarray(0, columns.count));
     return { key, contradiction, positions, indices: history.map((_, position) => indices?.[position] ?? position) };

@@ -2,14 +2,13 @@
 // validates them and builds columns in one pass, because reading an operation from memory costs
 // more than processing it.
 import type { JsonValue, Operation } from "../../history/index.js";
-import { Clients } from "../common/keys.js";
+import { Clients, type KeyHistory } from "../common/keys.js";
 import type { AnyModel, Model } from "../common/model.js";
-import { ColumnFiller, type Contradiction, type RegisterColumns } from "../engines/register/columns.js";
-import type { Scratch } from "../common/scratch.js";
+import type { Prepared } from "../engines/engine.js";
+import { bytesPerOperation, ColumnFiller } from "../engines/register/columns.js";
+import { withScratch, type Scratch } from "../common/scratch.js";
 
-export interface OneKey {
-  readonly key: JsonValue;
-  readonly columns: RegisterColumns | Contradiction;
+export interface OneKey extends Prepared {
   /**
    * Operation.index by position; null where it is the position itself, as in recorded histories.
    */
@@ -17,18 +16,21 @@ export interface OneKey {
 }
 
 /**
- * Builds the columns and indices of a one-key history in scratch memory.
- * Returns null for any other or malformed history, which `validateOperations` then checks.
+ * Judges a one-key history with its columns and indices, which `judge` must not keep.
+ * Returns null for any other or malformed history, which `refusedOperation` then checks.
  */
-export function readOneKey(
+export function withOneKey<Result>(
   operations: readonly Operation[],
   model: AnyModel,
   initial: JsonValue,
-  scratch: Scratch,
-): OneKey | null {
-  const [first] = operations;
-  if (first === undefined || !model.register || model.partition !== undefined) return null;
-  return model.open((opened) => read(operations, first.key, opened, initial, scratch));
+  judge: (key: KeyHistory, prepared: OneKey) => Result,
+): Result | null {
+  const key = operations[0]?.key;
+  if (key === undefined || !model.register || model.partition !== undefined) return null;
+  return withScratch(bytesPerOperation * operations.length, (scratch) => {
+    const prepared = model.open((opened) => read(operations, key, opened, initial, scratch));
+    return prepared === null ? null : judge({ key, operations }, prepared);
+  });
 }
 
 function read<State>(
@@ -61,5 +63,5 @@ function read<State>(
     if (model.refuses(operation) !== null) return null;
     if (contradiction === -1 && !filler.add(operation, position)) contradiction = position;
   }
-  return { key, indices, columns: contradiction === -1 ? filler.columns() : { operations: [contradiction] } };
+  return { scratch, indices, columns: contradiction === -1 ? filler.columns() : { operations: [contradiction] } };
 }

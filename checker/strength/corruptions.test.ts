@@ -12,20 +12,17 @@ import { bruteForce } from "../testing/brute-force.js";
 import { cas, get, mismatch, operation, operations, put } from "../testing/builders.js";
 import { fuzzHistory } from "../testing/fuzz-history.js";
 
+const casRegister = resolveModel("cas-register");
+const runOf = (history: readonly Operation[]) => ({ operations: history, initial: null, faults: [] });
+
 function measured(
   history: readonly Operation[],
   options: { model?: string; initial?: JsonValue; seed?: number; count?: number } = {},
 ) {
   const { model = "cas-register", initial = null, seed = 1, count } = options;
   const { keys, valid } = checkLinearizability(history, model, { initial });
-  const measures = measureCorruptions({
-    operations: history,
-    model: resolveModel(model),
-    initial,
-    keys,
-    seed,
-    ...(count === undefined ? {} : { count }),
-  });
+  const corruptions = { seed, ...(count === undefined ? {} : { count }) };
+  const measures = measureCorruptions({ ...runOf(history), initial, corruptions }, resolveModel(model), keys);
   const of = (id: MeasureId) => measures.find((measure) => measure.id === id);
   return {
     valid,
@@ -65,8 +62,10 @@ describe("corruptions", () => {
   test("a floor for the reads that would have exposed an older value stands beside their share", () => {
     const history = alternating(50, false);
     const { keys } = checkLinearizability(history, "cas-register", { initial: null });
-    const input = { operations: history, model: resolveModel("cas-register"), initial: null, keys, seed: 1 };
-    const weak = (exposingReadShare: number) => weaknesses(measureCorruptions({ ...input, exposingReadShare }));
+    const measure = (more: Partial<Parameters<typeof measureCorruptions>[0]>) =>
+      measureCorruptions({ ...runOf(history), ...more }, casRegister, keys);
+    const weak = (exposingReadShare: number) =>
+      weaknesses(measure({ floors: { exposing_read_share: exposingReadShare } }));
     expect(weak(1)).toEqual([]);
     expect(weak(1.01)).toMatchObject([{ code: "weak", sentence: expect.stringContaining("below the floor of 1.01") }]);
   });
@@ -74,11 +73,16 @@ describe("corruptions", () => {
   test("reads near faults are counted by themselves, and a floor for them stands there", () => {
     const history = alternating(50, false);
     const { keys } = checkLinearizability(history, "cas-register", { initial: null });
-    const input = { operations: history, model: resolveModel("cas-register"), initial: null, keys, seed: 1 };
+    const measure = (more: Partial<Parameters<typeof measureCorruptions>[0]>) =>
+      measureCorruptions({ ...runOf(history), ...more }, casRegister, keys);
     const near = (...stretches: readonly [fromNs: number, untilNs: number][]) => {
-      const nearFaults = stretches.map(([fromNs, untilNs]) => ({ fromNs, untilNs }));
+      const faults = stretches.map(([fromNs, untilNs]) => ({ confirmedOn: fromNs, confirmedOff: untilNs - 2 }));
       return (exposingReadsNearFaults: number) => {
-        const measures = measureCorruptions({ ...input, nearFaults, exposingReadsNearFaults });
+        const measures = measure({
+          faults,
+          nearFaultNs: 2,
+          floors: { exposing_reads_near_faults: exposingReadsNearFaults },
+        });
         const reported = measures.find(({ id }) => id === "exposing_reads_near_faults");
         return [reported?.value, reported?.sample?.judged, weaknesses(measures).length];
       };
@@ -90,20 +94,21 @@ describe("corruptions", () => {
     expect(near([7, 18], [9, 11])(4)).toEqual([4, 4, 0]);
     expect(near([190, Infinity])(3)).toEqual([3, 3, 0]);
     expect(near()(1)).toEqual([0, 0, 1]);
-    expect(measureCorruptions(input).map(({ id }) => id)).not.toContain("exposing_reads_near_faults");
+    expect(measure({}).map(({ id }) => id)).not.toContain("exposing_reads_near_faults");
   });
 
   test("a floor that is not asked for has its reason beside the figure, also where nothing was broken", () => {
     const history = alternating(50, false);
     const { keys } = checkLinearizability(history, "cas-register", { initial: null });
-    const input = { operations: history, model: resolveModel("cas-register"), initial: null, keys, seed: 1 };
+    const measure = (more: Partial<Parameters<typeof measureCorruptions>[0]>) =>
+      measureCorruptions({ ...runOf(history), ...more }, casRegister, keys);
     const floorsNotAsked = { exposing_read_share: "too short", exposing_reads_near_faults: "nothing is broken" };
-    const reported = measureCorruptions({ ...input, floorsNotAsked });
+    const reported = measure({ floorsNotAsked });
     expect(reported.flatMap(({ bound }) => bound ?? [])).toEqual([
       { kind: "not-asked", reason: "too short" },
       { kind: "not-asked", reason: "nothing is broken" },
     ]);
-    const asked = measureCorruptions({ ...input, floorsNotAsked, exposingReadShare: 0.3, exposingReadsNearFaults: 1 });
+    const asked = measure({ floorsNotAsked, floors: { exposing_read_share: 0.3, exposing_reads_near_faults: 1 } });
     expect(asked.flatMap(({ bound }) => bound ?? [])).toEqual([
       { kind: "at-least", value: 0.3 },
       { kind: "at-least", value: 1 },
@@ -242,11 +247,11 @@ describe("corruptions", () => {
       },
     ] as const;
     const model = resolveModel("cas-register");
-    expect(measureCorruptions({ operations: history, model, initial: null, keys, seed: 1, count: 1 })).toEqual([]);
+    expect(measureCorruptions({ ...runOf(history), corruptions: { count: 1 } }, model, keys)).toEqual([]);
     const few = history.slice(0, 10);
-    expect(measureCorruptions({ operations: few, model, initial: null, keys, seed: 1, count: 1 })).toHaveLength(2);
+    expect(measureCorruptions({ ...runOf(few), corruptions: { count: 1 } }, model, keys)).toHaveLength(2);
     // An unjudged key has no linearization to take older values from.
-    expect(measureCorruptions({ operations: few, model, initial: null, keys: [], seed: 1, count: 1 })).toEqual([]);
+    expect(measureCorruptions({ ...runOf(few), corruptions: { count: 1 } }, model, [])).toEqual([]);
   });
 
   test("the figures of a seed are the same in every version", () => {
@@ -316,13 +321,7 @@ describe("corruptions", () => {
   test("6,000 operations on one key get bounded work, and it says how many damages that was enough for", () => {
     const history = alternating(3000, false);
     const { keys } = checkLinearizability(history, "cas-register", { initial: null });
-    const measures = measureCorruptions({
-      operations: history,
-      model: resolveModel("cas-register"),
-      initial: null,
-      keys,
-      seed: 1,
-    });
+    const measures = measureCorruptions(runOf(history), casRegister, keys);
     const judged = measures.find(({ id }) => id === "corruptions_judged")?.value ?? 0;
     expect(judged).toBeGreaterThan(200);
     expect(judged).toBeLessThan(1000);

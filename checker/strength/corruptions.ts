@@ -11,8 +11,11 @@
 // The limit is work and not time, so a history always gives the same figures. Invalid histories and
 // very large keys are skipped.
 import { createRandom, type JsonValue, type Operation, type Random } from "../../history/index.js";
-import { Budget, BudgetExhausted } from "../common/budget.js";
+import { Budget, withinBudget } from "../common/budget.js";
 import { judgeOperations } from "../engines/engine.js";
+import { isRefusedCas, valueWritten } from "../common/access.js";
+import type { FaultSpan } from "../common/faults.js";
+import type { Recorded } from "../common/judge-input.js";
 import { splitByKey } from "../common/keys.js";
 import {
   boundOf,
@@ -25,31 +28,14 @@ import {
 } from "../common/measure.js";
 import type { AnyModel } from "../common/model.js";
 import { casRegister } from "../models/index.js";
-import { canonical, fieldOf } from "../common/values.js";
+import { canonical } from "../common/values.js";
 import type { KeyResult } from "../common/verdict.js";
 
-export interface CorruptionInput {
-  readonly operations: readonly Operation[];
-  readonly model: AnyModel;
-  readonly initial: JsonValue;
-  /** The linearizability results. Only valid keys are damaged. */
-  readonly keys: readonly KeyResult[];
-  readonly seed: number;
-  /** How many corruptions to draw. Default 1,000; 0: none, and no reads either. */
-  readonly count?: number | undefined;
-  /** Least share of reads that must expose an older value. */
-  readonly exposingReadShare?: number | undefined;
-  /** The intervals during and shortly after faults. Reads in them are also counted separately. */
-  readonly nearFaults?: readonly Stretch[];
-  /** Least number of reads there that must expose an older value. */
-  readonly exposingReadsNearFaults?: number | undefined;
-  /** Why these two floors are not asked for, by their names in a plan. */
-  readonly floorsNotAsked?: { readonly [floor: string]: string } | undefined;
-}
-
-interface Stretch {
-  readonly fromNs: number;
-  readonly untilNs: number;
+interface CorruptionInput extends Pick<
+  Recorded,
+  "operations" | "initial" | "corruptions" | "floors" | "floorsNotAsked" | "nearFaultNs"
+> {
+  readonly faults: readonly Pick<FaultSpan, "confirmedOn" | "confirmedOff">[];
 }
 
 const usualCount = 1000;
@@ -74,19 +60,31 @@ interface Part {
   readonly pairs: readonly (readonly [number, number])[];
 }
 
-/** Measures how much damage the checker would catch. Empty if nothing can be damaged. */
-export function measureCorruptions(input: CorruptionInput): readonly RunMeasure[] {
-  if (input.count === 0) return [];
-  const parts = partsOf(input);
+/**
+ * Measures how much damage the checker would catch. Empty if nothing can be damaged, or if the
+ * count of corruptions is 0. `keys` are the linearizability results: only valid keys are damaged.
+ */
+export function measureCorruptions(
+  run: CorruptionInput,
+  model: AnyModel,
+  keys: readonly KeyResult[],
+): readonly RunMeasure[] {
+  const { seed = 1, count = usualCount } = run.corruptions ?? {};
+  if (count === 0) return [];
+  const parts = partsOf(run, model, keys);
   // This old label seeds the draws. Renaming it would change every figure.
-  const random = createRandom(input.seed, "teeth");
+  const random = createRandom(seed, "teeth");
   return [
-    ...exposingReads(parts, input, random.fork("reads")),
-    ...caughtCorruptions(parts, input, random.fork("damage")),
+    ...exposingReads(parts, run, seed, random.fork("reads")),
+    ...caughtCorruptions(parts, run.initial, { seed, count }, random.fork("damage")),
   ];
 }
 
-function partsOf({ operations, model, initial, keys }: CorruptionInput): readonly Part[] {
+function partsOf(
+  { operations, initial }: CorruptionInput,
+  model: AnyModel,
+  keys: readonly KeyResult[],
+): readonly Part[] {
   const judged = new Map(keys.map((key) => [canonical(key.key), key]));
   return splitByKey(operations, model.partition).flatMap((part) => {
     const linearization = judged.get(canonical(part.key))?.linearization ?? null;
@@ -150,18 +148,12 @@ function olderAnswers(
     if (operation.function === "get") {
       if (operation.outcome === "ok") see(operation.output);
       answers.set(position, values.slice(1));
-    } else if (held !== null) {
-      const written = writtenBy(operation);
+    } else if (held !== null && !(operation.outcome === "ok" && isRefusedCas(operation))) {
+      const written = valueWritten(operation);
       if (written !== undefined) see(written);
     }
   }
   return answers;
-}
-
-function writtenBy({ function: name, input, output, outcome }: Operation): JsonValue | undefined {
-  if (name === "put") return input;
-  if (name !== "cas" || (outcome === "ok" && fieldOf(output, "status") !== "ok")) return undefined;
-  return fieldOf(input, "new");
 }
 
 /** Judges damaged parts until the work is used up. */
@@ -182,25 +174,26 @@ class Judge {
   isCaught(operations: readonly Operation[], model: AnyModel): boolean | null {
     // Skip the heap check: these searches are small, and mostly faster than the check.
     const budget = new Budget({ configurations, timeMs: 2_000 }, undefined, () => 0);
-    try {
-      const { answer } = judgeOperations(operations, model, this.initial, budget);
-      this.judged += 1;
-      return !answer.valid;
-    } catch (error) {
-      if (!(error instanceof BudgetExhausted)) throw error;
-      this.undecided += 1;
-      return null;
-    } finally {
-      this.#left -= operations.length + workOfConfiguration * budget.spent;
-    }
+    const answer = withinBudget(() => judgeOperations(operations, model, this.initial, budget).answer);
+    this.#left -= operations.length + workOfConfiguration * budget.spent;
+    this[answer === null ? "undecided" : "judged"] += 1;
+    return answer === null ? null : !answer.valid;
   }
 }
 
-function exposingReads(parts: readonly Part[], input: CorruptionInput, random: Random): RunMeasure[] {
-  const { initial, seed, exposingReadShare, nearFaults = [], exposingReadsNearFaults, floorsNotAsked = {} } = input;
-  const { exposing_read_share: whyNoShare, exposing_reads_near_faults: whyNoneNear } = floorsNotAsked;
+function exposingReads(parts: readonly Part[], run: CorruptionInput, seed: number, random: Random): RunMeasure[] {
+  const { initial, floors = {}, floorsNotAsked = {}, nearFaultNs } = run;
+  // From a fault's confirmed start until `nearFaultNs` after its confirmed end, if any.
+  const nearFaults = run.faults.flatMap(({ confirmedOn, confirmedOff }) =>
+    confirmedOn === null || nearFaultNs === undefined
+      ? []
+      : [{ fromNs: confirmedOn, untilNs: (confirmedOff ?? Infinity) + nearFaultNs }],
+  );
+  const isNearFault = (read: Operation | undefined): boolean =>
+    read !== undefined &&
+    nearFaults.some(({ fromNs, untilNs }) => read.callNs <= untilNs && (read.returnNs ?? Infinity) >= fromNs);
   const all = parts.flatMap((part) =>
-    part.reads.map((read) => ({ part, ...read, isNear: overlapsAny(part.operations[read.position], nearFaults) })),
+    part.reads.map((read) => ({ part, ...read, isNear: isNearFault(part.operations[read.position]) })),
   );
   const tallies = { all: { judged: 0, undecided: 0, exposed: 0 }, near: { judged: 0, undecided: 0, exposed: 0 } };
   const judge = new Judge(workForReads, initial);
@@ -216,8 +209,12 @@ function exposingReads(parts: readonly Part[], input: CorruptionInput, random: R
     }
   }
   const sampleOf = ({ judged, undecided }: typeof tallies.all, of: number): Sample => ({ judged, of, undecided, seed });
-  const bound = boundOf("at-least", exposingReadShare, whyNoShare);
-  const nearBound = boundOf("at-least", exposingReadsNearFaults, whyNoneNear);
+  const bound = boundOf("at-least", floors.exposing_read_share, floorsNotAsked["exposing_read_share"]);
+  const nearBound = boundOf(
+    "at-least",
+    floors.exposing_reads_near_faults,
+    floorsNotAsked["exposing_reads_near_faults"],
+  );
   const exposed = share(tallies.all.exposed, tallies.all.judged);
   const near = sampleOf(tallies.near, all.filter(({ isNear }) => isNear).length);
   return [
@@ -228,15 +225,10 @@ function exposingReads(parts: readonly Part[], input: CorruptionInput, random: R
   ];
 }
 
-function overlapsAny(operation: Operation | undefined, stretches: readonly Stretch[]): boolean {
-  if (operation === undefined) return false;
-  const { callNs, returnNs } = operation;
-  return stretches.some(({ fromNs, untilNs }) => callNs <= untilNs && (returnNs ?? Infinity) >= fromNs);
-}
-
 function caughtCorruptions(
   parts: readonly Part[],
-  { initial, seed, count = usualCount }: CorruptionInput,
+  initial: JsonValue,
+  { seed, count }: { readonly seed: number; readonly count: number },
   random: Random,
 ): RunMeasure[] {
   const pools = {

@@ -1,14 +1,13 @@
 // Optional floors, which are measured only if a plan asks for them. Most measure the activity
 // around faults and leader changes.
-import type { HistoryEvent } from "../../history/index.js";
-import { attemptsOf } from "../common/attempts.js";
+import { attemptsOf, leaderChanges, type LeaderChange } from "../common/events.js";
 import { disturbances, isProved, type FaultSpan } from "../common/faults.js";
 import type { Recorded } from "../common/judge-input.js";
 import { byTouchedKey, hasKey, keysRead, keysWritten } from "../common/access.js";
 import { boundOf, measureRun, type RunMeasure } from "../common/measure.js";
 import { OpenOperations } from "./open-operations.js";
 import { medianLatencyMs, runnerLag } from "./runner-lag.js";
-import { fieldOf, listOf } from "../common/values.js";
+import { listOf } from "../common/values.js";
 
 /** Optional floors. A run below a floor is `weak`; a run above a lag limit is `starved`. */
 export interface FurtherFloors {
@@ -98,20 +97,6 @@ const figures: Readonly<Record<keyof FurtherFloors, (input: FloorsInput) => numb
 export const furtherFloorNames = Object.keys(figures) as readonly (keyof FurtherFloors)[];
 
 const aSecondNs = 1_000_000_000;
-
-interface LeaderChange {
-  readonly time: number;
-  readonly from: string;
-  readonly to: string;
-}
-
-function leaderChanges(events: readonly HistoryEvent[]): readonly LeaderChange[] {
-  return events.flatMap((event) => {
-    if (event.type !== "node" || event.what !== "leader-change") return [];
-    const from = fieldOf(event.detail, "from");
-    return [{ time: event.time, from: typeof from === "string" ? from : "", to: event.node }];
-  });
-}
 
 const startOf = ({ requested, confirmedOn }: FaultSpan): number => requested ?? confirmedOn ?? Number.POSITIVE_INFINITY;
 

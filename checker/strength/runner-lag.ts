@@ -1,6 +1,7 @@
 // Measures the runner's own lag and throttling. A run with too much lag is `unknown: starved`,
 // because the system is not to blame for it.
 import type { HistoryEvent, Operation } from "../../history/index.js";
+import { dueNs } from "../common/events.js";
 import type { Measure, MeasureId } from "../common/measure.js";
 import { numberIn } from "../common/values.js";
 
@@ -33,12 +34,9 @@ export function runnerLag(events: readonly HistoryEvent[]): RunnerLag {
 
 /** The median time from when an operation was due to its answer. 0 without answers. */
 export function medianLatencyMs(operations: readonly Operation[], events: readonly HistoryEvent[]): number {
-  const latencies = operations.flatMap(({ outcome, callNs, returnNs, callEvent }) => {
-    if (outcome !== "ok" || returnNs === null) return [];
-    const call = events[callEvent];
-    const due = call?.type === "invoke" ? (call.intended ?? callNs) : callNs;
-    return [returnNs - Math.min(due, callNs)];
-  });
+  const latencies = operations.flatMap((one) =>
+    one.outcome === "ok" && one.returnNs !== null ? [one.returnNs - dueNs(events, one)] : [],
+  );
   latencies.sort((left, right) => left - right);
   return (latencies[Math.floor(latencies.length / 2)] ?? 0) / 1e6;
 }

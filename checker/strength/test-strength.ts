@@ -1,5 +1,6 @@
 // Test strength: how much a run could have shown. Below a floor the run is `unknown: weak`.
 import type { HistoryEvent, Operation } from "../../history/index.js";
+import { leaderChanges } from "../common/events.js";
 import { struckNothing, type FaultSpan } from "../common/faults.js";
 import type { Recorded } from "../common/judge-input.js";
 import { byTouchedKey } from "../common/access.js";
@@ -43,8 +44,8 @@ function measuresOfRun(input: StrengthInput): readonly Measure[] {
   const sorted = new OpenOperations(operations, events);
   const lag = runnerLag(events);
   const confirmed = faults.filter(({ confirmedOn, confirmedOff }) => confirmedOn !== null && confirmedOff !== null);
-  const changes = events.filter((event) => event.type === "node" && event.what === "leader-change");
-  const open = changes.filter((event) => event.type === "node" && sorted.countAt(event.time) > 0);
+  const changes = leaderChanges(events);
+  const open = changes.filter(({ time }) => sorted.countAt(time) > 0);
   const perNode = nodes.map((node) => operations.filter((one) => one.node === node && one.outcome === "ok").length);
   const leastConfirmed = leastFaults(floors.confirmed_faults, faults);
   // Where the plan has a floor for these, or a reason for none, `measureFloors` measures them.
@@ -96,23 +97,12 @@ function concurrencyByKey(
   const overlapping = new Set<Operation>();
   let most = 0;
   for (const { operations: own } of byTouchedKey(operations)) {
-    const ends = own.flatMap(({ callNs, returnNs }) =>
-      returnNs === null
-        ? []
-        : [
-            { time: callNs, step: 1 },
-            { time: returnNs, step: -1 },
-          ],
-    );
-    ends.sort((left, right) => left.time - right.time || right.step - left.step);
-    let open = 0;
-    for (const { step } of ends) most = Math.max(most, (open += step));
-    const counts = new OpenOperations(
-      own.filter(({ returnNs }) => returnNs !== null),
-      events,
-    );
-    for (const one of own)
-      if (one.returnNs !== null && counts.countBetween(one.callNs, one.returnNs) > 1) overlapping.add(one);
+    const answered = own.filter(({ returnNs }) => returnNs !== null);
+    const open = new OpenOperations(answered, events);
+    for (const one of answered) {
+      most = Math.max(most, open.countAt(one.callNs));
+      if (open.countBetween(one.callNs, one.returnNs ?? one.callNs) > 1) overlapping.add(one);
+    }
   }
   return { concurrent: share(overlapping.size, operations.filter(({ returnNs }) => returnNs !== null).length), most };
 }

@@ -1,5 +1,6 @@
 // Vacuity: a run that skipped what it was meant to test is unknown, not valid.
 import type { JsonValue } from "../../history/index.js";
+import { isCalledIn } from "../common/events.js";
 import { struckNothing, type FaultSpan } from "../common/faults.js";
 import type { Recorded } from "../common/judge-input.js";
 import { contendedTransactions } from "./floors.js";
@@ -83,9 +84,8 @@ function finalReadGaps({ events, operations, nodes = [], keys = [], onlyLeaderSe
   const asked = ({ function: name, key, input }: Request): JsonValue => [name, key, input];
   const done = new Set<string>();
   for (const operation of operations) {
-    const { outcome, callEvent, node } = operation;
-    const call = events[callEvent];
-    if (outcome === "ok" && node !== null && call?.type === "invoke" && call.phase === "final-read")
+    const { outcome, node } = operation;
+    if (outcome === "ok" && node !== null && isCalledIn(events, operation, "final-read"))
       for (const one of requests === undefined ? keysOf(operation) : [asked(operation)])
         done.add(`${through(node)} ${canonical(one)}`);
   }

@@ -4,6 +4,7 @@ import type { TransactionHistory } from "../../history/index.js";
 import { Budget, BudgetExhausted } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
 import { defaultIsolation, isolationLevels, type IsolationLevel } from "../common/isolation.js";
+import { finished } from "../common/values.js";
 import type { UnknownReason, Validity } from "../common/verdict.js";
 import { verifyOrder } from "../verifier/transactions/verify-order.js";
 import { assumptionsOf, whyUnusable } from "./assumptions.js";
@@ -23,11 +24,7 @@ import { versionsOf } from "./versions/versions.js";
  * CertificateMismatch if the verifier refutes an answer, which is a bug in Minos.
  */
 export function judgeTransactions(history: TransactionHistory, options: TransactionOptions = {}): TransactionResult {
-  const judging = judgeLevelByLevel(history, options);
-  for (;;) {
-    const step = judging.next();
-    if (step.done === true) return step.value;
-  }
+  return finished(judgeLevelByLevel(history, options));
 }
 
 /** Yields the answers so far, after the flaws and after each answer of the engine. */
@@ -36,7 +33,7 @@ export function* judgeLevelByLevel(
   options: TransactionOptions,
 ): Generator<TransactionResult["levels"], TransactionResult> {
   const asked = levelOf(options);
-  const budget = new Budget(options.budget, undefined, undefined, options.watch);
+  const budget = new Budget(options.budget);
   const facts = factsOf(history);
   const unusable = whyUnusable(facts);
   if (unusable !== null) return unusableResult(options, unusable);
@@ -138,7 +135,7 @@ class Judgement {
       return this.#engine(level, budget);
     } catch (error) {
       if (!(error instanceof BudgetExhausted)) throw error;
-      return { holds: "unknown", reason: `the check gave up (${error.sentence})` };
+      return { holds: "unknown", reason: `the check gave up (${error.message})` };
     }
   }
 

@@ -1,5 +1,5 @@
 // The question and the answer of the checker of transactions.
-import type { BudgetLimits, BudgetWatch } from "../common/budget.js";
+import type { WatchedLimits } from "../common/budget.js";
 import type { AnomalyClass, Counterexample, IsolationLevel } from "../common/isolation.js";
 import type { CheckerResult, Validity, Violation } from "../common/verdict.js";
 
@@ -14,8 +14,7 @@ export interface TransactionOptions {
    * Limits time and memory for the whole check, and the steps of a search for each level.
    * A level that exceeds a limit is unknown.
    */
-  readonly budget?: BudgetLimits;
-  readonly watch?: BudgetWatch;
+  readonly budget?: WatchedLimits;
 }
 
 export interface Anomaly extends Violation {

@@ -2,7 +2,7 @@
 // the four session guarantees. The result covers only this key, because sequential consistency does
 // not compose.
 import type { JsonValue, Operation } from "../../history/index.js";
-import { Budget, BudgetExhausted } from "../common/budget.js";
+import { Budget, withinBudget } from "../common/budget.js";
 import type { AnyModel } from "../common/model.js";
 import { casRegister } from "../models/index.js";
 import type { Contradiction } from "../engines/register/columns.js";
@@ -80,16 +80,14 @@ function searched(
   initial: JsonValue,
   timeMs: number,
 ): SequentialFinding {
-  try {
-    const budget = new Budget({ timeMs, configurations: searchConfigurations });
+  const budget = new Budget({ timeMs, configurations: searchConfigurations });
+  const holds = withinBudget(() => {
     const order = model.open((opened) => searchSequential(opened, opened.initial(initial), operations, budget));
-    // The only witness is the whole history, which would not help.
-    if (order === null) return { holds: false, witness: [] };
-    return { holds: stands(model, operations, initial, order) ? true : "unknown", witness: [] };
-  } catch (error) {
-    if (error instanceof BudgetExhausted) return { holds: "unknown", witness: [] };
-    throw error;
-  }
+    if (order === null) return false;
+    return stands(model, operations, initial, order) || null;
+  });
+  // The only witness is the whole history, which would not help.
+  return { holds: holds ?? "unknown", witness: [] };
 }
 
 /** An answer that no model explains. */

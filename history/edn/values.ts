@@ -35,15 +35,16 @@ export function ednToJson(form: Edn): JsonValue {
   }
 }
 
+/** EDN strings know fewer escapes than JSON's, but all that JSON.stringify uses. */
 export function jsonToEdn(value: JsonValue): string {
   if (value === null) return "nil";
-  if (typeof value === "string") return quote(value);
+  if (typeof value === "string") return JSON.stringify(value);
   if (typeof value !== "object") return Object.is(value, -0) ? "0" : String(value);
   if (Array.isArray(value)) return `[${value.map((item: JsonValue) => jsonToEdn(item)).join(" ")}]`;
   const entries = Object.entries(value as { readonly [name: string]: JsonValue });
   const [only] = entries;
   if (entries.length === 1 && only?.[0] === "edn" && typeof only[1] === "string" && isOneForm(only[1])) return only[1];
-  return `{${entries.map(([name, item]) => `${quote(name)} ${jsonToEdn(item)}`).join(", ")}}`;
+  return `{${entries.map(([name, item]) => `${JSON.stringify(name)} ${jsonToEdn(item)}`).join(", ")}}`;
 }
 
 function isOneForm(text: string): boolean {
@@ -75,7 +76,7 @@ export function printEdn(form: Edn): string {
     case "printed":
       return form.text;
     case "string":
-      return quote(form.value);
+      return JSON.stringify(form.value);
     case "keyword":
       return `:${form.name}`;
     case "symbol":
@@ -94,9 +95,4 @@ export function printEdn(form: Edn): string {
     case "tagged":
       return `#${form.tag} ${printEdn(form.value)}`;
   }
-}
-
-/** EDN strings know fewer escapes than JSON's, but all that JSON.stringify uses. */
-function quote(text: string): string {
-  return JSON.stringify(text);
 }

@@ -2,7 +2,7 @@
 // in between, so each dequeue has its own process and spans the whole drain.
 import type { Edn } from "../edn/parse.js";
 import type { Calls, Call } from "./calls.js";
-import { untag } from "./entry.js";
+import { itemsIn } from "./entry.js";
 
 /** The answer of each dequeue in a drain, or null if unknown. A failed drain took nothing. */
 export type Answers = readonly (Edn | null)[];
@@ -22,7 +22,8 @@ export function drainsIn({ parts }: Calls): ReadonlyMap<Call["call"], Answers> {
     if (call.function === "dequeue" && isDone) left -= 1;
     if (call.function !== "drain" || completion?.type === "fail") continue;
     if (isDone && completion.value !== null) {
-      const items = itemsOf(completion.value);
+      // Some tools answer `:exhausted`, and write each dequeue by itself.
+      const items = itemsIn(completion.value, "vector", "list", "set") ?? [];
       left -= items.length;
       drains.set(call, [...items, nil]);
     } else lost.push(call);
@@ -33,10 +34,4 @@ export function drainsIn({ parts }: Calls): ReadonlyMap<Call["call"], Answers> {
       Array.from({ length: Math.max(1, left) }, () => null),
     );
   return drains;
-}
-
-/** Some tools answer `:exhausted`, and write each dequeue by itself. */
-function itemsOf(form: Edn | null): readonly Edn[] {
-  const plain = form === null ? nil : untag(form);
-  return plain.kind === "vector" || plain.kind === "list" || plain.kind === "set" ? plain.items : [];
 }

@@ -47,10 +47,15 @@ export function untag(form: Edn): Edn {
   return form.kind === "tagged" ? untag(form.value) : form;
 }
 
-export function pairOf(form: Edn | null): readonly [Edn, Edn] | null {
+/** The items of a form of one of these kinds, whatever its tags. Null for any other form. */
+export function itemsIn(form: Edn | null, ...kinds: readonly ("vector" | "list" | "set")[]): readonly Edn[] | null {
   const plain = form === null ? null : untag(form);
-  if (plain?.kind !== "vector" || plain.items.length !== 2) return null;
-  const [first, second] = plain.items;
+  return plain !== null && "items" in plain && kinds.includes(plain.kind) ? plain.items : null;
+}
+
+export function pairOf(form: Edn | null): readonly [Edn, Edn] | null {
+  const items = itemsIn(form, "vector");
+  const [first, second] = items?.length === 2 ? items : [];
   return first === undefined || second === undefined ? null : [first, second];
 }
 

@@ -3,7 +3,7 @@
 import type { Reading } from "../document.js";
 import type { Edn } from "../edn/parse.js";
 import { MalformedHistory } from "../malformed.js";
-import { pairOf, short, untag, type Entry } from "./entry.js";
+import { itemsIn, pairOf, short, untag, type Entry } from "./entry.js";
 
 export interface Keyed {
   readonly keyed: Reading["keyed"];
@@ -77,25 +77,18 @@ function signOf({ function: name, value }: Entry): "keyed" | "plain" | "either" 
 }
 
 /** `[key from to]`, as some write a cas. */
-function isTriple(form: Edn | null): boolean {
-  const plain = form === null ? null : untag(form);
-  return plain?.kind === "vector" && plain.items.length === 3;
-}
+const isTriple = (form: Edn | null): boolean => itemsIn(form, "vector")?.length === 3;
 
 const steps = ["r", "w", "append", "read", "write"];
 
 /** `[[:r 61 nil] [:w 62 1]]`: a list of steps on several keys. */
 export function isTransaction(form: Edn | null): boolean {
-  const plain = form === null ? null : untag(form);
-  if (plain?.kind !== "vector" && plain?.kind !== "list") return false;
-  return (
-    plain.items.length > 0 &&
-    plain.items.every((item) => {
-      const step = untag(item);
-      if (step.kind !== "vector" || step.items.length < 2 || step.items.length > 3) return false;
-      const [first] = step.items;
-      if (first?.kind === "keyword") return true;
-      return first?.kind === "string" && steps.includes(first.value.replace(/^:/, ""));
-    })
-  );
+  const items = itemsIn(form, "vector", "list") ?? [];
+  return items.length > 0 && items.every(isStep);
+}
+
+function isStep(form: Edn): boolean {
+  const [first, ...rest] = itemsIn(form, "vector") ?? [];
+  if (rest.length !== 1 && rest.length !== 2) return false;
+  return first?.kind === "keyword" || (first?.kind === "string" && steps.includes(first.value.replace(/^:/, "")));
 }

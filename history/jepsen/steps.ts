@@ -1,15 +1,14 @@
 // The steps of a transaction in Jepsen's notation, such as [[:r :x nil] [:append :y 1]].
-import type { Edn } from "../edn/parse.js";
 import { ednToJson } from "../edn/values.js";
 import type { JsonValue } from "../operation.js";
 import { isMicroOperation, type MicroOperation } from "../transactions/micro-operation.js";
-import { untag, type Entry } from "./entry.js";
+import { itemsIn, type Entry } from "./entry.js";
 import { nameIn } from "./maps.js";
 
 /** Null if the value is not a list of known steps. Only an answered read needs a value. */
 export function stepsOfEntry({ value, type }: Entry): readonly MicroOperation[] | null {
-  const steps = itemsIn(value)?.map((step): JsonValue => {
-    const [first = null, ...rest] = itemsIn(step) ?? [];
+  const steps = itemsIn(value, "vector", "list")?.map((step): JsonValue => {
+    const [first = null, ...rest] = itemsIn(step, "vector", "list") ?? [];
     const action = nameIn(first);
     const unanswered = action === "r" && rest.length === 1 && type !== "ok" ? [null] : [];
     return [action, ...rest.map(ednToJson), ...unanswered];
@@ -21,9 +20,4 @@ export function stepsOfEntry({ value, type }: Entry): readonly MicroOperation[] 
 export function stepsOfCall(call: Entry): readonly MicroOperation[] | null {
   const steps = call.key === null || call.key.kind === "nil" ? stepsOfEntry(call) : null;
   return steps?.length === 0 && call.function !== "txn" ? null : steps;
-}
-
-function itemsIn(form: Edn | null): readonly Edn[] | undefined {
-  const plain = form === null ? null : untag(form);
-  return plain?.kind === "vector" || plain?.kind === "list" ? plain.items : undefined;
 }

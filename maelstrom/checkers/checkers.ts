@@ -1,5 +1,5 @@
 // The checkers of Maelstrom's workloads and of its protocol, as values.
-import { all, composed, resultsOf, withResults, type Checker } from "../../checker/index.js";
+import { all, composed, resultsOf, type Checker } from "../../checker/index.js";
 import { withTypicalCauses } from "./advice.js";
 import { checkEventualCounter, checkEventualSet } from "./convergence.js";
 import { checkOffsetLog } from "./offset-log.js";
@@ -19,7 +19,10 @@ export const programCheckers = {
 } satisfies Record<string, Checker>;
 
 /** Ends the sentence of each violation with its typical cause. */
-export const withCauses = (checker: Checker): Checker => withResults(checker, withTypicalCauses);
+export const withCauses = (checker: Checker): Checker => ({
+  ...checker,
+  check: (run) => composed(resultsOf(checker, run).map(withTypicalCauses)),
+});
 
 const protocol: Checker = { name: "protocol", check: checkProtocol };
 

@@ -1,6 +1,7 @@
 // What the checkers of Maelstrom's workloads share.
 import type { Operation, Phase } from "../../history/index.js";
 import {
+  isCalledIn,
   seconds,
   violationAt,
   type FaultSpan,
@@ -38,10 +39,7 @@ export function faultBetween(faults: readonly FaultSpan[], fromNs: number, toNs:
 }
 
 export const readsIn = ({ events, operations }: ProgramRun, phase: Phase): readonly Operation[] =>
-  answered(operations, "get").filter(({ callEvent }) => {
-    const call = events[callEvent];
-    return call?.type === "invoke" && call.phase === phase;
-  });
+  answered(operations, "get").filter((read) => isCalledIn(events, read, phase));
 
 /** The answered reads at the end of a run, and a doubt if some node has none. */
 export function finalReadsOf(run: ProgramRun) {

@@ -9,7 +9,7 @@ export const isOwn = ({ checker }: CheckerResult): boolean => !["linearizability
 /** Null if the workload leaves everything to its model. */
 export function ownResult({ checker }: Workload, { setup }: WorkloadRun, history: History): CheckerResult | null {
   // The search stops at once: these tests do not ask for it.
-  const quick = { watch: { signal: AbortSignal.abort() }, corruptions: { count: 0 } };
+  const quick = { budget: { timeMs: -1 }, corruptions: { count: 0 } };
   const results = resultsOf(checker, { mode: "run", initial: null, faults: [], setup, ...quick, ...history });
   return results.find(isOwn) ?? null;
 }

@@ -31,7 +31,7 @@ export function decide(accesses: Accesses, demand: Demand, budget: Budget): Deci
     const pairs = `${forced.openPairs} ${forced.openPairs === 1 ? "pair" : "pairs"}`;
     return {
       holds: "unknown",
-      reason: `the order of ${pairs} of writes stayed open, and the search gave up (${error.sentence})`,
+      reason: `the order of ${pairs} of writes stayed open, and the search gave up (${error.message})`,
     };
   }
 }
