@@ -14,8 +14,9 @@ import { parseArgs } from "node:util";
 
 import { Toxiproxy } from "toxiproxy-node-client";
 import { messageOf } from "../history/index.js";
+import { leasePorts } from "../local/index.js";
 import { startProxyServer } from "../toxiproxy/index.js";
-import type { ProxyServerChoice, RunningProxyServer } from "../toxiproxy/index.js";
+import type { RunningProxyServer } from "../toxiproxy/index.js";
 import { machine, quantile, writePart } from "./results.js";
 
 const { values: flags } = parseArgs({
@@ -116,8 +117,9 @@ interface Subject {
 
 const median = (values: readonly number[]): number => quantile(values, 0.5);
 
-async function startSubject(choice: ProxyServerChoice, peerPort: number, servers: RunningProxyServer[]) {
-  const server = await startProxyServer(choice);
+async function startSubject(toxiproxy: string | null, peerPort: number, servers: RunningProxyServer[]) {
+  const { ports, release } = await leasePorts(1);
+  const server = await startProxyServer(toxiproxy, { port: ports[0] ?? 0 }).finally(release);
   servers.push(server);
   const proxy = await new Toxiproxy(server.api).createProxy({
     name: "bench",
@@ -137,9 +139,9 @@ async function main(): Promise<void> {
     const { port } = JSON.parse(String(line)) as { readonly port: number };
     const subject = (name: string, at: number): Subject => ({ name, port: at, p50s: [], p99s: [], rates: [] });
     const subjects = [subject("direct", port)];
-    subjects.push(subject("built-in proxy", await startSubject({ kind: "builtin" }, port, servers)));
+    subjects.push(subject("built-in proxy", await startSubject(null, port, servers)));
     try {
-      const at = await startSubject({ kind: "external" }, port, servers);
+      const at = await startSubject("toxiproxy-server", port, servers);
       subjects.push(subject("Toxiproxy (Go)", at));
     } catch (error) {
       console.error(`Toxiproxy is left out: ${messageOf(error)}`);

@@ -1,5 +1,5 @@
 // Programs of this machine.
-import { accessSync, constants, statSync } from "node:fs";
+import { accessSync, closeSync, constants, openSync, readSync, statSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import type { Program } from "./system.js";
 
@@ -11,6 +11,17 @@ export function isProgram(path: string): boolean {
     return statSync(path).isFile();
   } catch {
     return false;
+  }
+}
+
+/** As many bytes of a file as the kernel reads to decide how it runs it. */
+export function headOf(path: string): string {
+  const head = Buffer.alloc(256);
+  const file = openSync(path, "r");
+  try {
+    return head.toString("utf8", 0, readSync(file, head));
+  } finally {
+    closeSync(file);
   }
 }
 

@@ -61,8 +61,8 @@ export interface RealNode {
   ending(): Promise<string>;
 }
 
-/** Proxies that a call had to recreate, and why. */
-interface Recreated {
+/** The proxies that a change had to recreate, and why. They have lost the bytes that they held. */
+export interface Recreated {
   readonly recreated: readonly { readonly proxy: string; readonly reason: string }[];
 }
 

@@ -51,33 +51,27 @@ const answerTimeoutMs = 1_000;
 
 /** Resolves when sampling has ended and all lines are written. Never rejects. */
 export async function sampleStatus(options: StatusSamplerOptions): Promise<void> {
-  const { cluster, everyMs = 100, signal } = options;
-  const files = new Map(cluster.nodes.map((node) => [node, openFile(node, options)]));
-  const processes = new Map<NodeName, string | null>();
+  const files = options.cluster.nodes.map((node) => ({ node, file: openFile(node, options) }));
+  await Promise.all(files.map(({ node, file }) => sampleNode(node, file, options)));
+}
 
-  async function sampleNode(node: NodeName): Promise<void> {
+async function sampleNode(node: NodeName, file: WriteStream, options: StatusSamplerOptions): Promise<void> {
+  const { everyMs = 100, signal } = options;
+  let before: string | null = null;
+  while (!signal.aborted) {
+    const began = performance.now();
     const { observed, ...taken } = await takeSample(node, options);
+    if (signal.aborted) break;
     // We know which process answered only if we saw the same one before and after.
-    const sample = { ...taken, process: processes.get(node) === observed ? observed : null };
-    processes.set(node, observed);
-    if (signal.aborted) return;
-    files.get(node)?.write(`${JSON.stringify(sample)}\n`);
+    const sample: StatusSample = { ...taken, process: before === observed ? observed : null };
+    before = observed;
+    file.write(`${JSON.stringify(sample)}\n`);
     options.onSample?.(sample);
+    const leftMs = Math.max(0, everyMs - (performance.now() - began));
+    await elapse(leftMs, undefined, { signal }).catch(() => undefined);
   }
-
-  async function loop(node: NodeName): Promise<void> {
-    while (!signal.aborted) {
-      const began = performance.now();
-      await sampleNode(node);
-      const leftMs = Math.max(0, everyMs - (performance.now() - began));
-      await elapse(leftMs, undefined, { signal }).catch(() => undefined);
-    }
-    const file = files.get(node);
-    // The error was already reported.
-    if (file !== undefined) await finished(file.end()).catch(() => undefined);
-  }
-
-  await Promise.all(cluster.nodes.map(loop));
+  // The error was already reported.
+  await finished(file.end()).catch(() => undefined);
 }
 
 function openFile(node: NodeName, { directory, onTrouble }: StatusSamplerOptions): WriteStream {

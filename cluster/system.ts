@@ -34,8 +34,6 @@ export interface NodeContext {
   readonly listenOn: (portName: string) => Address;
   /** What it dials to reach a node, or advertises for itself. The default port is `peer`. */
   readonly addressOf: (node: NodeName, portName?: string) => Address;
-  /** Its own `addressOf`, if addresses are shared. */
-  readonly advertisedPeer?: Address;
   /** Survives kill and restart. */
   readonly dataDirectory: string;
   /** Nodes in one replication group. */

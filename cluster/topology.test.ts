@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { tinySystem } from "../test/tiny-system/description.js";
 import { nodeName, nodeNames } from "./names.js";
-import type { PeerAddressing, System } from "./system.js";
+import type { System } from "./system.js";
 import { mixesTraffic, nodeContext, peerPortsOf } from "./topology.js";
 
 const node = nodeName("n1");
@@ -21,9 +21,4 @@ test("equal numbers are one port", () => {
 test("a node gets no address that would lead around the links", () => {
   expect(() => contextOf({}).addressOf(nodeName("n2"), "client")).toThrow(`cannot dial each other's port "client"`);
   expect(() => contextOf({}).listenOn("election")).toThrow('has no port "election"');
-});
-
-test("a description that still says hostname-per-observer gets a shared address", () => {
-  const { advertisedPeer } = contextOf({ peerAddressing: "hostname-per-observer" as PeerAddressing });
-  expect(advertisedPeer).toEqual({ host: "n1>n1", port: 7002 });
 });

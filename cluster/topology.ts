@@ -3,7 +3,6 @@ import { ClusterError } from "./cluster.js";
 import type { Address, NodeName } from "./names.js";
 import type { NodeContext, Ports, System } from "./system.js";
 
-/** Older descriptions say "hostname-per-observer" for "shared". */
 export const sharesAddresses = ({ peerAddressing }: System): boolean => peerAddressing !== "per-observer";
 
 /** The distinct numbers of the ports that peers dial. `peer` comes first. */
@@ -46,7 +45,6 @@ export function nodeContext(system: System, addresses: Addresses, settings: Sett
     addressOf,
     listen: { client: listenOn("client"), peer: listenOn("peer"), admin: listenOn("admin") },
     peers: new Map(nodes.filter((peer) => peer !== node).map((peer) => [peer, addressOf(peer)])),
-    ...(sharesAddresses(system) ? { advertisedPeer: addressOf(node) } : {}),
   };
 }
 

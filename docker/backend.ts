@@ -13,12 +13,7 @@ export interface DockerOptions {
  * Docker engine, but no registry (docs/docker.md).
  */
 export function docker({ toxiproxy = null, baseImage = null }: DockerOptions = {}): Backend {
-  // Without a path, the cluster searches the PATH itself.
-  const path = toxiproxy === "PATH" || toxiproxy === null ? {} : { path: toxiproxy };
-  const chosen = {
-    ...(baseImage === null ? {} : { baseImage }),
-    ...(toxiproxy === null ? {} : { toxiproxy: { kind: "binary" as const, ...path } }),
-  };
+  const chosen = { toxiproxy, baseImage };
   return {
     name: "docker",
     create: async (options) => (await import("./cluster.js")).createDockerCluster({ ...options, ...chosen }),

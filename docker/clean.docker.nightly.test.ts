@@ -133,9 +133,9 @@ await describeWithDocker("cleaning up after dead runs", () => {
     };
     await makeRun("dead", dead, stranger);
     const living = await makeRun("living", currentOwner(), stranger);
-    expect((await cleanDocker({ engine })).removed).toEqual([]);
+    expect((await cleanDocker(engine)).removed).toEqual([]);
     await living.remove();
-    expect((await cleanDocker({ engine })).removed).toEqual([`image ${ours}`]);
+    expect((await cleanDocker(engine)).removed).toEqual([`image ${ours}`]);
     expect(await abandonedRuns(engine)).toEqual([]);
     await makeRun("ours", dead, {});
     expect(await abandonedRuns(engine)).toEqual([runId]);

@@ -6,11 +6,6 @@ import { ask, connectEngine, EngineError, messageOf, readEngine } from "./engine
 import { isForeign, label, ownerOf, runOf, type Labels } from "./labels.js";
 import { listAll, removeCluster } from "./remove.js";
 
-export interface CleanDockerOptions {
-  /** Default: what DOCKER_HOST says, else the local socket. */
-  readonly engine?: Docker;
-}
-
 interface Found {
   readonly cluster: string;
   readonly run: string;
@@ -19,8 +14,8 @@ interface Found {
 }
 
 /** Rejects with ClusterError when no engine answers. */
-export async function cleanDocker(options: CleanDockerOptions = {}): Promise<CleanReport> {
-  const docker = options.engine ?? connectEngine();
+export async function cleanDocker(engine?: Docker): Promise<CleanReport> {
+  const docker = engine ?? connectEngine();
   await readEngine(docker);
   const removed: string[] = [];
   const kept: string[] = [];

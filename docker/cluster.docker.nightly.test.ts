@@ -4,8 +4,8 @@ import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type Docker from "dockerode";
-import { expect, onTestFinished, test } from "vitest";
+import Docker from "dockerode";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { ClusterError, nodeName, partOf, type System } from "../cluster/index.js";
 import { until } from "../cluster/testing/until.js";
 import { tinySystem } from "../test/tiny-system/description.js";
@@ -181,11 +181,14 @@ await describeWithDocker("the Docker cluster", () => {
     // Simulate a cleanup between the image's lookup and its use.
     const create = docker.createContainer.bind(docker);
     let taken = 0;
-    docker.createContainer = (async (options: Docker.ContainerCreateOptions) => {
+    const spy = vi.spyOn(Docker.prototype, "createContainer").mockImplementation((async (
+      options: Docker.ContainerCreateOptions,
+    ) => {
       if (options.Image === own && taken++ === 0) await docker.getImage(own).remove();
       return create(options);
-    }) as typeof docker.createContainer;
-    const second = await bootTiny({ system, engine: docker });
+    }) as typeof docker.createContainer);
+    onTestFinished(() => spy.mockRestore());
+    const second = await bootTiny({ system });
     expect(taken).toBeGreaterThan(2);
     expect(second.report.details["node_image"]).toBe(own);
   });
@@ -206,7 +209,7 @@ await describeWithDocker("the Docker cluster", () => {
     expect(whole).toHaveLength(below.length + 1);
     // The built-in proxy uses the base image too, because the host's Node.js may not run in a
     // container.
-    const builtin = await bootTiny({ baseImage: base, toxiproxy: { kind: "builtin" } });
+    const builtin = await bootTiny({ baseImage: base, builtinProxy: true });
     expect(builtin.report.details["proxy"]).toBe(`the built-in proxy, image made of ${base}`);
     const nowhere = prepareTiny({ baseImage: "minos.local/nowhere:1" });
     const error: unknown = await nowhere.cluster.boot(AbortSignal.timeout(60_000)).catch((reason: unknown) => reason);

@@ -28,12 +28,12 @@ import { Images, unlessImageGone, type ToxiproxyImage } from "./images.js";
 import { imageLabelsOf, newIdentity, type RunIdentity } from "./labels.js";
 import { addressesOf, linkListen, linkTarget, nodeLayout, type ClusterLayout } from "./layout.js";
 import { PacketRules } from "./packet-rules.js";
-import { LimitedDisks } from "./limited-disks.js";
+import { createLimitedDisks, type LimitedDisks } from "./limited-disks.js";
 import { defaultNodeLimits, describeLimits, type ContainerLimits } from "./limits.js";
 import { createLoopDisks } from "./loop-disks.js";
 import { clockInside, containerOptions } from "./node-plan.js";
-import { refusalsOf, proxyChoiceOf, type DockerClusterOptions } from "./options.js";
-import { createNetworks, type Networks } from "./networks.js";
+import { refusalsOf, usesBuiltinProxy, type DockerClusterOptions } from "./options.js";
+import { createNetworks } from "./networks.js";
 import { NodeContainer } from "./node-container.js";
 import { chooseImage, type NodeImage } from "./node-image.js";
 import { ProxyContainer } from "./proxy-container.js";
@@ -79,9 +79,9 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
   }
 
   protected async launch(signal: AbortSignal): Promise<BootReport["details"]> {
-    const { prepare = [], baseImage = null, addressPool: pool } = this.options;
+    const { prepare = [], baseImage = null, toxiproxy = null } = this.options;
     const identity = this.#identity;
-    const docker = this.options.engine ?? connectEngine();
+    const docker = connectEngine();
     const engine = await readEngine(docker, signal);
     const run: RunInEngine = { docker, engine, identity };
     this.#docker = docker;
@@ -94,28 +94,27 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
       (detail) => this.emit({ type: "error", detail, endsRun: true }),
     );
     this.#events = events;
-    const findProxyImage = () => images.toxiproxy(proxyChoiceOf(this.options));
-    const [networks, foundImage] = await allOrFirstError([
-      createNetworks(docker, identity, this.nodes, { pool, signal }),
+    const findProxyImage = () => (usesBuiltinProxy(this.options) ? images.builtinProxy() : images.toxiproxy(toxiproxy));
+    const [layout, foundImage] = await allOrFirstError([
+      createNetworks(docker, identity, this.nodes, signal),
       findProxyImage(),
       events.open(),
     ]);
     const proxy = new ProxyContainer({
       ...run,
       toolsImage: () => images.hostBase(),
-      networks,
+      layout,
       directory: resolve(this.options.directory),
       trouble: (detail) => this.emit({ type: "error", detail }),
     });
     this.#proxy = proxy;
-    const addresses = addressesOf(networks.layout, this.options.system);
+    const addresses = addressesOf(layout, this.options.system);
     const launchOf = (node: NodeName) => withFilesOfCompanions(this.launchOf(node, addresses, dataDirectory));
     const launches = new Map(this.nodes.map((node) => [node, launchOf(node)]));
     if (prepare.includes("disk-full")) {
-      this.#disks = new LimitedDisks({ ...run, nodes: this.nodes, image: () => images.hostBase() });
-      await this.#disks.create();
+      this.#disks = await createLimitedDisks(run, this.nodes, images);
     } else if (prepare.includes("power-cut")) {
-      const disks = await createLoopDisks({ ...run, nodes: this.nodes, images, emit: (event) => this.emit(event) });
+      const disks = await createLoopDisks(run, this.nodes, images, (event) => this.emit(event));
       for (const [node, disk] of disks) this.loopDisks.set(node, disk);
     }
     const startProxy = async () => {
@@ -128,13 +127,13 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
       return image;
     };
     const [nodeImages, proxyImage] = await allOrFirstError([
-      this.#createNodes(run, images, networks, launches),
+      this.#createNodes(run, images, layout, launches),
       startProxy(),
     ]);
     signal.throwIfAborted();
-    this.proxies = await this.#createMesh(networks, proxy, proxyImage);
+    this.proxies = await this.#createMesh(layout, proxy, proxyImage);
     if (prepare.includes("packet-loss")) {
-      this.#packets = new PacketRules({ ...run, layout: networks.layout, images, proxy: proxy.container() });
+      this.#packets = new PacketRules({ ...run, layout, images, proxy: proxy.container() });
       await this.#packets.start();
     }
     await allOrFirstError([...this.realNodes.values()].map((container) => container.start()));
@@ -147,7 +146,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
       ...(choices.size === 0 ? {} : { nodes_run_in: [...choices].join("; ") }),
       base_image: baseImage ?? `this machine's Node.js ${process.version}`,
       node_limits: describeLimits(this.#limits, engine),
-      addresses: `${networks.layout.front.subnet} and ${this.nodes.length} internal networks after it`,
+      addresses: `${layout.front.subnet} and ${this.nodes.length} internal networks after it`,
       link_attempts: this.#attemptsFromProxy
         ? "made in Toxiproxy's network namespace, as the nodes' image has no Node.js"
         : "made in the dialling node's network namespace",
@@ -157,7 +156,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
   async #createNodes(
     run: RunInEngine,
     images: Images,
-    networks: Networks,
+    layout: ClusterLayout,
     launches: ReadonlyMap<NodeName, Launch>,
   ): Promise<readonly NodeImage[]> {
     const { stopSignal } = this.options.system;
@@ -178,7 +177,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
         const clock = this.clockFor(node, clockInside);
         const volume = this.#disks === null ? (this.loopDisks.get(node) ?? null) : "limited";
         const disk = volume === null ? null : volumeOf(run.identity, node);
-        const plan = { ...run, node, launch, stopSignal, networks, limits, clock, disk };
+        const plan = { ...run, node, launch, stopSignal, layout, limits, clock, disk };
         const container = new NodeContainer({
           ...plan,
           create: (image) => containerOptions(plan, image),
@@ -196,7 +195,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     );
   }
 
-  #createMesh({ layout }: Networks, proxy: ProxyContainer, image: ToxiproxyImage): Promise<LinkMesh<NodeName>> {
+  #createMesh(layout: ClusterLayout, proxy: ProxyContainer, image: ToxiproxyImage): Promise<LinkMesh<NodeName>> {
     const { ports } = this.options.system;
     const addresses = addressesOf(layout, this.options.system);
     const tools = proxy.tools();
@@ -211,7 +210,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
         const at = (port: number): Address => ({ ...addresses.listen(name, port), host });
         return { name, peerPorts: peerPortsOf(ports).map(at), client: at(ports.client), admin: at(ports.admin) };
       }),
-      counters: image.kind === "builtin" ? builtinCounters(proxy.api) : kernelCounters({ runSs: () => tools.ss() }),
+      counters: image.kind === "builtin" ? builtinCounters(proxy.api) : kernelCounters(() => tools.ss()),
       listen,
       redialMs: this.options.system.timing.redialMs,
       attempt: (link, address) => this.#attempt(layout, link, address),
@@ -268,10 +267,10 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     fillDisk: async (node, full) => {
       // A node may exit on a full disk, because it must not acknowledge what it cannot store.
       this.damaged.set(node, "full");
-      await made(this.#disks, "disks of a limited size").fill(node, full);
+      await made(this.#disks, "disks of a limited size")(full ? "fill" : "empty", node);
       if (!full) this.damaged.delete(node);
     },
-    observeDisk: (node) => made(this.#disks, "disks of a limited size").look(node),
+    observeDisk: (node) => made(this.#disks, "disks of a limited size")("look", node),
   };
 
   readonly inspection: Inspection = {
@@ -287,12 +286,12 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     this.#events?.close();
     let leftBehind: readonly string[] = [];
     if (this.#docker !== null) {
-      const removed = this.proxies?.remove();
+      const closed = this.proxies?.close();
       leftBehind = await removeCluster(this.#docker, this.#identity.cluster, async () => {
         if (wasRunning) await this.#collect();
         await this.closeLoopDisks();
       });
-      await removed;
+      await closed;
     }
     this.#proxy?.close();
     await Promise.all([...this.realNodes.values()].map((container) => container.close()));

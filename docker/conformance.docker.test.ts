@@ -15,7 +15,7 @@ await describeWithDocker("conformance of the Docker cluster", () => {
   if (store === null) return;
   clusterConformance(
     "docker behind the built-in proxy",
-    (options) => createDockerCluster({ ...options, toxiproxy: { kind: "builtin" } }),
+    (options) => createDockerCluster({ ...options, builtinProxy: true }),
     { leftovers: leftoversOf },
   );
   clusterConformance("docker with shared addresses", createDockerCluster, {

@@ -1,9 +1,8 @@
 // Tests the parsers for ldd, /proc, the engine's port table and labels.
 import { expect, test } from "vitest";
-import { currentOwner } from "../cluster/index.js";
+import { currentOwner, parseCgroups } from "../cluster/index.js";
 import { parseLdd } from "./dependencies.js";
 import { labelsOf, ownerOf } from "./labels.js";
-import { parseCgroups } from "./process.js";
 import { publishedPorts } from "./proxy-container.js";
 
 test("the libraries are those that ldd found, the loader among them and the kernel's own left out", () => {

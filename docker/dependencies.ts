@@ -1,22 +1,9 @@
 // The other files that a program, a script or a jar of this machine needs in order to run.
 import { execFile } from "node:child_process";
-import { closeSync, openSync, readFileSync, readSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { inflateRawSync } from "node:zlib";
-import { ClusterError } from "../cluster/index.js";
-
-/** The kernel reads as much to decide how it runs a file. */
-const headBytes = 256;
-
-function headOf(path: string): string {
-  const head = Buffer.alloc(headBytes);
-  const file = openSync(path, "r");
-  try {
-    return head.toString("latin1", 0, readSync(file, head));
-  } finally {
-    closeSync(file);
-  }
-}
+import { ClusterError, headOf } from "../cluster/index.js";
 
 export const isElf = (path: string): boolean => headOf(path).startsWith("\u007FELF");
 

@@ -3,7 +3,6 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import Docker from "dockerode";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { ClusterError, nodeNames, type System } from "../cluster/index.js";
 import { tinySystem } from "../test/tiny-system/description.js";
@@ -19,13 +18,11 @@ afterEach(() => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-function cluster(engine?: Docker, system: System = tinySystem()) {
-  const options = { system, nodes: nodeNames(3), replication: 3, runId: "no-engine", directory };
-  return createDockerCluster(engine === undefined ? options : { ...options, engine });
-}
+const cluster = (system: System = tinySystem()) =>
+  createDockerCluster({ system, nodes: nodeNames(3), replication: 3, runId: "no-engine", directory });
 
-async function bootError(engine?: Docker, system?: System): Promise<ClusterError> {
-  const error: unknown = await cluster(engine, system)
+async function bootError(system?: System): Promise<ClusterError> {
+  const error: unknown = await cluster(system)
     .boot(AbortSignal.timeout(30_000))
     .catch((reason: unknown) => reason);
   if (!(error instanceof ClusterError)) throw new Error(`no ClusterError but ${String(error)}`);
@@ -61,25 +58,26 @@ test("an engine that accepts and never answers is given up on", async () => {
   const path = join(directory, "silent.sock");
   const server: Server = createServer(() => undefined);
   await new Promise<void>((resolve) => server.listen(path, resolve));
-  const error = await bootError(new Docker({ socketPath: path }));
+  vi.stubEnv("DOCKER_HOST", `unix://${path}`);
+  const error = await bootError();
   expect(error.message).toContain("no answer within 5000 ms");
   server.close();
 });
 
 test("a failed boot can be torn down, and cleaning and probing say the same", async () => {
-  const engine = new Docker({ socketPath: join(directory, "nowhere.sock") });
-  const failing = cluster(engine);
+  vi.stubEnv("DOCKER_HOST", `unix://${directory}/nowhere.sock`);
+  const failing = cluster();
   await expect(failing.boot(AbortSignal.timeout(30_000))).rejects.toThrow("no Docker engine answers");
   expect((await failing.teardown()).leftBehind).toEqual([]);
-  await expect(cleanDocker({ engine })).rejects.toThrow("no Docker engine answers");
-  const probe = await probeDocker(engine);
+  await expect(cleanDocker()).rejects.toThrow("no Docker engine answers");
+  const probe = await probeDocker();
   expect(probe.engine.works).toBe(false);
   expect(probe.internalNetworks).toEqual({ works: false, reason: "not tried: no engine answers" });
 });
 
 test("invalid options are refused before any call to the engine", async () => {
-  const nowhere = new Docker({ socketPath: join(directory, "nowhere.sock") });
-  const error = await bootError(nowhere, { ...tinySystem(), refuses: () => "too shy" });
+  vi.stubEnv("DOCKER_HOST", `unix://${directory}/nowhere.sock`);
+  const error = await bootError({ ...tinySystem(), refuses: () => "too shy" });
   expect(error.message).toBe("too shy");
 });
 

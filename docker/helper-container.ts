@@ -24,8 +24,6 @@ export interface HelperOptions {
   /** May attach and mount loop devices, as root of the container. */
   readonly mountsDisks?: boolean;
   readonly mounts?: Docker.MountConfig;
-  /** JavaScript that it runs. Default: it waits. */
-  readonly program?: string;
 }
 
 /** Less than `--privileged`, which fails on an engine that itself lacks any capability. */
@@ -45,7 +43,7 @@ export async function startHelper(run: RunInEngine, options: HelperOptions): Pro
     docker.createContainer({
       name: nameOf(identity, role),
       Image: image,
-      Cmd: ["node", "-e", options.program ?? "setInterval(() => {}, 1e9)"],
+      Cmd: ["node", "-e", "setInterval(() => {}, 1e9)"],
       User: changesNetwork || mountsDisks ? "0:0" : `${containerUser}:${containerUser}`,
       Labels: labelsOf(identity, role),
       HostConfig: {

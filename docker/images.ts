@@ -21,13 +21,6 @@ const registryAnswerMs = 2_500;
 const importMs = 300_000;
 export const officialToxiproxy = "ghcr.io/shopify/toxiproxy:2.12.0";
 
-/** The proxy server. `auto` tries the official image, the local binary, then the built-in one. */
-export type ToxiproxyChoice =
-  | { readonly kind: "auto" }
-  | { readonly kind: "official"; readonly reference?: string }
-  | { readonly kind: "binary"; readonly path?: string }
-  | { readonly kind: "builtin" };
-
 export interface ToxiproxyImage {
   readonly reference: string;
   readonly kind: "official" | "binary" | "builtin";
@@ -102,20 +95,19 @@ export class Images {
     return this.#build("node", files, "COPY app /app");
   }
 
-  async toxiproxy(choice: ToxiproxyChoice): Promise<ToxiproxyImage> {
-    if (choice.kind === "official") return this.#official(choice.reference ?? officialToxiproxy);
-    if (choice.kind === "binary") return this.#fromBinary(choice.path ?? null);
-    if (choice.kind === "builtin") return this.#builtin();
+  /** Without a `named` program, it tries the official image, the local binary, then the built-in proxy. */
+  async toxiproxy(named: string | null): Promise<ToxiproxyImage> {
+    if (named !== null) return this.#fromBinary(named);
     const reasons: string[] = [];
-    for (const kind of ["official", "binary"] as const) {
+    for (const find of [() => this.#official(officialToxiproxy), () => this.#fromBinary("PATH")]) {
       try {
-        return withReasons(await this.toxiproxy({ kind }), reasons);
+        return withReasons(await find(), reasons);
       } catch (error) {
         this.signal.throwIfAborted();
         reasons.push(messageOf(error));
       }
     }
-    return withReasons(await this.#builtin(), reasons);
+    return withReasons(await this.builtinProxy(), reasons);
   }
 
   async #official(reference: string): Promise<ToxiproxyImage> {
@@ -129,8 +121,8 @@ export class Images {
     };
   }
 
-  async #fromBinary(named: string | null): Promise<ToxiproxyImage> {
-    const path = named ?? findProgram("toxiproxy-server");
+  async #fromBinary(named: string): Promise<ToxiproxyImage> {
+    const path = named === "PATH" ? findProgram("toxiproxy-server") : named;
     if (path === null)
       throw new ClusterError("there is no toxiproxy-server on PATH", "`bash docker/prepare.sh` builds one");
     this.#requireSs();
@@ -152,7 +144,7 @@ export class Images {
     this.#requireSameKind();
   }
 
-  async #builtin(): Promise<ToxiproxyImage> {
+  async builtinProxy(): Promise<ToxiproxyImage> {
     const files = [{ path: "proxy/server.mjs", content: Buffer.from(await bundleProxyServer()), mode: 0o644 }];
     const reference = await this.#build("toxiproxy", files, "COPY proxy /proxy");
     return {
@@ -264,8 +256,8 @@ export class Images {
     }
   }
 
-  #ask<T>(what: string, call: (signal: AbortSignal) => Promise<T>, timeoutMs?: number): Promise<T> {
-    return ask(what, call, { signal: this.signal, ...(timeoutMs === undefined ? {} : { timeoutMs }) });
+  #ask<T>(what: string, call: (signal: AbortSignal) => Promise<T>, timeoutMs = engineTimeoutMs): Promise<T> {
+    return ask(what, call, { signal: this.signal, timeoutMs });
   }
 }
 

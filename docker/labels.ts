@@ -35,11 +35,12 @@ export function newIdentity(runId: string): RunIdentity {
 /** The name of one of this cluster's objects in the engine. */
 export const nameOf = ({ runId, cluster }: RunIdentity, what: string): string => `minos-${runId}-${cluster}-${what}`;
 
-export function labelsOf({ runId, cluster, owner }: RunIdentity, role: Role): Record<string, string> {
+export function labelsOf({ runId, cluster, owner }: RunIdentity, role: Role, node?: string): Record<string, string> {
   return {
     [label.run]: runId,
     [label.cluster]: cluster,
     [label.role]: role,
+    ...(node === undefined ? {} : { [label.node]: node }),
     [label.ownerPid]: String(owner.pid),
     [label.ownerStart]: owner.startTime,
     [label.bootId]: owner.bootId,

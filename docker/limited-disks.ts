@@ -1,9 +1,9 @@
 // Size-limited disks: each node's data directory is a tmpfs volume, so filling it does not affect
 // the machine's disk. A tmpfs volume keeps its files only while mounted. So a helper container
 // mounts all of them, and a killed node finds its files again.
-import type Docker from "dockerode";
-import { made, type DiskSpace, type NodeName } from "../cluster/index.js";
+import type { DiskSpace, NodeName } from "../cluster/index.js";
 import { startHelper, type RunInEngine } from "./helper-container.js";
+import type { Images } from "./images.js";
 import { runInside } from "./run-inside.js";
 import { createVolume, volumeOf } from "./volumes.js";
 
@@ -34,49 +34,27 @@ const { bavail, blocks, bsize } = fs.statfsSync(directory);
 console.log(JSON.stringify({ freeBytes: bavail * bsize, totalBytes: blocks * bsize }));
 `;
 
-export interface LimitedDisksOptions extends RunInEngine {
-  readonly nodes: readonly NodeName[];
-  /** Image with Node.js. */
-  readonly image: () => Promise<string>;
-}
+/** Fills a disk, frees that space again, or changes nothing. Then it reads the space from the file system. */
+export type LimitedDisks = (what: "fill" | "empty" | "look", node: NodeName) => Promise<DiskSpace>;
 
-export class LimitedDisks {
-  #holder: Docker.Container | null = null;
-
-  constructor(private readonly options: LimitedDisksOptions) {}
-
-  /** Creates the volumes. Call this before creating the nodes' containers. */
-  async create(): Promise<void> {
-    const { identity, nodes, image } = this.options;
-    const mount = { type: "tmpfs", device: "tmpfs", o: `size=${diskMb}m` };
-    await Promise.all(nodes.map((node) => createVolume(this.options, node, mount)));
-    this.#holder = await startHelper(this.options, {
-      role: "disks",
-      image: await image(),
-      network: "none",
-      // The filler counts as this container's memory.
-      memoryMb: holderMb + nodes.length * diskMb,
-      mounts: nodes.map((node) => ({ Type: "volume", Source: volumeOf(identity, node), Target: `/disks/${node}` })),
-    });
-  }
-
-  async fill(node: NodeName, full: boolean): Promise<void> {
-    await this.#run(full ? "fill" : "empty", node);
-  }
-
-  /** Reads the space from the file system. */
-  look(node: NodeName): Promise<DiskSpace> {
-    return this.#run("look", node);
-  }
-
-  async #run(what: "fill" | "empty" | "look", node: NodeName): Promise<DiskSpace> {
-    const holder = made(this.#holder, "disks of a limited size");
-    const output = await runInside(
-      this.options.docker,
-      holder,
-      [program, what, `/disks/${node}`],
-      `${what} the disk of ${node}`,
-    );
-    return JSON.parse(output) as DiskSpace;
-  }
+/** Creates each node's volume. Call this before creating the nodes' containers. */
+export async function createLimitedDisks(
+  run: RunInEngine,
+  nodes: readonly NodeName[],
+  images: Images,
+): Promise<LimitedDisks> {
+  const mount = { type: "tmpfs", device: "tmpfs", o: `size=${diskMb}m` };
+  await Promise.all(nodes.map((node) => createVolume(run, node, mount)));
+  const holder = await startHelper(run, {
+    role: "disks",
+    image: await images.hostBase(),
+    network: "none",
+    // The filler counts as this container's memory.
+    memoryMb: holderMb + nodes.length * diskMb,
+    mounts: nodes.map((node) => ({ Type: "volume", Source: volumeOf(run.identity, node), Target: `/disks/${node}` })),
+  });
+  return async (what, node) => {
+    const script = [program, what, `/disks/${node}`] as const;
+    return JSON.parse(await runInside(run.docker, holder, script, `${what} the disk of ${node}`)) as DiskSpace;
+  };
 }

@@ -14,16 +14,16 @@ import type { Images } from "./images.js";
 import { converse } from "./run-inside.js";
 import { createVolume, volumeOf } from "./volumes.js";
 
-export interface LoopDisksOptions extends RunInEngine, Pick<LoopDiskOptions, "emit"> {
-  readonly nodes: readonly NodeName[];
-  readonly images: Images;
-}
-
 /** Creates each node's volume. Call this before creating the nodes' containers. */
-export async function createLoopDisks(options: LoopDisksOptions): Promise<ReadonlyMap<NodeName, LoopDisk>> {
-  const { docker, identity, nodes, images, emit } = options;
+export async function createLoopDisks(
+  run: RunInEngine,
+  nodes: readonly NodeName[],
+  images: Images,
+  emit: LoopDiskOptions["emit"],
+): Promise<ReadonlyMap<NodeName, LoopDisk>> {
+  const { docker, identity } = run;
   const image = await images.fromHost("disks", keeperPrograms);
-  const helper = await startHelper(options, {
+  const helper = await startHelper(run, {
     role: "disks",
     image,
     network: "none",
@@ -38,7 +38,7 @@ export async function createLoopDisks(options: LoopDisksOptions): Promise<Readon
     const disk = new LoopDisk({ node, emit, ...(await converse(docker, helper, keeper)) });
     await disk.create();
     // This path ends with the keeper. /dev/loopN would later lead to another disk.
-    await createVolume(options, node, { type: "ext4", device: `/proc/${State.Pid}/root${device}` });
+    await createVolume(run, node, { type: "ext4", device: `/proc/${State.Pid}/root${device}` });
     return [node, disk] as const;
   });
   return new Map(await allOrFirstError(disks));

@@ -3,35 +3,39 @@ import { randomInt } from "node:crypto";
 import type Docker from "dockerode";
 import { allOrFirstError, ClusterError, type NodeName } from "../cluster/index.js";
 import { ask, EngineError } from "./engine.js";
-import { label, labelsOf, nameOf, type RunIdentity } from "./labels.js";
+import { labelsOf, nameOf, type RunIdentity } from "./labels.js";
 import { layOut, type ClusterLayout, type NetworkLayout } from "./layout.js";
 import { removeCluster } from "./remove.js";
-import { defaultPool, freeBlocks, hostSubnets, parseSubnet, type Subnet } from "./subnets.js";
+import { addressPool, formatSubnet, freeBlocks, hostSubnets, parseSubnet, type Subnet } from "./subnets.js";
 
 const maxTries = 8;
 
-export interface Networks {
-  readonly layout: ClusterLayout;
-  /** Name of the network that leads to the host, and of each node's. */
-  readonly front: string;
-  readonly ofNode: ReadonlyMap<NodeName, string>;
-}
-
-/** Creates the networks in the first free block of addresses. */
+/** Creates the networks in the first free block of addresses. Each is named after its node, or `front`. */
 export async function createNetworks(
   docker: Docker,
   identity: RunIdentity,
   nodes: readonly NodeName[],
-  { pool = defaultPool, signal }: { readonly pool?: string | undefined; readonly signal: AbortSignal },
-): Promise<Networks> {
-  const whole = parseSubnet(pool);
-  if (whole === null) throw new ClusterError(`invalid network "${pool}": use an IPv4 network such as ${defaultPool}`);
-  const blocks = freeBlocks(whole, await takenSubnets(docker), randomInt(2 ** 24), maxTries);
+  signal: AbortSignal,
+): Promise<ClusterLayout> {
+  const create = ({ subnet, gateway }: NetworkLayout, node?: NodeName) => {
+    const options = {
+      Name: nameOf(identity, node ?? "front"),
+      CheckDuplicate: true,
+      Driver: "bridge",
+      Internal: node !== undefined,
+      IPAM: { Driver: "default", Config: [{ Subnet: subnet, Gateway: gateway }] },
+      Labels: labelsOf(identity, "network", node),
+    };
+    const what = `create the network ${options.Name}`;
+    return ask(what, (abortSignal) => docker.createNetwork({ ...options, abortSignal }), { signal });
+  };
+  const blocks = freeBlocks(addressPool, await takenSubnets(docker), randomInt(2 ** 24), maxTries);
   let refusal = "all are taken";
   for (const block of blocks) {
     const layout = layOut(block, nodes);
     try {
-      return await createIn(docker, identity, layout, signal);
+      await allOrFirstError([create(layout.front), ...layout.nodes.map((node) => create(node, node.name))]);
+      return layout;
     } catch (error) {
       await removeCluster(docker, identity.cluster);
       // Another run or an unseen route has taken the block. The engine has no code for this.
@@ -39,6 +43,7 @@ export async function createNetworks(
       refusal = error.reason;
     }
   }
+  const pool = formatSubnet(addressPool);
   throw new ClusterError(`no addresses are free in ${pool}: ${refusal}`, "remove what dead runs left by `minos clean`");
 }
 
@@ -49,40 +54,4 @@ async function takenSubnets(docker: Docker): Promise<readonly Subnet[]> {
     .map(({ Subnet }) => (Subnet === undefined ? null : parseSubnet(Subnet)))
     .filter((subnet) => subnet !== null);
   return [...ofEngine, ...hostSubnets()];
-}
-
-async function createIn(
-  docker: Docker,
-  identity: RunIdentity,
-  layout: ClusterLayout,
-  signal: AbortSignal,
-): Promise<Networks> {
-  const create = async (
-    what: string,
-    { subnet, gateway }: NetworkLayout,
-    more: Partial<Docker.NetworkCreateOptions>,
-  ) => {
-    const Name = nameOf(identity, what);
-    const IPAM = { Driver: "default", Config: [{ Subnet: subnet, Gateway: gateway }] };
-    const options = {
-      Name,
-      CheckDuplicate: true,
-      Driver: "bridge",
-      IPAM,
-      Labels: labelsOf(identity, "network"),
-      ...more,
-    };
-    await ask(`create the network ${Name}`, (abortSignal) => docker.createNetwork({ ...options, abortSignal }), {
-      signal,
-    });
-    return Name;
-  };
-  const [front, ...names] = await allOrFirstError([
-    create("front", layout.front, {}),
-    ...layout.nodes.map((node) => {
-      const Labels = { ...labelsOf(identity, "network"), [label.node]: node.name };
-      return create(node.name, node, { Internal: true, Labels });
-    }),
-  ]);
-  return { layout, front, ofNode: new Map(layout.nodes.map((node, index) => [node.name, names[index] ?? ""])) };
 }

@@ -5,6 +5,7 @@ import type Docker from "dockerode";
 import {
   ClusterError,
   made,
+  type Cgroups,
   type ClusterEvent,
   type DamagedFile,
   type DiskFile,
@@ -23,7 +24,7 @@ import type { ContainerLimits } from "./limits.js";
 import { ContainerLog } from "./log.js";
 import { diskFiles, NodeDisk } from "./node-disk.js";
 import { NodeLimits } from "./node-limits.js";
-import { cpuTimeOfTree, isFrozen, readCgroups, throttledTime, type Cgroups } from "./process.js";
+import { cpuTimeOfTree, isFrozen, readCgroups, throttledTime } from "./process.js";
 import { continueProcesses, stopProcesses } from "./signals.js";
 import { NamespaceTools } from "./tools.js";
 

@@ -4,17 +4,16 @@ import type { Launch, NodeClock, NodeName } from "../cluster/index.js";
 import { commandOf, containerCommand } from "./companions.js";
 import type { EngineFacts } from "./engine.js";
 import { containerUser, dataDirectory } from "./host-files.js";
-import { label, labelsOf, nameOf, type RunIdentity } from "./labels.js";
-import { nodeLayout } from "./layout.js";
+import { labelsOf, nameOf, type RunIdentity } from "./labels.js";
+import { nodeLayout, type ClusterLayout } from "./layout.js";
 import { hostConfig, type ContainerLimits } from "./limits.js";
-import type { Networks } from "./networks.js";
 
 export interface NodePlan {
   readonly node: NodeName;
   readonly launch: Launch;
   readonly stopSignal: string;
   readonly identity: RunIdentity;
-  readonly networks: Networks;
+  readonly layout: ClusterLayout;
   readonly limits: ContainerLimits;
   readonly engine: EngineFacts;
   /** Null: the machine's clock. */
@@ -28,12 +27,11 @@ export const clockInside = { library: "/clock/lib/libfaketime.so", directory: "/
 
 /** What the engine is asked to create for a node. */
 export function containerOptions(plan: NodePlan, image: string): Docker.ContainerCreateOptions {
-  const { node, launch, stopSignal, identity, networks, limits, engine, clock, disk } = plan;
+  const { node, launch, stopSignal, identity, layout, limits, engine, clock, disk } = plan;
   const { program, environment } = launch;
-  const { nodeAddress, proxyAddress } = nodeLayout(networks.layout, node);
-  const names = networks.layout.nodes.map(({ name }) => name);
-  const network = networks.ofNode.get(node);
-  if (network === undefined) throw new Error(`${node} has no network`);
+  const { nodeAddress, proxyAddress } = nodeLayout(layout, node);
+  const names = layout.nodes.map(({ name }) => name);
+  const network = nameOf(identity, node);
   const command = commandOf(program);
   return {
     name: nameOf(identity, node),
@@ -44,7 +42,7 @@ export function containerOptions(plan: NodePlan, image: string): Docker.Containe
     ...(program.kind === "image" ? {} : { User: `${containerUser}:${containerUser}`, WorkingDir: dataDirectory }),
     Cmd: [...containerCommand(launch)],
     Env: Object.entries({ ...environment, ...clock?.environment }).map(([name, value]) => `${name}=${value}`),
-    Labels: { ...labelsOf(identity, "node"), [label.node]: node },
+    Labels: labelsOf(identity, "node", node),
     StopSignal: stopSignal,
     HostConfig: {
       ...hostConfig(limits, engine),

@@ -1,5 +1,4 @@
 // The options of a Docker cluster, and what it cannot do.
-import type Docker from "dockerode";
 import {
   kernelCountsOnly,
   mixesTraffic,
@@ -8,37 +7,29 @@ import {
   type Refusals,
   type RealClusterOptions,
 } from "../cluster/index.js";
-import type { ToxiproxyChoice } from "./images.js";
+import type { DockerOptions } from "./backend.js";
 import { whyNoSlowDisks } from "./slow-disk.js";
 import type { ContainerLimits } from "./limits.js";
 
-export interface DockerClusterOptions extends RealClusterOptions {
-  /** Default: what DOCKER_HOST says, else the local socket. */
-  readonly engine?: Docker;
-  /** An image with `node` on its PATH, for Node.js systems. Default: the local Node.js. */
-  readonly baseImage?: string;
-  /**
-   * Default: the official image, else this machine's `toxiproxy-server`, else the built-in proxy.
-   */
-  readonly toxiproxy?: ToxiproxyChoice;
+export interface DockerClusterOptions extends RealClusterOptions, DockerOptions {
+  /** Whether the built-in proxy carries the links. Default: if the system needs it. */
+  readonly builtinProxy?: boolean;
   readonly nodeLimits?: Partial<ContainerLimits>;
   /** Why disks cannot be slowed, or null if they can. Default: detected on this machine. */
   readonly noSlowDisks?: string | null;
-  /** IPv4 network from which a run takes a /24. Default 10.208.0.0/12. */
-  readonly addressPool?: string;
 }
 
 /** Only the built-in proxy can redial, or count the bytes of links whose port serves clients too. */
-export function proxyChoiceOf({ system, toxiproxy = { kind: "auto" } }: DockerClusterOptions): ToxiproxyChoice {
-  const needsBuiltin = mixesTraffic(system.ports) || system.timing.redialMs !== undefined;
-  return toxiproxy.kind === "auto" && needsBuiltin ? { kind: "builtin" } : toxiproxy;
+export function usesBuiltinProxy({ system, toxiproxy = null, builtinProxy }: DockerClusterOptions): boolean {
+  const isNeeded = mixesTraffic(system.ports) || system.timing.redialMs !== undefined;
+  return builtinProxy ?? (toxiproxy === null && isNeeded);
 }
 
 export function refusalsOf(options: DockerClusterOptions): Refusals {
-  const { baseImage, noSlowDisks = whyNoSlowDisks(), noPowerCuts = whyNoKeeper() } = options;
+  const { baseImage = null, noSlowDisks = whyNoSlowDisks(), noPowerCuts = whyNoKeeper() } = options;
   return {
-    ...realRefusals(options, proxyChoiceOf(options).kind === "builtin"),
-    ...(baseImage === undefined
+    ...realRefusals(options, usesBuiltinProxy(options)),
+    ...(baseImage === null
       ? {}
       : { clock: "this machine's libfaketime fits only images that are made of this machine's own programs" }),
     "count-lost-bytes": kernelCountsOnly,

@@ -2,7 +2,7 @@
 // only when what it dropped and what arrived are all that was sent. The numbers are given by hand;
 // packet-probe.docker.nightly.test.ts has real ones.
 import { expect, test } from "vitest";
-import { judgePackets, parseReading } from "./packet-probe.js";
+import { judgePackets } from "./packet-probe.js";
 
 const good = { ruleRefused: null, sent: 200, received: 90, dropped: 110 };
 
@@ -24,9 +24,4 @@ test.each([
 test("a refusal quotes the kernel on one line", () => {
   const refused = judgePackets({ ...good, ruleRefused: "RULE_APPEND failed\n(No such file)" });
   expect(refused).toMatchObject({ reason: expect.stringMatching(/: RULE_APPEND failed \(No such file\)$/) });
-});
-
-test("the answer is found amid the frames of the engine's log, and a log without one is an error that quotes it", () => {
-  expect(parseReading(`\u0001\u0000\u0000w${JSON.stringify(good)}\n`, 0)).toEqual(good);
-  expect(() => parseReading("node: not found", 127)).toThrow("ended with code 127: node: not found");
 });

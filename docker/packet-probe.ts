@@ -4,12 +4,13 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type Docker from "dockerode";
 import { findProgram, ClusterError } from "../cluster/index.js";
-import { ask, connectEngine, messageOf, readEngine, type EngineFacts } from "./engine.js";
+import { connectEngine, messageOf, readEngine, type EngineFacts } from "./engine.js";
 import { startHelper } from "./helper-container.js";
 import { Images, unlessImageGone } from "./images.js";
 import { imageLabelsOf, newIdentity, type RunIdentity } from "./labels.js";
 import type { Finding } from "./probe.js";
 import { removeCluster } from "./remove.js";
+import { runInside } from "./run-inside.js";
 
 /**
  * The target that loses packets silently: a queue without a reader.
@@ -93,21 +94,10 @@ async function measure(docker: Docker, engine: EngineFacts, identity: RunIdentit
   const images = new Images(docker, engine, imageLabelsOf(identity), null, AbortSignal.timeout(answerMs));
   const container = await unlessImageGone(async () => {
     const image = await images.fromHost("packets", files);
-    const options = { role: "packets", image, network: "none", memoryMb: 512, changesNetwork: true, program } as const;
+    const options = { role: "packets", image, network: "none", memoryMb: 512, changesNetwork: true } as const;
     return startHelper({ docker, engine, identity }, options);
   });
-  const limit = { timeoutMs: answerMs };
-  const ended = await ask("wait for its end", (abortSignal) => container.wait({ abortSignal }), limit);
-  const log = await ask("read what it found", () => container.logs({ stdout: true, stderr: true }));
-  return parseReading(log.toString("utf8"), ended.StatusCode);
-}
-
-/** Finds the reading among the frames of the engine's log. */
-export function parseReading(log: string, exitCode: number): PacketReading {
-  const found = /\{"ruleRefused".*\}/.exec(log)?.[0];
-  if (found === undefined)
-    throw new ClusterError(`the container that tries packet rules ended with code ${exitCode}: ${oneLine(log)}`);
-  return JSON.parse(found) as PacketReading;
+  return JSON.parse(await runInside(docker, container, [program], "try a packet rule")) as PacketReading;
 }
 
 /** This machine's packet filter, which is never run outside a container. */

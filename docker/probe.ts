@@ -3,7 +3,7 @@ import type Docker from "dockerode";
 import { findProgram, ClusterError, nodeNames } from "../cluster/index.js";
 import { ask, connectEngine, EngineError, messageOf, readEngine } from "./engine.js";
 import { officialToxiproxy } from "./images.js";
-import { newIdentity } from "./labels.js";
+import { nameOf, newIdentity } from "./labels.js";
 import { createNetworks } from "./networks.js";
 import { removeCluster } from "./remove.js";
 
@@ -28,7 +28,7 @@ export interface DockerProbe {
 const works = (detail: string): Finding => ({ works: true, detail });
 const fails = (reason: string): Finding => ({ works: false, reason });
 
-export async function probeDocker(engine?: Docker): Promise<DockerProbe> {
+export async function probeDocker(): Promise<DockerProbe> {
   const untried = fails("not tried: no engine answers");
   const [binary, ss] = [findProgram("toxiproxy-server"), findProgram("ss")];
   const ofMachine = {
@@ -36,7 +36,7 @@ export async function probeDocker(engine?: Docker): Promise<DockerProbe> {
     socketCounters: ss === null ? fails("there is no ss on this machine (package iproute2)") : works(ss),
   };
   try {
-    const docker = engine ?? connectEngine();
+    const docker = connectEngine();
     const facts = await readEngine(docker);
     const missing = [
       ...(facts.memoryLimit ? [] : ["memory"]),
@@ -70,11 +70,10 @@ export async function probeDocker(engine?: Docker): Promise<DockerProbe> {
 async function probeNetworks(docker: Docker): Promise<Finding> {
   const identity = newIdentity("doctor");
   try {
-    const { ofNode } = await createNetworks(docker, identity, nodeNames(1), { signal: new AbortController().signal });
-    for (const name of ofNode.values()) {
-      const { Internal } = await ask(`inspect ${name}`, () => docker.getNetwork(name).inspect());
-      if (!Internal) return fails("the engine made an open network instead of an internal one");
-    }
+    await createNetworks(docker, identity, nodeNames(1), new AbortController().signal);
+    const name = nameOf(identity, "n1");
+    const { Internal } = await ask(`inspect ${name}`, () => docker.getNetwork(name).inspect());
+    if (!Internal) return fails("the engine made an open network instead of an internal one");
     return works("made one and removed it");
   } catch (error) {
     return fails(messageOf(error));

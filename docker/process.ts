@@ -1,27 +1,15 @@
 // Reads a container's processes from the host's kernel. The answers are null if the host cannot see
 // them, as with an engine in a virtual machine. Reads take microseconds and are synchronous.
-import { namesIn, readProcess, readText } from "../cluster/index.js";
+import { namesIn, parseCgroups, parseThrottling, readProcess, readText, type Cgroups } from "../cluster/index.js";
 
 const root = "/sys/fs/cgroup";
 const maxProcesses = 1_000;
-
-/** Paths of control groups by controller; "" for version 2. */
-export type Cgroups = ReadonlyMap<string, string>;
 
 /** The control groups of a process; null if it does not belong to this container. */
 export function readCgroups(pid: number, containerId: string): Cgroups | null {
   const text = readText(`/proc/${pid}/cgroup`);
   // If the engine runs on another kernel, this pid is an unrelated process.
   return text === null || !text.includes(containerId) ? null : parseCgroups(text);
-}
-
-export function parseCgroups(text: string): Cgroups {
-  const paths = new Map<string, string>();
-  for (const line of text.trim().split("\n")) {
-    const match = /^\d+:([^:]*):(.*)$/.exec(line);
-    for (const controller of match?.[1]?.split(",") ?? []) paths.set(controller, match?.[2] ?? "");
-  }
-  return paths;
 }
 
 /** The possible folders of a control group, in versions 1 and 2. */
@@ -48,9 +36,8 @@ export function isFrozen(cgroups: Cgroups): boolean | null {
 /** How long the CPU quota has throttled the container, in ms. */
 export function throttledTime(cgroups: Cgroups): number | null {
   for (const folder of foldersOf(cgroups, "cpu")) {
-    // Version 1 counts nanoseconds, version 2 microseconds.
-    const [, unit, count] = /^throttled_(time|usec) (\d+)$/m.exec(readText(`${folder}/cpu.stat`) ?? "") ?? [];
-    if (count !== undefined) return Number(count) / (unit === "time" ? 1e6 : 1e3);
+    const throttling = parseThrottling(readText(`${folder}/cpu.stat`) ?? "");
+    if (throttling !== null) return throttling.ms;
   }
   return null;
 }

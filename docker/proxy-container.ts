@@ -8,10 +8,9 @@ import { startHelper, type RunInEngine } from "./helper-container.js";
 import { containerUser } from "./host-files.js";
 import type { ToxiproxyImage } from "./images.js";
 import { labelsOf, nameOf } from "./labels.js";
-import { apiPort, type NodeLayout } from "./layout.js";
+import { apiPort, type ClusterLayout, type NodeLayout } from "./layout.js";
 import { hostConfig, proxyLimits } from "./limits.js";
 import { ContainerLog } from "./log.js";
-import type { Networks } from "./networks.js";
 import { NamespaceTools } from "./tools.js";
 
 const apiPollMs = 20;
@@ -23,7 +22,7 @@ const loopback = "127.0.0.1";
 export interface ProxyContainerOptions extends RunInEngine {
   /** Image with Node.js and `ss`, for the sidecar. */
   readonly toolsImage: () => Promise<string>;
-  readonly networks: Networks;
+  readonly layout: ClusterLayout;
   readonly directory: string;
   readonly trouble: (detail: string) => void;
 }
@@ -41,8 +40,9 @@ export class ProxyContainer {
 
   /** Creates the container and joins the networks, but does not start it. */
   async create(image: ToxiproxyImage): Promise<void> {
-    const { docker, engine, identity, networks } = this.options;
-    const { front, nodes } = networks.layout;
+    const { docker, engine, identity, layout } = this.options;
+    const { front, nodes } = layout;
+    const network = nameOf(identity, "front");
     const published = [apiPort, ...nodes.flatMap((node) => [node.clientPort, node.adminPort])];
     const container = await ask("create Toxiproxy's container", (abortSignal) =>
       docker.createContainer({
@@ -55,13 +55,13 @@ export class ProxyContainer {
         ExposedPorts: Object.fromEntries(published.map((port) => [`${port}/tcp`, {}])),
         HostConfig: {
           ...hostConfig(proxyLimits, engine),
-          NetworkMode: networks.front,
+          NetworkMode: network,
           PortBindings: Object.fromEntries(
             published.map((port) => [`${port}/tcp`, [{ HostIp: loopback, HostPort: "" }]]),
           ),
         },
         NetworkingConfig: {
-          EndpointsConfig: { [networks.front]: { IPAMConfig: { IPv4Address: front.proxyAddress } } },
+          EndpointsConfig: { [network]: { IPAMConfig: { IPv4Address: front.proxyAddress } } },
         },
         abortSignal,
       }),
@@ -73,9 +73,8 @@ export class ProxyContainer {
   }
 
   async #join(container: Docker.Container, node: NodeLayout, nodes: readonly NodeLayout[]): Promise<void> {
-    const { docker, networks } = this.options;
-    const network = networks.ofNode.get(node.name);
-    if (network === undefined) throw new Error(`${node.name} has no network`);
+    const { docker, identity } = this.options;
+    const network = nameOf(identity, node.name);
     const others = nodes.filter((other) => other.name !== node.name).map((other) => other.name);
     await ask(`connect Toxiproxy to ${network}`, () =>
       docker.getNetwork(network).connect({

@@ -2,7 +2,8 @@
 // pause. This works only if the local kernel runs them and this user may signal them.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { foldersOf, isFrozen, numbersIn, type Cgroups } from "./process.js";
+import type { Cgroups } from "../cluster/index.js";
+import { foldersOf, isFrozen, numbersIn } from "./process.js";
 
 /** The limit of nested control groups to search. */
 const groupsMax = 1_000;

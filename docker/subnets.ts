@@ -9,8 +9,8 @@ export interface Subnet {
   readonly prefix: number;
 }
 
-/** Rarely used by others; 4096 blocks. */
-export const defaultPool = "10.208.0.0/12";
+/** 10.208.0.0/12 is rarely used by others. It has 4096 blocks. */
+export const addressPool: Subnet = { base: (10 * 256 + 208) * 256 * 256, prefix: 12 };
 const blockPrefix = 24;
 const subnetPrefix = 29;
 /** Subnets in a block: one for each node and one for the way to the host. */

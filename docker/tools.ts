@@ -90,20 +90,12 @@ export class NamespaceTools {
   async #call(request: Request): Promise<Answer> {
     clearTimeout(this.#idle);
     this.#idle = setTimeout(() => this.close(), this.idleMs).unref();
-    // The program ends when its container restarts.
-    const before = await this.#session?.catch(() => null);
-    if (before?.ended === true) this.#session = null;
+    // The program ends when its container restarts, and its start may have failed.
+    const known = this.#session;
+    const isUsable = (await known?.catch(() => null))?.ended === false;
+    if (!isUsable && this.#session === known) this.#session = null;
     this.#session ??= Session.open(this.docker, this.container);
-    const opening = this.#session;
-    try {
-      const session = await opening;
-      return await session.call(request);
-    } catch (error) {
-      // An error answer does not mean that the program has ended.
-      const session = await opening.catch(() => null);
-      if (session?.ended !== false && this.#session === opening) this.#session = null;
-      throw error;
-    }
+    return (await this.#session).call(request);
   }
 }
 

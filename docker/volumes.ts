@@ -2,7 +2,7 @@
 import type { NodeName } from "../cluster/index.js";
 import { ask } from "./engine.js";
 import type { RunInEngine } from "./helper-container.js";
-import { label, labelsOf, nameOf, type RunIdentity } from "./labels.js";
+import { labelsOf, nameOf, type RunIdentity } from "./labels.js";
 
 /** `cluster/disk-keeper.ts` recognises mounts by this name. */
 export const volumeOf = (identity: RunIdentity, node: NodeName): string => nameOf(identity, `${node}-disk`);
@@ -18,7 +18,7 @@ export async function createVolume(
       Name: volumeOf(identity, node),
       Driver: "local",
       DriverOpts: mount,
-      Labels: { ...labelsOf(identity, "disks"), [label.node]: node },
+      Labels: labelsOf(identity, "disks", node),
       abortSignal,
     }),
   );

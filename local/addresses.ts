@@ -12,7 +12,7 @@ import { leasePorts } from "./ports.js";
 import type { SharedAddress } from "./switchboard.js";
 
 export interface PortPlan extends Addresses {
-  proxy(role: ProxyRole<NodeName>): Address;
+  readonly proxy: (role: ProxyRole<NodeName>) => Address;
   /** Empty unless the system's nodes share their addresses. */
   readonly shared: readonly SharedAddress[];
   readonly proxyApi: number;

@@ -12,10 +12,9 @@ export interface LocalOptions {
  * nothing but Node.js.
  */
 export function local({ toxiproxy = null }: LocalOptions = {}): Backend {
-  const proxy = toxiproxy === null ? "builtin" : { toxiproxyServer: toxiproxy };
   return {
     name: "local",
-    create: async (options) => (await import("./cluster.js")).createLocalCluster({ ...options, proxy }),
+    create: async (options) => (await import("./cluster.js")).createLocalCluster({ ...options, toxiproxy }),
     demandMachine(size) {
       demandUnix("local");
       refuseTooFewFiles(size);

@@ -23,7 +23,7 @@ describe.each(Object.entries(systems).slice(0, isNightly ? undefined : 1))("with
 if (isNightly && hasToxiproxyServer())
   clusterConformance(
     "local behind toxiproxy-server",
-    (options) => createLocalCluster({ ...options, proxy: { toxiproxyServer: "PATH" } }),
+    (options) => createLocalCluster({ ...options, toxiproxy: "PATH" }),
     { leftovers },
   );
 else if (isNightly) describe("local behind toxiproxy-server", () => test.skip("there is no toxiproxy-server on PATH"));

@@ -22,7 +22,6 @@ import {
   LinkMesh,
   runSsLocally,
   startProxyServer,
-  type ProxyRole,
   type RunningProxyServer,
 } from "../toxiproxy/index.js";
 import { refusalsOf, type LocalClusterOptions } from "./options.js";
@@ -43,7 +42,6 @@ export function createLocalCluster(options: LocalClusterOptions): Cluster {
 
 class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
   readonly processes = { ...this.realProcesses, isCheapToObserve: true };
-  readonly #killAtExit = (): void => this.#killNow();
   readonly #os: OperatingSystem;
   readonly #callers: Callers;
   readonly #switchboard = new Switchboard({
@@ -66,7 +64,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
   protected async launch(signal: AbortSignal): Promise<BootReport["details"]> {
     if (process.platform !== "linux" && process.platform !== "darwin")
       throw new ClusterError("the local cluster needs Linux or macOS", "use --on simulation");
-    if (process.platform !== "linux" && typeof this.options.proxy === "object")
+    if (process.platform !== "linux" && typeof this.options.toxiproxy === "string")
       throw new ClusterError("only Linux can count the bytes of a real Toxiproxy", "use the built-in proxy");
     await this.#prepare();
     const server = await this.#startProxies();
@@ -104,7 +102,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
     const proxyServer = this.#proxyServer;
     this.#proxyServer = null;
     await proxyServer?.stop();
-    await this.proxies?.remove();
+    await this.proxies?.close();
     await Promise.all([...this.realNodes.values()].map(({ dataDirectory }) => dropKept(dataDirectory)));
     await this.closeLoopDisks();
     const table = await this.#os.processes();
@@ -162,15 +160,8 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
   async #startProxies(): Promise<RunningProxyServer> {
     const ports = made(this.#ports, "ports");
     const registration = made(this.#registration, "a record");
-    const { system, proxy = "builtin" } = this.options;
-    const choice =
-      proxy === "builtin"
-        ? ({ kind: "builtin" } as const)
-        : proxy.toxiproxyServer === "PATH"
-          ? ({ kind: "external" } as const)
-          : ({ kind: "external", path: proxy.toxiproxyServer } as const);
-    const server = await startProxyServer(choice, {
-      host: "127.0.0.1",
+    const { system, toxiproxy = null } = this.options;
+    const server = await startProxyServer(toxiproxy === "PATH" ? "toxiproxy-server" : toxiproxy, {
       port: ports.proxyApi,
       environment: registration.environment(),
       onDeath: (detail) => this.emit({ type: "proxy-died", detail }),
@@ -179,8 +170,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
     const facts = (await this.#os.processes([server.pid])).factsOf(server.pid);
     if (facts === null) throw new ClusterError("the proxy server was gone before it could be recorded");
     registration.add("proxy server", facts);
-    const listen = (role: ProxyRole<NodeName>): Address => ports.proxy(role);
-    const counters = server.kind === "builtin" ? builtinCounters(server.api) : kernelCounters({ runSs: runSsLocally });
+    const counters = toxiproxy === null ? builtinCounters(server.api) : kernelCounters(runSsLocally);
     const nodes = this.nodes.map((name) => ({
       name,
       client: ports.listen(name, system.ports.client),
@@ -190,14 +180,14 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
       api: server.api,
       nodes,
       counters,
-      listen,
+      listen: ports.proxy,
       redialMs: system.timing.redialMs,
     });
     return server;
   }
 
   /** Kills all children synchronously, for the exit handler. */
-  #killNow(): void {
+  readonly #killAtExit = (): void => {
     for (const child of this.#registration?.survivors(this.#os.processesSync()) ?? []) sendSignal(child, "SIGKILL");
-  }
+  };
 }

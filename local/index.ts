@@ -5,5 +5,6 @@ export { abandonedRuns, cleanLocal } from "./clean.js";
 export { removeDeadDrafts } from "./drafts.js";
 export { createLocalCluster } from "./cluster.js";
 export { withDescendants } from "./marks.js";
+export { leasePorts } from "./ports.js";
 export { RunRegistration } from "./registry.js";
-export type { LocalClusterOptions, LocalProxyChoice } from "./options.js";
+export type { LocalClusterOptions } from "./options.js";

@@ -6,23 +6,20 @@ import {
   type OperatingSystem,
   type RealClusterOptions,
 } from "../cluster/index.js";
+import type { LocalOptions } from "./backend.js";
 import { whyNoPowerCuts } from "./private-disk.js";
 
-/** Which proxy stands between the nodes. `"PATH"`: the `toxiproxy-server` found there. */
-export type LocalProxyChoice = "builtin" | { readonly toxiproxyServer: string };
-
-export interface LocalClusterOptions extends RealClusterOptions {
-  readonly proxy?: LocalProxyChoice;
+export interface LocalClusterOptions extends RealClusterOptions, LocalOptions {
   /** Default: /proc on Linux, and ps and lsof elsewhere. */
   readonly os?: OperatingSystem;
 }
 
 export function refusalsOf(options: LocalClusterOptions): Refusals {
-  const { proxy = "builtin", noPowerCuts = whyNoPowerCuts() } = options;
+  const { toxiproxy = null, noPowerCuts = whyNoPowerCuts() } = options;
   const withoutGroup = (what: string) => `a process on loopback has no control group of its own, so ${what}`;
   return {
-    ...realRefusals(options, proxy === "builtin"),
-    "count-lost-bytes": proxy === "builtin" ? null : kernelCountsOnly,
+    ...realRefusals(options, toxiproxy === null),
+    "count-lost-bytes": toxiproxy === null ? null : kernelCountsOnly,
     "packet-loss": "processes on loopback share one network with the whole machine",
     "memory-limit": withoutGroup("its memory cannot be limited"),
     "cpu-quota": withoutGroup("its CPU time cannot be limited"),

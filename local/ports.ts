@@ -12,7 +12,7 @@ import { claimPortBlock, releasePortBlock } from "./registry.js";
 const blockSize = 64;
 /** Fewer blocks than this outside of the ephemeral range are not worth the trouble. */
 const minBlocks = 32;
-/** Lower ports are for proxy servers that run without a cluster. */
+/** Many servers have their usual port below this. */
 const lowestPort = 12_288;
 const highestPort = 65_535;
 

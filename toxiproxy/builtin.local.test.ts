@@ -3,7 +3,8 @@
 import { describe } from "vitest";
 import { builtinCounters } from "./counters-builtin.js";
 import { ProxyServer } from "./server/api.js";
-import { startProxyServer, type RunningProxyServer } from "./start.js";
+import type { RunningProxyServer } from "./start.js";
+import { startServer } from "./testing/leased.js";
 import { apiCases } from "./testing/api.case.js";
 import { busyMeshCases } from "./testing/busy-mesh.case.js";
 import { clientCases } from "./testing/client.case.js";
@@ -16,7 +17,7 @@ async function start(): Promise<RunningProxyServer> {
   const server = new ProxyServer({ counters: true });
   const { host, port } = await server.listen();
   const api = `http://${host}:${port}`;
-  return { kind: "builtin", description: "built-in", api, pid: process.pid, stop: () => server.close() };
+  return { description: "built-in", api, pid: process.pid, stop: () => server.close() };
 }
 
 describe("built-in proxy server", () => {
@@ -26,7 +27,7 @@ describe("built-in proxy server", () => {
   meshCases(start, (server) => builtinCounters(server.api));
   if (isNightly)
     busyMeshCases(
-      () => startProxyServer({ kind: "builtin" }),
+      () => startServer(null),
       (server) => builtinCounters(server.api),
     );
 });

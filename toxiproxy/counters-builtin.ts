@@ -7,7 +7,7 @@ const readTimeoutMs = 3000;
 
 /** Reads `GET /minos/counters` of the built-in server at `api`. Exact. */
 export function builtinCounters(api: string): CounterSource {
-  const url = `${api.replace(/\/+$/, "")}/minos/counters`;
+  const url = `${api}/minos/counters`;
   return {
     sampleEveryMs: null,
     async sample<Node extends string>(view: MeshView<Node>): Promise<readonly LinkCounters<Node>[]> {

@@ -13,23 +13,17 @@ export interface SsReading {
   readonly read: ReadTime;
 }
 
-export interface KernelCountersOptions {
-  /** Runs `ss -tineHO` in Toxiproxy's network namespace. See `runSsLocally`. */
-  readonly runSs: () => Promise<SsReading>;
-  /** Pairing needs samples while connections live. Default 200. */
-  readonly sampleEveryMs?: number;
-}
-
 /**
  * Counts bytes by sampling sockets. A closed socket keeps the counts of its last sample.
  * Only links to the same node may share an upstream address, so clients need their own port.
+ * `runSs` runs `ss -tineHO` in Toxiproxy's network namespace. Pairing needs samples while connections live.
  */
-export function kernelCounters(options: KernelCountersOptions): CounterSource {
+export function kernelCounters(runSs: () => Promise<SsReading>, sampleEveryMs = 200): CounterSource {
   const ledger = new Ledger();
   return {
-    sampleEveryMs: options.sampleEveryMs ?? 200,
+    sampleEveryMs,
     async sample<Node extends string>(view: MeshView<Node>): Promise<readonly LinkCounters<Node>[]> {
-      const { output, read } = await options.runSs();
+      const { output, read } = await runSs();
       ledger.enter(view, sortSides(view, parseSs(output)));
       return ledger.counters(view).map((counters) => ({ ...counters, read }));
     },

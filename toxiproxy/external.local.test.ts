@@ -4,8 +4,7 @@ import { spawnSync } from "node:child_process";
 import { describe, expect, test } from "vitest";
 import { isNightly } from "../test/testing/cases.js";
 import { kernelCounters, runSsLocally } from "./counters-kernel.js";
-import { LinkMesh } from "./mesh.js";
-import { startProxyServer } from "./start.js";
+import { createMesh, startServer } from "./testing/leased.js";
 import { apiCases } from "./testing/api.case.js";
 import { busyMeshCases } from "./testing/busy-mesh.case.js";
 import { clientCases } from "./testing/client.case.js";
@@ -15,8 +14,8 @@ import { Peer, pause, until, type Wire } from "./testing/wires.js";
 
 const missing = spawnSync("toxiproxy-server", ["-version"]).error !== undefined;
 const required = process.env["MINOS_REQUIRE_DOCKER"] === "1";
-const counters = () => kernelCounters({ runSs: runSsLocally, sampleEveryMs: 50 });
-const start = () => startProxyServer({ kind: "external" });
+const counters = () => kernelCounters(runSsLocally, 50);
+const start = () => startServer("toxiproxy-server");
 
 if (missing && !required) console.warn("SKIPPED: toxiproxy/external.local.test.ts needs a toxiproxy-server on PATH");
 
@@ -59,7 +58,7 @@ describe.skipIf(missing && !required)("real Toxiproxy", () => {
         peerPorts: [peers[name].address],
         client: clients.address,
       }));
-      const mesh = await LinkMesh.create({ api: server.api, nodes, counters: counters() });
+      const mesh = await createMesh({ api: server.api, nodes, counters: counters() });
       const link = { from: "n1", to: "n2" } as const;
       const stuck = await peers.n2.wire(mesh.linkAddress(link));
       stuck.far.socket.pause();
@@ -86,7 +85,7 @@ describe.skipIf(missing && !required)("real Toxiproxy", () => {
       expect(fresh.far.text).toBe("");
       expect(await mesh.heal([link])).toEqual({ recreated: [] });
       await fresh.far.receives("late");
-      await mesh.remove();
+      await mesh.close();
       fresh.near.socket.destroy();
       for (const peer of [...Object.values(peers), clients]) peer.close();
       await server.stop();

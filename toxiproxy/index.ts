@@ -7,6 +7,5 @@ export { bundleProxyServer } from "./build.js";
 export { builtinCounters } from "./counters-builtin.js";
 export { kernelCounters, runSsLocally, type SsReading } from "./counters-kernel.js";
 export { LinkMesh } from "./mesh.js";
-export { startProxyServer } from "./start.js";
-export type { ProxyServerChoice, RunningProxyServer } from "./start.js";
+export { startProxyServer, type RunningProxyServer } from "./start.js";
 export type * from "./types.js";

@@ -8,7 +8,7 @@ import { parseArgs } from "node:util";
 import { messageOf } from "./message-of.js";
 import { ProxyServer } from "./server/api.js";
 
-function readFlags(): { host: string; port: number; counters: boolean; exitWithParent: boolean } {
+async function main(): Promise<void> {
   const { values } = parseArgs({
     options: {
       host: { type: "string", default: "127.0.0.1" },
@@ -17,14 +17,9 @@ function readFlags(): { host: string; port: number; counters: boolean; exitWithP
       "exit-with-parent": { type: "boolean", default: false },
     },
   });
-  const port = Number(values.port);
-  if (!Number.isInteger(port) || port < 0 || port > 65535) throw new Error(`--port ${values.port} is not a port`);
-  return { host: values.host, port, counters: values.counters, exitWithParent: values["exit-with-parent"] };
-}
-
-async function main(): Promise<void> {
-  const flags = readFlags();
-  const server = new ProxyServer({ host: flags.host, port: flags.port, counters: flags.counters });
+  const wanted = Number(values.port);
+  if (!Number.isInteger(wanted) || wanted < 0 || wanted > 65535) throw new Error(`--port ${values.port} is not a port`);
+  const server = new ProxyServer({ host: values.host, port: wanted, counters: values.counters });
   const { port } = await server.listen();
   let stopping = false;
   const stop = (): void => {
@@ -36,7 +31,7 @@ async function main(): Promise<void> {
   };
   process.on("SIGTERM", stop);
   process.on("SIGINT", stop);
-  if (flags.exitWithParent) {
+  if (values["exit-with-parent"]) {
     process.stdin.on("error", stop);
     process.stdin.on("close", stop);
     process.stdin.resume();

@@ -1,16 +1,15 @@
 // One proxy for each ordered pair of nodes and peer port, and one for each node's clients.
 import { once } from "node:events";
 import { connect } from "node:net";
+import { oneAtATime, type Recreated } from "../cluster/index.js";
 import type { CounterSource, MeshView } from "./counter-source.js";
 import { desiredProxy, untouched } from "./desired.js";
 import type { LinkState } from "./desired.js";
 import { messageOf } from "./message-of.js";
-import { drawPort } from "./ports.js";
 import { ProxyServerError, RemoteProxy, RemoteServer } from "./remote.js";
 import type {
   Address,
   CutMode,
-  HealReport,
   Link,
   LinkCounters,
   LinkShape,
@@ -25,14 +24,10 @@ export interface LinkMeshOptions<Node extends string = string> {
   readonly api: string;
   readonly nodes: readonly MeshNode<Node>[];
   readonly counters: CounterSource;
-  /**
-   * Where a proxy shall listen; port 0 lets the server draw one. Default: free ports of 127.0.0.1.
-   */
-  readonly listen?: (role: ProxyRole<Node>) => Address;
+  /** Where a proxy shall listen. The port must stay reserved while its proxy is disabled. */
+  readonly listen: (role: ProxyRole<Node>) => Address;
   /** Tries a connection, for example inside a container. Default: from this process. */
   readonly attempt?: (link: Link<Node>, listen: Address) => Promise<"accepted" | "refused">;
-  /** The time limit of each API call. Default 3000. */
-  readonly callTimeoutMs?: number;
   /** How long a link of the built-in proxy waits for a port that refuses. Default 0. */
   readonly redialMs?: number | undefined;
 }
@@ -57,8 +52,8 @@ export class LinkMesh<Node extends string = string> {
   private readonly byName = new Map<string, Member<Node>>();
   /** The proxies that are being changed. They do not count as untouched. */
   private readonly changing = new Set<string>();
-  private changes: Promise<unknown> = Promise.resolve();
-  private samples: Promise<unknown> = Promise.resolve();
+  private readonly changes = oneAtATime();
+  private readonly samples = oneAtATime();
   private readonly sampler: NodeJS.Timeout | null;
   private readonly view: MeshView<Node>;
 
@@ -76,26 +71,16 @@ export class LinkMesh<Node extends string = string> {
     this.sampler = this.startSampling();
   }
 
-  /** Creates every proxy; on failure removes what it made and rejects. */
+  /** Creates every proxy. They end with the server, also if this rejects. */
   static async create<Node extends string>(options: LinkMeshOptions<Node>): Promise<LinkMesh<Node>> {
-    const server = new RemoteServer(options.api, options.callTimeoutMs ?? 3000);
-    const planned = planProxies(options.nodes);
-    const made: Member<Node>[] = [];
-    const taken = new Set<number>();
-    try {
-      await eachAtOnce(planned, async ({ name, role, upstream }) => {
-        const redialMs = role.kind === "link" ? options.redialMs : 0;
-        const create = (listen: Address) => RemoteProxy.create(server, name, listen, upstream, redialMs);
-        const remote = await createProxy(create, options.listen?.(role) ?? null, taken);
-        made.push({ proxy: { name, role, upstream, listen: remote.listen }, remote });
-      });
-    } catch (error) {
-      await eachAtOnce(made, ({ remote }) => remote.remove().catch(() => undefined));
-      throw error;
-    }
-    const order = new Map(planned.map(({ name }, index) => [name, index]));
-    made.sort((one, other) => (order.get(one.proxy.name) ?? 0) - (order.get(other.proxy.name) ?? 0));
-    return new LinkMesh(server, options, made);
+    const server = new RemoteServer(options.api);
+    const members: Member<Node>[] = [];
+    await eachAtOnce([...planProxies(options.nodes).entries()], async ([at, { name, role, upstream }]) => {
+      const redialMs = role.kind === "link" ? options.redialMs : 0;
+      const remote = await RemoteProxy.create(server, name, options.listen(role), upstream, redialMs);
+      members[at] = { proxy: { name, role, upstream, listen: remote.listen }, remote };
+    });
+    return new LinkMesh(server, options, members);
   }
 
   /** What `link.from` must dial to reach the first peer port of `link.to`. */
@@ -143,7 +128,7 @@ export class LinkMesh<Node extends string = string> {
    * A real Toxiproxy hangs while a receiver does not read. Such a proxy is recreated and reported,
    * and loses the bytes that it held.
    */
-  async cut(links: readonly Link<Node>[], mode: CutMode): Promise<HealReport> {
+  async cut(links: readonly Link<Node>[], mode: CutMode): Promise<Recreated> {
     return this.change(links, (state, link) => {
       if (state.cut !== null) throw new Error(`${key(link)} is cut already (${state.cut})`);
       return { ...state, cut: mode };
@@ -151,20 +136,18 @@ export class LinkMesh<Node extends string = string> {
   }
 
   /** Undoes `cut` and `shape`. Links that are neither are left alone. */
-  async heal(links: readonly Link<Node>[]): Promise<HealReport> {
+  async heal(links: readonly Link<Node>[]): Promise<Recreated> {
     return this.change(links, () => untouched);
   }
 
   /** Replaces the links' shape. */
-  async shape(links: readonly Link<Node>[], shape: LinkShape): Promise<HealReport> {
+  async shape(links: readonly Link<Node>[], shape: LinkShape): Promise<Recreated> {
     return this.change(links, (state) => ({ ...state, shape }));
   }
 
   /** All n(n-1) links. */
   observeLinks(): Promise<readonly LinkCounters<Node>[]> {
-    const sampled = this.samples.then(() => this.options.counters.sample(this.view));
-    this.samples = sampled.catch(() => undefined);
-    return sampled;
+    return this.samples(() => this.options.counters.sample(this.view));
   }
 
   /** Tries a connection from `link.from` to `link.to`, and closes it without sending. */
@@ -174,8 +157,8 @@ export class LinkMesh<Node extends string = string> {
   }
 
   /** Heals every link. It reads the server's actual state first, and recreates lost proxies. */
-  healEverything(): Promise<HealReport> {
-    return this.exclusively(async () => {
+  healEverything(): Promise<Recreated> {
+    return this.changes(async () => {
       this.states.clear();
       const all = [...this.byName.values()];
       const lost = await this.refresh(all);
@@ -198,27 +181,19 @@ export class LinkMesh<Node extends string = string> {
     return lost;
   }
 
-  /** Deletes the proxies and stops sampling. Never rejects because the server is gone. */
-  async remove(): Promise<void> {
+  /** Stops sampling, and waits for the calls that are under way. Never rejects. */
+  async close(): Promise<void> {
     if (this.sampler !== null) clearInterval(this.sampler);
-    await this.samples;
-    await this.exclusively(() =>
-      eachAtOnce([...this.byName.values()], ({ remote }) => remote.remove().catch(() => undefined)),
-    );
-  }
-
-  private exclusively<T>(act: () => Promise<T>): Promise<T> {
-    const result = this.changes.then(act);
-    this.changes = result.catch(() => undefined);
-    return result;
+    await this.samples(async () => undefined);
+    await this.changes(async () => undefined);
   }
 
   /** Sets the links' states and updates the proxies. On failure it tries to restore them. */
   private change(
     links: readonly Link<Node>[],
     next: (state: LinkState, link: Link<Node>) => LinkState,
-  ): Promise<HealReport> {
-    return this.exclusively(async () => {
+  ): Promise<Recreated> {
+    return this.changes(async () => {
       const planned = new Map<string, LinkState>();
       const affected = new Set<Member<Node>>();
       for (const link of links) {
@@ -241,7 +216,7 @@ export class LinkMesh<Node extends string = string> {
   private async reconcile(
     members: readonly Member<Node>[],
     lost: ReadonlyMap<string, string> = new Map(),
-  ): Promise<HealReport> {
+  ): Promise<Recreated> {
     const recreated: { proxy: string; reason: string }[] = [];
     for (const { proxy } of members) this.changing.add(proxy.name);
     await eachAtOnce(members, async ({ proxy, remote }) => {
@@ -308,29 +283,6 @@ function planProxies<Node extends string>(nodes: readonly MeshNode<Node>[]): rea
   const names = new Set(planned.map(({ name }) => name));
   if (names.size !== planned.length) throw new Error("two proxies would have one name: node names must differ");
   return planned;
-}
-
-const portTries = 5;
-
-async function createProxy(
-  create: (listen: Address) => Promise<RemoteProxy>,
-  listen: Address | null,
-  taken: Set<number>,
-): Promise<RemoteProxy> {
-  if (listen !== null) return create(listen);
-  for (let tries = 1; ; tries++) {
-    const host = "127.0.0.1";
-    const port = await drawPort(host, taken);
-    // Another proxy of this mesh may have drawn the same port while we waited.
-    if (taken.has(port)) continue;
-    taken.add(port);
-    try {
-      return await create({ host, port });
-    } catch (error) {
-      // Another program may have taken the port since we drew it.
-      if (tries >= portTries || !(error instanceof ProxyServerError && error.status === 500)) throw error;
-    }
-  }
 }
 
 /** Runs `act` on all items with limited concurrency, then throws the first failure. */

@@ -54,34 +54,27 @@ export interface ServerProxy {
   readonly toxics: readonly ServerToxic[];
 }
 
+const callTimeoutMs = 3000;
+
 export class RemoteServer {
   readonly client: Toxiproxy;
 
-  constructor(
-    readonly api: string,
-    private readonly callTimeoutMs: number,
-  ) {
-    this.client = new Toxiproxy(api.replace(/\/+$/, ""));
+  constructor(api: string) {
+    this.client = new Toxiproxy(api);
   }
 
   async call<T>(what: string, act: () => Promise<T>): Promise<T> {
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_, reject) => {
       timer = setTimeout(
-        () => reject(new ProxyServerError(`${what}: no answer within ${this.callTimeoutMs} ms`, null, true)),
-        this.callTimeoutMs,
+        () => reject(new ProxyServerError(`${what}: no answer within ${callTimeoutMs} ms`, null, true)),
+        callTimeoutMs,
       );
     });
     const answer = act().catch((error: unknown) => {
       throw explain(what, error);
     });
-    // Avoid an unhandled rejection after the time-out.
-    answer.catch(() => undefined);
-    try {
-      return await Promise.race([answer, late]);
-    } finally {
-      clearTimeout(timer);
-    }
+    return Promise.race([answer, late]).finally(() => clearTimeout(timer));
   }
 
   async list(): Promise<ReadonlyMap<string, ServerProxy>> {
@@ -213,7 +206,7 @@ export class RemoteProxy {
     return reason;
   }
 
-  async remove(): Promise<void> {
+  private async remove(): Promise<void> {
     await this.server
       .call(`delete ${this.name}`, () => this.proxy.remove())
       .catch((error: unknown) => {

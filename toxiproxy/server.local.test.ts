@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { bundleProxyServer } from "./build.js";
-import { drawPort } from "./ports.js";
+import { freePorts } from "./testing/leased.js";
 import { ProxyServer } from "./server/api.js";
 import type { CountersReport } from "./server/counters.js";
 import type { ProxyServerLimits } from "./server/limits.js";
@@ -51,7 +51,7 @@ describe("the built-in server", () => {
 
   test("keeps a connection and its bytes for an upstream that opens within redial_ms", async () => {
     await startServer();
-    const port = await drawPort("127.0.0.1", new Set());
+    const port = (await freePorts(1))();
     const near = await dial(await makeProxy({ upstream: `127.0.0.1:${port}`, redial_ms: 600_000 }));
     near.send("early");
     await until("the proxy has dialled", async () => (await counters()).acceptedConnections === 1);

@@ -5,8 +5,7 @@ import type { Server } from "node:http";
 import { createServer as createTcpServer } from "node:net";
 import { afterEach, describe, expect, test } from "vitest";
 import { builtinCounters } from "./counters-builtin.js";
-import { LinkMesh } from "./mesh.js";
-import { startProxyServer } from "./start.js";
+import { createMesh, startServer } from "./testing/leased.js";
 import type { RunningProxyServer } from "./start.js";
 import { Peer, until } from "./testing/wires.js";
 
@@ -16,7 +15,7 @@ afterEach(async () => {
 });
 
 const start = async (onDeath?: (detail: string) => void): Promise<RunningProxyServer> => {
-  const server = await startProxyServer({ kind: "builtin" }, onDeath === undefined ? {} : { onDeath });
+  const server = await startServer(null, onDeath === undefined ? {} : { onDeath });
   cleanUps.push(() => server.stop());
   return server;
 };
@@ -35,7 +34,7 @@ describe("startProxyServer", () => {
   });
 
   test("a program that is not there is an error that names it", async () => {
-    await expect(startProxyServer({ kind: "external", path: "/nowhere/toxiproxy-server" })).rejects.toThrow(
+    await expect(startServer("/nowhere/toxiproxy-server")).rejects.toThrow(
       "/nowhere/toxiproxy-server cannot be started",
     );
   });
@@ -48,7 +47,7 @@ describe("startProxyServer", () => {
     cleanUps.push(() => void taken.close());
     const address = taken.address();
     const port = typeof address === "object" && address !== null ? address.port : 0;
-    await expect(startProxyServer({ kind: "builtin" }, { port })).rejects.toThrow("EADDRINUSE");
+    await expect(startServer(null, { port })).rejects.toThrow("EADDRINUSE");
   });
 });
 
@@ -87,7 +86,7 @@ describe("a mesh on a server that misbehaves", () => {
     cleanUps.push(() => {
       for (const peer of Object.values(peers)) peer.close();
     });
-    const mesh = await LinkMesh.create({
+    const mesh = await createMesh({
       api,
       nodes: (["n1", "n2"] as const).map((name) => ({
         name,
@@ -96,7 +95,7 @@ describe("a mesh on a server that misbehaves", () => {
       })),
       counters: builtinCounters(server.api),
     });
-    cleanUps.push(() => mesh.remove());
+    cleanUps.push(() => mesh.close());
     return { mesh, peers };
   };
 
@@ -147,13 +146,13 @@ describe("a mesh on a server that misbehaves", () => {
     }
   });
 
-  test("a dead server is an error for cuts and for counters, and remove does not hang on it", async () => {
+  test("a dead server is an error for cuts and for counters, and close does not hang on it", async () => {
     const server = await start();
     const { mesh } = await makeMesh(server.api, server);
     await server.stop();
     await expect(mesh.cut([link], "stall")).rejects.toThrow("is the proxy server alive?");
     await expect(mesh.observeLinks()).rejects.toThrow();
-    await mesh.remove();
+    await mesh.close();
   });
 
   test("a cut that fails half-way is taken back", async () => {

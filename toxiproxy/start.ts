@@ -1,6 +1,6 @@
 // Starting a proxy server as a child process: the built-in one, or a real Toxiproxy.
 import { spawn } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
+import type { ChildProcessWithoutNullStreams } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -10,21 +10,13 @@ import { setTimeout as elapse } from "node:timers/promises";
 import { operatingSystem } from "../cluster/index.js";
 import { bundleProxyServer, compiledEntry } from "./build.js";
 import { messageOf } from "./message-of.js";
-import { drawPort } from "./ports.js";
-
-export type ProxyServerChoice =
-  | { readonly kind: "builtin" }
-  /** A `toxiproxy-server`: the one on PATH, or the one at `path`. */
-  | { readonly kind: "external"; readonly path?: string };
 
 /** How long to wait until the API answers. */
 const readyTimeoutMs = 10_000;
 
 export interface ProxyServerOptions {
-  /** The API's host. Default 127.0.0.1. */
-  readonly host?: string;
-  /** The API's port; 0 or absent draws a free one. */
-  readonly port?: number;
+  /** The API's port on 127.0.0.1. */
+  readonly port: number;
   /** Added to the child's environment, so that a clean-up can find it. */
   readonly environment?: Readonly<Record<string, string>>;
   /** Called once when the process ends without `stop` having been called. */
@@ -32,7 +24,6 @@ export interface ProxyServerOptions {
 }
 
 export interface RunningProxyServer {
-  readonly kind: "builtin" | "external";
   /** For logs and environment.json: which program, which version. */
   readonly description: string;
   /** `http://host:port`. */
@@ -44,8 +35,6 @@ export interface RunningProxyServer {
 
 const stopGraceMs = 3000;
 const keptLogLines = 50;
-/** How often to try, because another program may take a drawn port first. */
-const drawTries = 5;
 
 /** A child process with its end and the last lines it wrote. */
 class Child {
@@ -53,9 +42,10 @@ class Child {
   /** Null while it runs. */
   end: string | null = null;
   readonly ended: Promise<string>;
+  isStopping = false;
 
   private constructor(
-    private readonly child: ChildProcess,
+    private readonly child: ChildProcessWithoutNullStreams,
     readonly pid: number,
   ) {
     this.ended = new Promise((resolve) => {
@@ -65,7 +55,6 @@ class Child {
       });
     });
     for (const output of [child.stdout, child.stderr]) {
-      if (output === null) continue;
       createInterface({ input: output }).on("line", (line) => {
         this.lines.push(line);
         if (this.lines.length > keptLogLines) this.lines.shift();
@@ -80,11 +69,7 @@ class Child {
     environment: Readonly<Record<string, string>> = {},
   ): Promise<Child> {
     // Detached, so that Ctrl-C reaches only Minos, which heals and stops in its own order.
-    const child = spawn(command, args, {
-      stdio: ["pipe", "pipe", "pipe"],
-      detached: true,
-      env: { ...process.env, ...environment },
-    });
+    const child = spawn(command, args, { detached: true, env: { ...process.env, ...environment } });
     child.stdin.on("error", () => undefined);
     await once(child, "spawn").catch((error: unknown) => {
       throw new Error(`${command} cannot be started: ${messageOf(error)}`);
@@ -94,6 +79,7 @@ class Child {
   }
 
   async stop(): Promise<void> {
+    this.isStopping = true;
     if (this.end !== null) return;
     this.child.kill("SIGTERM");
     const killer = setTimeout(() => this.child.kill("SIGKILL"), stopGraceMs);
@@ -108,52 +94,33 @@ class Child {
   }
 }
 
-/** Starts a server and waits for its API. On failure, the error holds its last output. */
+/**
+ * Starts the program `toxiproxy`, or the built-in server for null, and waits for its API.
+ * On failure, the error holds its last output.
+ */
 export async function startProxyServer(
-  choice: ProxyServerChoice,
-  { host = "127.0.0.1", port: wanted = 0, environment, onDeath }: ProxyServerOptions = {},
+  toxiproxy: string | null,
+  { port, environment, onDeath }: ProxyServerOptions,
 ): Promise<RunningProxyServer> {
-  const entry = choice.kind === "builtin" ? await builtinEntry() : null;
-  const name = choice.kind === "builtin" ? "the built-in proxy server" : (choice.path ?? "toxiproxy-server");
-  const [command, first, last] =
-    entry === null ? [name, [], []] : [process.execPath, [entry.path], ["--counters", "--exit-with-parent"]];
+  const entry = toxiproxy === null ? await builtinEntry() : null;
+  const address = ["--host", "127.0.0.1", "--port", String(port)];
+  const words = entry === null ? address : [entry.path, ...address, "--counters", "--exit-with-parent"];
+  const api = `http://127.0.0.1:${port}`;
   try {
-    for (let tries = 1; ; tries++) {
-      // Toxiproxy does not say which port 0 became, so one is drawn here.
-      const port = wanted === 0 ? await drawPort(host) : wanted;
-      const address = ["--host", host, "--port", String(port)];
-      const child = await Child.spawn(command, [...first, ...address, ...last], environment);
-      const api = `http://${host}:${port}`;
-      try {
-        const version = await untilItAnswers(child, api, port);
-        return running(choice.kind, entry === null ? `${name} ${version}` : "built-in", api, child, onDeath);
-      } catch (error) {
-        await child.stop();
-        if (wanted !== 0 || tries === drawTries)
-          throw new Error(`${name} did not start: ${messageOf(error)}\n${child.tail()}`, { cause: error });
-      }
-    }
+    const child = await Child.spawn(toxiproxy ?? process.execPath, words, environment);
+    const version = await untilItAnswers(child, api, port).catch(async (error: unknown) => {
+      await child.stop();
+      const name = toxiproxy ?? "the built-in proxy server";
+      throw new Error(`${name} did not start: ${messageOf(error)}\n${child.tail()}`, { cause: error });
+    });
+    const description = toxiproxy === null ? "built-in" : `${toxiproxy} ${version}`;
+    void child.ended.then((how) => {
+      if (!child.isStopping) onDeath?.([`the proxy server (${description}) ${how}`, child.tail()].join("\n").trim());
+    });
+    return { description, api, pid: child.pid, stop: () => child.stop() };
   } finally {
     if (entry !== null && entry.directory !== null) await rm(entry.directory, { recursive: true, force: true });
   }
-}
-
-function running(
-  kind: "builtin" | "external",
-  description: string,
-  api: string,
-  child: Child,
-  onDeath: ProxyServerOptions["onDeath"],
-): RunningProxyServer {
-  let stopping = false;
-  void child.ended.then((how) => {
-    if (!stopping) onDeath?.([`the proxy server (${description}) ${how}`, child.tail()].join("\n").trim());
-  });
-  const stop = (): Promise<void> => {
-    stopping = true;
-    return child.stop();
-  };
-  return { kind, description, api, pid: child.pid, stop };
 }
 
 let bundle: Promise<string> | null = null;

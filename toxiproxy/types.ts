@@ -54,8 +54,3 @@ export interface MeshProxy<Node extends string = string> {
   readonly listen: Address;
   readonly upstream: Address;
 }
-
-/** The proxies that a change had to recreate. They have lost the bytes that they held. */
-export interface HealReport {
-  readonly recreated: readonly { readonly proxy: string; readonly reason: string }[];
-}

@@ -2,6 +2,7 @@
 import { portableSystem } from "./portable.js";
 import { procSystem } from "./proc.js";
 
+export * from "./cgroups.js";
 export * from "./operating-system.js";
 export * from "./proc.js";
 export * from "./turns.js";

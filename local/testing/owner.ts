@@ -14,7 +14,7 @@ const cluster = createLocalCluster({
   replication: 3,
   runId,
   directory,
-  proxy: proxy === "builtin" ? "builtin" : { toxiproxyServer: proxy },
+  toxiproxy: proxy === "builtin" ? null : proxy,
 });
 await cluster.boot(AbortSignal.timeout(30_000));
 const observations = await Promise.all(cluster.nodes.map((node) => cluster.processes.observe(node)));

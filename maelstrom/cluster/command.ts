@@ -1,7 +1,7 @@
 // Finds out how to start a user's program.
-import { closeSync, existsSync, openSync, readSync, statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { delimiter, extname, resolve } from "node:path";
-import { findProgram, isProgram } from "../../cluster/index.js";
+import { findProgram, headOf, isProgram } from "../../cluster/index.js";
 
 export type Command = readonly [file: string, ...words: string[]];
 
@@ -19,14 +19,7 @@ const interpreters: Readonly<Record<string, Command>> = {
 const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile();
 
 /** The program that a script's first line (#!) names. */
-function shebangOf(path: string): string | undefined {
-  const [file, head] = [openSync(path, "r"), Buffer.alloc(256)];
-  try {
-    return /^#![ \t]*([^ \t\n]*)/.exec(head.toString("utf8", 0, readSync(file, head)))?.[1];
-  } finally {
-    closeSync(file);
-  }
-}
+const shebangOf = (path: string): string | undefined => /^#![ \t]*([^ \t\n]*)/.exec(headOf(path))?.[1];
 
 /** A bare word such as `run` may be a subcommand, so only a path counts as a folder. */
 const namesPath = (word: string): boolean => isFile(word) || (/^\.\.?$|\//.test(word) && existsSync(word));

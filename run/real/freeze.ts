@@ -1,8 +1,8 @@
 // Freezes a cluster at a violation: pauses all nodes, copies their data, and waits for inspection.
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import { setTimeout } from "node:timers/promises";
 import { messageOf } from "../../history/index.js";
+import { delayWithTimer as elapse } from "../../nemesis/index.js";
 import { frozenNote } from "../frozen-note.js";
 import { ClusterError, isStruck, type Cluster, type NodeName, type StatusSample } from "../../cluster/index.js";
 import { writeJson } from "../stored-runs/store.js";
@@ -235,9 +235,6 @@ export class Freeze {
 }
 
 const sinceMs = (ms: number): number => Math.round((performance.now() - ms) * 10) / 10;
-
-const elapse = (ms: number, signal: AbortSignal): Promise<void> =>
-  setTimeout(Math.max(0, ms), undefined, { signal }).catch(() => undefined);
 
 function askedWords(nodes: readonly FrozenNode[]): string {
   const asked = nodes.flatMap(({ asked_after_ms: ms }) => (ms === null ? [] : [ms]));

@@ -1,6 +1,7 @@
 // Shows where the counts of this process's own control group are looked for, and how they are read.
 import { expect, test } from "vitest";
-import { parseThrottling, readThrottling, statFiles, throttledSince } from "./throttling.js";
+import { parseThrottling } from "../../cluster/index.js";
+import { readThrottling, statFiles, throttledSince } from "./throttling.js";
 
 test("version 1 counts nanoseconds, version 2 microseconds, and a group without a quota may count nothing", () => {
   expect(parseThrottling("nr_periods 9\nnr_throttled 2\nthrottled_time 70500000\n")).toEqual({ periods: 2, ms: 70.5 });

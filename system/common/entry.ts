@@ -66,6 +66,18 @@ export interface CatalogueEntry<S extends Settings = Settings> {
   describe(release: Release, settings: Chosen<S>): Promise<System>;
 }
 
+/** The fields that all descriptions of the catalogue begin with: one group, and keys that start absent. */
+export const usualFields = ({ name }: Pick<CatalogueEntry, "name">, { version }: Release) =>
+  ({
+    name,
+    version,
+    buildHash: null,
+    initialValue: null,
+    filesToCollect: [],
+    wipedNodeMayRejoin: false,
+    groupOfKey: () => 0,
+  }) satisfies Partial<System>;
+
 /** The classes as which a lost write can show, depending on what clients do next. */
 export const lossClasses: readonly string[] = ["lost write", "stale read", "dirty read", "forked CAS"];
 

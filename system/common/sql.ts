@@ -10,8 +10,8 @@ import {
   type JsonValue,
   type KnownError,
   type MicroOperation,
-  type System,
 } from "../../cluster/index.js";
+import { keepingAsker } from "./asker.js";
 
 /** Each row is a list of its columns. */
 export type Rows = readonly (readonly unknown[])[];
@@ -31,15 +31,7 @@ export interface Dialect {
 /** A register holds its value as JSON. A list has a comma before each element, as in `,1,2`. */
 export const createTable = "CREATE TABLE IF NOT EXISTS items (k VARCHAR(100) PRIMARY KEY, v TEXT NOT NULL)";
 
-/** The fields that the descriptions of all SQL databases share. */
-export const sqlSystem = {
-  buildHash: null,
-  initialValue: null,
-  functions: [transactionFunction],
-  filesToCollect: [],
-  wipedNodeMayRejoin: false,
-  groupOfKey: () => 0,
-} satisfies Partial<System>;
+export const sqlFunctions = [transactionFunction];
 
 /** Minos owns the socket, because the libraries wait for the server when they close. */
 export interface Session {
@@ -108,26 +100,4 @@ function valueOf(rows: Rows): JsonValue {
 /** Sends one statement outside of the history. */
 export type Ask = (address: Address, statement: string, signal: AbortSignal) => Promise<Rows>;
 
-/** Keeps one connection to each address. An idle one does not keep this process alive. */
-export function asker(driver: Driver): Ask {
-  const idle = new Map<string, Session>();
-  return async (address, statement, signal) => {
-    const key = textOf(address);
-    const kept = idle.get(key);
-    idle.delete(key);
-    const session = kept?.socket.writable === true ? kept : await openSession(driver, address, signal);
-    try {
-      session.socket.ref();
-      const rows = await unlessAborted(signal, session.query(statement));
-      session.socket.unref();
-      idle.get(key)?.socket.destroy();
-      idle.set(key, session);
-      return rows;
-    } catch (error) {
-      session.socket.destroy();
-      throw error;
-    }
-  };
-}
-
-export const textOf = ({ host, port }: Address): string => `${host}:${port}`;
+export const asker = (driver: Driver): Ask => keepingAsker((address, signal) => openSession(driver, address, signal));

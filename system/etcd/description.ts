@@ -1,6 +1,6 @@
 // How Minos starts etcd, and what it may expect of it.
 import type { DocumentedWeakness, NodeContext, System } from "../../cluster/index.js";
-import { lossClasses, type CatalogueEntry, type Release } from "../common/entry.js";
+import { lossClasses, usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { programOf } from "../common/releases.js";
 import { etcdClient } from "./client.js";
 import type { EtcdSettings } from "./index.js";
@@ -10,10 +10,7 @@ import { statusReader } from "./status.js";
 export function describeEtcd(entry: CatalogueEntry, release: Release, settings: EtcdSettings): System {
   const program = programOf(entry, release, { command: ["/usr/local/bin/etcd"] });
   return {
-    name: entry.name,
-    version: release.version,
-    buildHash: null,
-    initialValue: null,
+    ...usualFields(entry, release),
     functions: ["get", "put", "cas"],
     // A member's id is a hash of its address, so all members must know it by the same one.
     peerAddressing: "shared",
@@ -41,13 +38,10 @@ export function describeEtcd(entry: CatalogueEntry, release: Release, settings: 
       ...(settings.fsync === "off" ? [lostData] : []),
     ],
     crashPatterns: [/^(?:panic|fatal error):/, /"level":"(?:panic|fatal)"/],
-    filesToCollect: [],
-    wipedNodeMayRejoin: false,
     electsLeaders: true,
     refuses: (nodes, replication) => (nodes === replication ? null : "all members of etcd form one group"),
     launch: (context) => ({ program, args: argsOf(context, settings), environment: {}, files: [] }),
     status: statusReader(settings),
-    groupOfKey: () => 0,
     connect: async (address) => etcdClient(address, settings),
   };
 }

@@ -1,8 +1,8 @@
 // What Minos may expect of Galera, and how it observes the nodes.
 import { withLimit, type Address, type DocumentedWeakness, type System } from "../../cluster/index.js";
-import type { CatalogueEntry, Release } from "../common/entry.js";
+import { usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { retry } from "../common/retry.js";
-import { asker, sqlClient, sqlSystem } from "../common/sql.js";
+import { asker, sqlClient, sqlFunctions } from "../common/sql.js";
 import { dialect } from "./client.js";
 import type { GaleraSettings } from "./index.js";
 import { launch } from "./launch.js";
@@ -15,9 +15,8 @@ export function describeGalera(entry: CatalogueEntry, release: Release, settings
   const phaseAt = async (address: Address, signal: AbortSignal): Promise<string> =>
     String((await ask(address, "SHOW STATUS LIKE 'wsrep_local_state_comment'", signal))[0]?.[1]);
   return {
-    ...sqlSystem,
-    name: entry.name,
-    version: release.version,
+    ...usualFields(entry, release),
+    functions: sqlFunctions,
     peerAddressing: "shared",
     // A node that returns gets the missing transactions (IST), or a snapshot of all data (SST).
     ports: { client: 3306, admin: 3306, peer: 4567, increment: 4568, snapshot: 4444 },

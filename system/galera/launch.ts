@@ -2,7 +2,8 @@
 import { realpathSync } from "node:fs";
 import { dirname } from "node:path";
 import type { Launch, NodeContext } from "../../cluster/index.js";
-import { createTable, textOf } from "../common/sql.js";
+import { textOf } from "../common/asker.js";
+import { createTable } from "../common/sql.js";
 import { unprivileged } from "../common/unprivileged.js";
 import type { GaleraSettings } from "./index.js";
 

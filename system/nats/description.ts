@@ -1,6 +1,7 @@
 // A cluster of NATS servers that all hold a replica of one bucket.
-import { withLimit, type Address, type NodeContext, type System } from "../../cluster/index.js";
-import type { CatalogueEntry, Release } from "../common/entry.js";
+import { withLimit, type NodeContext, type System } from "../../cluster/index.js";
+import { textOf } from "../common/asker.js";
+import { usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { programOf } from "../common/releases.js";
 import { createBucket, natsClient } from "./client.js";
 import { weaknessesOf, type NatsSettings } from "./settings.js";
@@ -11,10 +12,7 @@ const configurationFile = "server.conf";
 export function describeNats(entry: CatalogueEntry, release: Release, settings: NatsSettings): System {
   const { version } = release;
   return {
-    name: entry.name,
-    version,
-    buildHash: null,
-    initialValue: null,
+    ...usualFields(entry, release),
     functions: ["get", "put", "cas"],
     peerAddressing: "per-observer",
     ports: { client: 4222, peer: 6222, admin: 8222 },
@@ -36,7 +34,6 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
     documentedWeaknesses: weaknessesOf(settings),
     crashPatterns: [/^panic: /, /^fatal error: /, /\[FTL\]/],
     filesToCollect: [configurationFile],
-    wipedNodeMayRejoin: false,
     electsLeaders: true,
     refuses(nodes, replication) {
       if (settings.sync_interval === "always" && version.localeCompare("2.10", "en", { numeric: true }) < 0)
@@ -52,24 +49,21 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
     setUp: (clients, signal) =>
       withLimit(signal, bootTimeoutMs, (limited) => createBucket([...clients.values()], limited)),
     status: statusWith(settings),
-    groupOfKey: () => 0,
     connect: (address) => Promise.resolve(natsClient(address, settings.reads)),
   };
 }
-
-const text = ({ host, port }: Address): string => `${host}:${port}`;
 
 function configuration(context: NodeContext, { sync_interval }: NatsSettings): string {
   const { node, listen, peers, dataDirectory, clusterId } = context;
   const options = {
     server_name: node,
-    listen: text(listen.client),
-    http: text(listen.admin),
+    listen: textOf(listen.client),
+    http: textOf(listen.admin),
     jetstream: { store_dir: dataDirectory, ...(sync_interval === "always" && { sync_interval }) },
     cluster: {
       name: clusterId,
-      listen: text(listen.peer),
-      routes: [...peers.values()].map((peer) => `nats-route://${text(peer)}`),
+      listen: textOf(listen.peer),
+      routes: [...peers.values()].map((peer) => `nats-route://${textOf(peer)}`),
       // Servers pass this address on and dial it. The real one would lead around the proxies.
       advertise: "127.0.0.1:1",
     },
@@ -91,7 +85,7 @@ interface JetStreamPage {
 const statusWith =
   ({ catch_up }: NatsSettings): System["status"] =>
   async (admin, signal, { node, nodes }) => {
-    const page = (await (await fetch(`http://${text(admin)}/jsz?streams=true`, { signal })).json()) as JetStreamPage;
+    const page = (await (await fetch(`http://${textOf(admin)}/jsz?streams=true`, { signal })).json()) as JetStreamPage;
     const [stream] = page.account_details?.flatMap((account) => account.stream_detail ?? []) ?? [];
     // A restarted server names itself as leader until it has joined the stream's group.
     const named = stream?.cluster?.replicas === undefined ? null : stream.cluster.leader;

@@ -7,10 +7,11 @@ import {
   type NodeName,
   type System,
 } from "../../cluster/index.js";
-import { lostTransactionClasses, type CatalogueEntry, type Release } from "../common/entry.js";
+import { textOf } from "../common/asker.js";
+import { lostTransactionClasses, usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { installedReleases } from "../common/releases.js";
 import { retry } from "../common/retry.js";
-import { asker, createTable, sqlClient, sqlSystem, textOf, type Ask } from "../common/sql.js";
+import { asker, createTable, sqlClient, sqlFunctions, type Ask } from "../common/sql.js";
 import { entry as etcd } from "../etcd/index.js";
 import { dialectOf, driver } from "../postgresql/client.js";
 import { entry as postgresql } from "../postgresql/index.js";
@@ -39,9 +40,8 @@ export async function describePatroni(
   const ask = asker(driver);
   const nodeAt = new Map<unknown, NodeName>();
   return {
-    ...sqlSystem,
-    name: entry.name,
-    version: release.version,
+    ...usualFields(entry, release),
+    functions: sqlFunctions,
     // Each node publishes its addresses in etcd.
     peerAddressing: "shared",
     ports: { client: 5432, peer: 5432, admin: 5432, api: 8008, etcdPeer: 2380, etcdClient: 2379 },

@@ -1,7 +1,7 @@
 // Each node runs Patroni, which starts PostgreSQL, and a member of etcd as its companion.
 import { existsSync } from "node:fs";
 import { namesIn, type Launch, type NodeContext } from "../../cluster/index.js";
-import { textOf } from "../common/sql.js";
+import { textOf } from "../common/asker.js";
 import { unprivileged } from "../common/unprivileged.js";
 import { memberArgs } from "../etcd/member.js";
 import { superuser } from "../postgresql/client.js";

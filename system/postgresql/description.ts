@@ -1,7 +1,7 @@
 // How Minos starts one PostgreSQL server.
 import { withLimit, type DocumentedWeakness, type Launch, type NodeContext, type System } from "../../cluster/index.js";
-import { lostTransactionClasses, type CatalogueEntry, type Release } from "../common/entry.js";
-import { asker, createTable, sqlClient, sqlSystem } from "../common/sql.js";
+import { lostTransactionClasses, usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
+import { asker, createTable, sqlClient, sqlFunctions } from "../common/sql.js";
 import { unprivileged } from "../common/unprivileged.js";
 import { dialectOf, driver, superuser } from "./client.js";
 import type { PostgresqlSettings } from "./index.js";
@@ -14,9 +14,8 @@ export function describePostgresql(entry: CatalogueEntry, release: Release, sett
   const { isolation, synchronous_commit } = settings;
   const ask = asker(driver);
   return {
-    ...sqlSystem,
-    name: entry.name,
-    version: release.version,
+    ...usualFields(entry, release),
+    functions: sqlFunctions,
     peerAddressing: "per-observer",
     // Nothing listens for peers.
     ports: { client: 5432, admin: 5432, peer: 5433 },

@@ -5,7 +5,7 @@ import { connect } from "node:net";
 import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { findProgram, type Launch, type NodeContext, type Program, type System } from "../../cluster/index.js";
-import type { CatalogueEntry, Release } from "../common/entry.js";
+import { usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { programOf } from "../common/releases.js";
 import { declareQueue, rabbitMqClient } from "./client.js";
 import { homeOf, serverScript } from "./installation.js";
@@ -16,10 +16,7 @@ export function describeRabbitMq(entry: CatalogueEntry, release: Release): Syste
   // The cookie allows running code in a node, so it must be secret.
   const cookie = randomUUID();
   return {
-    name: entry.name,
-    version: release.version,
-    buildHash: null,
-    initialValue: null,
+    ...usualFields(entry, release),
     functions: ["enqueue", "dequeue", "is-empty"],
     peerAddressing: "per-observer",
     ports: { client: 5672, peer: 25672, admin: 15672 },
@@ -42,8 +39,6 @@ export function describeRabbitMq(entry: CatalogueEntry, release: Release): Syste
       recovery_bound_ms: 90_000,
     },
     crashPatterns: [/^BOOT FAILED/],
-    filesToCollect: [],
-    wipedNodeMayRejoin: false,
     electsLeaders: true,
     refuses: (nodes, replication) => (nodes === replication ? null : "the queue has a replica on every node"),
     launch: (context) => launch(program, cookie, context),
@@ -59,7 +54,6 @@ export function describeRabbitMq(entry: CatalogueEntry, release: Release): Syste
       const ready = stage === "ready" || stage === "waiting";
       return { node, ready, groups: [{ group: 0, members: nodes, leader, phase: stage }] };
     },
-    groupOfKey: () => 0,
     connect: (address) => Promise.resolve(rabbitMqClient(address)),
   };
 }

@@ -9,7 +9,7 @@ import {
   type NodeName,
   type System,
 } from "../../cluster/index.js";
-import { lossClasses, type CatalogueEntry, type Release } from "../common/entry.js";
+import { lossClasses, usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { programOf } from "../common/releases.js";
 import { retry } from "../common/retry.js";
 import { openRedis, redisClient } from "./client.js";
@@ -22,10 +22,7 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
   const program = programOf(entry, release, { command: ["redis-server"] });
   const sentinels = new Sentinels();
   return {
-    name: entry.name,
-    version: release.version,
-    buildHash: null,
-    initialValue: null,
+    ...usualFields(entry, release),
     functions: ["get", "put", "cas"],
     // Sentinels tell each other and the replicas where the primary is.
     peerAddressing: "shared",
@@ -57,7 +54,6 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
     documentedWeaknesses: weaknessesOf(entry, settings),
     crashPatterns: [/REDIS BUG REPORT START/],
     filesToCollect: ["redis.conf", "sentinel.conf"],
-    wipedNodeMayRejoin: false,
     electsLeaders: true,
     onlyLeaderServes: true,
     refuses(nodes, replication) {
@@ -81,7 +77,6 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
     },
     setUp: (clients, signal) => withLimit(signal, bootTimeoutMs, (limited) => untilReplicating(clients, limited)),
     status: sentinels.status,
-    groupOfKey: () => 0,
     connect: async (address) => redisClient(address, Number(settings.wait)),
   };
 }

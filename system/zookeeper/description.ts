@@ -1,6 +1,6 @@
 // What Minos must know about ZooKeeper. README.md gives the reasons.
 import { withLimit, type Address, type DocumentedWeakness, type System } from "../../cluster/index.js";
-import { lossClasses, type CatalogueEntry, type Release } from "../common/entry.js";
+import { lossClasses, usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { retry } from "../common/retry.js";
 import { zooKeeperClient } from "./client.js";
 import type { ZooKeeperSettings } from "./index.js";
@@ -14,10 +14,7 @@ const bootTimeoutMs = 60_000;
 
 export function describeZooKeeper(entry: Entry, release: Release, settings: ZooKeeperSettings): System {
   return {
-    name: entry.name,
-    version: release.version,
-    buildHash: null,
-    initialValue: null,
+    ...usualFields(entry, release),
     functions: ["get", "put", "cas"],
     peerAddressing: "per-observer",
     ports: { client: 2181, admin: 2181, peer: 2888, election: 3888, behindRelay: 3889 },
@@ -47,7 +44,6 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
     // A follower that loses its leader may log a "Severe unrecoverable error", but it recovers.
     crashPatterns: [/java\.lang\.(?:OutOfMemory|NoClassDefFound)Error/],
     filesToCollect: ["zoo.cfg"],
-    wipedNodeMayRejoin: false,
     electsLeaders: true,
     refuses: (nodes, replication) => (replication === nodes ? null : "ZooKeeper keeps all keys on all nodes"),
     launch: (context) => launch(entry, release, settings, context),
@@ -56,7 +52,6 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
         await withLimit(signal, bootTimeoutMs, (limited) => untilServing(address, limited));
     },
     status,
-    groupOfKey: () => 0,
     connect: async (address) => zooKeeperClient((signal) => openSession(address, signal), settings.reads),
   };
 }

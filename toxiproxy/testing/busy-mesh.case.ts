@@ -4,7 +4,8 @@
 // out; every other link delivers all that it is offered.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { CounterSource } from "../counter-source.js";
-import { LinkMesh } from "../mesh.js";
+import type { LinkMesh } from "../mesh.js";
+import { createMesh } from "./leased.js";
 import type { RunningProxyServer } from "../start.js";
 import type { Link, LinkCounters } from "../types.js";
 import { Peer, dial, pause, until } from "./wires.js";
@@ -85,12 +86,12 @@ export function busyMeshCases(
         const peer = peers[index] ?? expect.fail();
         return { name, peerPorts: [peer.address], client: clients.address };
       });
-      mesh = await LinkMesh.create({ api: server.api, nodes, counters: counters(server) });
+      mesh = await createMesh({ api: server.api, nodes, counters: counters(server) });
       talker = new Talker(mesh, peers);
     });
     afterEach(async () => {
       await talker.stop();
-      await mesh.remove();
+      await mesh.close();
       for (const peer of [...peers, clients]) peer.close();
       await server.stop();
     });

@@ -2,11 +2,12 @@
 // other through their link proxies; each test cuts, looks at both ends of the wires, heals and
 // looks again. Only real bytes count.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { LinkMesh } from "../mesh.js";
+import type { LinkMesh } from "../mesh.js";
+import { createMesh } from "./leased.js";
 import type { CounterSource } from "../counter-source.js";
 import type { RunningProxyServer } from "../start.js";
 import type { CutMode, Link, LinkCounters } from "../types.js";
-import { Peer, dial, hourMs, pause, until } from "./wires.js";
+import { Peer, hourMs, pause, until } from "./wires.js";
 import type { Wire } from "./wires.js";
 
 type Name = "n1" | "n2" | "n3";
@@ -60,14 +61,14 @@ export function meshCases(
       peers = new Map(await Promise.all(names.map(async (name) => [name, await Peer.listen()] as const)));
       clients = await Peer.listen();
       const nodes = names.map((name) => ({ name, peerPorts: [peer(name).address], client: clients.address }));
-      mesh = await LinkMesh.create({ api: server.api, nodes, counters: counters(server) });
+      mesh = await createMesh({ api: server.api, nodes, counters: counters(server) });
       wires = new Map();
       for (const text of everyLink) await open(text);
     });
 
     afterEach(async () => {
       for (const { near } of wires.values()) near.socket.destroy();
-      await mesh.remove();
+      await mesh.close();
       for (const one of [...peers.values(), clients]) one.close();
       await server.stop();
     });
@@ -276,14 +277,6 @@ export function meshCases(
       await far.receives("slow");
       near.send("!");
       await far.receives("slow!");
-    });
-
-    test("remove leaves no proxy behind", async () => {
-      const address = mesh.linkAddress(link("n1>n2"));
-      await mesh.remove();
-      await expect(dial(address)).rejects.toThrow("ECONNREFUSED");
-      const answer = await fetch(`${server.api}/proxies`);
-      expect(await answer.text()).toBe("{}");
     });
   });
 }
