@@ -1,7 +1,7 @@
 // Resolves and runs plans, judges and stores the runs, and summarises campaigns.
 export { batch } from "./batch/batch.js";
 export { classesOf, wordOf, type RunSummary } from "./batch/run-summary.js";
-export { addRegression } from "./regressions/add-regression.js";
+export { addRegression, type AddInput } from "./regressions/add-regression.js";
 export {
   campaignOf,
   defineCampaign,

@@ -21,14 +21,14 @@ export interface AddInput extends CiSurroundings {
   readonly root: string;
   /** A replay file, or a run's folder. */
   readonly from: string;
-  /** Null: the known-bad build and the seed. */
-  readonly name: string | null;
-  /** Null: describe the planted bug, or the known-bad build's violation. */
-  readonly title: string | null;
+  /** Default: the known-bad build and the seed. */
+  readonly name?: string;
+  /** Default: describe the planted bug, or the known-bad build's violation. */
+  readonly title?: string;
   /** Makes it a performance regression with this measure. */
-  readonly measure: MeasureName | null;
-  /** A planted bug, the path of a patch or of a module; null: the one that the run names. */
-  readonly knownBad: string | null;
+  readonly measure?: MeasureName;
+  /** A planted bug, the path of a patch or of a module. Default: the one that the run names. */
+  readonly knownBad?: string;
   /** Whether a module or patch that the run names may run. Default: false. */
   readonly allowCode?: boolean;
 }
@@ -38,7 +38,7 @@ export async function addRegression(
   input: AddInput,
 ): Promise<{ readonly folder: string; readonly regression: RegressionFile }> {
   const plan = planIn(input.from);
-  if (input.allowCode !== true) refuseCode(input.knownBad === null ? plan : { system: plan.system }, input.from);
+  if (input.allowCode !== true) refuseCode(input.knownBad === undefined ? plan : { system: plan.system }, input.from);
   const knownBad = input.knownBad ?? knownBadOf(plan);
   if (knownBad === null)
     throw new UsageError(
@@ -47,36 +47,28 @@ export async function addRegression(
     );
   const usualName = `${basename(knownBad).replace(/\.[a-z]+$/, "")}-seed-${plan.seed}`;
   const folder = regressionFolder(input.root, input.name ?? usualName.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-"));
-  const { file, beside } = await makeOfPlan(plan, knownBad, folder, input);
-  const regression = { ...file, title: input.title ?? storyOf(knownBad) ?? file.title };
-  writeRegression(folder, { file: regression, beside });
-  return { folder, regression };
-}
-
-async function makeOfPlan(source: Plan, knownBad: string, folder: string, input: AddInput): Promise<MadeRegression> {
-  const { from, measure } = input;
+  const { file, run } = await makeOfPlan({ ...withKnownBad(plan, null), build: null }, knownBad, input);
   // A patch is copied into the folder. A module stays with its dependencies.
   const isPatch = isPath(knownBad) && !isModule(knownBad);
   const stored = isPatch ? basename(knownBad) : isPath(knownBad) ? relative(folder, knownBad) : knownBad;
-  const patches = isPatch ? [{ name: stored, from: knownBad }] : [];
-  const plan: Plan = { ...withKnownBad(source, null), build: null };
-  if (measure === null && isSimulated(plan)) {
-    const { file, beside } = await makeSchedule(from, plan, { knownBad, stored });
-    return { file, beside: [...patches, ...beside] };
-  }
+  const regression = { ...file, known_bad: stored, title: input.title ?? storyOf(knownBad) ?? file.title };
+  writeRegression(folder, { file: regression, run }, isPatch ? knownBad : undefined);
+  return { folder, regression };
+}
+
+async function makeOfPlan(plan: Plan, knownBad: string, input: AddInput): Promise<MadeRegression> {
+  const { from, measure } = input;
+  if (measure === undefined && isSimulated(plan)) return makeSchedule(from, plan, knownBad);
   // Run exactly the plan that will be stored.
   const temporary = scratchFolder("plan");
   try {
     const planFile = join(temporary, "plan.json");
     writeJson(planFile, plan);
     const file =
-      measure === null
+      measure === undefined
         ? await makeCampaign(from, { seed: plan.seed, planFile, knownBad }, input)
         : await makePerformance(from, { plan, planFile, knownBad, measure }, input);
-    return {
-      file: { ...file, known_bad: stored } as RegressionFile,
-      beside: [...patches, { name: "plan.json", json: plan }],
-    };
+    return { file, run: plan };
   } finally {
     rmSync(temporary, { recursive: true, force: true });
   }

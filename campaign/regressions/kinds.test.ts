@@ -15,7 +15,7 @@ const surroundings = { program: "", storeRoot: "store", signal: new AbortControl
 
 function adding(from: string, more: Partial<AddInput> = {}): AddInput {
   const root = join(folder(), "regressions");
-  const common = { ...surroundings, root, from, name: "one", title: null, knownBad: null, measure: null };
+  const common = { ...surroundings, root, from, name: "one" };
   return { ...common, ...more };
 }
 

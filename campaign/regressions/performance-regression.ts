@@ -12,7 +12,13 @@ import { deterministicOf, isSimulated, systemNamed } from "../../plan/systems.js
 import { outcomeOfCurrent } from "./campaign-regression.js";
 import { runOnCluster, type CiSurroundings, type ClusterRun } from "./cluster-runs.js";
 import { figureOf, measures, type MeasuredRun, type MeasureName } from "./measures.js";
-import { knownBadIn, processorMsSince, type PerformanceRegression, type RegressionFile } from "./regressions.js";
+import {
+  fileFormat,
+  knownBadIn,
+  processorMsSince,
+  type PerformanceRegression,
+  type RegressionFile,
+} from "./regressions.js";
 import { reasonOf, type Outcome } from "./trial.js";
 import { readJson } from "../../run/stored-runs/store.js";
 
@@ -136,14 +142,14 @@ const seedCount = 5;
 /** Creates a performance regression. Throws UsageError if it would not detect its bug. */
 export async function makePerformance(
   from: string,
-  { plan, planFile, knownBad, measure }: Pick<Comparison, "plan" | "planFile" | "knownBad" | "measure">,
+  asked: Omit<Comparison, "seeds">,
   surroundings: CiSurroundings,
 ): Promise<RegressionFile> {
+  const { plan, knownBad, measure } = asked;
   const band = isSimulated(plan) ? bands.simulated : bands.real;
   const seeds = Array.from({ length: seedCount }, (_, place) => plan.seed + place);
   const [cpu, beganMs] = [process.cpuUsage(), performance.now()];
-  const compared = { measure, seeds, plan, planFile, knownBad };
-  const figures = await figuresOf(compared, surroundings);
+  const figures = await figuresOf({ ...asked, seeds }, surroundings);
   const tookMs = isSimulated(plan) ? processorMsSince(cpu) : Math.ceil(performance.now() - beganMs);
   if ("kind" in figures) throw new UsageError(`${from} gives no figure: ${reasonOf(figures)}`);
   const { now, bad } = figures;
@@ -153,8 +159,7 @@ export async function makePerformance(
       `it has to be ${percent(2 * band)} or more, or a regression could not see such a bug`,
     );
   return {
-    format: "minos-regression",
-    version: 1,
+    ...fileFormat,
     kind: "performance",
     title: `An operation takes ${words(now, plan, measure)}, and with ${basename(knownBad)} ${words(bad, plan, measure)}.`,
     took_ms: tookMs,

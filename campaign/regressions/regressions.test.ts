@@ -14,7 +14,6 @@ import { knownBadIn, readRegressions, type Regression, type ScheduleRegression }
 import { tryPlan } from "./schedule-regression.js";
 
 const surroundings = { program: "", storeRoot: "store", signal: new AbortController().signal };
-const adding = { ...surroundings, name: null, title: null, knownBad: null, measure: null };
 
 function folder(): string {
   const path = mkdtempSync(join(tmpdir(), "minos-regressions-"));
@@ -110,7 +109,7 @@ test("every format shows a violation's class, sentence, faults and replay line, 
 
 test("a replay file becomes a regression, unless its known-bad build passes or the system fails", async () => {
   const root = folder();
-  const add = { ...adding, root, from: "system/store/regressions/m13/replay.json", name: "again" };
+  const add = { ...surroundings, root, from: "system/store/regressions/m13/replay.json", name: "again" };
   const made = await addRegression(add);
   expect(made.regression).toMatchObject({
     kind: "schedule",

@@ -15,21 +15,24 @@ const strings = v.pipe(v.array(text), v.minLength(1));
 const seeds = v.pipe(v.array(v.pipe(v.number(), v.safeInteger(), v.minValue(0))), v.minLength(1));
 const positive = v.pipe(v.number(), v.finite(), v.gtValue(0));
 
+/** The first fields of each `regression.json`. */
+export const fileFormat = { format: "minos-regression", version: 1 } as const;
+
 const common = {
-  format: v.literal("minos-regression"),
-  version: v.literal(1),
+  format: v.literal(fileFormat.format),
+  version: v.literal(fileFormat.version),
   /** What went wrong, in a sentence. */
   title: text,
   /** Processor time measured at creation, for the budget. */
   took_ms: v.pipe(v.number(), v.minValue(0)),
+  /** A build that must fail: a planted bug's id, or the relative path of a patch (`docs/simulation.md`) or a module. */
+  known_bad: text,
 };
 
 /** A simulated schedule, in `replay.json`. */
 const schedule = v.object({
   ...common,
   kind: v.literal("schedule"),
-  /** A planted bug's id, or the relative path of a patch (`docs/simulation.md`) or a module. */
-  known_bad: text,
   /** The known-bad build must show a violation of one of these. */
   classes: strings,
   /**
@@ -45,7 +48,6 @@ const schedule = v.object({
 const campaign = v.object({
   ...common,
   kind: v.literal("campaign"),
-  known_bad: text,
   classes: strings,
   /** The current build must pass all seeds. The known-bad build must fail at least one. */
   seeds,
@@ -64,8 +66,6 @@ const performance = v.object({
   /** The relative increase that counts as noise. Twice as much counts as slower. */
   band: positive,
   seeds,
-  /** A build that must be detected as slower. */
-  known_bad: text,
 });
 
 const regression = v.variant("kind", [schedule, campaign, performance]);
@@ -137,23 +137,18 @@ export function knownBadIn({ known_bad: bad, folder }: Pick<CampaignRegression, 
   return isPath(bad) ? join(folder, bad) : bad;
 }
 
-/** A file that lies beside `regression.json`: copied from `from`, or written as JSON. */
-export type FileBeside = { readonly name: string } & ({ readonly from: string } | { readonly json: unknown });
-
 export interface MadeRegression {
   readonly file: RegressionFile;
-  readonly beside: readonly FileBeside[];
+  /** The replay file of a schedule, or else the plan. */
+  readonly run: unknown;
 }
 
-/** Writes a regression's folder, and removes it on failure. */
-export function writeRegression(folder: string, { file, beside }: MadeRegression): void {
+/** Writes a regression's folder, with a copy of the `patch` if there is one. Removes a new folder on failure. */
+export function writeRegression(folder: string, { file, run }: MadeRegression, patch?: string): void {
   const isNew = mkdirSync(folder, { recursive: true }) !== undefined;
   try {
-    for (const one of beside) {
-      const path = join(folder, one.name);
-      if ("from" in one) copyFileSync(one.from, path);
-      else writeJson(path, one.json);
-    }
+    if (patch !== undefined) copyFileSync(patch, join(folder, basename(patch)));
+    writeJson(join(folder, file.kind === "schedule" ? "replay.json" : "plan.json"), run);
     // Written last, because this file makes the folder a regression.
     writeJson(join(folder, "regression.json"), file);
   } catch (error) {

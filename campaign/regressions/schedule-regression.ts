@@ -6,20 +6,22 @@ import type { TraceEvent } from "../../cluster/index.js";
 import type { UnknownReason, Verdict } from "../../checker/index.js";
 import { Trace } from "../../simulation/index.js";
 import { UsageError } from "../../run/exit-code.js";
-import { simulateAndJudge, type JudgedSimulation } from "../../plan/simulate-and-judge.js";
+import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
+import { classesOf } from "../batch/run-summary.js";
 import { scenesIn, triggersIn, withWorkload } from "../hunt/plan-lists.js";
 import { replayOf } from "../hunt/replay-file.js";
 import type { Plan } from "../../run/plan.js";
 import { finalReadsOption, listOption } from "../../run/listed-load.js";
 import { withKnownBad } from "../../plan/planted-bugs.js";
 import { deterministicOf, isPath, systemNamed } from "../../plan/systems.js";
-import { knownBadIn, processorMsSince, type MadeRegression, type ScheduleRegression } from "./regressions.js";
+import {
+  fileFormat,
+  knownBadIn,
+  processorMsSince,
+  type MadeRegression,
+  type ScheduleRegression,
+} from "./regressions.js";
 import type { Outcome } from "./trial.js";
-
-export interface TriedPlan {
-  readonly hunted: JudgedSimulation;
-  readonly events: Events;
-}
 
 /** A run's node events by name, such as `cut`, `receive Prepare` or `become leader, accept`. */
 type Events = ReadonlyMap<string, CountedEvent>;
@@ -32,7 +34,7 @@ interface CountedEvent {
 }
 
 /** Runs a plan on a known-bad build, or on the current one for null, and counts the trace events. */
-export async function tryPlan(given: Plan, knownBad: string | null): Promise<TriedPlan> {
+export async function tryPlan(given: Plan, knownBad: string | null) {
   const plan = withKnownBad(given, knownBad);
   const system = await systemNamed(plan.system, plan);
   const deterministic = await deterministicOf(system);
@@ -148,12 +150,8 @@ function calmed(plan: Plan): Plan {
   return needsFaults ? calm : withWorkload(calm, { [listOption]: [], [finalReadsOption]: false });
 }
 
-/** Creates a schedule regression, or throws UsageError. `stored` becomes its `known_bad`. */
-export async function makeSchedule(
-  from: string,
-  plan: Plan,
-  { knownBad, stored }: { readonly knownBad: string; readonly stored: string },
-): Promise<MadeRegression> {
+/** Creates a schedule regression, or throws UsageError. */
+export async function makeSchedule(from: string, plan: Plan, knownBad: string): Promise<MadeRegression> {
   const cpu = process.cpuUsage();
   const good = await tryPlan(plan, null);
   const { verdict } = good.hunted;
@@ -177,16 +175,15 @@ export async function makeSchedule(
   const system = isPath(plan.system) ? relative(process.cwd(), plan.system) : plan.system;
   return {
     file: {
-      format: "minos-regression",
-      version: 1,
+      ...fileFormat,
       kind: "schedule",
       title: summary,
-      known_bad: stored,
-      classes: [...new Set(violations.map((violation) => violation.class))],
+      known_bad: knownBad,
+      classes: [...classesOf({ violations })],
       expect: verdict.valid === true ? "valid" : "no violation",
       events,
       took_ms: tookMs,
     },
-    beside: [{ name: "replay.json", json: { ...replay, plan: { ...replay.plan, system } } }],
+    run: { ...replay, plan: { ...replay.plan, system } },
   };
 }

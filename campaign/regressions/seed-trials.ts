@@ -1,12 +1,11 @@
 // Simulated runs of `minos ci`: fixed seeds, and new but repeatable seeds for each commit.
 import { createHash } from "node:crypto";
 import { availableParallelism } from "node:os";
-import { simulateAndJudge, type JudgedSimulation } from "../../plan/simulate-and-judge.js";
+import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
 import { batch } from "../batch/batch.js";
 import { classesOf, type RunSummary } from "../batch/run-summary.js";
 import { huntPlan, type HuntBase } from "../hunt/hunt-plan.js";
-import { shrink } from "../hunt/shrink.js";
-import type { Plan } from "../../run/plan.js";
+import { shrink, type ShrinkOptions } from "../hunt/shrink.js";
 import { processorMsSince } from "./regressions.js";
 import { smallRunCodes } from "./schedule-regression.js";
 import { seconds, type Outcome, type Trial } from "./trial.js";
@@ -19,7 +18,7 @@ interface Seeds {
 const fixedSeeds: Seeds = { first: 1, count: 50 };
 /** Upper limit of a commit's seeds. Usually the budget ends first. */
 export const mostSeeds = 1_000_000;
-const shrinkMs = 30_000;
+export const shrinkMs = 30_000;
 /** Starting threads does not pay off for less time. */
 const shortestMs = 3_000;
 /** A run takes hundredths of a second; one that takes this long hangs. */
@@ -50,8 +49,17 @@ export function commitSeedsTrial(base: HuntBase, commit: string, share: number, 
   };
 }
 
-/** Simulates a hunt's seeds on all processors. It starts none that is unlikely to end within `leftMs`. */
-export async function* simulatedSeeds(base: HuntBase, { first, count }: Seeds, leftMs: number, signal: AbortSignal) {
+/**
+ * Simulates a hunt's seeds on all processors, up to the first violation. Returns its plan and classes, or null.
+ * It starts no run that is unlikely to end within `leftMs`.
+ */
+export async function findViolation(
+  base: HuntBase,
+  { first, count }: Seeds,
+  leftMs: number,
+  signal: AbortSignal,
+  onRun: (run: RunSummary) => void,
+) {
   const build = { system: base.system.name, settings: base.settings };
   const untilMs = performance.now() + leftMs;
   let [ended, spentMs] = [0, 0];
@@ -62,28 +70,24 @@ export async function* simulatedSeeds(base: HuntBase, { first, count }: Seeds, l
   for await (const [{ plan }, run] of batch(orders(), { workers: availableParallelism(), signal, hangMs })) {
     ended += 1;
     spentMs += run.duration_ms;
-    yield { plan, run, runs: ended };
+    onRun(run);
+    if (run.valid === false) return { ...base, plan, classes: classesOf(run) };
   }
+  return null;
 }
 
 async function runSeeds(base: HuntBase, seeds: Seeds, leftMs: number, signal: AbortSignal): Promise<Outcome> {
   if (leftMs < shortestMs) return { kind: "skipped", why: `${seconds(leftMs)} of the budget are left` };
   const [beganMs, cpu] = [performance.now(), process.cpuUsage()];
   const open: RunSummary[] = [];
-  let found: { readonly plan: Plan; readonly run: RunSummary } | undefined;
   let runs = 0;
-  for await (const ended of simulatedSeeds(base, seeds, leftMs, signal)) {
-    const { valid, unknown = [] } = ended.run;
-    runs = ended.runs;
-    if (valid === false) {
-      found = ended;
-      break;
-    }
+  const found = await findViolation(base, seeds, leftMs, signal, (run) => {
+    runs += 1;
     // Ignore runs that are too small to show anything.
-    if (valid === undefined || unknown.some(({ code }) => !smallRunCodes.has(code))) open.push(ended.run);
-  }
+    if (run.valid === undefined || run.unknown?.some(({ code }) => !smallRunCodes.has(code)) === true) open.push(run);
+  });
   const tookMs = performance.now() - beganMs;
-  if (found !== undefined) return violatedBy(base, found, runs, Math.min(shrinkMs, leftMs - tookMs));
+  if (found !== null) return violatedBy({ ...found, limitMs: Math.min(shrinkMs, leftMs - tookMs) }, runs);
   if (signal.aborted) return { kind: "undecided", why: "interrupted", runs };
   const threw = open.find(({ valid }) => valid === undefined);
   if (threw !== undefined) return { kind: "crashed", why: `seed ${threw.seed}: ${threw.summary}` };
@@ -106,18 +110,11 @@ async function runSeeds(base: HuntBase, seeds: Seeds, leftMs: number, signal: Ab
 const ranOutOfTime = ({ unknown = [] }: RunSummary): boolean =>
   unknown.every(({ code }) => code === "starved" || code === "budget" || smallRunCodes.has(code));
 
-async function violatedBy(
-  { system, deterministic }: HuntBase,
-  { plan, run }: { readonly plan: Plan; readonly run: RunSummary },
-  runs: number,
-  limitMs: number,
-): Promise<Outcome> {
+async function violatedBy(found: Omit<ShrinkOptions, "onProgress">, runs: number): Promise<Outcome> {
+  const { plan, system, deterministic, limitMs } = found;
   const whole = await simulateAndJudge(plan, system, deterministic);
-  const shrunk =
-    limitMs < shortestMs
-      ? null
-      : await shrink({ plan, system, deterministic, classes: classesOf(run), limitMs, onProgress: () => undefined });
-  const good: JudgedSimulation = shrunk?.hunted ?? whole;
+  const shrunk = limitMs < shortestMs ? null : await shrink({ ...found, onProgress: () => undefined });
+  const good = shrunk?.hunted ?? whole;
   const [violation] = good.verdict.violations;
   if (violation === undefined) throw new Error(`seed ${plan.seed} showed a violation, and not again`);
   const size = `${whole.run.faults} faults and ${whole.verdict.counts.operations} operations`;

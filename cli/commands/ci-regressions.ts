@@ -12,6 +12,7 @@ import {
   renewRegression,
   UsageError,
   whyRenew,
+  type AddInput,
   type ExitCode,
   type RegressionFile,
 } from "../../campaign/index.js";
@@ -26,13 +27,7 @@ interface SharedWords {
   readonly store: string;
 }
 
-interface AddWords {
-  readonly measure?: (typeof measureNames)[number];
-  readonly name?: string;
-  readonly title?: string;
-  readonly allowCode?: boolean;
-  readonly knownBad?: string;
-}
+type AddWords = Pick<AddInput, "measure" | "name" | "title" | "allowCode" | "knownBad">;
 
 interface RenewWords {
   readonly searchTime: number;
@@ -66,13 +61,9 @@ export function registerRegressionCommands(ci: Command, session: Session): void 
 async function performAdd(path: string, words: AddWords & SharedWords, terminal: Terminal): Promise<ExitCode> {
   const { folder, regression } = await interruptible(terminal, null, (signal) =>
     addRegression({
+      ...words,
       root: words.regressions,
       from: path,
-      name: words.name ?? null,
-      title: words.title ?? null,
-      knownBad: words.knownBad ?? null,
-      allowCode: words.allowCode === true,
-      measure: words.measure ?? null,
       program: process.argv[1] ?? "",
       storeRoot: words.store,
       signal,
@@ -84,8 +75,6 @@ async function performAdd(path: string, words: AddWords & SharedWords, terminal:
   terminal.document({ folder: resolve(folder), regression });
   return exitCodes.valid;
 }
-
-const shrinkMs = 30_000;
 
 async function performRenew(
   names: readonly string[],
@@ -105,7 +94,7 @@ async function performRenew(
       if (why === null) continue;
       terminal.err(`${name}: ${why}`);
       try {
-        const options = { huntMs: words.searchTime, shrinkMs, signal, onProgress: terminal.status };
+        const options = { huntMs: words.searchTime, signal, onProgress: terminal.status };
         renewed.push({ name, regression: await renewRegression(regression, options) });
         terminal.out(`${name}: renewed`);
       } catch (error) {
