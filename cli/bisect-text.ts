@@ -87,13 +87,12 @@ function listed(commits: readonly Commit[]): readonly string[] {
 }
 
 export function bisectDocument({ outcome, rate, ...report }: BisectReport): object {
-  const commitOf = ({ hash, author, date, subject }: Commit) => ({ hash, author, date, subject });
   return {
-    found: outcome.kind === "found" ? commitOf(outcome.commit) : null,
+    found: outcome.kind === "found" ? outcome.commit : null,
     outcome: outcome.kind,
     confidence: "confidence" in outcome ? outcome.confidence : null,
     why: outcome.kind === "not as said" ? outcome.why : null,
-    left: "commits" in outcome ? outcome.commits.map(commitOf) : [],
+    left: "commits" in outcome ? outcome.commits : [],
     classes: report.failure.classes,
     fingerprints: report.failure.fingerprints,
     rate,
@@ -102,7 +101,7 @@ export function bisectDocument({ outcome, rate, ...report }: BisectReport): obje
     runs: report.runs,
     elapsed_ms: Math.round(report.elapsedMs),
     tried: report.tried.map(({ commit, state, tally, reason, tookMs }) => ({
-      ...commitOf(commit),
+      ...commit,
       state,
       ...tally,
       reason,

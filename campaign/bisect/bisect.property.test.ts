@@ -46,9 +46,9 @@ function search(random: Random, world: World, budgetMs = 600_000): Promise<Bisec
     for (const seed of look.seeds) if (look.isDecidedBy(resultOf(commit, seed))) break;
     return null;
   };
-  const observer = { progress: () => undefined, decided: () => undefined };
+  const observer = { onProgress: () => undefined, onDecided: () => undefined };
   const { signal } = new AbortController();
-  return bisect({ line, failure, lookAt, isSimulated: true, firstSeed: 1, budgetMs, signal, observer });
+  return bisect({ line, failure, lookAt, isSimulated: true, firstSeed: 1, budgetMs, signal, ...observer });
 }
 
 test("at most 1 % of searches name a wrong commit, and each claims at least 99 %", async () => {

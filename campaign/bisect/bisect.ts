@@ -1,7 +1,7 @@
 // Finds the commit that introduced an intermittent failure. One run that shows the failure makes a
 // commit bad. The failure's rate decides how many silent runs make a commit good, so that the
 // answer is wrong with a probability of at most 1 %. Finally, the two neighbours are checked again.
-import { nextStep, rangeOf, type CommitState } from "./commit-search.js";
+import { nextSuspect, rangeOf, type CommitState } from "./commit-search.js";
 import type { Failure } from "./failure.js";
 import { chanceOfSilence, silenceNeeded, surelyAtLeast, wilson, type Interval, type Shown } from "./rates.js";
 import { short, type Commit } from "./repository.js";
@@ -28,7 +28,8 @@ export interface BisectInput {
   readonly firstSeed: number;
   readonly budgetMs: number;
   readonly signal: AbortSignal;
-  readonly observer: BisectObserver;
+  onProgress(progress: BisectProgress): void;
+  onDecided(entry: CommitEntry): void;
 }
 
 /** Runs seeds on the system of a commit. Resolves with the reason if it cannot be built or run, else with null. */
@@ -39,11 +40,6 @@ export interface Look {
   readonly seeds: Iterable<number | null>;
   /** Receives each result. True: do not wait for the runs under way. */
   isDecidedBy(result: SeedResult): boolean;
-}
-
-export interface BisectObserver {
-  progress(progress: BisectProgress): void;
-  decided(entry: CommitEntry): void;
 }
 
 export interface BisectProgress {
@@ -108,7 +104,7 @@ export function bisect(input: BisectInput): Promise<BisectReport> {
 }
 
 /** The results of one commit. */
-class Suspect {
+class Suspect implements CommitEntry {
   /** Keyed by seed, because a repeated seed gives the same result. */
   readonly #results = new Map<number | null, SeedResult>();
   tally = nothingSeen;
@@ -176,7 +172,7 @@ class Bisection {
       failure: this.#failure,
       rate: rate === null ? null : { ...rate, ...wilson(rate.shown, rate.runs) },
       needed: this.#bounds.length === 0 ? null : this.#needed(),
-      tried: [...this.#tried].map((suspect) => this.#entry(suspect)),
+      tried: [...this.#tried],
       commits: this.#line.length - 1,
       runs: [...this.#tried].reduce((sum, { results }) => sum + results.length, 0),
       elapsedMs: performance.now() - this.#beganMs,
@@ -185,8 +181,7 @@ class Bisection {
 
   /** Null when the good commit is good and the bad one bad. */
   async #verifyEnds(): Promise<BisectOutcome | null> {
-    const [good, bad] = [this.#line[0], this.#line.at(-1)];
-    if (good === undefined || bad === undefined) throw new Error("a line without ends");
+    const [good, bad] = [this.#at(0), this.#at(this.#line.length - 1)];
     await this.#measure(bad);
     const name = (suspect: Suspect): string => `${short(suspect.commit)} (${suspect.commit.subject})`;
     const not = (why: string): BisectOutcome => ({ kind: "not as said", why });
@@ -206,9 +201,9 @@ class Bisection {
 
   async #search(): Promise<BisectOutcome> {
     for (;;) {
-      const step = nextStep(this.#states());
-      if (step.kind === "look") {
-        await this.#decide(this.#at(step.at));
+      const next = nextSuspect(this.#states());
+      if (next !== null) {
+        await this.#decide(this.#at(next));
         continue;
       }
       const range = rangeOf(this.#states());
@@ -222,7 +217,8 @@ class Bisection {
         continue;
       }
       const confidence = this.#confidenceIn(before);
-      if (step.kind === "found") return { kind: "found", commit: first.commit, before: before.commit, confidence };
+      if (range.bad === range.good + 1)
+        return { kind: "found", commit: first.commit, before: before.commit, confidence };
       return { kind: "cannot narrow", commits: this.#left(), confidence };
     }
   }
@@ -250,7 +246,7 @@ class Bisection {
     suspect.measured = rate;
     if (rate.shown > 0) this.#bounds.push(surelyAtLeast(rate, doubtOfRate));
     this.#failingSeeds.unshift(...drawn.filter((one) => shows(one, this.#failure)).flatMap(({ seed }) => seed ?? []));
-    this.#report(suspect);
+    this.input.onDecided(suspect);
   }
 
   /** Runs seeds until one shows the failure, or enough were silent. */
@@ -272,7 +268,7 @@ class Bisection {
     else if (tally.silent >= needed) suspect.state = "good";
     else if (isHopeless(tally, this.#patience)) this.#giveUp(suspect);
     else throw new OutOfTime();
-    this.#report(suspect);
+    this.input.onDecided(suspect);
   }
 
   #giveUp(suspect: Suspect): void {
@@ -316,7 +312,7 @@ class Bisection {
     if (reason === null) return true;
     suspect.state = "untestable";
     suspect.reason = reason;
-    this.#report(suspect);
+    this.input.onDecided(suspect);
     return false;
   }
 
@@ -355,17 +351,8 @@ class Bisection {
     return all.slice(good + 1, bad + 1);
   }
 
-  #entry({ commit, state, reason, tookMs, tally }: Suspect): CommitEntry {
-    return { commit, state, reason, tookMs, tally };
-  }
-
-  #report(suspect: Suspect): void {
-    this.input.observer.decided(this.#entry(suspect));
-  }
-
-  #progress(suspect: Suspect, what: BisectProgress["what"]): void {
+  #progress({ commit, tally }: Suspect, what: BisectProgress["what"]): void {
     const needed = what === "deciding" ? this.#needed(reserve) : null;
-    const tally = suspect.tally;
-    this.input.observer.progress({ commit: suspect.commit, what, tally, needed, left: this.#left().length });
+    this.input.onProgress({ commit, what, tally, needed, left: this.#left().length });
   }
 }

@@ -40,8 +40,12 @@ export function surelyAtLeast({ shown, runs }: Shown, doubt: number): number {
 /** Probability of at least `shown` failures in `runs` runs. */
 function chanceOfAtLeast(shown: number, runs: number, rate: number): number {
   let sum = 0;
-  for (let count = shown; count <= runs; count += 1)
-    sum += Math.exp(logChoose(runs, count) + count * Math.log(rate) + (runs - count) * Math.log1p(-rate));
+  // The logarithm of the number of ways to choose `count` of the runs.
+  let ways = 0;
+  for (let count = runs; count >= shown; count -= 1) {
+    sum += Math.exp(ways + count * Math.log(rate) + (runs - count) * Math.log1p(-rate));
+    ways += Math.log(count / (runs - count + 1));
+  }
   return Math.min(1, sum);
 }
 
@@ -56,14 +60,3 @@ export function silenceNeeded(rate: number, doubt: number): number {
 export function chanceOfSilence(rate: number, runs: number): number {
   return (1 - rate) ** runs;
 }
-
-const logFactorials = [0];
-
-function logFactorial(number: number): number {
-  for (let next = logFactorials.length; next <= number; next += 1)
-    logFactorials.push((logFactorials[next - 1] ?? 0) + Math.log(next));
-  return logFactorials[number] ?? 0;
-}
-
-const logChoose = (all: number, some: number): number =>
-  logFactorial(all) - logFactorial(some) - logFactorial(all - some);

@@ -43,8 +43,13 @@ export class Repository {
 
   /** Null when there is no such commit. */
   async find(name: string): Promise<Commit | null> {
+    return this.#commitBy(["rev-parse", "--verify", "--quiet", "--end-of-options", `${name}^{commit}`]);
+  }
+
+  /** The commit whose hash a command prints; null if it fails. */
+  async #commitBy(words: readonly string[]): Promise<Commit | null> {
     try {
-      const hash = await this.#git(["rev-parse", "--verify", "--quiet", "--end-of-options", `${name}^{commit}`]);
+      const hash = await this.#git(words);
       const [commit] = parseCommits(await this.#git(["show", "--no-patch", format, hash.trim()]));
       return commit ?? null;
     } catch (error) {
@@ -64,19 +69,10 @@ export class Repository {
     );
   }
 
-  async mergeBase(one: string, other: string): Promise<Commit | null> {
-    try {
-      return await this.find((await this.#git(["merge-base", one, other])).trim());
-    } catch (error) {
-      if (error instanceof GitFailed) return null;
-      throw error;
-    }
-  }
-
   /** The first-parent commits up to `bad`, oldest first, from `good` or its last ancestor there. */
   async line(good: Commit, bad: Commit): Promise<readonly Commit[]> {
     if (good.hash === bad.hash) throw new UsageError("--good and --bad are the same commit");
-    const base = await this.mergeBase(good.hash, bad.hash);
+    const base = await this.#commitBy(["merge-base", good.hash, bad.hash]);
     if (base?.hash !== good.hash)
       throw new UsageError(
         `--good ${short(good)} is not an ancestor of --bad ${short(bad)}`,

@@ -1,9 +1,10 @@
 // Builds the system of a commit in a temporary folder.
 import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { existsSync, mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { dirname, join, relative, sep } from "node:path";
 import { messageOf } from "../../history/index.js";
-import { projectFolder, scratchFolder } from "../../cluster/index.js";
+import { projectFolder, scratchFolder, sendSignal, withLimit } from "../../cluster/index.js";
 import { UsageError } from "../../run/exit-code.js";
 import { buildSystem } from "../../system/index.js";
 import { isPath } from "../../plan/systems.js";
@@ -94,40 +95,20 @@ function linkPackages(root: string, tree: string, folder: string): void {
 }
 
 /** Runs the user's command. Rejects with the end of its output. */
-function perform(command: string, cwd: string, signal: AbortSignal): Promise<void> {
-  return new Promise((done, fail) => {
-    // A separate process group lets us kill its children too.
-    const child = spawn(command, { cwd, shell: true, detached: true, stdio: ["ignore", "pipe", "pipe"] });
-    let tail = "";
-    for (const stream of [child.stdout, child.stderr])
-      stream.setEncoding("utf8").on("data", (text: string) => (tail = (tail + text).slice(-tailLength)));
-    const kill = (): void => {
-      if (child.pid === undefined) return;
-      try {
-        process.kill(-child.pid, "SIGKILL");
-      } catch {
-        // It ended by itself just now.
-      }
-    };
-    let late = false;
-    const timer = setTimeout(() => {
-      late = true;
-      kill();
-    }, prepareTimeoutMs);
-    signal.addEventListener("abort", kill, { once: true });
-    if (signal.aborted) kill();
-    const end = (why: string | null): void => {
-      clearTimeout(timer);
-      signal.removeEventListener("abort", kill);
-      if (why === null) done();
-      else fail(new Error(`${command} ${why}\n${tail.trim()}`));
-    };
-    child.once("error", (error) => end(error.message));
-    child.once("close", (code) => {
-      if (late) end(`did not end within ${prepareTimeoutMs / 60_000} minutes`);
-      else end(code === 0 ? null : `ended with ${code ?? "a signal"}`);
-    });
-  });
+async function perform(command: string, cwd: string, signal: AbortSignal): Promise<void> {
+  signal.throwIfAborted();
+  // A separate process group lets us kill its children too.
+  const child = spawn(command, { cwd, shell: true, detached: true, stdio: ["ignore", "pipe", "pipe"] });
+  let tail = "";
+  for (const stream of [child.stdout, child.stderr])
+    stream.setEncoding("utf8").on("data", (text: string) => (tail = (tail + text).slice(-tailLength)));
+  const why = await withLimit(signal, prepareTimeoutMs, async (limited) => {
+    limited.addEventListener("abort", () => child.pid !== undefined && sendSignal({ pid: -child.pid }, "SIGKILL"));
+    await once(child, "close");
+    if (limited.aborted) return `did not end within ${prepareTimeoutMs / 60_000} minutes`;
+    return child.exitCode === 0 ? null : `ended with ${child.exitCode ?? "a signal"}`;
+  }).catch(messageOf);
+  if (why !== null) throw new Error(`${command} ${why}\n${tail.trim()}`);
 }
 
 const firstLines = (text: string): string => text.split("\n").slice(0, 12).join("\n").slice(0, tailLength);

@@ -80,10 +80,8 @@ async function performBisect(path: string, words: BisectWords, terminal: Termina
         firstSeed: words.seed ?? plan.seed + 1,
         budgetMs: words.budget,
         signal,
-        observer: {
-          progress: (progress) => terminal.status(bisectProgressLine(progress)),
-          decided: (entry) => terminal.err(entryLine(entry)),
-        },
+        onProgress: (progress) => terminal.status(bisectProgressLine(progress)),
+        onDecided: (entry) => terminal.err(entryLine(entry)),
       });
     } catch (error) {
       if (!signal.aborted) throw error;
