@@ -134,33 +134,25 @@ function settled(fault: Fault, group: number): Fault {
 }
 
 class Mix {
-  readonly #random: Random;
-  readonly #limits: ScheduleLimits;
-  readonly #choices: readonly Choice[];
-  readonly #inside: Surroundings["inside"];
   readonly #freeAt = new Map<number, number>();
   /** The end times of all placed disturbances. */
   readonly #ends: number[] = [];
   #drawn = 0;
 
   constructor(
-    choices: readonly Choice[],
-    { random, limits }: NonNullable<Surroundings["drawing"]>,
-    inside: Surroundings["inside"],
-  ) {
-    this.#choices = choices;
-    this.#random = random;
-    this.#limits = limits;
-    this.#inside = inside;
-  }
+    private readonly choices: readonly Choice[],
+    private readonly random: Random,
+    private readonly limits: ScheduleLimits,
+    private readonly inside: Surroundings["inside"],
+  ) {}
 
   play(atMs: number, untilMs: number, atOnce: number): readonly Fault[] {
     const faults: Fault[] = [];
-    const shortestMs = shortestFaultMs(this.#limits);
+    const shortestMs = shortestFaultMs(this.limits);
     let cursorMs = atMs;
     for (let misses = 0; misses < mostMisses && cursorMs < untilMs;) {
-      const first = this.#draw(this.#random.integer(shortestMs, 2 * shortestMs), this.#restedGroup());
-      const startMs = this.#earliest(first, cursorMs, atOnce) + this.#random.integer(0, shortestMs);
+      const first = this.#draw(this.random.integer(shortestMs, 2 * shortestMs), this.#restedGroup());
+      const startMs = this.#earliest(first, cursorMs, atOnce) + this.random.integer(0, shortestMs);
       if (first.faults.length === 0 || startMs + first.lengthMs > untilMs) {
         misses += 1;
         continue;
@@ -176,19 +168,17 @@ class Mix {
 
   /** Picks one of the groups that were undisturbed the longest. */
   #restedGroup(): number {
-    const groups = this.#limits.groups.map(({ group }) => ({ group, freeMs: this.#freeAt.get(group) ?? 0 }));
+    const groups = this.limits.groups.map(({ group }) => ({ group, freeMs: this.#freeAt.get(group) ?? 0 }));
     const leastMs = Math.min(...groups.map(({ freeMs }) => freeMs));
-    return this.#random.pick(groups.filter(({ freeMs }) => freeMs === leastMs)).group;
+    return this.random.pick(groups.filter(({ freeMs }) => freeMs === leastMs)).group;
   }
 
   /** Draws a disturbance. `group` replaces "random". */
   #draw(forMs: number, group: number): Drawn {
-    const { item, where } = pickOf(this.#choices, this.#random);
+    const { item, where } = pickOf(this.choices, this.random);
     this.#drawn += 1;
-    const { groups: layouts, kinds } = this.#limits;
-    const faults = this.#inside(timed(item, 0, forMs), where, String(this.#drawn)).map((fault) =>
-      settled(fault, group),
-    );
+    const { groups: layouts, kinds } = this.limits;
+    const faults = this.inside(timed(item, 0, forMs), where, String(this.#drawn)).map((fault) => settled(fault, group));
     const groups = new Set<number>();
     for (const fault of faults) {
       const disturbed = groupsDisturbed(fault, layouts);
@@ -211,13 +201,13 @@ class Mix {
   /** Half of the time, tries to draw a second fault that fits within the first, in its group. */
   #follower(first: Drawn): Drawn | null {
     const [only, ...more] = first.faults;
-    if (only === undefined || more.length > 0 || !this.#random.chance(0.5)) return null;
+    if (only === undefined || more.length > 0 || !this.random.chance(0.5)) return null;
     const roomMs = first.lengthMs - followsAfterMs;
     if (roomMs < 1) return null;
     const [group = 0] = first.groups;
     const second = this.#draw(roomMs, group);
     const [fault, ...others] = second.faults;
-    const layerOf = (one: Fault): Layer => definitionOf(one, this.#limits.kinds).layer;
+    const layerOf = (one: Fault): Layer => definitionOf(one, this.limits.kinds).layer;
     const isFit =
       fault !== undefined &&
       others.length === 0 &&
@@ -231,7 +221,7 @@ class Mix {
     const endMs = startMs + lengthMs;
     this.#ends.push(endMs + confirmationMs);
     for (const group of groups) {
-      const freeMs = endMs + confirmationMs + shortestGapMs(this.#limits);
+      const freeMs = endMs + confirmationMs + shortestGapMs(this.limits);
       this.#freeAt.set(group, Math.max(freeMs, this.#freeAt.get(group) ?? 0));
     }
     return faults.map((fault) => ({ ...fault, at_ms: fault.at_ms + startMs }));
@@ -277,8 +267,7 @@ export const mix = defineComposition(
       const endMs = untilMs ?? (forMs === null ? timeLimitMs - lastFaultBeforeEndMs : atMs + forMs);
       if (endMs > timeLimitMs)
         throw new Error(`${where}: the mix ends at ${endMs} ms, after the load (${timeLimitMs} ms)`);
-      const around = { ...drawing, random: drawing.random.fork(series) };
-      const faults = new Mix(choices, around, inside).play(atMs, endMs, atOnce);
+      const faults = new Mix(choices, drawing.random.fork(series), drawing.limits, inside).play(atMs, endMs, atOnce);
       if (faults.length === 0) throw new Error(`${where}: no fault of the list fits between ${atMs} and ${endMs} ms`);
       return faults;
     },

@@ -13,8 +13,6 @@ import {
   writeJson,
   type Plan,
   type PlanFields,
-  type PreparedTest,
-  type RunDirectory,
 } from "../campaign/index.js";
 import { judge } from "../checker/index.js";
 import { nodeNames, Readiness, type Cluster, type ClusterEvent, type NodeName } from "../cluster/index.js";
@@ -52,11 +50,11 @@ const confirmWithinMs = 10_000;
 const lookEveryMs = 20;
 
 /** Rejects with UsageError or ClusterError; then nothing is left behind. */
-export async function bootFixture({ plan: fields, store, seed, signal }: BootInput): Promise<BootedFixture> {
+export async function bootFixture({ plan: fields, store, seed, signal }: BootInput) {
   const file = parsePlanFile(JSON.stringify(fields), "the plan of clusterTest");
   const flags = { nemesis: "none", name: "vitest", ...(seed === null ? {} : { seed }) };
   const prepared = await prepareRun({ flags, file }, { toxiproxy: null, baseImage: null });
-  const { provenance, system, on } = prepared;
+  const { provenance, system, workload, on } = prepared;
   if (on.isVirtual === true)
     throw new UsageError("clusterTest: a simulated cluster runs in virtual time", "campaign(…) runs in simulation");
   const plan: Plan = { ...prepared.plan, concurrency: clientsMax };
@@ -79,7 +77,72 @@ export async function bootFixture({ plan: fields, store, seed, signal }: BootInp
     await cluster.teardown();
     throw error;
   }
-  return new BootedFixture({ ...prepared, plan, cluster, directory, runId, trouble });
+  const recorder = new Recorder({
+    clock: systemClock(),
+    sink: new FileSink(directory.historyFile),
+    header: historyHeader({ ...prepared, plan }, runId, new Date()),
+  });
+  const clients: TestClient[] = [];
+  const stop = new AbortController();
+
+  const fixture: ClusterFixture = {
+    seed: plan.seed,
+    random: createRandom(plan.seed, "vitest"),
+    nodes: cluster.nodes,
+    control: cluster,
+    client(word) {
+      const node = nodeOf(cluster, word);
+      if (clients.length >= clientsMax) throw new Error(`more than ${clientsMax} clients in one test`);
+      const client = new TestClient({
+        node,
+        thread: clients.length,
+        threads: clientsMax,
+        recorder,
+        timeoutMs: plan.operation_timeout_ms,
+        connect: () => system.connect(cluster.clientAddress(node), stop.signal),
+      });
+      clients.push(client);
+      return client;
+    },
+    kill: async (word) => kill(cluster, nodeOf(cluster, word)),
+    start: async (word) => start(cluster, nodeOf(cluster, word), system.timing.bootTimeoutMs),
+    history: () => [...recorder.events],
+  };
+
+  return {
+    fixture,
+
+    /** Tears the cluster down and returns its problems. Call it only once. */
+    async end(): Promise<readonly string[]> {
+      stop.abort();
+      for (const client of clients) client.close();
+      const { leftBehind } = await cluster.teardown();
+      recorder.close();
+      return [...trouble, ...leftBehind.map((what) => `left behind: ${what}`)];
+    },
+
+    /** Judges the history and writes the report. Returns its path, or null on failure. */
+    keep(): string | null {
+      const verdict = judge({
+        mode: "history",
+        events: recorder.events,
+        checker: workload.checker,
+        initial: system.initialValue,
+        corruptions: { count: 0 },
+        warnings: [...trouble, "the clients and faults of this run were a test's own"],
+      });
+      storeVerdict(directory, verdict);
+      try {
+        rebuildReport(directory);
+        return directory.reportFile;
+      } catch {
+        // The test has failed already, for a reason of its own; the history is kept.
+        return null;
+      }
+    },
+
+    discard: (): void => rmSync(directory.path, { recursive: true, force: true }),
+  };
 }
 
 /** Describes an unexpected event. */
@@ -101,115 +164,28 @@ function troubleOf(event: ClusterEvent): readonly string[] {
   }
 }
 
-interface BootedInput extends PreparedTest {
-  readonly cluster: Cluster;
-  readonly directory: RunDirectory;
-  readonly runId: string;
-  readonly trouble: readonly string[];
+function nodeOf({ nodes }: Cluster, word: string): NodeName {
+  const node = nodes.find((name) => name === word);
+  if (node === undefined) throw new Error(`no node is called "${word}"; there are ${nodes.join(", ")}`);
+  return node;
 }
 
-class BootedFixture {
-  readonly fixture: ClusterFixture;
-  readonly #input: BootedInput;
-  readonly #recorder: Recorder;
-  readonly #clients: TestClient[] = [];
-  readonly #stop = new AbortController();
+async function kill({ processes }: Cluster, node: NodeName): Promise<void> {
+  const { incarnation } = await processes.observe(node);
+  await processes.kill(node);
+  const isGone = await holdsWithin(confirmWithinMs, async () => {
+    const now = await processes.observe(node);
+    return now.state === "exited" && (now.incarnation === null || now.incarnation === incarnation);
+  });
+  if (!isGone) throw new Error(`within ${confirmWithinMs / 1000} s nothing showed that ${node} is gone`);
+}
 
-  constructor(input: BootedInput) {
-    this.#input = input;
-    const { plan, cluster, directory, runId } = input;
-    this.#recorder = new Recorder({
-      clock: systemClock(),
-      sink: new FileSink(directory.historyFile),
-      header: historyHeader(input, runId, new Date()),
-    });
-    this.fixture = {
-      seed: plan.seed,
-      random: createRandom(plan.seed, "vitest"),
-      nodes: cluster.nodes,
-      control: cluster,
-      client: (node) => this.#client(this.#named(node)),
-      kill: async (node) => this.#kill(this.#named(node)),
-      start: async (node) => this.#start(this.#named(node)),
-      history: () => [...this.#recorder.events],
-    };
-  }
-
-  #named(word: string): NodeName {
-    const { nodes } = this.#input.cluster;
-    const node = nodes.find((name) => name === word);
-    if (node === undefined) throw new Error(`no node is called "${word}"; there are ${nodes.join(", ")}`);
-    return node;
-  }
-
-  #client(node: NodeName): TestClient {
-    const { cluster, system, plan } = this.#input;
-    if (this.#clients.length >= clientsMax) throw new Error(`more than ${clientsMax} clients in one test`);
-    const client = new TestClient({
-      node,
-      thread: this.#clients.length,
-      threads: clientsMax,
-      recorder: this.#recorder,
-      timeoutMs: plan.operation_timeout_ms,
-      connect: () => system.connect(cluster.clientAddress(node), this.#stop.signal),
-    });
-    this.#clients.push(client);
-    return client;
-  }
-
-  async #kill(node: NodeName): Promise<void> {
-    const { cluster } = this.#input;
-    const { incarnation } = await cluster.processes.observe(node);
-    await cluster.processes.kill(node);
-    const isGone = await holdsWithin(confirmWithinMs, async () => {
-      const now = await cluster.processes.observe(node);
-      return now.state === "exited" && (now.incarnation === null || now.incarnation === incarnation);
-    });
-    if (!isGone) throw new Error(`within ${confirmWithinMs / 1000} s nothing showed that ${node} is gone`);
-  }
-
-  async #start(node: NodeName): Promise<void> {
-    const { cluster, system } = this.#input;
-    await cluster.processes.start(node);
-    const readiness = new Readiness();
-    const withinMs = Math.max(confirmWithinMs, system.timing.bootTimeoutMs);
-    const ask = () => readiness.isReady(cluster.status(node, AbortSignal.timeout(1_000)));
-    if (!(await holdsWithin(withinMs, ask))) throw new Error(readiness.sentence(node, withinMs));
-  }
-
-  /** Tears the cluster down and returns its problems. Call it only once. */
-  async end(): Promise<readonly string[]> {
-    this.#stop.abort();
-    for (const client of this.#clients) client.close();
-    const { leftBehind } = await this.#input.cluster.teardown();
-    this.#recorder.close();
-    return [...this.#input.trouble, ...leftBehind.map((what) => `left behind: ${what}`)];
-  }
-
-  /** Judges the history and writes the report. Returns its path, or null on failure. */
-  keep(): string | null {
-    const { directory, system, workload, trouble } = this.#input;
-    const verdict = judge({
-      mode: "history",
-      events: this.#recorder.events,
-      checker: workload.checker,
-      initial: system.initialValue,
-      corruptions: { count: 0 },
-      warnings: [...trouble, "the clients and faults of this run were a test's own"],
-    });
-    storeVerdict(directory, verdict);
-    try {
-      rebuildReport(directory);
-      return directory.reportFile;
-    } catch {
-      // The test has failed already, for a reason of its own; the history is kept.
-      return null;
-    }
-  }
-
-  discard(): void {
-    rmSync(this.#input.directory.path, { recursive: true, force: true });
-  }
+async function start(cluster: Cluster, node: NodeName, bootTimeoutMs: number): Promise<void> {
+  await cluster.processes.start(node);
+  const readiness = new Readiness();
+  const withinMs = Math.max(confirmWithinMs, bootTimeoutMs);
+  const ask = () => readiness.isReady(cluster.status(node, AbortSignal.timeout(1_000)));
+  if (!(await holdsWithin(withinMs, ask))) throw new Error(readiness.sentence(node, withinMs));
 }
 
 async function holdsWithin(ms: number, holds: () => Promise<boolean>): Promise<boolean> {

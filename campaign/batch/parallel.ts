@@ -8,7 +8,7 @@ import type { RunSummary } from "./run-summary.js";
 export interface Parallel {
   /** Whether another run may start. Always true if none is under way. */
   allows(underWay: number): boolean;
-  ended(document: Partial<RunSummary> | null): void;
+  ended(document: Partial<RunSummary>): void;
   /** The current limit. */
   readonly limit: number;
 }
@@ -77,7 +77,7 @@ export class AdaptiveParallel implements Parallel {
     return underWay < this.#limit && freeBytes() >= this.room.bytes && load() < crowded * cores;
   }
 
-  ended(document: Partial<RunSummary> | null): void {
+  ended(document: Partial<RunSummary>): void {
     const share = strainOf(document);
     if (share > strainedShare) {
       this.#limit = Math.max(1, this.#limit - 1);
@@ -91,8 +91,7 @@ export class AdaptiveParallel implements Parallel {
 }
 
 /** The runner's lag as a share of the allowed lag. Above 1, the run was starved. */
-function strainOf(document: Partial<RunSummary> | null): number {
-  if (document === null) return 0;
+function strainOf(document: Partial<RunSummary>): number {
   return isStarved(document) ? Infinity : runnerStrain(strengthOf(document));
 }
 

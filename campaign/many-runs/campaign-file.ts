@@ -128,15 +128,12 @@ export function campaignOf(value: unknown, place: (field: string) => string = ()
       throw new UsageError(`${place(field)}: ${error.message}`, error.hint);
     }
   };
-  const checkedPlan = (fieldsOfPlan: PlanFields, field: string): PlanFields => {
-    placed(field, () => planFileOf(fieldsOfPlan, field));
-    return fieldsOfPlan;
-  };
-  const shared = checkedPlan(plan, "plan");
+  placed("plan", () => planFileOf(plan, "plan"));
   const plans: PlanFields[] = [];
   const cells = [matrix].flat().flatMap((one, entry): readonly Cell[] => {
     const where = Array.isArray(matrix) ? `matrix.${entry}` : "matrix";
-    plans.push({ ...shared, ...checkedPlan(one.plan ?? {}, `${where}.plan`) });
+    placed(`${where}.plan`, () => planFileOf(one.plan ?? {}, `${where}.plan`));
+    plans.push({ ...plan, ...one.plan });
     const { knobs, faults } = planFileOf(plans.at(-1), where);
     const { system = "store", program, on: ofPlan = "auto" } = knobs;
     const tested = program === undefined ? { system } : { program };

@@ -1,7 +1,7 @@
 // Deals a campaign's runs to its shards, the slow runs first. So the shards take about equally long,
 // and no slow run starts when all other workers are done. Every worker computes the same deal.
 import { parseDuration } from "../../run/duration.js";
-import { isInShard, type Shard } from "../record/shards.js";
+import { shardAt, type Shard } from "../record/shards.js";
 import { isVirtualBackend } from "../../plan/names.js";
 import { knobByName } from "../../plan/run-flags.js";
 import type { Campaign } from "./campaign-file.js";
@@ -39,5 +39,5 @@ export function slowFirst({ plans, cells, words }: Dealt): readonly number[] {
 /** The indexes of a shard's runs, in the order in which it makes them. Null: all, as listed. */
 export function placesOf(campaign: Dealt, shard: Shard | null): readonly number[] {
   if (shard === null) return [...campaign.cells.keys()];
-  return slowFirst(campaign).filter((_, turn) => isInShard(turn, shard));
+  return slowFirst(campaign).filter((_, turn) => shardAt(turn, shard.of) === shard.index);
 }

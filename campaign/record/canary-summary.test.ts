@@ -1,7 +1,7 @@
 // Tests the summary of a campaign's canary.
 import { expect, test } from "vitest";
 import { lieKinds, type LieName } from "../../lies/lies.js";
-import { canaryHolds, canaryLines, summariseCanary } from "./canary-summary.js";
+import { canaryExitCode, canaryLines, summariseCanary } from "./canary-summary.js";
 
 test("a missed or never injected lie is reported and fails the canary", () => {
   const outcome = (lie: LieName, told: number, caught: boolean) => {
@@ -11,7 +11,7 @@ test("a missed or never injected lie is reported and fails the canary", () => {
     return { lie, outcome: { lie, meaning, ...counts }, exit_code: caught ? 1 : 0, report: null };
   };
   const all = summariseCanary([outcome("stale-read", 3, true)], []);
-  expect(canaryHolds(all)).toBe(true);
+  expect(canaryExitCode(all)).toBe(0);
   const some = summariseCanary(
     [
       outcome("stale-read", 3, true),
@@ -30,7 +30,7 @@ test("a missed or never injected lie is reported and fails the canary", () => {
     not_told: ["swapped-replies"],
     not_finished: ["forked-cas", "dropped-put"],
   });
-  expect(canaryHolds(some)).toBe(false);
+  expect(canaryExitCode(some)).toBe(2);
   expect(canaryLines(some).map((line) => line.slice(0, 26).trimEnd())).toEqual([
     "canary   2 of 6 lies caugh",
     "  caught stale-read: a rea",

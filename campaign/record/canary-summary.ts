@@ -71,12 +71,9 @@ export function whyUnfinished({ outcome, exit_code: exitCode, broken }: CanaryRe
   return broken ?? (outcome === null ? `its run gave no verdict (exit code ${exitCode})` : null);
 }
 
-/** A campaign whose canary missed a lie cannot be relied on, whatever its runs say. */
-export const canaryHolds = ({ caught, of }: CanarySummary): boolean => caught === of && of > 0;
-
-/** A missed or unfinished lie makes the campaign unknown. */
-export const canaryExitCode = (summary: CanarySummary): ExitCode =>
-  canaryHolds(summary) ? exitCodes.valid : exitCodes.unknown;
+/** A campaign whose canary missed a lie, or did not finish, is unknown, whatever its runs say. */
+export const canaryExitCode = ({ caught, of }: CanarySummary): ExitCode =>
+  caught === of && of > 0 ? exitCodes.valid : exitCodes.unknown;
 
 /** Describes how stale a read must be to be caught. An `info` operation may excuse some reads. */
 function sharpness({ lies }: CanarySummary): string {
@@ -113,7 +110,7 @@ export function canaryRows(summary: CanarySummary): readonly CanaryRow[] {
 
 /** One terminal line per lie. Bad outcomes are in capitals. */
 export function canaryLines(summary: CanarySummary): readonly string[] {
-  const unfinished = summary.lies.filter((result) => whyUnfinished(result) !== null).length;
+  const unfinished = summary.not_finished.length;
   const cut = unfinished === 0 ? "" : `; the canary did not finish: ${unfinished} of its runs are incomplete`;
   return [
     `canary   ${summary.caught} of ${summary.of} lies caught${sharpness(summary)}${cut}`,

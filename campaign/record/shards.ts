@@ -13,10 +13,6 @@ export const shardsAtMost = 100_000;
 /** Runs are dealt like cards. This is the shard that gets the run at `turn`, counted from 0. */
 export const shardAt = (turn: number, of: number): number => (turn % of) + 1;
 
-/** Whether the shard gets the run at `turn`. Null is the whole. */
-export const isInShard = (turn: number, shard: Shard | null): boolean =>
-  shard === null || shardAt(turn, shard.of) === shard.index;
-
 /** How many of `runs` the shard gets. */
 export const shardSize = (runs: number, { index, of }: Shard): number => Math.floor((runs - index) / of) + 1;
 
