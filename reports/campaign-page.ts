@@ -1,7 +1,8 @@
 // The page of a campaign or a hunt: its runs, their verdicts and their coverage. It has no script.
 import { htmlPage, looks, markup, section, stateSign, table, wide, type Content, type Html } from "./html.js";
 import { verdictNames, verdictTitles } from "./verdict-words.js";
-import { extremes, fingerprints, scores, trend, type CanaryRow, type PreviousCampaign } from "./campaign-sections.js";
+import { extremes, fingerprints, mark, scores, seedMark, trend } from "./campaign-sections.js";
+import type { CanaryRow, PreviousCampaign } from "./campaign-sections.js";
 
 export type RunState = keyof typeof looks;
 
@@ -77,7 +78,7 @@ export function campaignPage(page: CampaignPage): string {
   if (allRuns !== undefined)
     return htmlPage({
       ...top,
-      main: [confidence, fingerprints({ runs, mark: seedMark }, allRuns), notValid(runs, allRuns)],
+      main: [confidence, fingerprints(runs, allRuns), notValid(runs, allRuns)],
     });
   return htmlPage({
     ...top,
@@ -86,12 +87,12 @@ export function campaignPage(page: CampaignPage): string {
         matrix(runs),
         legend,
       ]),
-      fingerprints({ runs, mark: seedMark }),
+      fingerprints(runs),
       notValid(runs),
       repeated(runs),
-      trend({ runs, mark: seedMark }, previous, canary),
-      scores({ runs, mark: seedMark }, canary),
-      extremes({ runs, mark }),
+      trend(runs, previous, canary),
+      scores(runs, canary),
+      extremes(runs),
       confidence,
       section("Every run", everyRun(runs)),
       section("Machines and times", machinesAndTimes(runs)),
@@ -126,14 +127,6 @@ function matrix(runs: readonly CampaignPageRun[]): Html {
   );
 }
 
-/** Longer seeds do not fit into a mark. */
-const seedDigitsMost = 6;
-
-function seedMark(run: CampaignPageRun): Html {
-  const digits = run.seed === null ? "" : String(run.seed);
-  return mark(run, digits.length > seedDigitsMost ? "" : digits);
-}
-
 function worstOf(runs: readonly CampaignPageRun[]): RunState {
   return badness.find((state) => runs.some((run) => run.state === state)) ?? "valid";
 }
@@ -143,15 +136,6 @@ function cellWord(runs: readonly CampaignPageRun[]): string {
   const worst = worstOf(runs);
   const count = runs.filter(({ state }) => state === worst).length;
   return count === runs.length ? worst : `${count} of ${runs.length} ${worst}`;
-}
-
-function mark({ run, title, state, detail, link }: CampaignPageRun, seed = ""): Html {
-  const label = `run ${run}, ${title}: ${state}${detail === "" ? "" : `. ${detail}`}`;
-  const inside = markup`class="mark ${looks[state].kind}" title="${label}" aria-label="${label}"`;
-  const text = markup`${looks[state].sign}${seed !== "" && markup`<small>${seed}</small>`}`;
-  return link === null
-    ? markup`<span role="img" ${inside}>${text}</span>`
-    : markup`<a ${inside} href="${link}">${text}</a>`;
 }
 
 const legend = markup`<p class="muted">${(["valid", "violation", "unknown", "crash", "not run"] as const).map(

@@ -20,19 +20,31 @@ export interface PreviousCampaign {
   readonly canary: { readonly caught: number; readonly of: number } | null;
 }
 
-export interface SectionsInput {
-  readonly runs: readonly CampaignPageRun[];
-  readonly mark: (run: CampaignPageRun) => Html;
+export function mark({ run, title, state, detail, link }: CampaignPageRun, seed = ""): Html {
+  const label = `run ${run}, ${title}: ${state}${detail === "" ? "" : `. ${detail}`}`;
+  const inside = markup`class="mark ${looks[state].kind}" title="${label}" aria-label="${label}"`;
+  const text = markup`${looks[state].sign}${seed !== "" && markup`<small>${seed}</small>`}`;
+  return link === null
+    ? markup`<span role="img" ${inside}>${text}</span>`
+    : markup`<a ${inside} href="${link}">${text}</a>`;
+}
+
+/** Longer seeds do not fit into a mark. */
+const seedDigitsMost = 6;
+
+export function seedMark(run: CampaignPageRun): Html {
+  const digits = run.seed === null ? "" : String(run.seed);
+  return mark(run, digits.length > seedDigitsMost ? "" : digits);
 }
 
 const rowsShown = 5;
 const listed = 30;
 
-const marks = (runs: readonly CampaignPageRun[], mark: SectionsInput["mark"]): Html =>
-  markup`<div class="marks">${runs.slice(0, listed).map((run) => mark(run))}</div>`;
+const marks = (runs: readonly CampaignPageRun[]): Html =>
+  markup`<div class="marks">${runs.slice(0, listed).map(seedMark)}</div>`;
 
 /** Groups violations by fingerprint. One fingerprint usually means one bug. */
-export function fingerprints({ runs, mark }: SectionsInput, allRuns = runs.length): Content {
+export function fingerprints(runs: readonly CampaignPageRun[], allRuns = runs.length): Content {
   const seen = runs.flatMap((run) => run.violations.map((violation) => ({ ...violation, run })));
   const groups = [...grouped(seen, ({ fingerprint }) => fingerprint)].map(([fingerprint, all]) => ({
     fingerprint,
@@ -47,7 +59,7 @@ export function fingerprints({ runs, mark }: SectionsInput, allRuns = runs.lengt
     .map((group) => [
       markup`<strong>${group.name}</strong><br><span class="muted">${group.fingerprint}</span>`,
       `${group.runs.length} of ${allRuns}`,
-      marks(group.runs, mark),
+      marks(group.runs),
       group.sentence,
     ]);
   return section(`Violations of ${all.length} kind${all.length === 1 ? "" : "s"}`, [
@@ -70,7 +82,7 @@ const scoreOf = (canary: readonly CanaryRow[]) => ({
 });
 
 /** Shows which settings, such as planted bugs, and which lies led to violations. */
-export function scores({ runs, mark }: SectionsInput, canary: readonly CanaryRow[] | null): Content {
+export function scores(runs: readonly CampaignPageRun[], canary: readonly CanaryRow[] | null): Content {
   const varied = runs.filter(({ settings }) => settings !== null);
   const variants = grouped(varied, ({ settings }) => settings ?? "");
   const parts: Html[] = [];
@@ -81,7 +93,7 @@ export function scores({ runs, mark }: SectionsInput, canary: readonly CanaryRow
       return [
         markup`<strong>${settings}</strong>`,
         markup`${convicted.length === 0 ? markup`<span class="unsure">missed in all</span>` : "convicted"}: ${convicted.length} of ${ran.length}`,
-        marks(own, mark),
+        marks(own),
       ];
     });
     parts.push(markup`<h3>Settings</h3>${table(["settings", "score", "runs"], rows)}`);
@@ -98,7 +110,7 @@ export function scores({ runs, mark }: SectionsInput, canary: readonly CanaryRow
   return parts.length > 0 && section("Settings and lies", parts);
 }
 
-export function extremes({ runs, mark }: SectionsInput): Content {
+export function extremes(runs: readonly CampaignPageRun[]): Content {
   const ran = runs.filter(({ state }) => state !== "not run");
   if (ran.length < 2) return null;
   const most = (title: string, unit: string, figureOf: (run: CampaignPageRun) => number): Content => {
@@ -119,7 +131,7 @@ const middle = (values: readonly number[]): number | null =>
 
 /** Compares the campaign with the previous one of the same name. */
 export function trend(
-  { runs, mark }: SectionsInput,
+  runs: readonly CampaignPageRun[],
   previous: PreviousCampaign | null,
   canary: readonly CanaryRow[] | null,
 ): Content {
@@ -156,7 +168,7 @@ export function trend(
   return section(title, [
     markup`<p>Before: ${link === null ? stamp : markup`<a href="${link}">${stamp}</a>`}</p>`,
     table(["runs", "before", "now", "change"], rows),
-    changes({ runs, mark }, previous),
+    changes(runs, previous),
   ]);
 }
 
@@ -164,7 +176,7 @@ const ratio = (now: number, before: number): string =>
   before === 0 ? "" : `${now >= before ? "▲ +" : "▼ −"}${Math.abs(((now - before) / before) * 100).toFixed(0)} %`;
 
 /** Lists runs whose verdict changed, and kinds of violations that appeared or disappeared. */
-function changes({ runs, mark }: SectionsInput, previous: PreviousCampaign): Html {
+function changes(runs: readonly CampaignPageRun[], previous: PreviousCampaign): Html {
   const before = new Map(previous.runs.map((run) => [run.title, run.state]));
   const turned = runs.filter(({ title, state }) => (before.get(title) ?? state) !== state);
   const kinds = (list: readonly Pick<CampaignPageRun, "violations">[]): ReadonlySet<string> =>
@@ -173,7 +185,7 @@ function changes({ runs, mark }: SectionsInput, previous: PreviousCampaign): Htm
   const items = [
     ...[...now].filter((kind) => !old.has(kind)).map((kind) => markup`<strong>New kind of violation:</strong> ${kind}`),
     ...[...old].filter((kind) => !now.has(kind)).map((kind) => markup`<strong>Not seen any more:</strong> ${kind}`),
-    ...turned.map((run) => markup`${mark(run)} ${run.title}: was ${before.get(run.title) ?? ""}, is ${run.state}`),
+    ...turned.map((run) => markup`${seedMark(run)} ${run.title}: was ${before.get(run.title) ?? ""}, is ${run.state}`),
   ];
   if (items.length === 0)
     return markup`<p class="muted">Every run ended as before, and no kind of violation came or went.</p>`;

@@ -224,8 +224,10 @@ test("an order of a key's operations comes back, and one that mixes keys as well
           .map(({ operation }) => operation);
         const writer = new ByteWriter();
         writeLinearization(writer, order, places);
+        writeLinearization(writer, null, places);
         const reader = new ByteReader(writer.take());
-        expect([...readLinearization(reader, order.length, operationsByKey(Int32Array.from(keys), 4))]).toEqual(order);
+        expect(readLinearization(reader, operationsByKey(Int32Array.from(keys), 4))).toEqual(Int32Array.from(order));
+        expect(readLinearization(reader, [])).toBeNull();
         expect(reader.atEnd).toBe(true);
       },
     ),

@@ -105,35 +105,39 @@ export function pairs(events: readonly HistoryEvent[]): readonly Pair[] {
   return all;
 }
 
+/** The numbers of `count` operations, as they are before anything is known of them. */
+export function emptyColumns(count: number) {
+  return {
+    /** Rounded down to whole microseconds, as `endNs` is. */
+    callNs: new Float64Array(count),
+    /** When the client got its answer or gave up; NaN if it did neither. */
+    endNs: new Float64Array(count).fill(Number.NaN),
+    thread: new Int32Array(count),
+    process: new Float64Array(count),
+    /** Index into `nodes`, -1 for none. */
+    node: new Int32Array(count),
+    function: new Int32Array(count),
+    key: new Int32Array(count),
+    outcome: new Uint8Array(count).fill(outcomeOpen),
+    /** Microseconds from the intended to the actual start, within 3 %; 0 if not recorded. */
+    lagUs: new Float64Array(count),
+    /** Index into `phases`, -1 for none. */
+    phase: new Int8Array(count),
+    /** The exact position of each call and end among all client events, since times are rounded. */
+    callPlace: new Uint32Array(count),
+    /** Meaningless for an operation that did not end. */
+    endPlace: new Uint32Array(count),
+    /** -1 if not recorded. */
+    attempts: new Int32Array(count).fill(-1),
+    /** NaN if not recorded. */
+    systemIndex: new Float64Array(count).fill(Number.NaN),
+  };
+}
+
 /** All operations, column by column; the row is `Operation.index`. */
-export interface Operations extends Pick<Dictionaries, "count" | "functions" | "keys" | "nodes" | "phases"> {
-  /** Rounded down to whole microseconds, as `endNs` is. */
-  readonly callNs: Float64Array;
-  /** When the client got its answer or gave up; NaN if it did neither. */
-  readonly endNs: Float64Array;
-  readonly thread: Int32Array;
-  readonly process: Float64Array;
-  /** Index into `nodes`, -1 for none. */
-  readonly node: Int32Array;
-  readonly function: Int32Array;
-  readonly key: Int32Array;
+export interface Operations extends Dictionaries, Readonly<ReturnType<typeof emptyColumns>> {
   /** Only for transactions, where it replaces `key`: the index into `keys` of each step. */
   readonly stepKeys?: readonly (readonly number[])[];
-  readonly outcome: Uint8Array;
-  /** Microseconds from the intended to the actual start, within 3 %; 0 if not recorded. */
-  readonly lagUs: Float64Array;
-  /** Index into `phases`, -1 for none. */
-  readonly phase: Int8Array;
-  /**
-   * The exact position of each call and end among all client events, since times are rounded. A
-   * missing end has 4294967295.
-   */
-  readonly callPlace: Uint32Array;
-  readonly endPlace: Uint32Array;
-  /** -1 if not recorded. */
-  readonly attempts: Int32Array;
-  /** NaN if not recorded. */
-  readonly systemIndex: Float64Array;
   /** JSON text, or null. */
   input(row: number): string | null;
   output(row: number): string | null;

@@ -3,7 +3,7 @@
 // were recently written to the same key, and are stored as an index into the key's recent numbers.
 import { ByteReader, ByteWriter } from "./bytes.js";
 import { NumberWriter, type NumberReader } from "./numbers.js";
-import { Frequent, Recent } from "./recent.js";
+import { Frequent, Recent, Words } from "./recent.js";
 
 /** Stands for a number in a template. JSON text never holds a raw NUL, so it cannot be mistaken. */
 const hole = "\u0000";
@@ -50,7 +50,7 @@ function ofContext(contexts: Map<number, Frequent>, context: number): Frequent {
 
 /** Writes string columns that share their templates and recent numbers. */
 export class TextWriter {
-  readonly #templates = new Map<string, number>();
+  readonly templates = new Words();
   readonly #inContext = new Map<number, Frequent>();
   readonly #memory = new Memory();
   /** Numbers written so far, so that the reader can allocate once. */
@@ -59,10 +59,6 @@ export class TextWriter {
   readonly places = new ByteWriter();
   /** New numbers, as differences. */
   readonly fresh = new NumberWriter();
-
-  get templates(): readonly string[] {
-    return [...this.#templates.keys()];
-  }
 
   /** Appends a string. Null means that the field is absent; JSON's null is the string "null". */
   write(column: ByteWriter, text: string | null, place: TextPlace): void {
@@ -74,9 +70,7 @@ export class TextWriter {
     const found = clean.match(number) ?? [];
     const numbers = found.length <= holesLimit ? found.map(Number) : [];
     const template = numbers.length > 0 ? clean.replace(number, hole) : clean;
-    let index = this.#templates.get(template);
-    if (index === undefined) this.#templates.set(template, (index = this.#templates.size));
-    this.#template(column, index + 1, place.context);
+    this.#template(column, this.templates.of(template) + 1, place.context);
     for (const value of numbers) this.#number(value, place.key);
     this.numbers += numbers.length;
   }

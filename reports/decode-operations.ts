@@ -6,9 +6,9 @@ import {
   askedContext,
   byColumn,
   byteColumns,
+  emptyColumns,
   lagPrecision,
   numberColumns,
-  outcomeOpen,
   type ByteColumn,
   type Dictionaries,
   type NumberColumn,
@@ -17,25 +17,6 @@ import {
 import { NumberReader } from "./numbers.js";
 import { Positions, Recent } from "./recent.js";
 import { TextReader, textColumn } from "./compact-values.js";
-
-function emptyColumns(count: number) {
-  return {
-    callNs: new Float64Array(count),
-    endNs: new Float64Array(count).fill(Number.NaN),
-    callPlace: new Uint32Array(count),
-    endPlace: new Uint32Array(count).fill(0xffffffff),
-    thread: new Int32Array(count),
-    process: new Float64Array(count),
-    node: new Int32Array(count),
-    function: new Int32Array(count),
-    key: new Int32Array(count),
-    outcome: new Uint8Array(count).fill(outcomeOpen),
-    lagUs: new Float64Array(count),
-    phase: new Int8Array(count),
-    attempts: new Int32Array(count).fill(-1),
-    systemIndex: new Float64Array(count).fill(Number.NaN),
-  };
-}
 
 class OperationsDecoder {
   readonly columns: ReturnType<typeof emptyColumns>;

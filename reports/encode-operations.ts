@@ -15,22 +15,8 @@ import {
   type NumberColumn,
 } from "./columns.js";
 import { NumberWriter } from "./numbers.js";
-import { Positions, Recent } from "./recent.js";
+import { Positions, Recent, Words } from "./recent.js";
 import { TextWriter } from "./compact-values.js";
-
-class Words {
-  readonly #indices = new Map<string, number>();
-
-  of(word: string): number {
-    let index = this.#indices.get(word);
-    if (index === undefined) this.#indices.set(word, (index = this.#indices.size));
-    return index;
-  }
-
-  get list(): readonly string[] {
-    return [...this.#indices.keys()];
-  }
-}
 
 /** The value if it is a safe integer, else the fallback. Malformed histories need a report too. */
 function safe(value: number | undefined, fallback: number): number {
@@ -194,8 +180,8 @@ export class OperationsEncoder {
       keys: this.#keys.list,
       nodes: this.#nodes.list,
       phases: this.#phases.list,
-      templates: this.#values.templates,
-      errorTemplates: this.#errors.templates,
+      templates: this.#values.templates.list,
+      errorTemplates: this.#errors.templates.list,
     };
   }
 }

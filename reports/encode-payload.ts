@@ -87,9 +87,9 @@ function splitVerdict(
   const writer = new ByteWriter();
   const checkers = verdict.checkers.map((checker) => ({
     ...checker,
-    keys: (checker.keys ?? []).map(({ linearization, ...rest }) => {
-      if (linearization !== null) writeLinearization(writer, linearization, places);
-      return { ...rest, linearizationLength: linearization?.length ?? null };
+    keys: (checker.keys ?? []).map((key) => {
+      writeLinearization(writer, key.linearization, places);
+      return { ...key, linearization: null };
     }),
   }));
   const strength = verdict.strength.map((one) => ({ ...one, ...measureWords(one), enough: keepsBound(one) }));

@@ -39,7 +39,7 @@ export function gatherFaults(events: readonly HistoryEvent[]): readonly FaultRec
       ends,
       spec,
       targets: [...new Set(own.flatMap((event) => event.targets))],
-      requestedNs: time("requested") ?? own[0]?.time ?? null,
+      requestedNs: time("requested") ?? own[0]?.time ?? 0,
       confirmedOnNs: time("confirmed-on"),
       healRequestedNs: time("heal-requested"),
       confirmedOffNs: time("confirmed-off"),
@@ -47,7 +47,7 @@ export function gatherFaults(events: readonly HistoryEvent[]): readonly FaultRec
       evidence: own.map((event) => ({ stage: event.stage, timeNs: event.time, evidence: event.evidence })),
     };
   });
-  return records.sort((a, b) => (a.requestedNs ?? 0) - (b.requestedNs ?? 0) || a.fault - b.fault);
+  return records.sort((a, b) => a.requestedNs - b.requestedNs || a.fault - b.fault);
 }
 
 export function gatherPhases(events: readonly HistoryEvent[], endNs: TimeNs): readonly PhaseRecord[] {

@@ -27,7 +27,10 @@ export class KeyPlaces {
   }
 }
 
-export function writeLinearization(writer: ByteWriter, order: readonly number[], places: KeyPlaces): void {
+/** Null: the key has no order. */
+export function writeLinearization(writer: ByteWriter, order: readonly number[] | null, places: KeyPlaces): void {
+  writer.signed(order?.length ?? -1);
+  if (order === null) return;
   const key = places.keyOf(order);
   writer.unsigned(key === null ? 0 : key + 1);
   let next = 0;
@@ -54,7 +57,9 @@ export function operationsByKey(key: Int32Array, keys: number): readonly Int32Ar
   return all;
 }
 
-export function readLinearization(reader: ByteReader, length: number, byKey: readonly Int32Array[]): Int32Array {
+export function readLinearization(reader: ByteReader, byKey: readonly Int32Array[]): Int32Array | null {
+  const length = reader.signed();
+  if (length === -1) return null;
   const order = new Int32Array(length);
   const key = reader.unsigned();
   const own = key === 0 ? null : byKey[key - 1];

@@ -2,27 +2,28 @@
 // also tries Huffman coding alone, because matches in noise cost more than they save.
 import { constants, deflateRawSync, inflateRawSync } from "node:zlib";
 import { ByteWriter } from "./bytes.js";
-import { deflatedChunk, joinChunks, readChunks, storedChunk, type Chunk } from "./sections.js";
+import { ofLength, readSections } from "./sections.js";
 
 /** Bytes of a section that are deflated together. */
 const chunkBytes = 1 << 20;
 
-function smallest(raw: Uint8Array): Chunk {
-  const tried = [constants.Z_DEFAULT_STRATEGY, constants.Z_HUFFMAN_ONLY].map((strategy) =>
-    deflateRawSync(raw, { level: 9, strategy }),
-  );
-  const [least] = tried.toSorted((a, b) => a.length - b.length);
-  return least === undefined || least.length >= raw.length
-    ? { deflated: false, length: raw.length, bytes: raw.slice() }
-    : { deflated: true, length: raw.length, bytes: least };
+/** The block that ends a stream. */
+const lastBlock = deflateRawSync("");
+
+/** A chunk ends with a flush, so that the next one can continue its stream. */
+function smallest(raw: Uint8Array): Uint8Array {
+  const by = (strategy: number) => deflateRawSync(raw, { level: 9, strategy, finishFlush: constants.Z_SYNC_FLUSH });
+  const [matched, coded] = [by(constants.Z_DEFAULT_STRATEGY), by(constants.Z_HUFFMAN_ONLY)];
+  return coded.length < matched.length ? coded : matched;
 }
 
 export class SectionPacker {
-  readonly #sections: Chunk[][] = [];
+  readonly #sections: { length: number; readonly chunks: Uint8Array[] }[] = [];
 
   add(section: number, raw: Uint8Array): void {
-    const chunks = (this.#sections[section] ??= []);
-    for (let at = 0; at < raw.length; at += chunkBytes) chunks.push(smallest(raw.subarray(at, at + chunkBytes)));
+    const own = (this.#sections[section] ??= { length: 0, chunks: [] });
+    own.length += raw.length;
+    for (let at = 0; at < raw.length; at += chunkBytes) own.chunks.push(smallest(raw.subarray(at, at + chunkBytes)));
   }
 
   /** Packs and clears the writers that hold a full chunk, or all. Sections count from `first`. */
@@ -34,17 +35,15 @@ export class SectionPacker {
     }
   }
 
+  /** Call `add` for each section first, even for an empty one. */
   join(): Uint8Array {
     const writer = new ByteWriter();
     writer.unsigned(this.#sections.length);
-    for (const chunks of Array.from(this.#sections, (section) => section ?? [])) {
-      writer.unsigned(chunks.length);
-      for (const { deflated, length, bytes } of chunks) {
-        writer.byte(deflated ? deflatedChunk : storedChunk);
-        writer.unsigned(length);
-        writer.unsigned(bytes.length);
-        writer.bytes(bytes);
-      }
+    for (const { length, chunks } of this.#sections) {
+      const stream = Buffer.concat([...chunks, lastBlock]);
+      writer.unsigned(length);
+      writer.unsigned(stream.length);
+      writer.bytes(stream);
     }
     return writer.take();
   }
@@ -52,7 +51,5 @@ export class SectionPacker {
 
 /** Inflates the sections of a report's data in Node. The page uses `read-page.ts`. */
 export function unpackSections(data: Uint8Array): readonly Uint8Array[] {
-  return readChunks(data).map((chunks) =>
-    joinChunks(chunks.map((chunk) => ({ chunk, bytes: chunk.deflated ? inflateRawSync(chunk.bytes) : chunk.bytes }))),
-  );
+  return readSections(data).map(({ length, bytes }) => ofLength(length, inflateRawSync(bytes)));
 }

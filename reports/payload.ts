@@ -1,13 +1,13 @@
 // All the data that the page gets: a small JSON document and the large columns of operations. Each
 // section is deflated; then they are joined and encoded by `letters.ts`.
 import type { JsonValue, Reading, TimeNs } from "../history/index.js";
-import type { CheckerResult, KeyResult, Measure, MeasureWords, Verdict } from "../checker/index.js";
+import type { Measure, MeasureWords, Verdict } from "../checker/index.js";
 import type { Fault } from "../nemesis/index.js";
 import type { Dictionaries } from "./columns.js";
 import type { ForkRecord, NodeSeries } from "./nodes.js";
 import type { Diagram } from "./trace/diagram.js";
 
-export const payloadVersion = 3;
+export const payloadVersion = 4;
 /** Id of the script element that carries the payload. */
 export const payloadElement = "minos-data";
 
@@ -75,7 +75,7 @@ export interface FaultRecord {
   readonly ends: string;
   readonly spec: JsonValue;
   readonly targets: readonly string[];
-  readonly requestedNs: TimeNs | null;
+  readonly requestedNs: TimeNs;
   readonly confirmedOnNs: TimeNs | null;
   readonly healRequestedNs: TimeNs | null;
   readonly confirmedOffNs: TimeNs | null;
@@ -133,17 +133,10 @@ export interface LogExcerpt {
   readonly timesNs?: readonly TimeNs[];
 }
 
-/** A key's result. Its linearization is stored in a separate section. */
-export interface PayloadKeyResult extends Omit<KeyResult, "linearization"> {
-  readonly linearizationLength: number | null;
-}
-export interface PayloadChecker extends Omit<CheckerResult, "keys"> {
-  readonly keys: readonly PayloadKeyResult[];
-}
 /** A measure with its words, and whether its value keeps its bound. */
 export type PayloadMeasure = Measure & MeasureWords & { readonly enough: boolean };
-export interface PayloadVerdict extends Omit<Verdict, "checkers" | "strength"> {
-  readonly checkers: readonly PayloadChecker[];
+/** Its linearizations are null, because they are stored in a separate section. */
+export interface PayloadVerdict extends Verdict {
   readonly strength: readonly PayloadMeasure[];
 }
 

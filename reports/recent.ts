@@ -1,6 +1,21 @@
 // Predictors for compression. Writer and reader update them in the same way, so a small index or
 // difference can replace a number.
 
+/** Numbers words in the order of their first use. */
+export class Words {
+  readonly #indices = new Map<string, number>();
+
+  of(word: string): number {
+    let index = this.#indices.get(word);
+    if (index === undefined) this.#indices.set(word, (index = this.#indices.size));
+    return index;
+  }
+
+  get list(): readonly string[] {
+    return [...this.#indices.keys()];
+  }
+}
+
 /** Numbers by when they were last used, the latest first. */
 export class Recent {
   readonly #numbers: number[] = [];

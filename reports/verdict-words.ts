@@ -17,17 +17,8 @@ const meanings: Readonly<Record<UnknownReason["code"], string>> = {
   "not-applicable": "The model does not fit this history.",
 };
 
-/** The fields that a verdict and its copy in a report share. */
-type Summarized = Pick<Verdict, "valid" | "unknown" | "counts" | "summary" | "strength"> & {
-  readonly checkers: readonly (Pick<CheckerResult, "sentence" | "level"> & { readonly keys?: readonly unknown[] })[];
-};
-
 /** The result of the checker of transactions, if it ran. */
-export function isolationOf<Result extends Pick<CheckerResult, "level">>({
-  checkers,
-}: {
-  readonly checkers: readonly Result[];
-}): Result | undefined {
+export function isolationOf({ checkers }: Pick<Verdict, "checkers">): CheckerResult | undefined {
   return checkers.find(({ level }) => level !== undefined);
 }
 
@@ -35,7 +26,7 @@ export function isolationOf<Result extends Pick<CheckerResult, "level">>({
 export const nameOf = (violation: Violation): string => violation.counterexample?.name ?? violation.class;
 
 /** The headline of a verdict without a violation. */
-export function meaningOf({ valid, unknown, counts, checkers, summary, strength }: Summarized): string {
+export function meaningOf({ valid, unknown, counts, checkers, summary, strength }: Verdict): string {
   const [first] = unknown;
   if (valid !== true) return first === undefined ? summary : meanings[first.code];
   const keys = Math.max(0, ...checkers.map((checker) => checker.keys?.length ?? 0));
@@ -50,8 +41,7 @@ export function meaningOf({ valid, unknown, counts, checkers, summary, strength 
 }
 
 /** The figures of all checkers. */
-export const figuresOf = ({ checkers }: { readonly checkers: readonly Pick<CheckerResult, "figures">[] }) =>
-  checkers.flatMap(({ figures = [] }) => figures);
+export const figuresOf = ({ checkers }: Verdict) => checkers.flatMap(({ figures = [] }) => figures);
 
 /** The verdicts' signs, 48 units wide: a tick, a cross and a question mark, each on a shape. */
 export const signPaths = {
@@ -65,11 +55,7 @@ export const verdictTitles = { true: "Valid", false: "Violation", unknown: "Unkn
 export const verdictNames = { true: "valid", false: "violation", unknown: "unknown" } as const;
 
 /** The distinct names of the violations, or else the reason codes of an unknown verdict. */
-export function kindsOf({
-  valid,
-  violations,
-  unknown,
-}: Pick<Verdict, "valid" | "violations" | "unknown">): readonly string[] {
+export function kindsOf({ valid, violations, unknown }: Verdict): readonly string[] {
   if (violations.length > 0) return [...new Set(violations.map(nameOf))];
   return valid === "unknown" ? [...new Set(unknown.map(({ code }) => code))] : [];
 }

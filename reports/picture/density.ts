@@ -46,7 +46,7 @@ export function drawDensity(input: DensityInput, top: number, width: number): Dr
   const rowsTop = top + (Math.min(lanes.length, lanesShown) + (more === "" ? 0 : 1)) * laneHeight + 6;
   const bottom = rowsTop + rows.length * rowHeight;
   const parts = mergedSpans(spans).map(({ fromNs, toNs }) =>
-    box(x(fromNs), rowsTop, x(toNs) - x(fromNs), bottom - rowsTop, `fill="${colours.faultTint}"`),
+    box(x(fromNs), rowsTop, x(toNs) - x(fromNs), bottom - rowsTop, `fill="${colours["fault-tint-strong"]}"`),
   );
   parts.push(drawLanes(lanes, x, top));
   if (more !== "") parts.push(text(left, rowsTop - 10, more, { size: 11, fill: colours.muted }));
@@ -115,7 +115,7 @@ function drawRow({ name, ok, lost }: Row, top: number, { most, columnPx }: RowSc
   return [
     text(left - 10, base - 2, fitted(name, left - 50, { size: 13 }), { size: 13, anchor: "end" }),
     `<path d="M${left},${number(base)} H${right}" stroke="${colours.line}" stroke-width="1"/>`,
-    `<path d="${columns(ok, null)}" fill="${colours.answered}"/>`,
+    `<path d="${columns(ok, null)}" fill="${colours.get}"/>`,
     `<path d="${columns(lost, ok)}" fill="${colours.info}"/>`,
   ].join("");
 }
@@ -162,7 +162,7 @@ function drawLanes(lanes: readonly Lane[], x: (ns: number) => number, top: numbe
         box(from, y, width, laneHeight - 3, `rx="2" ${look}`),
         text(from + 4, y + 11.5, fitted(labelOf(span), Math.max(width - 8, 220), { size: 11 }), {
           size: 11,
-          fill: colours.faultText,
+          fill: colours["fault-text"],
         }),
       );
     }

@@ -39,7 +39,7 @@ test("a violation is drawn with its class, its sentence, its operations, the fau
   expect(said).toContain("Violation: stale read");
   expect(said).toContain(run.verdict.violations[0]?.sentence ?? "a sentence");
   expect(said).toContain("Operations on key");
-  expect(svg.match(/<circle [^>]*r="11"/g)).toHaveLength(3);
+  expect(svg.match(/<circle [^>]*r="10"/g)).toHaveLength(3);
   expect(said).toContain("8 of 8 faults confirmed");
   expect(said).toContain(run.rerun);
   expect(said).toContain("(bug=M14)");

@@ -21,11 +21,7 @@ export interface Picture {
 const width = 1200;
 const reasonsShown = 3;
 
-const looks = {
-  true: { strong: colours.good, soft: colours.goodSoft },
-  false: { strong: colours.bad, soft: colours.badSoft },
-  unknown: { strong: colours.unsure, soft: colours.unsureSoft },
-} as const;
+const inks = { true: "good", false: "bad", unknown: "unsure" } as const;
 
 /** The run's operations, faults and length in one line. */
 function factsOf(input: ReportInput): string {
@@ -106,7 +102,6 @@ function draw(input: ReportInput): Picture {
   const svg = [
     `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" role="img" aria-label="${label}" font-family="${sans}">`,
     `<title>${safeText(`${title} · ${plan.name} · Minos`)}</title><desc>${label}</desc>`,
-    markers,
     box(0, 0, width, height, `fill="${colours.panel}"`),
     head.svg,
     ...parts,
@@ -117,17 +112,10 @@ function draw(input: ReportInput): Picture {
   return { svg, width, height };
 }
 
-const markers = ["arrow", "arrow-reads"]
-  .map(
-    (id) =>
-      `<marker id="${id}" viewBox="0 0 8 8" refX="7" refY="4" markerWidth="7" markerHeight="7" orient="auto-start-reverse"><path d="M0,0.6 L7.5,4 L0,7.4 z" fill="${id === "arrow" ? colours.muted : colours.bad}"/></marker>`,
-  )
-  .join("");
-
 const legend = "answered (blue), failed or unknown (brown), by node and time; faults above";
 
 function drawHead(input: ReportInput, title: string): Drawn {
-  const look = looks[`${input.verdict.valid}`];
+  const ink = inks[`${input.verdict.valid}`];
   const sign = signPaths[`${input.verdict.valid}`];
   const size = 18;
   const lines = sentencesOf(input).flatMap((sentence, place) =>
@@ -136,10 +124,10 @@ function drawHead(input: ReportInput, title: string): Drawn {
   const height = 92 + lines.length * 25 + 40;
   const sentences = lines.map((line, place) => text(112, 92 + place * 25, line, { size }));
   const svg = [
-    box(0, 0, width, height, `fill="${look.soft}"`),
-    box(0, 0, 8, height, `fill="${look.strong}"`),
-    `<g transform="translate(40 26)"><path d="${sign.shape}" fill="${look.strong}"/><path d="${sign.mark}" fill="none" stroke="#ffffff" stroke-width="5" stroke-linecap="round" stroke-linejoin="round"/></g>`,
-    text(112, 60, fitted(title, width - 420, { size: 32 }), { size: 32, bold: true, fill: look.strong }),
+    box(0, 0, width, height, `fill="${colours[`${ink}-soft`]}"`),
+    box(0, 0, 8, height, `fill="${colours[ink]}"`),
+    `<g transform="translate(40 26)"><path d="${sign.shape}" fill="${colours[ink]}"/><path d="${sign.mark}" fill="none" stroke="#ffffff" stroke-width="5" stroke-linecap="round" stroke-linejoin="round"/></g>`,
+    text(112, 60, fitted(title, width - 420, { size: 32 }), { size: 32, bold: true, fill: colours[ink] }),
     text(width - 40, 56, `Minos · ${fitted(input.plan.name, 240, { size: 14 })}`, {
       size: 14,
       fill: colours.muted,

@@ -1,6 +1,6 @@
 // Converts a picture to PNG with the installed Chromium, offline and in a temporary profile. Minos
 // never downloads a browser.
-import { spawn } from "node:child_process";
+import { execFile } from "node:child_process";
 import { accessSync, constants, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
@@ -22,10 +22,10 @@ function isProgram(path: string): boolean {
 }
 
 /** The path in MINOS_CHROMIUM, else the first Chromium or Chrome on PATH, else null. */
-export function findChromium(environment: NodeJS.ProcessEnv = process.env): string | null {
-  const named = environment["MINOS_CHROMIUM"];
+export function findChromium(): string | null {
+  const named = process.env["MINOS_CHROMIUM"];
   if (named !== undefined && named !== "") return isProgram(named) ? named : null;
-  const folders = (environment["PATH"] ?? "").split(delimiter).filter((folder) => folder !== "");
+  const folders = (process.env["PATH"] ?? "").split(delimiter).filter((folder) => folder !== "");
   const places = folders.flatMap((folder) => names.map((name) => join(folder, name)));
   return places.find(isProgram) ?? null;
 }
@@ -74,22 +74,10 @@ export async function writePng(path: string, drawn: Picture, temporary = tmpdir(
 /** Runs a program. Resolves to null on success, otherwise to its last error output. */
 function run(program: string, words: readonly string[]): Promise<string | null> {
   return new Promise((resolve) => {
-    const child = spawn(program, words, { stdio: ["ignore", "ignore", "pipe"] });
-    let said = "";
-    const limit = setTimeout(() => {
-      said = `no picture within ${timeoutMs / 1000} s`;
-      child.kill("SIGKILL");
-    }, timeoutMs);
-    child.stderr.setEncoding("utf8").on("data", (chunk: string) => {
-      said = `${said}${chunk}`.slice(-complaintCharacters);
-    });
-    child.once("error", (error) => {
-      clearTimeout(limit);
-      resolve(error.message);
-    });
-    child.once("close", (code) => {
-      clearTimeout(limit);
-      resolve(code === 0 ? null : said.trim() || `exit code ${code ?? "none"}`);
+    execFile(program, words, { timeout: timeoutMs, killSignal: "SIGKILL" }, (error, _output, said) => {
+      if (error === null) resolve(null);
+      else if (error.killed === true) resolve(`no picture within ${timeoutMs / 1000} s`);
+      else resolve(said.slice(-complaintCharacters).trim() || `exit code ${error.code ?? "none"}`);
     });
   });
 }

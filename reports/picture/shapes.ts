@@ -2,25 +2,62 @@
 // are generous estimates.
 import { escapeHtml } from "../html.js";
 
+/** The light colours of the page, by their names in its style sheet. */
 export const colours = {
+  page: "#fafaf8",
   panel: "#ffffff",
   text: "#1b1e22",
   muted: "#59616a",
   line: "#d5d7d9",
   grid: "#ececea",
   bad: "#c02f06",
-  badSoft: "#fdf0ea",
+  "bad-soft": "#fdf0ea",
   good: "#0a6f60",
-  goodSoft: "#eaf5f2",
+  "good-soft": "#eaf5f2",
   unsure: "#64479c",
-  unsureSoft: "#f2eefa",
-  answered: "#6496c9",
+  "unsure-soft": "#f2eefa",
+  accent: "#9c1f7f",
+  get: "#6496c9",
   put: "#1f5490",
   info: "#945600",
   fault: "#cdb26a",
-  faultText: "#33270a",
-  faultTint: "#f6f0de",
+  "fault-text": "#33270a",
+  "fault-tint-strong": "#f6f0de",
 } as const;
+export type Ink = keyof typeof colours;
+
+/** An SVG element of a drawing that the page shows too. Whoever renders it escapes its text. */
+export interface Shape {
+  readonly tag: "text" | "rect" | "circle" | "path";
+  readonly attributes: Readonly<Record<string, string | number>>;
+  readonly fill?: Ink;
+  readonly stroke?: Ink;
+  readonly text?: string;
+}
+
+export function words(x: number, y: number, text: string, fill: Ink, more: Shape["attributes"] = {}): Shape {
+  return { tag: "text", attributes: { x, y, "font-size": 13, ...more }, fill, text };
+}
+
+/** A shape's attributes with its colours. */
+export function painted({ attributes, fill, stroke }: Shape, colourOf: (ink: Ink) => string): Shape["attributes"] {
+  return {
+    ...attributes,
+    fill: fill === undefined ? "none" : colourOf(fill),
+    stroke: stroke === undefined ? "none" : colourOf(stroke),
+  };
+}
+
+/** A drawing as markup, inside the picture's margin and below `top`. */
+export function svgOf(shapes: readonly Shape[], top: number): string {
+  const elements = shapes.map((shape) => {
+    const attributes = Object.entries(painted(shape, (ink) => colours[ink])).map(
+      ([name, value]) => ` ${name}="${safeText(String(value))}"`,
+    );
+    return `<${shape.tag}${attributes.join("")}>${safeText(shape.text ?? "")}</${shape.tag}>`;
+  });
+  return `<g transform="translate(40 ${top})">${elements.join("\n")}</g>`;
+}
 
 export const sans = "system-ui, 'Segoe UI', Helvetica, Arial, 'DejaVu Sans', sans-serif";
 export const mono = "ui-monospace, SFMono-Regular, Menlo, Consolas, 'DejaVu Sans Mono', monospace";
@@ -43,17 +80,14 @@ export interface TextStyle {
   readonly fill?: string;
   readonly bold?: boolean;
   readonly mono?: boolean;
-  /** Legible over lines. */
-  readonly halo?: boolean;
   readonly anchor?: "start" | "middle" | "end";
 }
 
 export function text(x: number, y: number, value: string, style: TextStyle): string {
   const { size, fill = colours.text, bold = false, anchor = "start" } = style;
   const rest = `${bold ? ' font-weight="700"' : ""}${anchor === "start" ? "" : ` text-anchor="${anchor}"`}`;
-  const halo = style.halo === true ? ` paint-order="stroke" stroke="${colours.panel}" stroke-width="4"` : "";
   const family = style.mono === true ? ` font-family="${mono}"` : "";
-  return `<text x="${number(x)}" y="${number(y)}" font-size="${size}" fill="${fill}"${rest}${family}${halo}>${safeText(value)}</text>`;
+  return `<text x="${number(x)}" y="${number(y)}" font-size="${size}" fill="${fill}"${rest}${family}>${safeText(value)}</text>`;
 }
 
 export function box(x: number, y: number, width: number, height: number, attributes: string): string {

@@ -2,18 +2,11 @@
 import type { Counterexample, Verdict } from "../../checker/index.js";
 import type { Pair } from "../columns.js";
 import { isolationOf } from "../verdict-words.js";
-import { drawCycle, painted, type Shape } from "../viewer/src/transactions/drawing.js";
+import { drawCycle } from "../viewer/src/transactions/drawing.js";
 import { boxesAtFirst, conclusionOf, layOutCycle } from "../viewer/src/transactions/layout.js";
 import { levelName, levelSets } from "../viewer/src/transactions/levels.js";
 import type { Drawn } from "./core.js";
-import { colours, safeText, text, wrapped } from "./shapes.js";
-
-function svgOf(shape: Shape): string {
-  const attributes = Object.entries(painted(shape, (ink) => colours[ink])).map(
-    ([name, value]) => ` ${name}="${safeText(String(value))}"`,
-  );
-  return `<${shape.tag}${attributes.join("")}>${safeText(shape.text ?? "")}</${shape.tag}>`;
-}
+import { svgOf, text, wrapped } from "./shapes.js";
 
 export function drawAnomaly(example: Counterexample, operations: readonly Pair[], top: number, width: number): Drawn {
   const layout = layOutCycle(example, width - 80, boxesAtFirst);
@@ -27,7 +20,7 @@ export function drawAnomaly(example: Counterexample, operations: readonly Pair[]
     bold: true,
     anchor: "middle",
   });
-  return { svg: `<g transform="translate(40 ${top})">${shapes.map(svgOf).join("\n")}</g>${conclusion}`, height };
+  return { svg: svgOf(shapes, top) + conclusion, height };
 }
 
 /** Null if the verdict is not about isolation. */

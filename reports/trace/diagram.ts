@@ -2,7 +2,7 @@
 import type { TraceDocument, TraceEvent } from "../../cluster/index.js";
 import type { Violation } from "../../checker/index.js";
 import type { Pair } from "../columns.js";
-import { byName } from "../order.js";
+import { byName, nearest } from "../order.js";
 import type { FaultRecord, GroupRecord } from "../payload.js";
 import { findBreaches } from "./breaches.js";
 import { requestsOf, storyOf, type Story } from "./story.js";
@@ -86,19 +86,9 @@ export function select(
 ): readonly TraceEvent[] {
   const distance = ({ time_ns: ns }: TraceEvent): number =>
     moments.length > 0 ? Math.min(...moments.map((at) => Math.abs(at - ns))) : Math.max(0, fromNs - ns, ns - toNs);
-  const nearest = (from: readonly TraceEvent[], count: number): readonly TraceEvent[] =>
-    from.length <= count
-      ? from
-      : from
-          .map((event) => ({ event, away: distance(event) }))
-          .toSorted((a, b) => a.away - b.away)
-          .slice(0, count)
-          .map(({ event }) => event);
-  const important = nearest(
-    events.filter((event) => !isChatter(event)),
-    most,
-  );
-  const chatter = nearest(events.filter(isChatter), Math.min(chatterMax, most - important.length));
+  const others = events.filter((event) => !isChatter(event));
+  const important = nearest(others, most, distance);
+  const chatter = nearest(events.filter(isChatter), Math.min(chatterMax, most - important.length), distance);
   const kept = new Set([...important, ...chatter]);
   return events.filter((event) => kept.has(event));
 }

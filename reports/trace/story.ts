@@ -3,6 +3,7 @@
 import type { TracedCommand, TraceEvent } from "../../cluster/index.js";
 import type { Violation } from "../../checker/index.js";
 import type { Pair } from "../columns.js";
+import { nearest } from "../order.js";
 import type { FaultRecord } from "../payload.js";
 import type { Membership } from "./quorums.js";
 import { Replicas, sameRequest } from "./replicas.js";
@@ -72,7 +73,7 @@ export function storyOf(input: StoryInput): Story | null {
     ...leaderSteps(input.events, fromNs, toNs).filter(({ node }) => node !== null && nodes.has(node)),
     ...faultSteps(faults, fromNs, toNs).filter(({ timeNs }) => timeNs >= longBeforeNs),
   ];
-  const steps = shortened(unique([...around, ...own]));
+  const steps = nearest(unique([...around, ...own]), stepsMax, ({ kind }) => rank.indexOf(kind));
   const begin = Math.min(fromNs, ...steps.map(({ timeNs }) => timeNs));
   const margin = Math.min(Math.max((toNs - begin) * 0.04, quietNs / 10), quietNs);
   const threads = [
@@ -193,7 +194,7 @@ function clientSteps(traced: readonly TracedOperation[], events: readonly TraceE
         if (place === -1 || place >= event.state.decided) continue;
         ordered.add(command);
         const text = `${node}, the leader, has “${command.text}” decided as entry ${place + 1} of the log.`;
-        steps.push({ timeNs, node, kind: "step", text, messages: [] });
+        steps.push(step(timeNs, node, text));
       }
     }
     if (event.what !== "ask" && event.what !== "answered") continue;
@@ -255,7 +256,7 @@ function faultSteps(faults: readonly FaultRecord[], fromNs: number, toNs: number
   const acting = faults.flatMap((record) => {
     const onNs = record.confirmedOnNs ?? record.requestedNs;
     const offNs = record.healRequestedNs ?? record.confirmedOffNs ?? Number.POSITIVE_INFINITY;
-    return record.state === "void" || onNs === null || onNs > toNs || offNs < fromNs - justBeforeNs
+    return record.state === "void" || onNs > toNs || offNs < fromNs - justBeforeNs
       ? []
       : [{ record, onNs, offNs }];
   });
@@ -280,11 +281,5 @@ function unique(steps: readonly Step[]): readonly Step[] {
     .toSorted((a, b) => a.timeNs - b.timeNs);
 }
 
+/** A story that is too long keeps the first of these kinds. */
 const rank: readonly Step["kind"][] = ["wrong", "client", "step", "fault"];
-
-/** The most important steps, in order of time. */
-function shortened(steps: readonly Step[]): readonly Step[] {
-  if (steps.length <= stepsMax) return steps;
-  const kept = new Set(steps.toSorted((a, b) => rank.indexOf(a.kind) - rank.indexOf(b.kind)).slice(0, stepsMax));
-  return steps.filter((step) => kept.has(step));
-}

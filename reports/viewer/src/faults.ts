@@ -37,7 +37,7 @@ export function targetText(targets: readonly string[]): string {
   const links = targets.map(ends);
   if (links.every((link) => link.length === 1))
     return targets.length > 5 ? `${targets.length} nodes` : targets.join(", ");
-  const out = new Set(singledOut(targets));
+  const out = singledOut(targets);
   const others = [...new Set(links.flat())].filter((node) => !out.has(node));
   if (out.size === 1) {
     const [node = ""] = out;
@@ -49,12 +49,11 @@ export function targetText(targets: readonly string[]): string {
 }
 
 export function faultSpans(faults: readonly FaultRecord[], endNs: number): readonly FaultSpan[] {
-  return faults.flatMap((record) => {
-    const fromNs = record.requestedNs ?? record.confirmedOnNs;
-    if (fromNs === null) return [];
+  return faults.map((record) => {
+    const fromNs = record.requestedNs;
     const last = record.confirmedOffNs ?? record.healRequestedNs;
     const toNs = last ?? (record.state === "void" ? fromNs : endNs);
-    return [{ record, fromNs, toNs, nodes: singledOut(record.targets) }];
+    return { record, fromNs, toNs, nodes: singledOut(record.targets) };
   });
 }
 

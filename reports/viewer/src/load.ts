@@ -3,16 +3,16 @@ import { ByteReader } from "../../bytes.js";
 import { areTransactions, keysOf, outcomeOk, outcomes, sectionCount, type Operations } from "../../columns.js";
 import { decodeOperations } from "../../decode-operations.js";
 import { operationsByKey, readLinearization } from "../../linearizations.js";
-import { pageClock, payloadVersion, type Payload, type PayloadChecker, type PayloadKeyResult } from "../../payload.js";
+import { pageClock, payloadVersion, type Payload } from "../../payload.js";
 import { fieldOf } from "../../../history/field-of.js";
 import type { JsonValue } from "../../../history/index.js";
-import type { Violation } from "../../../checker/index.js";
+import type { KeyResult, Verdict, Violation } from "../../../checker/index.js";
 import { faultSpans, type FaultSpan } from "./faults.js";
 import { letter, printTimesOf } from "./format.js";
 import { transactionText, withStepKeys } from "./transactions/steps.js";
 
 /** A key's result with the checker that gave it. */
-export interface KeyRow extends PayloadKeyResult {
+export interface KeyRow extends Omit<KeyResult, "linearization"> {
   readonly checker: string;
   /** Operations in an order that explains every answer; null where there is none. */
   readonly linearization: Int32Array | null;
@@ -35,18 +35,11 @@ export const isOfProgram = ({ payload }: Pick<Run, "payload">): boolean => "prog
 export const isVirtual = ({ payload }: Pick<Run, "payload">): boolean =>
   Reflect.get(Object(payload.environment), "virtual_time") === true;
 
-function keyRows(
-  checkers: readonly PayloadChecker[],
-  section: Uint8Array,
-  { key, keys: names }: Operations,
-): readonly KeyRow[] {
+function keyRows({ checkers }: Verdict, section: Uint8Array, { key, keys: names }: Operations): readonly KeyRow[] {
   const reader = new ByteReader(section);
   const byKey = section.length === 0 ? [] : operationsByKey(key, names.length);
-  return checkers.flatMap(({ checker, keys }) =>
-    keys.map((key): KeyRow => {
-      if (key.linearizationLength === null) return { ...key, checker, linearization: null };
-      return { ...key, checker, linearization: readLinearization(reader, key.linearizationLength, byKey) };
-    }),
+  return checkers.flatMap(({ checker, keys = [] }) =>
+    keys.map((key) => ({ ...key, checker, linearization: readLinearization(reader, byKey) })),
   );
 }
 
@@ -65,7 +58,7 @@ export function runOf(sections: readonly Uint8Array[]): Run {
   return {
     payload,
     operations,
-    keyRows: keyRows(payload.verdict.checkers, linearizations, operations),
+    keyRows: keyRows(payload.verdict, linearizations, operations),
     endNs,
     faults: faultSpans(payload.faults, endNs),
     cores: payload.verdict.violations.map(

@@ -1,8 +1,9 @@
 // Components that the page's sections share.
-import type { ComponentChildren, RenderableProps } from "preact";
+import { h, type ComponentChildren, type RenderableProps } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Validity } from "../../../checker/index.js";
 import type { JsonValue } from "../../../history/index.js";
+import { painted, type Shape } from "../../picture/shapes.js";
 import { verdictNames } from "../../verdict-words.js";
 import { plural } from "./format.js";
 
@@ -176,6 +177,12 @@ export function State({ valid, text }: { readonly valid: Validity; readonly text
 /** A colour of the style sheet in a legend. */
 export function Swatch({ colour }: { readonly colour: string }) {
   return <span class="swatch" style={{ background: `var(--${colour})` }} />;
+}
+
+/** A shape as an element, in the colours of the style sheet. */
+export function elementOf(shape: Shape) {
+  const attributes = painted(shape, (ink) => `var(--${ink})`);
+  return h(shape.tag, attributes, shape.text);
 }
 
 export function Json({ value }: { readonly value: JsonValue | object }) {

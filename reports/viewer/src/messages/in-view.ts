@@ -1,5 +1,6 @@
 // Selects the shapes to draw for a time span and a set of topics. The story is always drawn, the
 // rest only as far as it stays readable. Pure.
+import { nearest } from "../../../order.js";
 import type { Step } from "../../../trace/steps.js";
 import type { Diagram } from "../../../trace/diagram.js";
 import { sentenceHeight } from "./axis.js";
@@ -53,15 +54,20 @@ export function inView(
     ({ sentNs, receivedNs, topic, step }) =>
       (within(sentNs) || within(receivedNs)) && (step !== null || shown.has(topicOf(topic))),
   );
-  const messages = strongest(candidates, near);
+  const distance = ({ began, ended }: DrawnMessage): number =>
+    Math.min(
+      ...near.flatMap((ns) => [Math.abs(began.timeNs - ns), Math.abs(ended.timeNs - ns)]),
+      Number.MAX_SAFE_INTEGER,
+    );
+  const messages = nearest(candidates, messagesMax, (message) => (message.step === null ? distance(message) : -1));
   const writes = shown.has("disk")
     ? shapes.writes.filter(({ timeNs, toNs: to }) => timeNs <= toNs && (to ?? timeNs) >= fromNs).slice(0, marksMax)
     : [];
   const marks = shapes.marks.filter(({ timeNs }) => within(timeNs)).slice(0, marksMax);
   const requests = nearest(
     shapes.requests.filter(({ sentNs, receivedNs }) => within(sentNs) || within(receivedNs)),
-    near,
     requestsMax,
+    distance,
   );
   const times = [
     ...messages.flatMap(({ sentNs, receivedNs }) => [sentNs, receivedNs]),
@@ -87,28 +93,6 @@ export function inView(
 /** A system's own topics are shown with those of agreement. */
 function topicOf(topic: string): Topic {
   return topics.find((one) => one.topic === topic)?.topic ?? "agreement";
-}
-
-/** The story's messages, and the others nearest to these times. */
-function strongest(messages: readonly DrawnMessage[], timesNs: readonly number[]): readonly DrawnMessage[] {
-  const inStory = messages.filter(({ step }) => step !== null);
-  const others = messages.filter(({ step }) => step === null);
-  const kept = new Set([...inStory, ...nearest(others, timesNs, messagesMax - inStory.length)]);
-  return messages.filter((message) => kept.has(message));
-}
-
-/** At most `most` messages, the nearest to these times. */
-function nearest(all: readonly DrawnMessage[], timesNs: readonly number[], most: number): readonly DrawnMessage[] {
-  if (all.length <= most) return all;
-  const distance = ({ began, ended }: DrawnMessage): number =>
-    Math.min(
-      ...timesNs.flatMap((ns) => [Math.abs(began.timeNs - ns), Math.abs(ended.timeNs - ns)]),
-      Number.MAX_SAFE_INTEGER,
-    );
-  const away = new Map(all.map((one) => [one, distance(one)]));
-  const order = all.toSorted((a, b) => (away.get(a) ?? 0) - (away.get(b) ?? 0));
-  const kept = new Set(order.slice(0, Math.max(0, most)));
-  return all.filter((one) => kept.has(one));
 }
 
 function shiftsOf(steps: InView["steps"]): ReadonlyMap<number, number> {

@@ -1,4 +1,5 @@
 // Merges the nodes' logs with the events that Minos recorded, in order of time. Pure.
+import { nearest } from "../../../order.js";
 import type { FaultRecord, MarkRecord } from "../../../payload.js";
 import { targetText } from "../faults.js";
 import type { Run } from "../load.js";
@@ -47,10 +48,8 @@ export function logEntries(run: Run): readonly LogEntry[] {
     }),
   ].filter(({ timeNs }) => timeNs >= from && timeNs <= to);
   const near = causeNs ?? run.endNs;
-  return [...lines, ...own]
-    .toSorted((one, other) => Math.abs(one.timeNs - near) - Math.abs(other.timeNs - near))
-    .slice(0, entriesMax)
-    .toSorted((one, other) => one.timeNs - other.timeNs);
+  const kept = nearest([...lines, ...own], entriesMax, ({ timeNs }) => Math.abs(timeNs - near));
+  return kept.toSorted((one, other) => one.timeNs - other.timeNs);
 }
 
 function faultEntries(fault: FaultRecord): readonly LogEntry[] {

@@ -48,8 +48,7 @@ function Evidence({ fault }: { readonly fault: FaultRecord }) {
 export function Faults({ run, store }: Viewed) {
   const { faults } = run.payload;
   const show = ({ requestedNs, confirmedOffNs, healRequestedNs }: FaultRecord): void => {
-    const from = requestedNs ?? 0;
-    store.showAround(from, confirmedOffNs ?? healRequestedNs ?? from);
+    store.showAround(requestedNs, confirmedOffNs ?? healRequestedNs ?? requestedNs);
     jumpToTimeline();
   };
   const about = faults.length === 0 ? "none" : "confirmed at the target, never by an API's answer";

@@ -3,18 +3,30 @@ import { useMemo, useState } from "preact/hooks";
 import type { Violation } from "../../../../checker/index.js";
 import { around, jumpToTimeline, OperationsTable } from "../around.js";
 import { plural, seconds } from "../format.js";
-import { Section } from "../parts.js";
+import { elementOf, Section, useWidth } from "../parts.js";
 import { showViolation } from "../show-violation.js";
 import type { View, Viewed } from "../view.js";
-import { coreOperations, edgeSentence, edgesOf } from "../core.js";
-import { CorePicture } from "./core-picture.js";
+import { coreOperations, edgeSentence, edgesOf, type CoreOperation } from "../core.js";
+import { coreHeight, coreShapes } from "../core-drawing.js";
 import { Orders, Promises } from "./orders.js";
 import { keysOf } from "../../../columns.js";
 import { nameOf } from "../../../verdict-words.js";
 import { Anomaly, LevelSets } from "../transactions/isolation.js";
-import { badgeOf } from "../load.js";
+import { badgeOf, type Run } from "../load.js";
 
 const shownAtFirst = 20;
+
+function CorePicture({ run, core, label }: { run: Run; core: readonly CoreOperation[]; label: string }) {
+  const [holder, width] = useWidth();
+  // The height is final from the start, so that link targets further down do not move.
+  return (
+    <div ref={holder} class="core-picture">
+      <svg width={width} height={coreHeight(run, core)} role="img" aria-label={label}>
+        {width > 0 && coreShapes(run, core, core.at(-1)?.operation, width).map(elementOf)}
+      </svg>
+    </div>
+  );
+}
 
 function One({ run, store, violation, place }: Viewed & { readonly violation: Violation; readonly place: number }) {
   const { explanation, counterexample } = violation;
@@ -61,7 +73,7 @@ function One({ run, store, violation, place }: Viewed & { readonly violation: Vi
       )}
       {core.length > 0 && (
         <>
-          <CorePicture run={run} violation={violation} />
+          <CorePicture run={run} core={core} label={violation.sentence} />
           <ol class="edges">
             {edges.map((edge) => (
               <li key={`${edge.kind}${edge.from.number}-${edge.to.number}`}>
@@ -120,7 +132,6 @@ function One({ run, store, violation, place }: Viewed & { readonly violation: Vi
 export function Why({ run, store }: Viewed) {
   const { violations } = run.payload.verdict;
   const [all, setAll] = useState(false);
-  if (violations.length === 0) return null;
   const shown = all ? violations : violations.slice(0, shownAtFirst);
   return (
     <Section id="why" title="Why" about={plural(violations.length, "violation")}>

@@ -13,7 +13,6 @@ export type ExportKind = "these" | "their keys";
 
 /** A page should not have to build a file larger than this; the run's folder has all of it. */
 const operationsLimit = 1_000_000;
-const noPlace = 0xffffffff;
 
 export type HistoryFile =
   | { readonly ok: true; readonly text: string; readonly operations: number }
@@ -74,8 +73,8 @@ function eventsOf(run: Run, row: number, untilNs: number): readonly (readonly [n
     ...(phase === undefined ? {} : { phase }),
   } as HistoryEvent;
   const callPlace = operations.callPlace[row] ?? 0;
-  const endPlace = operations.endPlace[row] ?? noPlace;
-  if (endPlace === noPlace || endNs === null || endNs > untilNs) return [[callPlace, callNs, call]];
+  const endPlace = operations.endPlace[row] ?? 0;
+  if (endNs === null || endNs > untilNs) return [[callPlace, callNs, call]];
   const error = operations.error(row);
   const attempts = operations.attempts[row] ?? -1;
   const systemIndex = operations.systemIndex[row] ?? Number.NaN;

@@ -1,21 +1,10 @@
 // Draws a counterexample of transactions as SVG elements, for the page and for exported pictures.
 import type { Dependency, ShownTransaction } from "../../../../checker/index.js";
-import { fitted, mono, textWidth } from "../../../picture/shapes.js";
+import { fitted, mono, textWidth, words, type Ink, type Shape } from "../../../picture/shapes.js";
 import { duration, letter, seconds } from "../format.js";
 import type { NamedOperation } from "../load.js";
 import { linePx, paddingPx, proseStyle, stepStyle } from "./layout.js";
 import type { Arrow, Box, CycleLayout, Paragraph, StepRow } from "./layout.js";
-
-type Ink = "text" | "muted" | "panel" | "bad" | "put" | "good" | "unsure" | "info";
-
-/** An SVG element. Whoever renders it escapes its text, and chooses the colours. */
-export interface Shape {
-  readonly tag: "text" | "rect" | "circle" | "path";
-  readonly attributes: Readonly<Record<string, string | number>>;
-  readonly fill?: Ink;
-  readonly stroke?: Ink;
-  readonly text?: string;
-}
 
 /** Where and when an operation ran, on the page's clock. */
 type Whereabouts = Pick<NamedOperation, "node" | "callNs" | "endNs">;
@@ -30,10 +19,6 @@ const bold = { "font-weight": 700 };
 const small = { "font-size": 12 };
 const atEnd = { "text-anchor": "end" };
 const centred = { "text-anchor": "middle" };
-
-function words(x: number, y: number, text: string, fill: Ink, more: Shape["attributes"] = {}): Shape {
-  return { tag: "text", attributes: { x, y, "font-size": proseStyle.size, ...more }, fill, text };
-}
 
 function linesOf(
   { x, y, lines }: Pick<Paragraph, "x" | "y" | "lines">,
@@ -119,13 +104,4 @@ export function drawCycle(
     ...arrows.flatMap(drawArrow),
     ...captions.flatMap((caption) => linesOf(caption, "muted")),
   ].filter(({ text }) => text !== "");
-}
-
-/** A shape's attributes with its colours. */
-export function painted({ attributes, fill, stroke }: Shape, colourOf: (ink: Ink) => string): Shape["attributes"] {
-  return {
-    ...attributes,
-    fill: fill === undefined ? "none" : colourOf(fill),
-    stroke: stroke === undefined ? "none" : colourOf(stroke),
-  };
 }

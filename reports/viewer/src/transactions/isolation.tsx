@@ -1,15 +1,14 @@
 // An anomaly of transactions as a picture, and the isolation levels of the history.
-import { h } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import type { Counterexample } from "../../../../checker/index.js";
 import { isolationOf } from "../../../verdict-words.js";
 import { jumpToTimeline, showOperation } from "../around.js";
 import { plural } from "../format.js";
 import { operationOf, type Run } from "../load.js";
-import { Section, State, Table, useWidth } from "../parts.js";
+import { elementOf, Section, State, Table, useWidth } from "../parts.js";
 import { showViolation } from "../show-violation.js";
 import type { Viewed } from "../view.js";
-import { drawCycle, painted } from "./drawing.js";
+import { drawCycle } from "./drawing.js";
 import { boxesAtFirst, conclusionOf, layOutCycle } from "./layout.js";
 import { levelMeanings, levelName, levelSets } from "./levels.js";
 
@@ -37,13 +36,7 @@ function CyclePicture({ run, store, example }: Properties) {
   return (
     <div class="cycle" ref={holder}>
       <svg viewBox={`0 0 ${width} ${layout.height}`} role="group" aria-label={example.name}>
-        {drawCycle(layout, (operation) => operationOf(run, operation)).map((shape) =>
-          h(
-            shape.tag,
-            painted(shape, (ink) => `var(--${ink})`),
-            shape.text,
-          ),
-        )}
+        {drawCycle(layout, (operation) => operationOf(run, operation)).map(elementOf)}
       </svg>
       {layout.boxes.map(({ x, y, width: boxWidth, height, transaction }) => (
         <button

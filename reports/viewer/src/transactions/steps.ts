@@ -3,6 +3,7 @@ import type { JsonValue, MicroOperation } from "../../../../history/index.js";
 import { transactionFunction } from "../../../../history/transactions/micro-operation.js";
 import { stepWords } from "../../../../history/transactions/step-words.js";
 import { outcomeOk, type Operations } from "../../../columns.js";
+import { Words } from "../../../recent.js";
 
 const mostLetters = 24;
 
@@ -41,13 +42,8 @@ export function transactionText(operations: Operations, row: number): string {
 /** Gives transactions the keys of their steps. Other histories stay as they are. */
 export function withStepKeys(operations: Operations): Operations {
   if (operations.functions.join() !== transactionFunction) return operations;
-  const indices = new Map<string, number>();
-  const indexOf = ([, key]: MicroOperation): number => {
-    const text = JSON.stringify(key);
-    const index = indices.get(text) ?? indices.size;
-    indices.set(text, index);
-    return index;
-  };
+  const keys = new Words();
+  const indexOf = ([, key]: MicroOperation): number => keys.of(JSON.stringify(key));
   const stepKeys = Array.from({ length: operations.count }, (_, row) => stepsIn(operations.input(row)).map(indexOf));
-  return { ...operations, keys: [...indices.keys()], stepKeys };
+  return { ...operations, keys: keys.list, stepKeys };
 }

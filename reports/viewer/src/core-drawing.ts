@@ -1,0 +1,137 @@
+// Draws the operations of a violation on a time axis with shortened gaps, for the page and for
+// exported pictures. A solid arrow shows real-time order. A dashed arrow leads from a write to an
+// operation that saw its value.
+import { mono, words, type Ink, type Shape } from "../../picture/shapes.js";
+import { coreSpan, edgesOf, type CoreOperation, type Edge } from "./core.js";
+import { faultsDuring, mergedSpans, targetText, type FaultSpan, type Span } from "./faults.js";
+import { duration, seconds } from "./format.js";
+import { badgeOf, labelOf, operationOf, whoOf, type Run } from "./load.js";
+import { shortAxis, type ShortAxis } from "./short-axis.js";
+
+/** Room above the operations for the names of the faults that acted meanwhile. */
+const bandHeight = 17;
+const bandsMax = 4;
+const rowHeight = 50;
+const barHeight = 16;
+/** Times and shortened gaps below the axis. */
+const footHeight = 34;
+
+const small = { "font-size": 11 };
+const centred = { "text-anchor": "middle" };
+
+interface Frame {
+  readonly run: Run;
+  readonly core: readonly CoreOperation[];
+  readonly axis: ShortAxis;
+  readonly isNarrow: boolean;
+  readonly left: number;
+  readonly right: number;
+  /** The operations lie between these heights. */
+  readonly top: number;
+  readonly bottom: number;
+}
+
+function bandsOf(run: Run, core: readonly CoreOperation[]): readonly FaultSpan[] {
+  const { fromNs, toNs } = coreSpan(core);
+  return faultsDuring(run.faults, fromNs, toNs).slice(0, bandsMax);
+}
+
+export const coreHeight = (run: Run, core: readonly CoreOperation[]): number =>
+  bandsOf(run, core).length * bandHeight + core.length * rowHeight + 8 + footHeight;
+
+/** The drawing, `width` pixels wide. It marks the operation `wrong` as the impossible one. */
+export function coreShapes(run: Run, core: readonly CoreOperation[], wrong: number | undefined, width: number): Shape[] {
+  const isNarrow = width < 620;
+  const [left, right] = [isNarrow ? 34 : 168, width - 34];
+  const [top, bottom] = [bandsOf(run, core).length * bandHeight, coreHeight(run, core) - footHeight];
+  const frame = { run, core, axis: shortAxis(core, left, right), isNarrow, left, right, top, bottom };
+  return [
+    ...drawFaults(frame),
+    ...drawAxis(frame),
+    ...edgesOf(run, core).flatMap((edge) => drawArrow(frame, edge)),
+    ...core.flatMap((own) => drawOperation(frame, own, own.operation === wrong ? "bad" : "put")),
+  ];
+}
+
+const middleOf = ({ core, top }: Frame, own: CoreOperation): number => top + core.indexOf(own) * rowHeight + 30;
+const line = (d: string, stroke: Ink): Shape => ({ tag: "path", attributes: { d }, stroke });
+
+function drawFaults({ run, core, axis, left, right, bottom }: Frame): Shape[] {
+  const whole = coreSpan(core);
+  const bands = bandsOf(run, core);
+  // A fault that began before the axis, or ended after it, goes past it.
+  const fromX = ({ fromNs }: Span): number => (fromNs <= whole.fromNs ? left - 6 : axis.x(fromNs));
+  const stretch = (span: Span, y: number, height: number, fill: Ink): Shape => {
+    const [x, end] = [fromX(span), span.toNs >= whole.toNs ? right + 6 : axis.x(span.toNs)];
+    return { tag: "rect", attributes: { x, y, width: Math.max(end - x, 2), height }, fill };
+  };
+  const named = bands.flatMap((band, place) => {
+    const [x, y] = [Math.min(fromX(band), right - 190) + 6, place * bandHeight];
+    const name = `${band.record.title} · ${targetText(band.record.targets)}`;
+    return [stretch(band, y, bandHeight - 3, "fault"), words(x, y + 11, name, "fault-text", small)];
+  });
+  return [...mergedSpans(bands).map((span) => stretch(span, 0, bottom, "fault-tint-strong")), ...named];
+}
+
+function drawAxis({ axis, left, right, top, bottom }: Frame): Shape[] {
+  const label = (x: number, y: number, text: string): Shape => words(x, y, text, "muted", { ...small, ...centred });
+  const shapes = axis.stops.map(({ x }) => line(`M${x},${top + 4} V${bottom}`, "grid"));
+  shapes.push(line(`M${left},${bottom} H${right}`, "muted"));
+  for (const { x, gapNs } of axis.shortened)
+    shapes.push(
+      { tag: "rect", attributes: { x: x - 5, y: bottom - 6, width: 10, height: 12 }, fill: "panel" },
+      line(`M${x - 6},${bottom + 5} l4,-10 M${x + 2},${bottom + 5} l4,-10`, "muted"),
+      label(x, bottom + 30, duration(gapNs)),
+    );
+  let lastX = Number.NEGATIVE_INFINITY;
+  for (const { ns, x } of axis.stops) {
+    if (x - lastX < 74) continue;
+    lastX = x;
+    shapes.push(label(Math.min(Math.max(x, left + 20), right - 10), bottom + 16, seconds(ns, 4)));
+  }
+  return shapes;
+}
+
+function drawArrow(frame: Frame, { kind, from, to }: Edge): Shape[] {
+  const { x } = frame.axis;
+  const [fromY, toY, endX] = [middleOf(frame, from), middleOf(frame, to), x(to.callNs) - 2];
+  // The curve ends level, after its last control point at `turnX`.
+  const arrow = (start: string, turnX: number, y: number, ink: Ink, dashes: string): Shape[] => {
+    const d = `${start} ${turnX},${y} ${endX},${y}`;
+    return [
+      { tag: "path", attributes: { d, "stroke-width": 1.5, "stroke-dasharray": dashes }, stroke: ink },
+      { tag: "path", attributes: { d: `M${endX},${y} l${turnX < endX ? -10 : 10},-4.5 v9 z` }, fill: ink },
+    ];
+  };
+  if (kind === "precedes")
+    return arrow(`M${x(from.endNs)},${fromY} C${x(from.endNs) + 26},${fromY}`, endX - 24, toY, "muted", "none");
+  const [x1, y1] = [x(from.callNs) + 5, fromY + (toY > fromY ? barHeight : -barHeight) / 2];
+  return arrow(`M${x1},${y1} C${x1},${(y1 + toY) / 2 + 20}`, x1 + 15, toY + 4, "accent", "4 3");
+}
+
+function drawOperation(frame: Frame, own: CoreOperation, fill: Ink): Shape[] {
+  const { run, axis, isNarrow, left, right } = frame;
+  const [x, y] = [axis.x(own.callNs), middleOf(frame, own)];
+  const width = Math.max(axis.x(own.endNs) - x, 4);
+  const bar = { class: "interval", x, y: y - barHeight / 2, width, height: barHeight, rx: 2 };
+  const atRight = x > left + (right - left) * 0.6;
+  const label = words(atRight ? x + width : x, y - 14, labelOf(run, own.operation).slice(0, isNarrow ? 40 : 90), "text", {
+    class: "what",
+    "font-family": mono,
+    "font-weight": 600,
+    "text-anchor": atRight ? "end" : "start",
+    // An outline keeps it legible over lines.
+    "paint-order": "stroke",
+    "stroke-width": 6,
+    "stroke-linejoin": "round",
+  });
+  return [
+    { tag: "circle", attributes: { cx: 13, cy: y, r: 10 }, fill: "bad" },
+    words(13, y + 4, badgeOf(run, own.number), "page", { ...centred, "font-size": 12, "font-weight": 700 }),
+    words(32, y + 4, isNarrow ? "" : whoOf(operationOf(run, own.operation)), "muted", { "font-size": 12 }),
+    Number.isFinite(own.endNs)
+      ? { tag: "rect", attributes: bar, fill }
+      : { tag: "rect", attributes: { ...bar, "fill-opacity": 0.25, "stroke-dasharray": "4 3" }, fill, stroke: "info" },
+    { ...label, stroke: "panel" },
+  ];
+}

@@ -1,0 +1,16 @@
+// What the viewer's script and the run's data both need to be unpacked.
+import { messageOf } from "../../../history/message-of.js";
+
+export function inflated(bytes: Uint8Array): Response {
+  const blob = new Blob([bytes as Uint8Array<ArrayBuffer>]);
+  return new Response(blob.stream().pipeThrough(new DecompressionStream("deflate-raw")));
+}
+
+/** Replaces the page with the reason why it cannot be shown. */
+export function showUnreadable(error: unknown): void {
+  const line = document.createElement("p");
+  line.className = "loading";
+  line.textContent = `This report cannot be read: ${messageOf(error)}.`;
+  document.querySelector("#app")?.replaceChildren(line);
+  document.documentElement.dataset["ready"] = "failed";
+}
