@@ -1,7 +1,7 @@
 // The lower half of a campaign's page: violations by fingerprint, scores of the canary and the
 // planted bugs, the slowest and worst runs, and the changes since the previous campaign.
 import { grouped } from "../checker/index.js";
-import { markup, section, stateSign, table, type Content, type Html } from "./html.js";
+import { looks, markup, section, stateSign, table, type Content, type Html } from "./html.js";
 import type { CampaignPageRun, RunState } from "./campaign-page.js";
 
 export interface CanaryRow {

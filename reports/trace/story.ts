@@ -256,9 +256,7 @@ function faultSteps(faults: readonly FaultRecord[], fromNs: number, toNs: number
   const acting = faults.flatMap((record) => {
     const onNs = record.confirmedOnNs ?? record.requestedNs;
     const offNs = record.healRequestedNs ?? record.confirmedOffNs ?? Number.POSITIVE_INFINITY;
-    return record.state === "void" || onNs > toNs || offNs < fromNs - justBeforeNs
-      ? []
-      : [{ record, onNs, offNs }];
+    return record.state === "void" || onNs > toNs || offNs < fromNs - justBeforeNs ? [] : [{ record, onNs, offNs }];
   });
   return acting.slice(-faultsMax).flatMap(({ record, onNs, offNs }): Step[] => {
     const { begins, ends } = record;

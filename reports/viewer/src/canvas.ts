@@ -1,32 +1,40 @@
 // Canvas helpers: sizing for the screen's resolution, shared marks, and one redraw per frame.
 import { mergedSpans, type Span } from "./faults.js";
 import type { Run } from "./load.js";
-import type { Palette } from "./palette.js";
+import { onPalette, palette, type Palette } from "./palette.js";
 import type { Pen } from "./pen.js";
-import { plotRight, type TimeScale } from "./view.js";
-
-export interface Surface {
-  readonly canvas: HTMLCanvasElement;
-  readonly context: CanvasRenderingContext2D;
-}
+import { timeScale, type TimeScale, type View } from "./view.js";
 
 /** What every chart over time needs to draw. */
-export interface Chart {
-  readonly context: Pen;
+export interface Chart<Context = Pen> {
+  readonly context: Context;
   readonly width: number;
-  readonly scale: TimeScale;
+  readonly height: number;
   readonly run: Run;
+  readonly view: View;
+  readonly scale: TimeScale;
   readonly colours: Palette;
 }
 
-export function surface(canvas: HTMLCanvasElement, alpha = false): Surface {
-  const context = canvas.getContext("2d", { alpha });
+export function chartOf<Context>(
+  context: Context,
+  run: Run,
+  view: View,
+  width: number,
+  height: number,
+): Chart<Context> {
+  return { context, width, height, run, view, scale: timeScale(view, width), colours: palette() };
+}
+
+export function contextOf(canvas: HTMLCanvasElement, settings: CanvasRenderingContext2DSettings = { alpha: false }) {
+  const context = canvas.getContext("2d", settings);
   if (context === null) throw new Error("this browser has no 2D canvas");
-  return { canvas, context };
+  return context;
 }
 
 /** Sets the canvas to a size in CSS pixels and returns it ready to draw in them. */
-export function fit({ canvas, context }: Surface, width: number, height: number): CanvasRenderingContext2D {
+export function fit(context: CanvasRenderingContext2D, width: number, height: number): CanvasRenderingContext2D {
+  const { canvas } = context;
   const ratio = Math.min(devicePixelRatio || 1, 3);
   const deviceWidth = Math.round(width * ratio);
   const deviceHeight = Math.round(height * ratio);
@@ -41,25 +49,35 @@ export function fit({ canvas, context }: Surface, width: number, height: number)
 }
 
 /** Fills a stretch of time as far as it is in view. */
-export function fillSpan(context: Pen, scale: TimeScale, { fromNs, toNs }: Span, top: number, tall: number): void {
+export function fillSpan({ context, scale }: Chart, { fromNs, toNs }: Span, top: number, tall: number): void {
   const left = Math.max(scale.x(fromNs), scale.left);
   const right = Math.min(scale.x(toNs), scale.right);
   if (right > left) context.fillRect(left, top, Math.max(right - left, 1), tall);
 }
 
-/** Clears a chart and tints the times of faults. */
-export function drawBackground(context: Pen, scale: TimeScale, run: Run, colours: Palette, height: number): void {
+export function clear({ context, colours, width, height }: Chart): void {
   context.fillStyle = colours.panel;
-  context.fillRect(0, 0, scale.right + plotRight, height);
-  context.fillStyle = colours["fault-tint"];
-  for (const span of mergedSpans(run.faults)) fillSpan(context, scale, span, 0, height);
+  context.fillRect(0, 0, width, height);
+}
+
+/** Tints the times of faults between two heights. */
+export function tintFaults(chart: Chart, top: number, tall: number, faults = chart.run.faults): void {
+  chart.context.fillStyle = chart.colours["fault-tint-strong"];
+  for (const span of mergedSpans(faults)) fillSpan(chart, span, top, tall);
+}
+
+/** Clears a chart and tints the times of faults faintly. */
+export function drawBackground(chart: Chart): void {
+  clear(chart);
+  chart.context.fillStyle = chart.colours["fault-tint"];
+  for (const span of mergedSpans(chart.run.faults)) fillSpan(chart, span, 0, chart.height);
 }
 
 /** With more violations than this, lines would only hide the rest. */
 const violationLines = 50;
 
 /** Draws a line at each moment when a violation became certain. */
-export function drawViolationLines(context: Pen, scale: TimeScale, run: Run, colours: Palette, height: number): void {
+export function drawViolationLines({ context, scale, run, colours, height }: Chart): void {
   context.fillStyle = colours.bad;
   context.globalAlpha = 0.7;
   for (const { timeNs } of run.payload.verdict.violations.slice(0, violationLines))
@@ -68,31 +86,44 @@ export function drawViolationLines(context: Pen, scale: TimeScale, run: Run, col
   context.globalAlpha = 1;
 }
 
-/** Calls `draw` in the next frame, once, however often it is asked. */
-export class Frame {
-  #asked = false;
-  #ended = false;
-  readonly #draw: () => void;
+/** Draws the name of a strip, and the line below it. */
+export function nameStrip(chart: Chart, name: string, x: number, top: number, tall: number, weight = ""): void {
+  const { context, colours, width } = chart;
+  context.fillStyle = colours.line;
+  context.fillRect(0, top + tall - 1, width, 1);
+  context.fillStyle = colours.text;
+  context.font = `${weight} 12px system-ui, sans-serif`;
+  context.textBaseline = "middle";
+  context.fillText(name, x, top + tall / 2);
+}
 
-  constructor(draw: () => void) {
-    this.#draw = draw;
-  }
+/** Adds a cross to the path. It marks a failed operation. */
+export function cross(context: Pen, x: number, y: number, reach: number): void {
+  context.moveTo(x - reach, y - reach);
+  context.lineTo(x + reach, y + reach);
+  context.moveTo(x + reach, y - reach);
+  context.lineTo(x - reach, y + reach);
+}
 
-  ask(): void {
-    if (this.#asked || this.#ended) return;
-    this.#asked = true;
+/** Returns a function that calls `draw` in the next frame, once, however often it is called. */
+export function oncePerFrame(draw: () => void): () => void {
+  let asked = false;
+  return () => {
+    if (asked) return;
+    asked = true;
     requestAnimationFrame(() => {
-      this.#asked = false;
-      if (!this.#ended) this.#draw();
+      asked = false;
+      draw();
     });
-  }
+  };
+}
 
-  /** Draws at once. Printing does not wait for a frame. */
-  now(): void {
-    if (!this.#ended) this.#draw();
-  }
-
-  end(): void {
-    this.#ended = true;
-  }
+/** Draws in the next frame, and whenever the size or the colours change. Returns a way to ask for more. */
+export function keepDrawn(element: HTMLElement, draw: () => void): () => void {
+  const redraw = oncePerFrame(draw);
+  new ResizeObserver(redraw).observe(element);
+  // Printing does not wait for a frame.
+  onPalette(draw);
+  redraw();
+  return redraw;
 }

@@ -40,7 +40,12 @@ export const coreHeight = (run: Run, core: readonly CoreOperation[]): number =>
   bandsOf(run, core).length * bandHeight + core.length * rowHeight + 8 + footHeight;
 
 /** The drawing, `width` pixels wide. It marks the operation `wrong` as the impossible one. */
-export function coreShapes(run: Run, core: readonly CoreOperation[], wrong: number | undefined, width: number): Shape[] {
+export function coreShapes(
+  run: Run,
+  core: readonly CoreOperation[],
+  wrong: number | undefined,
+  width: number,
+): Shape[] {
   const isNarrow = width < 620;
   const [left, right] = [isNarrow ? 34 : 168, width - 34];
   const [top, bottom] = [bandsOf(run, core).length * bandHeight, coreHeight(run, core) - footHeight];
@@ -115,16 +120,22 @@ function drawOperation(frame: Frame, own: CoreOperation, fill: Ink): Shape[] {
   const width = Math.max(axis.x(own.endNs) - x, 4);
   const bar = { class: "interval", x, y: y - barHeight / 2, width, height: barHeight, rx: 2 };
   const atRight = x > left + (right - left) * 0.6;
-  const label = words(atRight ? x + width : x, y - 14, labelOf(run, own.operation).slice(0, isNarrow ? 40 : 90), "text", {
-    class: "what",
-    "font-family": mono,
-    "font-weight": 600,
-    "text-anchor": atRight ? "end" : "start",
-    // An outline keeps it legible over lines.
-    "paint-order": "stroke",
-    "stroke-width": 6,
-    "stroke-linejoin": "round",
-  });
+  const label = words(
+    atRight ? x + width : x,
+    y - 14,
+    labelOf(run, own.operation).slice(0, isNarrow ? 40 : 90),
+    "text",
+    {
+      class: "what",
+      "font-family": mono,
+      "font-weight": 600,
+      "text-anchor": atRight ? "end" : "start",
+      // An outline keeps it legible over lines.
+      "paint-order": "stroke",
+      "stroke-width": 6,
+      "stroke-linejoin": "round",
+    },
+  );
   return [
     { tag: "circle", attributes: { cx: 13, cy: y, r: 10 }, fill: "bad" },
     words(13, y + 4, badgeOf(run, own.number), "page", { ...centred, "font-size": 12, "font-weight": 700 }),

@@ -1,7 +1,7 @@
 // Keeps the view in the URL so that it can be shared: `#timeline?from=1.25&to=1.5&lanes=key&op=17`.
 // The part before the question mark names the section. Times are seconds of the run.
 import type { Run } from "./load.js";
-import { debounced, laneKindsOf, type View, type ViewStore } from "./view.js";
+import { debounced, laneKindsOf, nothingChosen, type View, type ViewStore } from "./view.js";
 
 const nsPerSecond = 1e9;
 /** The debounce delay. Browsers limit how often a page may change its URL. */
@@ -51,9 +51,8 @@ export function viewOfLink(text: string, run: Run): Partial<Linked> {
   };
 }
 
-/** Applies the URL to the view and keeps both in sync. Returns a function that stops this. */
-export function followAddress(run: Run, store: ViewStore): () => void {
-  const off = new AbortController();
+/** Applies the URL to the view and keeps both in sync. */
+export function followAddress(run: Run, store: ViewStore): void {
   let written = "";
   const read = (): void => {
     const [section = "", words] = location.hash.slice(1).split("?", 2);
@@ -64,7 +63,7 @@ export function followAddress(run: Run, store: ViewStore): () => void {
       return;
     }
     const { fromNs, toNs, ...rest } = viewOfLink(words, run);
-    store.set({ lanes: "process", key: null, query: "", violation: 0, pinned: null, ...rest });
+    store.set({ ...nothingChosen, ...rest });
     if (fromNs === undefined || toNs === undefined) store.showAll();
     else store.show(fromNs, toNs);
     written = words;
@@ -78,10 +77,6 @@ export function followAddress(run: Run, store: ViewStore): () => void {
     history.replaceState(null, "", words === "" ? `#${section}` : `#${section === "" ? "timeline" : section}?${words}`);
   };
   read();
-  const unlisten = debounced((changed) => store.listen(changed), quietMs, write);
-  addEventListener("hashchange", read, { signal: off.signal });
-  return () => {
-    off.abort();
-    unlisten();
-  };
+  store.listen(debounced(write, quietMs));
+  addEventListener("hashchange", read);
 }

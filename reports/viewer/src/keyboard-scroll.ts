@@ -1,7 +1,7 @@
 // Makes overflowing elements focusable, so that the keyboard can scroll them. They are observed
 // because overflow depends on the screen.
 
-import { Frame } from "./canvas.js";
+import { oncePerFrame } from "./canvas.js";
 
 const scrollers = ".scroll-x, pre";
 
@@ -38,7 +38,6 @@ export function watchScrollers(root: HTMLElement): void {
       }
     }
   };
-  const frame = new Frame(find);
-  new MutationObserver(() => frame.ask()).observe(root, { childList: true, subtree: true });
+  new MutationObserver(oncePerFrame(find)).observe(root, { childList: true, subtree: true });
   find();
 }

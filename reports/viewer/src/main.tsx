@@ -1,6 +1,6 @@
 // The page's entry: decodes the run, renders the sections and keeps the view in the URL.
 import { render, type FunctionComponent } from "preact";
-import { useEffect, useMemo, useRef } from "preact/hooks";
+import { useEffect } from "preact/hooks";
 import "uplot/dist/uPlot.min.css";
 import "./style/base.css";
 import "./style/tables.css";
@@ -9,7 +9,6 @@ import "./style/why.css";
 import "./style/timeline.css";
 import "./style/messages.css";
 import "./style/media.css";
-import { messageOf } from "../../../history/message-of.js";
 import { followAddress } from "./deep-link.js";
 import { watchScrollers } from "./keyboard-scroll.js";
 import { isRecorded, pageClock } from "../../payload.js";
@@ -27,8 +26,9 @@ import { Environment, Leaders } from "./sections/run.js";
 import { Strength } from "./sections/strength.js";
 import { Top, VerdictSign } from "./sections/top.js";
 import { Why } from "./sections/why.js";
-import type { TimelineController } from "./timeline/controller.js";
+import { timeline } from "./timeline/controller.js";
 import { Timeline } from "./timeline/timeline.js";
+import { showUnreadable } from "./unpack.js";
 import { ViewStore, type Viewed } from "./view.js";
 import { Isolation } from "./transactions/isolation.js";
 
@@ -36,8 +36,8 @@ import { Isolation } from "./transactions/isolation.js";
 export interface PageHandle {
   readonly operations: number;
   readonly readyMs: number;
-  /** Draws this span of the timeline at once. Returns the milliseconds that it took. */
-  draw(fromNs: number, toNs: number): number;
+  /** Draws this span of the timeline at once. */
+  draw(fromNs: number, toNs: number): void;
   readonly view: () => ViewStore["view"];
   readonly endNs: number;
 }
@@ -48,11 +48,7 @@ declare global {
   }
 }
 
-interface PartProperties extends Viewed {
-  readonly onController: (controller: TimelineController) => void;
-}
-
-type Part = readonly [id: string, title: string, Component: FunctionComponent<PartProperties>];
+type Part = readonly [id: string, title: string, Component: FunctionComponent<Viewed>];
 
 /**
  * The sections of the page, in order. Messages come early only if they explain a violation.
@@ -85,23 +81,20 @@ function partsOf(run: Run): readonly Part[] {
   ];
 }
 
+function focusSearch(event: KeyboardEvent): void {
+  const { target } = event;
+  if (event.key !== "/" || (target instanceof HTMLElement && /^(input|select|textarea)$/i.test(target.tagName))) return;
+  event.preventDefault();
+  document.querySelector<HTMLInputElement>("#search")?.focus();
+}
+
+/** It is rendered once and stays, as do its sections. So they never remove their listeners. */
 function Page({ run, store }: Viewed) {
-  const controller = useRef<TimelineController | null>(null);
   const { valid } = run.payload.verdict;
-  const parts = useMemo(() => partsOf(run), [run]);
-  const onController = (made: TimelineController): void => {
-    controller.current = made;
-  };
+  const parts = partsOf(run);
   useEffect(() => {
-    const onKey = (event: KeyboardEvent): void => {
-      const { target } = event;
-      if (event.key !== "/" || (target instanceof HTMLElement && /^(input|select|textarea)$/i.test(target.tagName)))
-        return;
-      event.preventDefault();
-      document.querySelector<HTMLInputElement>("#search")?.focus();
-    };
-    addEventListener("keydown", onKey);
-    const unfollow = followAddress(run, store);
+    addEventListener("keydown", focusSearch);
+    followAddress(run, store);
     requestAnimationFrame(() => {
       document.documentElement.dataset["ready"] = "true";
       window.minos = {
@@ -111,15 +104,11 @@ function Page({ run, store }: Viewed) {
         view: () => store.view,
         draw: (fromNs, toNs) => {
           store.show(fromNs, toNs);
-          return controller.current?.draw() ?? Number.NaN;
+          timeline.current?.draw();
         },
       };
     });
-    return () => {
-      removeEventListener("keydown", onKey);
-      unfollow();
-    };
-  }, [run, store]);
+  }, []);
   return (
     <div id="top">
       <a class="skip" href="#timeline-lanes">
@@ -138,7 +127,7 @@ function Page({ run, store }: Viewed) {
       </nav>
       <main>
         {parts.map(([id, , Component]) => (
-          <Component key={id} run={run} store={store} onController={onController} />
+          <Component key={id} run={run} store={store} />
         ))}
       </main>
     </div>
@@ -147,20 +136,11 @@ function Page({ run, store }: Viewed) {
 
 const app = document.querySelector<HTMLElement>("#app");
 if (app !== null) {
-  loadRun().then(
-    (run) => {
-      app.replaceChildren();
-      watchPalette();
-      watchPageScroll();
-      watchScrollers(app);
-      render(<Page run={run} store={new ViewStore(run.endNs)} />, app);
-    },
-    (error: unknown) => {
-      const text = document.createElement("p");
-      text.className = "loading";
-      text.textContent = `This report cannot be read: ${messageOf(error)}.`;
-      app.replaceChildren(text);
-      document.documentElement.dataset["ready"] = "failed";
-    },
-  );
+  loadRun().then((run) => {
+    app.replaceChildren();
+    watchPalette();
+    watchPageScroll();
+    watchScrollers(app);
+    render(<Page run={run} store={new ViewStore(run.endNs)} />, app);
+  }, showUnreadable);
 }

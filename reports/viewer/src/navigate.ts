@@ -4,8 +4,8 @@ import { timeScale, type ViewStore } from "./view.js";
 interface PointerHandlers {
   /** The pointer went down and up without moving. */
   click(x: number, y: number): void;
-  hover(x: number, y: number): void;
-  leave(): void;
+  hover?(x: number, y: number): void;
+  leave?(): void;
   /** The pointer was dragged vertically. */
   scroll?(byPx: number): void;
 }
@@ -35,12 +35,9 @@ export function watchPageScroll(): void {
 
 type Listeners = { readonly [Type in keyof HTMLElementEventMap]?: (event: HTMLElementEventMap[Type]) => void };
 
-/** Adds event listeners. Returns a function that removes them. */
-export function listen(target: EventTarget, listeners: Listeners): () => void {
-  const off = new AbortController();
+export function listen(target: EventTarget, listeners: Listeners): void {
   for (const [type, listener] of Object.entries(listeners))
-    target.addEventListener(type, listener as EventListener, { passive: false, signal: off.signal });
-  return () => off.abort();
+    target.addEventListener(type, listener as EventListener, { passive: false });
 }
 
 /** Runs the action of a key. It leaves the browser's shortcuts alone. */
@@ -51,8 +48,8 @@ export function handleKey(event: KeyboardEvent, actions: Readonly<Record<string,
   action();
 }
 
-/** Adds zooming and panning to an element. Returns a function that removes them. */
-export function navigate(element: HTMLElement, store: ViewStore, handlers: PointerHandlers): () => void {
+/** Adds zooming and panning to an element. It also shares the time under the pointer. */
+export function navigate(element: HTMLElement, store: ViewStore, handlers: PointerHandlers): void {
   const at = (event: MouseEvent): { readonly x: number; readonly y: number } => {
     const box = element.getBoundingClientRect();
     return { x: event.clientX - box.left, y: event.clientY - box.top };
@@ -67,7 +64,7 @@ export function navigate(element: HTMLElement, store: ViewStore, handlers: Point
     const now = at(event);
     if (clicked && travelled <= clickSlackPx) handlers.click(now.x, now.y);
   };
-  return listen(element, {
+  listen(element, {
     wheel(event) {
       const sideways = Math.abs(event.deltaX) > Math.abs(event.deltaY) || event.shiftKey;
       const unit = event.deltaMode === 1 ? 16 : event.deltaMode === 2 ? 400 : 1;
@@ -93,7 +90,9 @@ export function navigate(element: HTMLElement, store: ViewStore, handlers: Point
       const now = at(event);
       const before = pointers.get(event.pointerId);
       if (before === undefined) {
-        handlers.hover(now.x, now.y);
+        const { left, right, ns } = scale();
+        store.set({ hoverNs: now.x < left || now.x > right ? null : ns(now.x) });
+        handlers.hover?.(now.x, now.y);
         return;
       }
       if (pointers.size === 2) {
@@ -116,7 +115,10 @@ export function navigate(element: HTMLElement, store: ViewStore, handlers: Point
     },
     pointerup: (event) => up(event, true),
     pointercancel: (event) => up(event, false),
-    pointerleave: () => handlers.leave(),
+    pointerleave() {
+      store.set({ hoverNs: null });
+      handlers.leave?.();
+    },
     dblclick: (event) => store.zoom(event.shiftKey ? 4 : 0.25, scale().ns(at(event).x)),
   });
 }

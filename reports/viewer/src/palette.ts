@@ -25,7 +25,7 @@ const names = [
   "on-put",
   "on-cas",
 ] as const;
-type ColourName = (typeof names)[number];
+export type ColourName = (typeof names)[number];
 
 export type Palette = Readonly<Record<ColourName, string>>;
 
@@ -40,9 +40,8 @@ export function palette(): Palette {
 }
 
 /** Calls back whenever the colours changed: another theme, or the printer. */
-export function onPalette(listener: () => void): () => void {
+export function onPalette(listener: () => void): void {
   listeners.add(listener);
-  return () => listeners.delete(listener);
 }
 
 function changed(): void {
@@ -76,13 +75,14 @@ export function watchPalette(): void {
 }
 
 /** The colour of a function's operations: the same three names in every picture. */
-export function functionColour(name: string, colours: Palette): string {
-  if (name === "get" || name === "read") return colours.get;
-  if (name === "put" || name === "write") return colours.put;
-  return name === "cas" ? colours.cas : colours.other;
+export function functionColour(name: string): ColourName {
+  if (name === "get" || name === "read") return "get";
+  if (name === "put" || name === "write") return "put";
+  return name === "cas" ? "cas" : "other";
 }
 
 /** The text colour for a bar of this function. */
-export function inkOn(name: string, colours: Palette): string {
-  return name === "get" || name === "read" ? colours["on-get"] : name === "cas" ? colours["on-cas"] : colours["on-put"];
+export function inkOn(name: string): ColourName {
+  const bar = functionColour(name);
+  return bar === "get" || bar === "cas" ? `on-${bar}` : "on-put";
 }

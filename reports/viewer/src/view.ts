@@ -1,6 +1,7 @@
 // The view that all charts share, so that zooming one zooms all. Canvases listen to it outside of
 // Preact, because a pan changes it sixty times a second.
 import { useEffect, useState } from "preact/hooks";
+import type { Span } from "./faults.js";
 import type { Run } from "./load.js";
 import { areTransactions } from "../../columns.js";
 
@@ -12,9 +13,7 @@ export function laneKindsOf({ operations }: Run): readonly LaneKind[] {
   return laneKinds.filter((kind) => kind !== "key" || !areTransactions(operations));
 }
 
-export interface View {
-  readonly fromNs: number;
-  readonly toNs: number;
+export interface View extends Span {
   readonly lanes: LaneKind;
   /** Show only this key (its index), or null. */
   readonly key: number | null;
@@ -37,10 +36,17 @@ export interface Viewed {
 const spanMinNs = 20_000;
 
 /** The whole run, with a little room on both sides. */
-export const wholeOf = (endNs: number): Pick<View, "fromNs" | "toNs"> => ({
-  fromNs: -endNs * 0.004,
-  toNs: endNs * 1.012,
-});
+export const wholeOf = (endNs: number): Span => ({ fromNs: -endNs * 0.004, toNs: endNs * 1.012 });
+
+/** A span, kept inside the whole and no shorter than can be drawn. */
+export function keptInside(whole: Span, fromNs: number, toNs: number): Span {
+  const span = Math.min(Math.max(toNs - fromNs, spanMinNs), whole.toNs - whole.fromNs);
+  const from = Math.min(Math.max((fromNs + toNs) / 2 - span / 2, whole.fromNs), whole.toNs - span);
+  return { fromNs: from, toNs: from + span };
+}
+
+/** What a page opens with. */
+export const nothingChosen = { lanes: "process", key: null, query: "", violation: 0, pinned: null } as const;
 
 type Listener = (view: View, before: View) => void;
 
@@ -51,15 +57,7 @@ export class ViewStore {
 
   constructor(endNs: number) {
     this.endNs = endNs;
-    this.#view = {
-      ...wholeOf(endNs),
-      lanes: "process",
-      key: null,
-      query: "",
-      violation: 0,
-      pinned: null,
-      hoverNs: null,
-    };
+    this.#view = { ...wholeOf(endNs), ...nothingChosen, hoverNs: null };
   }
 
   get view(): View {
@@ -80,23 +78,19 @@ export class ViewStore {
   }
 
   /** Calls back when the time span or the key changes. */
-  readonly listenToSpan = (listener: () => void): (() => void) =>
-    this.listen((view, before) => {
+  listenToSpan(listener: () => void): () => void {
+    return this.listen((view, before) => {
       if (view.fromNs !== before.fromNs || view.toNs !== before.toNs || view.key !== before.key) listener();
     });
+  }
 
   get wholeShown(): boolean {
     const whole = wholeOf(this.endNs);
     return this.#view.fromNs <= whole.fromNs && this.#view.toNs >= whole.toNs;
   }
 
-  /** Shows a span, kept inside the run and no shorter than can be drawn. */
   show(fromNs: number, toNs: number): void {
-    const whole = wholeOf(this.endNs);
-    const span = Math.min(Math.max(toNs - fromNs, spanMinNs), whole.toNs - whole.fromNs);
-    const middle = (fromNs + toNs) / 2;
-    const from = Math.min(Math.max(middle - span / 2, whole.fromNs), whole.toNs - span);
-    this.set({ fromNs: from, toNs: from + span });
+    this.set(keptInside(wholeOf(this.endNs), fromNs, toNs));
   }
 
   /** Shows a span with some time around it. */
@@ -121,16 +115,12 @@ export class ViewStore {
   }
 }
 
-/** Calls `act` when changes have paused for `quietMs`. Returns a function that unsubscribes. */
-export function debounced(subscribe: ViewStore["listenToSpan"], quietMs: number, act: () => void): () => void {
+/** Returns a function that calls `act` when its calls have paused for `quietMs`. */
+export function debounced(act: () => void, quietMs = 90): () => void {
   let timer: ReturnType<typeof setTimeout> | undefined;
-  const off = subscribe(() => {
-    clearTimeout(timer);
-    timer = setTimeout(act, quietMs);
-  });
   return () => {
     clearTimeout(timer);
-    off();
+    timer = setTimeout(act, quietMs);
   };
 }
 
@@ -151,17 +141,15 @@ export function gutterWidth(width: number): number {
 }
 
 /** Maps time to x within a picture of a given width. */
-export interface TimeScale {
+export interface TimeScale extends Span {
   readonly left: number;
   readonly right: number;
-  readonly fromNs: number;
-  readonly toNs: number;
   readonly nsPerPx: number;
-  x(ns: number): number;
-  ns(x: number): number;
+  readonly x: (ns: number) => number;
+  readonly ns: (x: number) => number;
 }
 
-export function timeScale(view: Pick<View, "fromNs" | "toNs">, width: number): TimeScale {
+export function timeScale(view: Span, width: number): TimeScale {
   const left = gutterWidth(width);
   const right = Math.max(width - plotRight, left + 1);
   const { fromNs, toNs } = view;

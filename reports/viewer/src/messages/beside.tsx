@@ -1,8 +1,6 @@
 // The diagram's legend, and its events as text.
 import type { Diagram } from "../../../trace/diagram.js";
 import { traceText } from "../../../trace/text.js";
-import { duration } from "../format.js";
-import { Alternative } from "../parts.js";
 import { stretchLooks } from "./looks.js";
 import { topics, type InView } from "./in-view.js";
 
@@ -22,20 +20,7 @@ function linesOf({ events }: Diagram, { shown, fromNs, toNs }: InView): readonly
   return lines;
 }
 
-interface Properties {
-  readonly diagram: Diagram;
-  readonly view: InView;
-}
-
-export function AsText({ diagram, view }: Properties) {
-  return (
-    <Alternative title={`The same as text (${duration(view.toNs - view.fromNs)} in view)`}>
-      <Lines diagram={diagram} view={view} />
-    </Alternative>
-  );
-}
-
-function Lines({ diagram, view }: Properties) {
+export function AsText({ diagram, view }: { readonly diagram: Diagram; readonly view: InView }) {
   const lines = linesOf(diagram, view);
   return (
     <>

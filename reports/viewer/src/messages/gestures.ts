@@ -20,7 +20,7 @@ export function useGestures(holder: { readonly current: HTMLDivElement | null },
     if (element === null) return;
     const heightOf = (event: MouseEvent): number => event.clientY - element.getBoundingClientRect().top;
     let lastY: number | null = null;
-    const offElement = listen(element, {
+    listen(element, {
       wheel(event) {
         if (!event.ctrlKey && !event.shiftKey) return;
         event.preventDefault();
@@ -32,7 +32,7 @@ export function useGestures(holder: { readonly current: HTMLDivElement | null },
         if (event.button === 0 && event.pointerType === "mouse" && !onText) lastY = heightOf(event);
       },
     });
-    const offWindow = listen(window, {
+    listen(window, {
       pointermove(event) {
         const y = heightOf(event);
         if (lastY === null || Math.abs(y - lastY) < dragSlackPx) return;
@@ -41,9 +41,5 @@ export function useGestures(holder: { readonly current: HTMLDivElement | null },
       },
       pointerup: () => (lastY = null),
     });
-    return () => {
-      offElement();
-      offWindow();
-    };
   }, [holder]);
 }

@@ -3,10 +3,11 @@
 import { useMemo, useState } from "preact/hooks";
 import type { Diagram } from "../../../trace/diagram.js";
 import { faultsDuring, type Span } from "../faults.js";
-import { plural } from "../format.js";
+import { duration, plural } from "../format.js";
 import { isOfProgram, type Run } from "../load.js";
 import { handleKey } from "../navigate.js";
-import { Section, useWidth } from "../parts.js";
+import { Alternative, Section, useWidth } from "../parts.js";
+import { keptInside } from "../view.js";
 import { messageAxis, sampled, sentenceHeight, type Stop } from "./axis.js";
 import { AsText, Legend } from "./beside.js";
 import { coneOf, onNodes, withinCone, type ConeWay } from "./cone.js";
@@ -21,9 +22,6 @@ const narrowGutter = 92;
 const captionWidth = 400;
 const narrowPx = 940;
 const leastHeight = 460;
-
-/** The limit of the zoom. */
-const spanMinNs = 20_000;
 
 export function Messages({ run }: { readonly run: Run }) {
   const { diagram } = run.payload;
@@ -100,9 +98,7 @@ function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }
   const last = diagram.events.at(-1)?.time_ns ?? 0;
 
   const show = (from: number, to: number): void => {
-    const span = Math.min(Math.max(to - from, spanMinNs), last - first);
-    const begin = Math.min(Math.max((from + to) / 2 - span / 2, first), last - span);
-    setWindow({ fromNs: begin, toNs: begin + span });
+    setWindow(keptInside({ fromNs: first, toNs: last }, from, to));
   };
   const zoom = (factor: number, aboutNs?: number): void => {
     const middle = axis.y(aboutNs ?? axis.ns(axis.height / 2));
@@ -290,7 +286,9 @@ function Body({ run, diagram }: { readonly run: Run; readonly diagram: Diagram }
       {view.leftOut > 0 && (
         <p class="muted">{plural(view.leftOut, "more message")} of this stretch are not drawn: look closer.</p>
       )}
-      <AsText diagram={diagram} view={view} />
+      <Alternative title={`The same as text (${duration(toNs - fromNs)} in view)`}>
+        <AsText diagram={diagram} view={view} />
+      </Alternative>
     </>
   );
 }

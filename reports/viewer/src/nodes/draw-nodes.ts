@@ -1,6 +1,6 @@
 // Draws a strip for each node: a metric over time, its silences, its terms as leader, its faults.
-import { drawBackground, drawViolationLines, fillSpan, type Chart } from "../canvas.js";
-import { valuesOf, type Metric, type Series } from "./series.js";
+import { drawBackground, drawViolationLines, fillSpan, nameStrip, type Chart } from "../canvas.js";
+import { rolesOf, valuesOf, type Metric, type Series } from "./series.js";
 
 export const rowHeight = 36;
 const barPx = 3;
@@ -13,25 +13,18 @@ export interface NodesPicture extends Chart {
 }
 
 export function drawNodes(picture: NodesPicture): void {
-  const { context, width, scale, run, all, metric, colours, momentNs } = picture;
-  const height = all.length * rowHeight;
-  drawBackground(context, scale, run, colours, height);
+  const { context, height, scale, run, all, metric, colours, momentNs } = picture;
+  drawBackground(picture);
   const highest = Math.max(1, ...all.flatMap((series) => (valuesOf(series, metric) ?? []).map((value) => value ?? 0)));
   for (const [place, series] of all.entries()) {
     const top = place * rowHeight;
     context.fillStyle = colours["fault-tint-strong"];
     for (const fault of run.faults)
-      if (fault.record.state !== "void" && fault.nodes.has(series.node))
-        fillSpan(context, scale, fault, top, rowHeight);
+      if (fault.record.state !== "void" && fault.nodes.has(series.node)) fillSpan(picture, fault, top, rowHeight);
     drawStrip(picture, series, top, highest);
-    context.fillStyle = colours.line;
-    context.fillRect(0, top + rowHeight - 1, width, 1);
-    context.fillStyle = colours.text;
-    context.font = "12px system-ui, sans-serif";
-    context.textBaseline = "middle";
-    context.fillText(series.node, 4, top + rowHeight / 2);
+    nameStrip(picture, series.node, 4, top, rowHeight);
   }
-  drawViolationLines(context, scale, run, colours, height);
+  drawViolationLines(picture);
   context.fillStyle = colours.text;
   if (momentNs >= scale.fromNs && momentNs <= scale.toNs) context.fillRect(Math.round(scale.x(momentNs)), 0, 2, height);
 }
@@ -55,7 +48,7 @@ function drawStrip(picture: NodesPicture, series: Series, top: number, highest: 
     if (value <= 0) continue;
     const high = Math.max(1.5, (value / highest) * tall);
     context.fillStyle = metric === "behind" ? colours.info : colours.get;
-    fillSpan(context, scale, { fromNs: ns, toNs: next }, base - high, high);
+    fillSpan(picture, { fromNs: ns, toNs: next }, base - high, high);
   }
   drawLeading(picture, series, base);
 }
@@ -79,12 +72,10 @@ function hatch({ context, colours }: NodesPicture, left: number, right: number, 
   context.restore();
 }
 
-function drawLeading({ context, scale, run, colours }: NodesPicture, series: Series, top: number): void {
-  const lane = run.payload.groups
-    .find(({ group }) => group === series.group)
-    ?.nodes.find(({ node }) => node === series.node);
+function drawLeading(picture: NodesPicture, series: Series, top: number): void {
+  const { context, run, colours } = picture;
+  const roles = rolesOf(series, run.payload.groups);
   context.fillStyle = colours.leader;
-  for (const [at, { role, timeNs }] of (lane?.records ?? []).entries())
-    if (role === "leader")
-      fillSpan(context, scale, { fromNs: timeNs, toNs: lane?.records[at + 1]?.timeNs ?? run.endNs }, top, barPx);
+  for (const [at, { role, timeNs }] of roles.entries())
+    if (role === "leader") fillSpan(picture, { fromNs: timeNs, toNs: roles[at + 1]?.timeNs ?? run.endNs }, top, barPx);
 }

@@ -1,12 +1,12 @@
 // The section about nodes: a strip for each, a table of their states at one moment, and their logs.
 import { useMemo, useState } from "preact/hooks";
+import type { LeaderRecord } from "../../../payload.js";
 import { jumpToTimeline } from "../around.js";
-import { fit } from "../canvas.js";
 import { seconds } from "../format.js";
-import { useDrawn } from "../kept-drawn.js";
 import type { Run } from "../load.js";
-import { palette } from "../palette.js";
+import { listen } from "../navigate.js";
 import { Section, Table } from "../parts.js";
+import { TimeChart } from "../time-chart.js";
 import { timeScale, type Viewed } from "../view.js";
 import { drawNodes, rowHeight } from "./draw-nodes.js";
 import { Logs } from "./logs.js";
@@ -15,10 +15,10 @@ import {
   metrics,
   metricText,
   readSeries,
-  statesAt,
+  rolesOf,
+  valueAt,
   valuesOf,
   type Metric,
-  type NodeState,
   type Series,
 } from "./series.js";
 
@@ -40,6 +40,13 @@ export function Nodes({ run, store }: Viewed) {
     setMoment(ns);
     store.show(ns - aroundNs, ns + aroundNs);
   };
+  const attach = (holder: HTMLElement): void =>
+    listen(holder, {
+      click({ offsetX }) {
+        const ns = timeScale(store.view, holder.clientWidth).ns(offsetX);
+        setMoment(Math.min(Math.max(ns, 0), run.endNs));
+      },
+    });
   return (
     <Section id="nodes" title="Nodes" about={about}>
       {all.length > 0 && (
@@ -51,49 +58,22 @@ export function Nodes({ run, store }: Viewed) {
               </button>
             ))}
           </div>
-          <Strips run={run} store={store} all={all} metric={metric} momentNs={momentNs} onMoment={setMoment} />
+          <TimeChart
+            run={run}
+            store={store}
+            look="node-strips"
+            label={`${metricNames[metric]} of each node over time; the table below shows the same for one moment`}
+            height={all.length * rowHeight}
+            draw={(chart) => drawNodes({ ...chart, all, metric, momentNs })}
+            attach={attach}
+          />
           <Silences all={all} />
           <Forks run={run} onMoment={show} />
-          <Moment run={run} store={store} all={all} momentNs={momentNs} onMoment={setMoment} />
+          <Moment run={run} store={store} all={all} shown={shown} momentNs={momentNs} onMoment={setMoment} />
         </>
       )}
       <Logs run={run} onMoment={show} />
     </Section>
-  );
-}
-
-interface StripsProperties extends Viewed {
-  readonly all: readonly Series[];
-  readonly metric: Metric;
-  readonly momentNs: number;
-  readonly onMoment: (ns: number) => void;
-}
-
-function Strips({ run, store, all, metric, momentNs, onMoment }: StripsProperties) {
-  const { canvas, holder } = useDrawn(
-    () => ({
-      draw: (target, width) => {
-        const context = fit(target, width, all.length * rowHeight);
-        const scale = timeScale(store.view, width);
-        drawNodes({ context, width, scale, run, all, metric, colours: palette(), momentNs });
-      },
-      listen: (frame) => [store.listenToSpan(() => frame.ask())],
-    }),
-    [run, store, all, metric, momentNs],
-  );
-  return (
-    <div ref={holder} class="node-strips">
-      <canvas
-        ref={canvas}
-        role="img"
-        aria-label={`${metricNames[metric]} of each node over time; the table below shows the same for one moment`}
-        onClick={(event) => {
-          const box = event.currentTarget.getBoundingClientRect();
-          const ns = timeScale(store.view, box.width).ns(event.clientX - box.left);
-          onMoment(Math.min(Math.max(ns, 0), run.endNs));
-        }}
-      />
-    </div>
   );
 }
 
@@ -137,9 +117,15 @@ function Forks({ run, onMoment }: { readonly run: Run; readonly onMoment: (ns: n
   );
 }
 
-function Moment({ run, store, all, momentNs, onMoment }: Omit<StripsProperties, "metric">) {
-  const states = statesAt(all, run.payload.groups, momentNs);
-  const shown = metrics.filter((metric) => all.some((series) => valuesOf(series, metric) !== null));
+interface MomentProperties extends Viewed {
+  readonly all: readonly Series[];
+  readonly shown: readonly Metric[];
+  readonly momentNs: number;
+  readonly onMoment: (ns: number) => void;
+}
+
+function Moment({ run, store, all, shown, momentNs, onMoment }: MomentProperties) {
+  const beliefOf = (series: Series) => rolesOf(series, run.payload.groups).findLast(({ timeNs }) => timeNs <= momentNs);
   const missing = (["cpu", "memory"] as const)
     .filter((metric) => !shown.includes(metric))
     .map((name) => metricNames[name]);
@@ -173,16 +159,16 @@ function Moment({ run, store, all, momentNs, onMoment }: Omit<StripsProperties, 
       </p>
       <Table
         kind="fit"
-        rows={states}
+        rows={all}
         columns={[
           { name: "node", look: "value", isHead: true, of: ({ node }) => node },
           { name: "group", of: ({ group }) => group ?? "–" },
-          { name: "it said", of: ({ belief }) => saidOf(belief) },
-          { name: "ballot", look: "value", of: ({ belief }) => belief?.ballot },
+          { name: "it said", of: (series) => saidOf(beliefOf(series)) },
+          { name: "ballot", look: "value", of: (series) => beliefOf(series)?.ballot },
           ...shown.map((metric) => ({
             name: metricNames[metric],
             look: "number",
-            of: ({ values }: NodeState) => metricText(metric, values[metric]),
+            of: (series: Series) => metricText(metric, valueAt(series, metric, momentNs)),
           })),
         ]}
       />
@@ -194,8 +180,8 @@ function Moment({ run, store, all, momentNs, onMoment }: Omit<StripsProperties, 
   );
 }
 
-function saidOf(belief: NodeState["belief"]): string {
-  if (belief === null) return "nothing yet";
+function saidOf(belief: LeaderRecord | undefined): string {
+  if (belief === undefined) return "nothing yet";
   if (belief.role === "silent") return "nothing: no answer";
   if (belief.role === "leader") return "★ I lead";
   return belief.leader === null ? "no leader" : `${belief.leader} leads`;

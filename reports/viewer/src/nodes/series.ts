@@ -57,24 +57,13 @@ function highestOf({ timesNs, decided }: Pick<Series, "timesNs" | "decided">) {
   return { timesNs, highest: (decided ?? []).map((value) => (most = Math.max(most, value ?? 0))) };
 }
 
-export interface NodeState {
-  readonly node: string;
-  readonly group: number | null;
-  readonly belief: LeaderRecord | null;
-  readonly values: Readonly<Record<Metric, number | null>>;
+/** What a node said of its role over time. */
+export function rolesOf(series: Series, groups: readonly GroupRecord[]): readonly LeaderRecord[] {
+  const lanes = groups.find(({ group }) => group === series.group)?.nodes;
+  return lanes?.find(({ node }) => node === series.node)?.records ?? [];
 }
 
-/** The latest reported state of each node at a moment. */
-export function statesAt(all: readonly Series[], groups: readonly GroupRecord[], ns: number): readonly NodeState[] {
-  return all.map((series) => {
-    const at = placeAt(series.timesNs, ns);
-    const lane = groups.find(({ group }) => group === series.group)?.nodes.find(({ node }) => node === series.node);
-    const value = (metric: Metric): number | null => valuesOf(series, metric)?.[at] ?? null;
-    return {
-      node: series.node,
-      group: series.group,
-      belief: lane?.records.findLast((record) => record.timeNs <= ns) ?? null,
-      values: { behind: value("behind"), decided: value("decided"), cpu: value("cpu"), memory: value("memory") },
-    };
-  });
+/** The latest value that a node reported at a moment. */
+export function valueAt(series: Series, metric: Metric, ns: number): number | null {
+  return valuesOf(series, metric)?.[placeAt(series.timesNs, ns)] ?? null;
 }

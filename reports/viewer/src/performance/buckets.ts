@@ -1,6 +1,5 @@
 // Rates and latency quantiles in equal slices of the time in view.
 import { isOnKey, outcomeFail, outcomeInfo, outcomeOk, outcomeOpen, type Operations } from "../../../columns.js";
-import { lowerBound } from "../timeline/rows.js";
 
 export interface Buckets {
   /** Middle of each slice, seconds. */
@@ -51,9 +50,8 @@ export function bucketsOf(
   const add = (to: number[] | undefined, bucket: number): void => {
     if (to !== undefined) to[bucket] = (to[bucket] ?? 0) + perSecond;
   };
-  // Only calls are sorted. Look back by the longest duration to find all ends in view.
-  const from = lowerBound(operations.count, fromNs - longest(operations), (row) => operations.callNs[row] ?? 0);
-  for (let row = from; row < operations.count; row++) {
+  // Only calls are sorted, and any earlier one may end in view.
+  for (let row = 0; row < operations.count; row++) {
     if ((operations.callNs[row] ?? 0) > toNs) break;
     const bucket = Math.floor((operations.endNs[row] ?? Number.NaN) / widthNs) - first;
     if (!(bucket >= 0 && bucket < size) || !isOnKey(operations, row, key)) continue;
@@ -80,31 +78,24 @@ export function bucketsOf(
   };
 }
 
-const longestOf = new WeakMap<Operations, number>();
-
-/** The longest time between a call and its end. */
-function longest(operations: Operations): number {
-  let known = longestOf.get(operations);
-  if (known === undefined) {
-    known = 0;
-    for (let row = 0; row < operations.count; row++) {
-      const took = (operations.endNs[row] ?? Number.NaN) - (operations.callNs[row] ?? 0);
-      if (took > known) known = took;
-    }
-    longestOf.set(operations, known);
-  }
-  return known;
+/** A figure of each answered operation that `isOwn` accepts, in ascending order. */
+export function sortedOfAnswered(
+  operations: Operations,
+  figure: (operations: Operations, row: number) => number,
+  isOwn = (_row: number) => true,
+): Float64Array {
+  const all = new Float64Array(operations.count);
+  let used = 0;
+  for (let row = 0; row < operations.count; row++)
+    if (operations.outcome[row] === outcomeOk && isOwn(row)) all[used++] = figure(operations, row);
+  return all.subarray(0, used).sort();
 }
 
 /** Quantiles of all answered operations, for the line above the charts. */
 export function overallQuantiles(
   operations: Operations,
 ): { readonly p50: number; readonly p99: number; readonly max: number } | null {
-  const all = new Float64Array(operations.count);
-  let used = 0;
-  for (let row = 0; row < operations.count; row++)
-    if (operations.outcome[row] === outcomeOk) all[used++] = latencyNs(operations, row);
-  if (used === 0) return null;
-  const sorted = all.subarray(0, used).sort();
-  return { p50: quantile(sorted, 0.5) ?? 0, p99: quantile(sorted, 0.99) ?? 0, max: sorted[used - 1] ?? 0 };
+  const sorted = sortedOfAnswered(operations, latencyNs);
+  if (sorted.length === 0) return null;
+  return { p50: quantile(sorted, 0.5) ?? 0, p99: quantile(sorted, 0.99) ?? 0, max: sorted.at(-1) ?? 0 };
 }

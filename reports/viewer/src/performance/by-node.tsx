@@ -1,17 +1,15 @@
 // The availability of each node and group over time: the share of requests that it answered.
 import { useMemo } from "preact/hooks";
-import { drawBackground, drawViolationLines, fit } from "../canvas.js";
+import { drawBackground, drawViolationLines, nameStrip, type Chart } from "../canvas.js";
 import { count, duration, measure } from "../format.js";
-import { useDrawn } from "../kept-drawn.js";
-import { palette } from "../palette.js";
+import type { Run } from "../load.js";
 import { Alternative, Swatch, Table } from "../parts.js";
-import { debounced, timeScale, type Viewed } from "../view.js";
+import { TimeChart } from "../time-chart.js";
+import type { Viewed } from "../view.js";
 import { askedOf, serviceOf, serviceSlices, type Asked } from "./service.js";
 
 const rowHeight = 24;
 const slicePx = 5;
-/** The debounce delay. Counting five million operations takes longer than a frame. */
-const settleMs = 90;
 
 export function ByNode({ run, store }: Viewed) {
   const all = useMemo(() => askedOf(run.operations, run.payload.groups), [run]);
@@ -29,7 +27,15 @@ export function ByNode({ run, store }: Viewed) {
           </li>
         </ul>
       </div>
-      <Strips run={run} store={store} all={all} />
+      <TimeChart
+        run={run}
+        store={store}
+        look="chart"
+        label="Share answered of each node over time; the table below has the sums"
+        height={all.length * rowHeight}
+        draw={(chart) => draw(chart, all)}
+        isSlow
+      />
       <Alternative id="service" title="Answers, waits and latency of each node as a table">
         <ServiceTable run={run} all={all} />
       </Alternative>
@@ -37,34 +43,9 @@ export function ByNode({ run, store }: Viewed) {
   );
 }
 
-interface Properties extends Viewed {
-  readonly all: readonly Asked[];
-}
-
-function Strips({ run, store, all }: Properties) {
-  const { canvas, holder } = useDrawn(
-    () => ({
-      draw: (target, width) => draw(fit(target, width, all.length * rowHeight), width, { run, store, all }),
-      listen: (frame) => [debounced(store.listenToSpan, settleMs, () => frame.ask())],
-    }),
-    [run, store, all],
-  );
-  return (
-    <div ref={holder} class="chart">
-      <canvas
-        ref={canvas}
-        role="img"
-        aria-label="Share answered of each node over time; the table below has the sums"
-      />
-    </div>
-  );
-}
-
-function draw(context: CanvasRenderingContext2D, width: number, { run, store: { view }, all }: Properties): void {
-  const colours = palette();
-  const scale = timeScale(view, width);
-  const height = all.length * rowHeight;
-  drawBackground(context, scale, run, colours, height);
+function draw(chart: Chart, all: readonly Asked[]): void {
+  const { context, scale, run, view, colours } = chart;
+  drawBackground(chart);
   const wanted = Math.max(1, Math.floor((scale.right - scale.left) / slicePx));
   const slices = serviceSlices(run.operations, view.fromNs, view.toNs, wanted, view.key);
   const step = (scale.right - scale.left) / wanted;
@@ -86,20 +67,15 @@ function draw(context: CanvasRenderingContext2D, width: number, { run, store: { 
       context.fillStyle = colours.info;
       context.fillRect(x, top + 3, step - 0.5, tall - good);
     }
-    context.fillStyle = colours.line;
-    context.fillRect(0, top + rowHeight - 1, width, 1);
-    context.fillStyle = colours.text;
-    context.font = `${isGroup ? "600 " : ""}12px system-ui, sans-serif`;
-    context.textBaseline = "middle";
-    context.fillText(name, isGroup || all.every((one) => !one.isGroup) ? 4 : 16, top + rowHeight / 2);
+    nameStrip(chart, name, isGroup || all.every((one) => !one.isGroup) ? 4 : 16, top, rowHeight, isGroup ? "600" : "");
   }
-  drawViolationLines(context, scale, run, colours, height);
+  drawViolationLines(chart);
 }
 
 const text = (ns: number | null): string =>
   ns === null ? "–" : Number.isFinite(ns) ? duration(ns) : "to the end of the run";
 
-function ServiceTable({ run, all }: Omit<Properties, "store">) {
+function ServiceTable({ run, all }: { readonly run: Run; readonly all: readonly Asked[] }) {
   const rows = useMemo(() => all.map(({ name, nodes }) => ({ name, ...serviceOf(run.operations, nodes) })), [run, all]);
   return (
     <Table

@@ -1,16 +1,15 @@
 // Plots each operation's latency at its end, on a logarithmic scale. Answered operations are
 // painted as pixels, which stays fast for millions. Failures are crosses and unknown outcomes are
 // triangles, at most one in each small cell.
-import { useRef } from "preact/hooks";
+import { useMemo, useRef } from "preact/hooks";
 import { isOnKey, outcomeFail, outcomeOk } from "../../../columns.js";
-import { drawViolationLines, fillSpan, fit, type Chart, type Surface } from "../canvas.js";
-import { mergedSpans } from "../faults.js";
+import { clear, contextOf, cross, drawViolationLines, tintFaults, type Chart } from "../canvas.js";
 import { count, duration } from "../format.js";
-import { useDrawn } from "../kept-drawn.js";
 import type { Run } from "../load.js";
 import { navigate } from "../navigate.js";
-import { functionColour, palette } from "../palette.js";
+import { functionColour } from "../palette.js";
 import { showOperation } from "../around.js";
+import { TimeChart } from "../time-chart.js";
 import { timeScale, type Viewed } from "../view.js";
 import { lowerBound } from "../timeline/rows.js";
 import { latencyNs } from "./buckets.js";
@@ -42,18 +41,13 @@ function latencyScale(run: Run): LatencyScale {
   return { lowNs, highNs, y: (ns) => bottom - (Math.log10(Math.max(ns, lowNs) / lowNs) / decades) * (bottom - top) };
 }
 
-interface Picture extends Chart {
-  readonly context: CanvasRenderingContext2D;
-  readonly latency: LatencyScale;
-  readonly key: number | null;
-}
+type Picture = Chart<CanvasRenderingContext2D>;
 
-function drawFrame({ context, width, scale, latency, colours, run }: Picture): void {
-  context.fillStyle = colours.panel;
-  context.fillRect(0, 0, width, height);
-  context.fillStyle = colours["fault-tint-strong"];
-  for (const span of mergedSpans(run.faults)) fillSpan(context, scale, span, top, bottom - top);
-  drawViolationLines(context, scale, run, colours, height);
+function drawFrame(picture: Picture, latency: LatencyScale): void {
+  const { context, scale, colours } = picture;
+  clear(picture);
+  tintFaults(picture, top, bottom - top);
+  drawViolationLines(picture);
   context.font = "11px system-ui, sans-serif";
   context.textBaseline = "middle";
   context.textAlign = "right";
@@ -74,72 +68,53 @@ function pixelOf(colour: string, scratch: CanvasRenderingContext2D): number {
   return new Uint32Array(scratch.getImageData(0, 0, 1, 1).data.buffer)[0] ?? 0;
 }
 
-class Dots {
-  readonly #canvas = document.createElement("canvas");
-  readonly #context: CanvasRenderingContext2D;
-
-  constructor() {
-    const context = this.#canvas.getContext("2d", { willReadFrequently: true });
-    if (context === null) throw new Error("this browser has no 2D canvas");
-    this.#context = context;
-  }
-
-  /** Paints the answered operations and returns the others, thinned. */
-  paint(picture: Picture): readonly { readonly x: number; readonly y: number; readonly fail: boolean }[] {
-    const { context, width, scale, latency, run, colours, key } = picture;
-    const { operations } = run;
-    const ratio = context.getTransform().a;
-    const deviceWidth = Math.max(1, Math.round(width * ratio));
-    const deviceHeight = Math.round(height * ratio);
-    this.#canvas.width = 1;
-    this.#canvas.height = 1;
-    const colour = operations.functions.map((name) => pixelOf(functionColour(name, colours), this.#context));
-    this.#canvas.width = deviceWidth;
-    this.#canvas.height = deviceHeight;
-    const image = this.#context.createImageData(deviceWidth, deviceHeight);
-    const pixels = new Uint32Array(image.data.buffer);
-    const size = Math.max(2, Math.round(2 * ratio));
-    const leftPx = Math.round(scale.left * ratio);
-    const rightPx = Math.round(scale.right * ratio) - size;
-    const others: { x: number; y: number; fail: boolean }[] = [];
-    const taken = new Set<number>();
-    for (let row = 0; row < operations.count; row++) {
-      const end = operations.endNs[row] ?? Number.NaN;
-      if (!(end >= scale.fromNs && end <= scale.toNs) || !isOnKey(operations, row, key)) continue;
-      const x = scale.x(end);
-      const y = latency.y(latencyNs(operations, row));
-      if (operations.outcome[row] !== outcomeOk) {
-        const fail = operations.outcome[row] === outcomeFail;
-        const cell = Math.floor(x / cellPx) * 4000 + Math.floor(y / cellPx) * 2 + (fail ? 1 : 0);
-        if (!taken.has(cell)) others.push({ x, y, fail });
-        taken.add(cell);
-        continue;
-      }
-      const pixelX = Math.min(Math.max(Math.round(x * ratio) - 1, leftPx), rightPx);
-      const pixelY = Math.min(Math.max(Math.round(y * ratio) - 1, 0), deviceHeight - size);
-      const ink = colour[operations.function[row] ?? 0] ?? 0;
-      for (let dy = 0; dy < size; dy++) {
-        const start = (pixelY + dy) * deviceWidth + pixelX;
-        for (let dx = 0; dx < size; dx++) pixels[start + dx] = ink;
-      }
+/** Paints the answered operations by way of `scratch`, and returns the others, thinned. */
+function paintDots(picture: Picture, latency: LatencyScale, scratch: CanvasRenderingContext2D) {
+  const { context, width, scale, run, colours, view } = picture;
+  const { operations } = run;
+  const ratio = context.getTransform().a;
+  const deviceWidth = Math.max(1, Math.round(width * ratio));
+  const deviceHeight = Math.round(height * ratio);
+  const colour = operations.functions.map((name) => pixelOf(colours[functionColour(name)], scratch));
+  scratch.canvas.width = deviceWidth;
+  scratch.canvas.height = deviceHeight;
+  const image = scratch.createImageData(deviceWidth, deviceHeight);
+  const pixels = new Uint32Array(image.data.buffer);
+  const size = Math.max(2, Math.round(2 * ratio));
+  const leftPx = Math.round(scale.left * ratio);
+  const rightPx = Math.round(scale.right * ratio) - size;
+  const others: { x: number; y: number; fail: boolean }[] = [];
+  const taken = new Set<number>();
+  for (let row = 0; row < operations.count; row++) {
+    const end = operations.endNs[row] ?? Number.NaN;
+    if (!(end >= scale.fromNs && end <= scale.toNs) || !isOnKey(operations, row, view.key)) continue;
+    const x = scale.x(end);
+    const y = latency.y(latencyNs(operations, row));
+    if (operations.outcome[row] !== outcomeOk) {
+      const fail = operations.outcome[row] === outcomeFail;
+      const cell = Math.floor(x / cellPx) * 4000 + Math.floor(y / cellPx) * 2 + (fail ? 1 : 0);
+      if (!taken.has(cell)) others.push({ x, y, fail });
+      taken.add(cell);
+      continue;
     }
-    this.#context.putImageData(image, 0, 0);
-    context.drawImage(this.#canvas, 0, 0, width, height);
-    return others;
+    const pixelX = Math.min(Math.max(Math.round(x * ratio) - 1, leftPx), rightPx);
+    const pixelY = Math.min(Math.max(Math.round(y * ratio) - 1, 0), deviceHeight - size);
+    const ink = colour[operations.function[row] ?? 0] ?? 0;
+    for (let dy = 0; dy < size; dy++) {
+      const start = (pixelY + dy) * deviceWidth + pixelX;
+      for (let dx = 0; dx < size; dx++) pixels[start + dx] = ink;
+    }
   }
+  scratch.putImageData(image, 0, 0);
+  context.drawImage(scratch.canvas, 0, 0, width, height);
+  return others;
 }
 
-function drawOthers({ context, colours }: Picture, others: ReturnType<Dots["paint"]>): void {
+function drawOthers({ context, colours }: Picture, others: ReturnType<typeof paintDots>): void {
   context.lineWidth = 1.3;
   context.strokeStyle = colours.fail;
   context.beginPath();
-  for (const { x, y, fail } of others) {
-    if (!fail) continue;
-    context.moveTo(x - 2.5, y - 2.5);
-    context.lineTo(x + 2.5, y + 2.5);
-    context.moveTo(x + 2.5, y - 2.5);
-    context.lineTo(x - 2.5, y + 2.5);
-  }
+  for (const { x, y, fail } of others) if (fail) cross(context, x, y, 2.5);
   context.stroke();
   context.fillStyle = colours.info;
   context.beginPath();
@@ -153,13 +128,15 @@ function drawOthers({ context, colours }: Picture, others: ReturnType<Dots["pain
   context.fill();
 }
 
-function nearest({ run, scale, latency, key }: Omit<Picture, "context">, x: number, y: number): number | null {
+/** The operation near a point of a chart of this width. */
+function operationAt({ run, store }: Viewed, latency: LatencyScale, width: number, x: number, y: number) {
   const { operations } = run;
+  const scale = timeScale(store.view, width);
   let best: number | null = null;
   let bestDistance = 12 ** 2;
   const from = lowerBound(operations.count, scale.ns(x) - latency.highNs, (row) => operations.callNs[row] ?? 0);
   for (let row = from; row < operations.count && (operations.callNs[row] ?? 0) <= scale.ns(x + 12); row++) {
-    if (!isOnKey(operations, row, key)) continue;
+    if (!isOnKey(operations, row, store.view.key)) continue;
     const dx = scale.x(operations.endNs[row] ?? Number.NaN) - x;
     const dy = latency.y(latencyNs(operations, row)) - y;
     const distance = dx * dx + dy * dy;
@@ -173,54 +150,29 @@ function nearest({ run, scale, latency, key }: Omit<Picture, "context">, x: numb
 
 export function Scatter({ run, store }: Viewed) {
   const cursor = useRef<HTMLDivElement>(null);
-  const { canvas, holder } = useDrawn(
-    (element) => {
-      const latency = latencyScale(run);
-      const dots = new Dots();
-      const pictureOf = (width: number): Omit<Picture, "context"> => {
-        const { view } = store;
-        return { width, scale: timeScale(view, width), latency, run, colours: palette(), key: view.key };
-      };
-      const draw = (target: Surface, width: number): void => {
-        const picture = { ...pictureOf(width), context: fit(target, width, height) };
-        drawFrame(picture);
-        drawOthers(picture, dots.paint(picture));
-      };
-      const moveCursor = (): void => {
-        const { hoverNs } = store.view;
-        if (cursor.current === null) return;
-        cursor.current.hidden = hoverNs === null;
-        if (hoverNs !== null) cursor.current.style.left = `${timeScale(store.view, element.clientWidth).x(hoverNs)}px`;
-      };
-      return {
-        draw,
-        listen: (frame) => [
-          store.listenToSpan(() => frame.ask()),
-          store.listen(moveCursor),
-          navigate(element, store, {
-            click: (x, y) => {
-              const operation = nearest(pictureOf(element.clientWidth), x, y);
-              if (operation !== null) showOperation(store, run, operation);
-            },
-            hover: (x) => {
-              const scale = timeScale(store.view, element.clientWidth);
-              store.set({ hoverNs: x < scale.left || x > scale.right ? null : scale.ns(x) });
-            },
-            leave: () => store.set({ hoverNs: null }),
-          }),
-        ],
-      };
-    },
-    [run, store],
-  );
+  const latency = useMemo(() => latencyScale(run), [run]);
+  const scratch = useMemo(() => contextOf(document.createElement("canvas"), { willReadFrequently: true }), []);
+  const draw = (picture: Picture): void => {
+    drawFrame(picture, latency);
+    drawOthers(picture, paintDots(picture, latency, scratch));
+  };
+  const attach = (holder: HTMLElement): void => {
+    store.listen(({ hoverNs }) => {
+      if (cursor.current === null) return;
+      cursor.current.hidden = hoverNs === null;
+      if (hoverNs !== null) cursor.current.style.left = `${timeScale(store.view, holder.clientWidth).x(hoverNs)}px`;
+    });
+    navigate(holder, store, {
+      click: (x, y) => {
+        const operation = operationAt({ run, store }, latency, holder.clientWidth, x, y);
+        if (operation !== null) showOperation(store, run, operation);
+      },
+    });
+  };
+  const label = `Latency of ${count(run.operations.count)} operations over time, logarithmic. The quantiles below show the same in numbers.`;
   return (
-    <div ref={holder} class="chart draggable" style={{ height: `${height}px` }}>
-      <canvas
-        ref={canvas}
-        role="img"
-        aria-label={`Latency of ${count(run.operations.count)} operations over time, logarithmic. The quantiles below show the same in numbers.`}
-      />
+    <TimeChart run={run} store={store} look="chart draggable" label={label} height={height} draw={draw} attach={attach}>
       <div ref={cursor} class="cursor" hidden />
-    </div>
+    </TimeChart>
   );
 }

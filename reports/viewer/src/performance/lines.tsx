@@ -1,17 +1,17 @@
 // Lines over time, drawn by uPlot, in step with the view that all pictures share.
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useRef } from "preact/hooks";
 import uPlot from "uplot";
-import { mergedSpans } from "../faults.js";
-import { onPalette, palette, type Palette } from "../palette.js";
+import { chartOf, drawViolationLines, tintFaults } from "../canvas.js";
+import { onPalette, palette, type ColourName } from "../palette.js";
 import { debounced, gutterWidth, plotRight, timeScale, type Viewed } from "../view.js";
 import { bucketsOf, type Buckets } from "./buckets.js";
 
 export interface Line {
   readonly label: string;
   readonly values: (buckets: Buckets) => readonly (number | null)[];
-  readonly colour: (colours: Palette) => string;
+  readonly colour: ColourName;
   /** Dashes distinguish lines without colour. */
-  readonly dash?: readonly number[];
+  readonly dash: readonly number[];
   readonly fill?: boolean;
 }
 
@@ -27,7 +27,6 @@ interface Properties extends Viewed {
 const logarithmicDistribution = 3 as uPlot.Scale.Distr.Logarithmic;
 const height = 150;
 const bucketsWanted = 140;
-const settleMs = 90;
 
 function tickText(value: number | null, unit: string): string {
   if (value === null) return "";
@@ -36,12 +35,8 @@ function tickText(value: number | null, unit: string): string {
   return value >= 1000 ? `${short(value / 1000)} s` : value >= 1 ? `${short(value)} ms` : `${short(value * 1000)} µs`;
 }
 
-function optionsOf(
-  { run, store, lines, logarithmic, unit }: Properties,
-  width: number,
-  colours: Palette,
-): uPlot.Options {
-  const faults = mergedSpans(run.faults);
+function optionsOf({ run, store, lines, logarithmic, unit }: Properties, width: number): uPlot.Options {
+  const colours = palette();
   const font = "11px system-ui, sans-serif";
   const axis = { stroke: colours.muted, font, grid: { stroke: colours.grid, width: 1 }, ticks: { show: false } };
   return {
@@ -68,36 +63,27 @@ function optionsOf(
     series: [
       {},
       ...lines.map((line): uPlot.Series => {
-        const stroke = line.colour(colours);
+        const stroke = colours[line.colour];
         return {
           label: line.label,
           stroke,
           width: 1.6,
           spanGaps: false,
           points: { show: false },
-          ...(line.dash === undefined ? {} : { dash: [...line.dash] }),
+          dash: [...line.dash],
           ...(line.fill === true ? { fill: `color-mix(in srgb, ${stroke} 13%, transparent)` } : {}),
         };
       }),
     ],
     hooks: {
       drawClear: [
-        (plot) => {
-          const { ctx: context, bbox } = plot;
+        ({ ctx: context, bbox }) => {
+          const ratio = uPlot.pxRatio;
+          const chart = chartOf(context, run, store.view, width, bbox.height / ratio);
           context.save();
-          context.fillStyle = colours["fault-tint-strong"];
-          for (const { fromNs, toNs } of faults) {
-            const left = Math.max(plot.valToPos(fromNs / 1e9, "x", true), bbox.left);
-            const right = Math.min(plot.valToPos(toNs / 1e9, "x", true), bbox.left + bbox.width);
-            if (right > left) context.fillRect(left, bbox.top, right - left, bbox.height);
-          }
-          context.fillStyle = colours.bad;
-          for (const { timeNs } of run.payload.verdict.violations.slice(0, 50)) {
-            if (timeNs === null) continue;
-            const x = plot.valToPos(timeNs / 1e9, "x", true);
-            if (x >= bbox.left && x <= bbox.left + bbox.width)
-              context.fillRect(x, bbox.top, devicePixelRatio, bbox.height);
-          }
+          context.setTransform(ratio, 0, 0, ratio, 0, bbox.top);
+          tintFaults(chart, 0, chart.height);
+          drawViolationLines(chart);
           context.restore();
         },
       ],
@@ -115,33 +101,21 @@ function optionsOf(
   };
 }
 
-function dataOf(buckets: Buckets, lines: readonly Line[]): uPlot.AlignedData {
+function dataOf({ run, store: { view }, lines }: Properties): uPlot.AlignedData {
+  const [fromNs, toNs] = [Math.max(0, view.fromNs), Math.min(run.endNs, view.toNs)];
+  const buckets = bucketsOf(run.operations, fromNs, toNs, bucketsWanted, view.key);
   return [[...buckets.seconds], ...lines.map((line) => [...line.values(buckets)])];
 }
 
 function LineKey({ lines }: { readonly lines: readonly Line[] }) {
-  const [colours, setColours] = useState<readonly string[]>([]);
-  useEffect(() => {
-    const read = (): void => setColours(lines.map((line) => line.colour(palette())));
-    read();
-    return onPalette(read);
-  }, [lines]);
   return (
     <ul class="legend">
-      {lines.map((line, index) => (
-        <li key={line.label}>
+      {lines.map(({ label, colour, dash }) => (
+        <li key={label}>
           <svg width="26" height="8" aria-hidden="true">
-            <line
-              x1="0"
-              x2="26"
-              y1="4"
-              y2="4"
-              stroke={colours[index] ?? "currentColor"}
-              stroke-width="2"
-              stroke-dasharray={line.dash?.join(" ")}
-            />
+            <path d="M0,4 H26" stroke={`var(--${colour})`} stroke-width="2" stroke-dasharray={dash.join(" ")} />
           </svg>{" "}
-          {line.label}
+          {label}
         </li>
       ))}
     </ul>
@@ -150,26 +124,18 @@ function LineKey({ lines }: { readonly lines: readonly Line[] }) {
 
 /** A chart with its title and the meaning of its lines. */
 export function Lines(properties: Properties) {
-  const { run, store, lines, title } = properties;
+  const { store, lines, title } = properties;
   const holder = useRef<HTMLDivElement>(null);
   useEffect(() => {
     const element = holder.current;
     if (element === null) return;
     let plot: uPlot | null = null;
-    const compute = (): Buckets =>
-      bucketsOf(
-        run.operations,
-        Math.max(0, store.view.fromNs),
-        Math.min(run.endNs, store.view.toNs),
-        bucketsWanted,
-        store.view.key,
-      );
     const range = (): { min: number; max: number } => ({ min: store.view.fromNs / 1e9, max: store.view.toNs / 1e9 });
     const make = (): void => {
       plot?.destroy();
       plot = null;
       if (element.clientWidth === 0) return;
-      plot = new uPlot(optionsOf(properties, element.clientWidth, palette()), dataOf(compute(), lines), element);
+      plot = new uPlot(optionsOf(properties, element.clientWidth), dataOf(properties), element);
       plot.setScale("x", range());
       plot.over.addEventListener("mousemove", (event) => {
         const scale = timeScale(store.view, element.clientWidth);
@@ -179,31 +145,25 @@ export function Lines(properties: Properties) {
       plot.over.addEventListener("dblclick", () => store.showAll());
     };
     let width = 0;
-    const resize = new ResizeObserver(() => {
+    new ResizeObserver(() => {
       if (element.clientWidth !== width) make();
       width = element.clientWidth;
+    }).observe(element);
+    onPalette(make);
+    const countAgain = debounced(() => {
+      plot?.setData(dataOf(properties), false);
+      plot?.setScale("x", range());
+      plot?.redraw(true, true);
     });
-    resize.observe(element);
-    const offs = [
-      onPalette(make),
-      store.listenToSpan(() => plot?.setScale("x", range())),
-      // Count the slices again when the view stops changing.
-      debounced(store.listenToSpan, settleMs, () => {
-        plot?.setData(dataOf(compute(), lines), false);
-        plot?.setScale("x", range());
-        plot?.redraw(true, true);
-      }),
-      store.listen(({ hoverNs }, before) => {
-        if (plot === null || hoverNs === before.hoverNs) return;
-        plot.setCursor({ left: hoverNs === null ? -10 : plot.valToPos(hoverNs / 1e9, "x"), top: 1 }, false);
-      }),
-    ];
-    return () => {
-      resize.disconnect();
-      for (const off of offs) off();
-      plot?.destroy();
-    };
-  }, [run, store]);
+    store.listenToSpan(() => {
+      plot?.setScale("x", range());
+      countAgain();
+    });
+    store.listen(({ hoverNs }, before) => {
+      if (plot === null || hoverNs === before.hoverNs) return;
+      plot.setCursor({ left: hoverNs === null ? -10 : plot.valToPos(hoverNs / 1e9, "x"), top: 1 }, false);
+    });
+  }, []);
   return (
     <>
       <div class="chart-head">

@@ -12,17 +12,17 @@ import { RecoveryTable } from "./recovery-table.js";
 import { Scatter } from "./latency-scatter.js";
 
 const quantiles: readonly Line[] = [
-  { label: "median", values: (buckets) => buckets.p50, colour: (colours) => colours.put },
-  { label: "95 %", values: (buckets) => buckets.p95, colour: (colours) => colours.accent, dash: [7, 3] },
-  { label: "99 %", values: (buckets) => buckets.p99, colour: (colours) => colours.text, dash: [2, 2] },
-  { label: "slowest", values: (buckets) => buckets.max, colour: (colours) => colours.muted, dash: [1, 4] },
+  { label: "median", values: (buckets) => buckets.p50, colour: "put", dash: [] },
+  { label: "95 %", values: (buckets) => buckets.p95, colour: "accent", dash: [7, 3] },
+  { label: "99 %", values: (buckets) => buckets.p99, colour: "text", dash: [2, 2] },
+  { label: "slowest", values: (buckets) => buckets.max, colour: "muted", dash: [1, 4] },
 ];
 const outcomeLines: readonly Line[] = [
-  { label: "ok", values: (buckets) => buckets.ok, colour: (colours) => colours.put, fill: true },
-  { label: "fail", values: (buckets) => buckets.fail, colour: (colours) => colours.fail, dash: [6, 3] },
-  { label: "unknown", values: (buckets) => buckets.info, colour: (colours) => colours.info, dash: [2, 2] },
+  { label: "ok", values: (buckets) => buckets.ok, colour: "put", dash: [], fill: true },
+  { label: "fail", values: (buckets) => buckets.fail, colour: "fail", dash: [6, 3] },
+  { label: "unknown", values: (buckets) => buckets.info, colour: "info", dash: [2, 2] },
 ];
-const dashes: readonly (readonly number[] | undefined)[] = [undefined, [7, 3], [2, 2], [9, 3, 2, 3]];
+const dashes = [[], [7, 3], [2, 2], [9, 3, 2, 3]];
 
 /** The charts' numbers as text: twelve slices of the run. */
 function Numbers({ run }: { readonly run: Run }) {
@@ -47,13 +47,8 @@ function Numbers({ run }: { readonly run: Run }) {
       rows={[...buckets.seconds.keys()]}
       columns={[
         numbers("around", buckets.seconds, (at) => `${at.toFixed(1)} s`),
-        numbers("median", buckets.p50, latency),
-        numbers("95 %", buckets.p95, latency),
-        numbers("99 %", buckets.p99, latency),
-        numbers("slowest", buckets.max, latency),
-        numbers("ok/s", buckets.ok, rate),
-        numbers("fail/s", buckets.fail, rate),
-        numbers("unknown/s", buckets.info, rate),
+        ...quantiles.map(({ label, values }) => numbers(label, values(buckets), latency)),
+        ...outcomeLines.map(({ label, values }) => numbers(`${label}/s`, values(buckets), rate)),
       ]}
     />
   );
@@ -61,19 +56,12 @@ function Numbers({ run }: { readonly run: Run }) {
 
 export function Performance({ run, store }: Viewed) {
   const overall = useMemo(() => overallQuantiles(run.operations), [run]);
-  const functionLines = useMemo(
-    () =>
-      run.operations.functions.map((name, index): Line => {
-        const dash = dashes[index % dashes.length];
-        return {
-          label: name,
-          values: (buckets) => buckets.byFunction[index] ?? [],
-          colour: (colours) => functionColour(name, colours),
-          ...(dash === undefined ? {} : { dash }),
-        };
-      }),
-    [run],
-  );
+  const functionLines = run.operations.functions.map((name, index): Line => ({
+    label: name,
+    values: (buckets) => buckets.byFunction[index] ?? [],
+    colour: functionColour(name),
+    dash: dashes[index % dashes.length] ?? [],
+  }));
   if (run.operations.count === 0)
     return <Section id="performance" title="Latency and rates" about="none: no client called anything in this run" />;
   const about =

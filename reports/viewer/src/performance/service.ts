@@ -3,7 +3,7 @@ import { isOnKey, outcomeOk, type Operations } from "../../../columns.js";
 import { byName } from "../../../order.js";
 import type { GroupRecord } from "../../../payload.js";
 import { lowerBound } from "../timeline/rows.js";
-import { latencyNs, quantile } from "./buckets.js";
+import { latencyNs, quantile, sortedOfAnswered } from "./buckets.js";
 
 /** A node, or all nodes of a group. */
 export interface Asked {
@@ -75,30 +75,18 @@ export interface Service {
 /** The service of these nodes over the whole run. */
 export function serviceOf(operations: Operations, nodes: ReadonlySet<number>): Service {
   const isOwn = (row: number): boolean => nodes.has(operations.node[row] ?? -1);
+  const ends = sortedOfAnswered(operations, ({ endNs }, row) => endNs[row] ?? 0, isOwn);
+  const latencies = sortedOfAnswered(operations, latencyNs, isOwn);
+  const answered = ends.length;
   let asked = 0;
-  let answered = 0;
+  let longest: number | null = null;
+  let next = 0;
   for (let row = 0; row < operations.count; row++) {
     if (!isOwn(row)) continue;
     asked++;
-    if (operations.outcome[row] === outcomeOk) answered++;
-  }
-  const ends = new Float64Array(answered);
-  const latencies = new Float64Array(answered);
-  let at = 0;
-  for (let row = 0; row < operations.count; row++) {
-    if (!isOwn(row) || operations.outcome[row] !== outcomeOk) continue;
-    ends[at] = operations.endNs[row] ?? 0;
-    latencies[at++] = latencyNs(operations, row);
-  }
-  ends.sort();
-  latencies.sort();
-  let longest = asked === 0 ? null : 0;
-  let next = 0;
-  for (let row = 0; row < operations.count && longest !== null; row++) {
-    if (!isOwn(row)) continue;
     const callNs = operations.callNs[row] ?? 0;
     while (next < answered && (ends[next] ?? 0) < callNs) next++;
-    longest = Math.max(longest, (ends[next] ?? Number.POSITIVE_INFINITY) - callNs);
+    longest = Math.max(longest ?? 0, (ends[next] ?? Number.POSITIVE_INFINITY) - callNs);
   }
   const [medianNs, p99Ns] = [quantile(latencies, 0.5), quantile(latencies, 0.99)];
   return { asked, answered, longestWaitNs: longest, medianNs, p99Ns };

@@ -1,8 +1,8 @@
 // Keeps the timeline's canvases in sync with the view, and finds what is under the pointer.
-import { palette, onPalette } from "../palette.js";
-import { fit, Frame, surface, type Surface } from "../canvas.js";
+import { createRef } from "preact";
+import { chartOf, contextOf, fit, keepDrawn, oncePerFrame, type Chart } from "../canvas.js";
 import { listen, navigate } from "../navigate.js";
-import { coreIn, type Run } from "../load.js";
+import type { Run } from "../load.js";
 import { timeScale, type View, type ViewStore } from "../view.js";
 import { drawHead, headHeight, type Spot } from "./draw-head.js";
 import { drawLanes } from "./draw-lanes.js";
@@ -26,6 +26,9 @@ const overviewHeight = 46;
 const lanesHeightMax = 620;
 const hitSlackPx = 4;
 
+/** The page's one timeline, once it is rendered. */
+export const timeline = createRef<TimelineController>();
+
 export class TimelineController {
   readonly #run: Run;
   readonly #store: ViewStore;
@@ -34,14 +37,13 @@ export class TimelineController {
   readonly #spacer: HTMLElement;
   readonly #under: (under: Under | null) => void;
   readonly #overview: Overview;
-  readonly #strip: Surface;
-  readonly #head: Surface;
-  readonly #lanes: Surface;
+  readonly #strip: CanvasRenderingContext2D;
+  readonly #head: CanvasRenderingContext2D;
+  readonly #lanes: CanvasRenderingContext2D;
   /** A layer for the cursor and the selection, so that they do not redraw the operations. */
-  readonly #overlay: Surface;
-  readonly #frame = new Frame(() => this.draw());
-  readonly #overlayFrame = new Frame(() => this.#drawOverlay());
-  readonly #off: (() => void)[] = [];
+  readonly #overlay: CanvasRenderingContext2D;
+  readonly #redraw: () => void;
+  readonly #redrawOverlay = oncePerFrame(() => this.#drawOverlay());
   #layout: Layout;
   #spots: readonly Spot[] = [];
   #matches: Uint8Array | null = null;
@@ -55,10 +57,11 @@ export class TimelineController {
     this.#under = under;
     this.#overview = overviewOf(run);
     this.#layout = layOut(run.operations, store.view.lanes, store.view.key, run.endNs);
-    this.#strip = surface(part(plot, ".overview", HTMLCanvasElement));
-    this.#head = surface(part(plot, ".head-holder canvas", HTMLCanvasElement));
-    this.#lanes = surface(part(plot, ".sticky", HTMLCanvasElement));
-    this.#overlay = surface(part(plot, ".overlay", HTMLCanvasElement), true);
+    this.#strip = contextOf(part(plot, ".overview", HTMLCanvasElement));
+    this.#head = contextOf(part(plot, ".head-holder canvas", HTMLCanvasElement));
+    this.#lanes = contextOf(part(plot, ".sticky", HTMLCanvasElement));
+    this.#overlay = contextOf(part(plot, ".overlay", HTMLCanvasElement), { alpha: true });
+    this.#redraw = keepDrawn(this.#scroller, () => this.draw());
     this.#attach();
   }
 
@@ -73,12 +76,6 @@ export class TimelineController {
     return { run: this.#run, view, layout: this.#layout, matches: this.#matches, width: this.#width };
   }
 
-  end(): void {
-    this.#frame.end();
-    this.#overlayFrame.end();
-    for (const off of this.#off) off();
-  }
-
   setMatches(found: Int32Array | null): void {
     if (found === null || found.length === 0) this.#matches = null;
     else {
@@ -86,7 +83,7 @@ export class TimelineController {
       for (const row of found) matches[row] = 1;
       this.#matches = matches;
     }
-    this.#frame.ask();
+    this.#redraw();
   }
 
   /** Scrolls the lane of an operation into the window. */
@@ -100,38 +97,33 @@ export class TimelineController {
 
   #attach(): void {
     const scroller = this.#scroller;
-    const resize = new ResizeObserver(() => this.#frame.ask());
-    resize.observe(scroller);
-    this.#off.push(
-      () => resize.disconnect(),
-      onPalette(() => this.#frame.now()),
-      this.#store.listen((view, before) => this.#changed(view, before)),
-      navigate(this.#spacer, this.#store, {
-        click: (x, y) => this.#store.set({ pinned: this.#operationAt(x, y) }),
-        hover: (x, y) => this.#hoverLanes(x, y),
-        leave: () => this.#leave(),
-        scroll: (byPx) => (scroller.scrollTop += byPx),
-      }),
-      navigate(this.#head.canvas, this.#store, {
-        click: (x, y) => {
-          const span = this.#spotAt(x, y)?.span;
-          if (span != null) this.#store.showAround(span.fromNs, span.toNs);
-        },
-        hover: (x, y) => {
-          const spot = this.#spotAt(x, y);
-          this.#store.set({ hoverNs: this.#time(x) });
-          this.#under(spot === undefined ? null : { kind: "spot", spot, x, y });
-        },
-        leave: () => this.#leave(),
-      }),
-      listen(scroller, { scroll: () => this.#frame.ask() }),
-      this.#attachOverview(this.#strip.canvas),
-    );
-    this.#frame.ask();
+    this.#store.listen((view, before) => this.#changed(view, before));
+    navigate(this.#spacer, this.#store, {
+      click: (x, y) => this.#store.set({ pinned: this.#operationAt(x, y) }),
+      hover: (x, y) => {
+        const operation = this.#operationAt(x, y);
+        this.#under(operation === null ? null : { kind: "operation", operation, x, y: y - scroller.scrollTop });
+      },
+      leave: () => this.#under(null),
+      scroll: (byPx) => (scroller.scrollTop += byPx),
+    });
+    navigate(this.#head.canvas, this.#store, {
+      click: (x, y) => {
+        const span = this.#spotAt(x, y)?.span;
+        if (span != null) this.#store.showAround(span.fromNs, span.toNs);
+      },
+      hover: (x, y) => {
+        const spot = this.#spotAt(x, y);
+        this.#under(spot === undefined ? null : { kind: "spot", spot, x, y });
+      },
+      leave: () => this.#under(null),
+    });
+    listen(scroller, { scroll: this.#redraw });
+    this.#attachOverview(this.#strip.canvas);
   }
 
   /** In the overview a press or a drag moves the window there. */
-  #attachOverview(overview: HTMLCanvasElement): () => void {
+  #attachOverview(overview: HTMLCanvasElement): void {
     const move = (event: PointerEvent): void => {
       if ((event.buttons & 1) === 0) return;
       const scale = overviewScale(this.#run, this.#width);
@@ -140,7 +132,7 @@ export class TimelineController {
       const span = this.#store.wholeShown ? this.#run.endNs / 8 : toNs - fromNs;
       this.#store.show(ns - span / 2, ns + span / 2);
     };
-    return listen(overview, {
+    listen(overview, {
       pointerdown(event) {
         overview.setPointerCapture(event.pointerId);
         move(event);
@@ -156,13 +148,8 @@ export class TimelineController {
       this.#scroller.scrollTop = 0;
     }
     const moved = view.fromNs !== before.fromNs || view.toNs !== before.toNs;
-    if (lanesChanged || moved || view.violation !== before.violation) this.#frame.ask();
-    else this.#overlayFrame.ask();
-  }
-
-  #time(x: number): number | null {
-    const scale = timeScale(this.#store.view, this.#width);
-    return x < scale.left || x > scale.right ? null : scale.ns(x);
+    if (lanesChanged || moved || view.violation !== before.violation) this.#redraw();
+    else this.#redrawOverlay();
   }
 
   #spotAt(x: number, y: number): Spot | undefined {
@@ -180,60 +167,30 @@ export class TimelineController {
     return operationAt(this.#run.operations, row, scale.ns(x), hitSlackPx * scale.nsPerPx, this.#run.endNs);
   }
 
-  #hoverLanes(x: number, y: number): void {
-    const operation = this.#operationAt(x, y);
-    this.#store.set({ hoverNs: this.#time(x) });
-    this.#under(operation === null ? null : { kind: "operation", operation, x, y: y - this.#scroller.scrollTop });
-    this.#overlayFrame.ask();
+  #chart(context: CanvasRenderingContext2D, height: number): Chart {
+    return chartOf(fit(context, this.#width, height), this.#run, this.#store.view, this.#width, height);
   }
 
-  #leave(): void {
-    this.#store.set({ hoverNs: null });
-    this.#under(null);
-  }
-
-  /** Draws everything; returns how long that took, in milliseconds. */
-  draw(): number {
-    const start = performance.now();
+  draw(): void {
     const scroller = this.#scroller;
     const height = Math.min(this.#layout.height, lanesHeightMax);
     scroller.style.height = `${height}px`;
     this.#spacer.style.height = `${this.#layout.height}px`;
-    const width = scroller.clientWidth;
-    if (width === 0) return 0;
-    this.#width = width;
-    const colours = palette();
-    const { view } = this.#store;
-    const scale = timeScale(view, width);
-    const run = this.#run;
-    const common = { width, scale, run, colours };
-    drawOverview({ ...common, context: fit(this.#strip, width, overviewHeight) }, overviewHeight, this.#overview);
-    const headSize = headHeight(run);
-    this.#spots = drawHead({ ...common, context: fit(this.#head, width, headSize) }, headSize);
-    drawLanes({
-      ...common,
-      context: fit(this.#lanes, width, height),
-      height,
-      scrollTop: scroller.scrollTop,
-      layout: this.#layout,
-      matches: this.#matches,
-      core: coreIn(run, view),
-    });
+    if (scroller.clientWidth === 0) return;
+    this.#width = scroller.clientWidth;
+    drawOverview(this.#chart(this.#strip, overviewHeight), this.#overview);
+    this.#spots = drawHead(this.#chart(this.#head, headHeight(this.#run)));
+    const { scrollTop } = scroller;
+    drawLanes({ ...this.#chart(this.#lanes, height), scrollTop, layout: this.#layout, matches: this.#matches });
     this.#drawOverlay();
-    return performance.now() - start;
   }
 
   /** The time under the pointer, and the operation that stays selected. */
   #drawOverlay(): void {
+    if (this.#width === 0) return;
     const scroller = this.#scroller;
-    const width = this.#width;
-    const height = scroller.clientHeight;
-    if (width === 0) return;
-    const context = fit(this.#overlay, width, height);
-    context.clearRect(0, 0, width, height);
-    const { view } = this.#store;
-    const scale = timeScale(view, width);
-    const colours = palette();
+    const { context, width, height, view, scale, colours } = this.#chart(this.#overlay, scroller.clientHeight);
+    this.#overlay.clearRect(0, 0, width, height);
     if (view.hoverNs !== null) {
       context.fillStyle = colours.muted;
       context.globalAlpha = 0.6;

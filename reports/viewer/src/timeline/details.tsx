@@ -1,13 +1,12 @@
 // An operation's tooltip and details, and the table of the operations in view.
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { areTransactions, isOnKey, outcomeInfo, outcomeOk, outcomes } from "../../../columns.js";
+import { areTransactions, outcomeInfo, outcomeOk, outcomes } from "../../../columns.js";
 import { around, OperationsTable, outcomeSigns } from "../around.js";
 import { duration, plural, seconds } from "../format.js";
 import { coreIn, describe, labelOf, operationOf, whoOf, type Run } from "../load.js";
-import { Alternative } from "../parts.js";
-import { debounced, useView, type View, type Viewed } from "../view.js";
+import { debounced, useView, type Viewed } from "../view.js";
 import type { Under } from "./controller.js";
-import { lowerBound } from "./rows.js";
+import { operationsInView } from "./rows.js";
 
 const tableRows = 200;
 
@@ -111,26 +110,11 @@ export function Details({ run, store, operation }: Viewed & { readonly operation
 }
 
 /** The operations in view, as text. */
-export function TextAlternative(properties: Viewed) {
-  return (
-    <Alternative title="The operations in view as a table">
-      <InView {...properties} />
-    </Alternative>
-  );
-}
-
-function called({ operations }: Run, { fromNs, toNs, key }: View): readonly number[] {
-  const found: number[] = [];
-  let row = lowerBound(operations.count, fromNs, (index) => operations.callNs[index] ?? 0);
-  for (; row < operations.count && found.length < tableRows && (operations.callNs[row] ?? 0) <= toNs; row++)
-    if (isOnKey(operations, row, key)) found.push(row);
-  return found;
-}
-
-function InView({ run, store }: Viewed) {
-  const [rows, setRows] = useState(() => called(run, store.view));
+export function InView({ run, store }: Viewed) {
+  const called = () => operationsInView(run.operations, store.view, tableRows);
+  const [rows, setRows] = useState(called);
   const violation = useView(store, (view) => view.violation);
-  useEffect(() => debounced(store.listenToSpan, 200, () => setRows(called(run, store.view))), [run, store]);
+  useEffect(() => store.listenToSpan(debounced(() => setRows(called()), 200)), [run, store]);
   if (rows.length === 0) return <p class="muted">No operation was called in this span.</p>;
   const many = rows.length === tableRows ? `The first ${tableRows} operations` : plural(rows.length, "operation");
   return (

@@ -1,10 +1,10 @@
 // Draws the fixed head of the timeline: the axis, phases, faults, marks and leaders.
 import type { GroupRecord, LeaderRecord, MarkRecord } from "../../../payload.js";
-import type { Chart } from "../canvas.js";
+import { clear, type Chart } from "../canvas.js";
 import type { Run } from "../load.js";
 import type { Palette } from "../palette.js";
 import type { Pen } from "../pen.js";
-import { faultShort, targetText, type FaultSpan } from "../faults.js";
+import { faultShort, isConfirmed, targetText, type FaultSpan, type Span } from "../faults.js";
 import { duration, seconds, timeTicks } from "../format.js";
 import type { TimeScale } from "../view.js";
 
@@ -16,7 +16,7 @@ export interface Spot {
   readonly title: string;
   readonly lines: readonly string[];
   /** Shown when clicked. */
-  readonly span: { readonly fromNs: number; readonly toNs: number } | null;
+  readonly span: Span | null;
 }
 
 const axisHeight = 24;
@@ -129,7 +129,7 @@ function drawFault(picture: Chart, fault: PlacedFault, top: number, spots: Spot[
   const { record, fromNs, toNs } = fault;
   const box = clipped(scale, fromNs, toNs);
   if (box === null) return;
-  const confirmed = record.confirmedOnNs !== null && record.state !== "void" && record.state !== "unconfirmed";
+  const confirmed = isConfirmed(record);
   const bottom = top + faultBar;
   context.fillStyle = colours.fault;
   context.fillRect(box.left, bottom - 2, box.right - box.left, 2);
@@ -260,11 +260,10 @@ function drawGroup(picture: Chart, group: GroupRecord, top: number, spots: Spot[
 }
 
 /** Draws the head, and returns the areas that respond to the pointer. */
-export function drawHead(picture: Chart, height: number): readonly Spot[] {
-  const { context, width, colours, run } = picture;
+export function drawHead(picture: Chart): readonly Spot[] {
+  const { context, width, height, colours, run } = picture;
   const spots: Spot[] = [];
-  context.fillStyle = colours.panel;
-  context.fillRect(0, 0, width, height);
+  clear(picture);
   context.textBaseline = "middle";
   drawAxis(picture);
   let top = axisHeight;

@@ -1,20 +1,15 @@
 // Draws the operations. A sparse row shows each operation. A dense row shades each pixel by its
 // load, with ticks for failures and unknown outcomes. The work depends on the size of the picture,
 // not of the run.
-import { outcomeFail, outcomeOk, type Operations } from "../../../columns.js";
-import { drawBackground, drawViolationLines, fillSpan, type Chart } from "../canvas.js";
-import { mergedSpans } from "../faults.js";
-import { badgeOf, labelOf } from "../load.js";
+import { outcomeFail, outcomeOk } from "../../../columns.js";
+import { cross, drawBackground, drawViolationLines, tintFaults, type Chart } from "../canvas.js";
+import { badgeOf, coreIn, labelOf } from "../load.js";
 import { functionColour, inkOn } from "../palette.js";
-import type { TimeScale } from "../view.js";
 import { lowerBound, occupiedUntil, type Layout, type Row } from "./rows.js";
 
 export interface LanesPicture extends Chart {
-  readonly height: number;
   readonly scrollTop: number;
   readonly layout: Layout;
-  /** The operations of the selected violation, with their numbers. */
-  readonly core: ReadonlyMap<number, number>;
   /** 1 for each operation that matches the search; null without a search. */
   readonly matches: Uint8Array | null;
 }
@@ -31,27 +26,24 @@ const labelledBars = 120;
 /** A row with more operations per pixel is drawn by density. */
 const barsPerPixel = 0.8;
 
-/** Tints the lanes of each fault's targets. */
-function faultTints(picture: LanesPicture): void {
-  const { context, scale, layout, colours, scrollTop, height, run } = picture;
-  context.fillStyle = colours["fault-tint-strong"];
-  for (const lane of layout.lanes) {
-    const top = lane.top - scrollTop;
-    if (lane.node < 0 || top > height || top + lane.height < 0) continue;
-    const node = run.operations.nodes[lane.node] ?? "";
-    for (const span of mergedSpans(run.faults.filter((fault) => fault.nodes.has(node))))
-      fillSpan(context, scale, span, top, lane.height);
-  }
+/** The lanes or rows that reach into the picture, with their tops counted from its top. */
+function visible<Band extends Pick<Row, "top" | "height">>({ scrollTop, height }: LanesPicture, all: readonly Band[]) {
+  return all
+    .filter((band) => band.top <= scrollTop + height && band.top + band.height >= scrollTop)
+    .map((band) => ({ ...band, top: band.top - scrollTop }));
 }
 
+/** Draws the lanes with their names, and tints those of each fault's targets. */
 function laneFrames(picture: LanesPicture): void {
-  const { context, width, height, scrollTop, scale, layout, colours } = picture;
+  const { context, width, scale, layout, colours, run } = picture;
   context.textBaseline = "middle";
   context.font = labelFont;
   const narrow = scale.left < 100;
-  for (const lane of layout.lanes) {
-    const top = lane.top - scrollTop;
-    if (top > height || top + lane.height < 0) continue;
+  for (const lane of visible(picture, layout.lanes)) {
+    const { top } = lane;
+    const node = run.operations.nodes[lane.node];
+    const faults = run.faults.filter(({ nodes }) => node !== undefined && nodes.has(node));
+    tintFaults(picture, top, lane.height, faults);
     context.fillStyle = colours.grid;
     context.fillRect(0, Math.round(top + lane.height) - 1, width, 1);
     const middle = top + lane.height / 2;
@@ -65,18 +57,26 @@ function laneFrames(picture: LanesPicture): void {
   context.textAlign = "left";
 }
 
-/** Places of a row's operations that reach into the picture. */
-function inView(
-  operations: Operations,
-  row: Row,
-  scale: TimeScale,
-  endNs: number,
-): { readonly from: number; readonly to: number } {
+/** A row as the picture shows it. */
+interface ShownRow extends Row {
+  /** Places of the operations that reach into the picture. */
+  readonly from: number;
+  readonly to: number;
+  readonly barTop: number;
+  readonly barHeight: number;
+  /** When the operation at a place was called. */
+  readonly call: (place: number) => number;
+}
+
+function shownRow({ run: { operations, endNs }, scale }: LanesPicture, row: Row): ShownRow {
   const { length } = row.operations;
   const call = (place: number): number => operations.callNs[row.operations[place] ?? 0] ?? 0;
   let from = lowerBound(length, scale.fromNs, call);
   if (from > 0 && occupiedUntil(operations, row.operations[from - 1] ?? 0, endNs) >= scale.fromNs) from--;
-  return { from, to: lowerBound(length, scale.toNs, call, from) };
+  const gap = row.height >= 16 ? 4 : row.height >= 10 ? 2 : 1;
+  const barTop = Math.round(row.top) + gap - (row.height >= 16 ? 1 : 0);
+  const to = lowerBound(length, scale.toNs, call, from);
+  return { ...row, from, to, barTop, barHeight: row.height - 2 * gap, call };
 }
 
 interface Bar {
@@ -97,9 +97,8 @@ function reach(from: number, to: number, wanted: number, of: (place: number) => 
 }
 
 /** Draws a dense row from its running sums, one column for each pixel. */
-function drawDense(picture: LanesPicture, row: Row, from: number, to: number, barTop: number, barHeight: number): void {
-  const { context, scale, run, colours } = picture;
-  const call = (place: number): number => run.operations.callNs[row.operations[place] ?? 0] ?? 0;
+function drawDense({ context, scale, colours }: LanesPicture, row: ShownRow): void {
+  const { from, to, barTop, barHeight, call } = row;
   const buckets: number[][] = Array.from({ length: shades }, () => []);
   const fails: number[] = [];
   const infos: number[] = [];
@@ -134,14 +133,8 @@ function drawDense(picture: LanesPicture, row: Row, from: number, to: number, ba
 }
 
 /** Draws a sparse row. Answered operations are batched by colour. */
-function drawSparse(
-  picture: LanesPicture,
-  row: Row,
-  from: number,
-  to: number,
-  barTop: number,
-  barHeight: number,
-): void {
+function drawSparse(picture: LanesPicture, row: ShownRow): void {
+  const { from, to, barTop, barHeight } = row;
   const { context, scale, run, colours } = picture;
   const { operations } = run;
   const byFunction = new Map<number, number[]>();
@@ -164,33 +157,26 @@ function drawSparse(
     if (labelled) bars.push({ operation, left, width });
   }
   for (const [code, boxes] of byFunction) {
-    const name = operations.functions[code] ?? "";
-    context.fillStyle = functionColour(name, colours);
+    const colour = functionColour(operations.functions[code] ?? "");
+    context.fillStyle = colours[colour];
     // Reads are slimmer than writes, so they differ by more than colour.
-    const isRead = name === "get" || name === "read";
-    const inset = isRead ? barHeight * 0.2 : 0;
+    const inset = colour === "get" ? barHeight * 0.2 : 0;
     for (let index = 0; index < boxes.length; index += 2)
       context.fillRect(boxes[index] ?? 0, barTop + inset, boxes[index + 1] ?? 1, barHeight - 2 * inset);
   }
-  for (const bar of odd) drawOdd(picture, bar, barTop, barHeight);
-  if (labelled) drawLabels(picture, bars, barTop, barHeight);
+  for (const bar of odd) drawOdd(picture, bar, row);
+  if (labelled) drawLabels(picture, bars, row);
 }
 
 /** Draws a failure as a crossed box, and an unknown outcome as a pale box with an open end. */
-function drawOdd(picture: LanesPicture, { operation, left, width }: Bar, barTop: number, barHeight: number): void {
+function drawOdd(picture: LanesPicture, { operation, left, width }: Bar, { barTop, barHeight }: ShownRow): void {
   const { context, colours, run } = picture;
   if (run.operations.outcome[operation] === outcomeFail) {
     context.strokeStyle = colours.fail;
     context.lineWidth = 1;
     if (width >= 5) context.strokeRect(left + 0.5, barTop + 0.5, width - 1, barHeight - 1);
-    const reach = Math.min(3, barHeight / 2 - 1);
-    const x = left + width / 2;
-    const y = barTop + barHeight / 2;
     context.beginPath();
-    context.moveTo(x - reach, y - reach);
-    context.lineTo(x + reach, y + reach);
-    context.moveTo(x + reach, y - reach);
-    context.lineTo(x - reach, y + reach);
+    cross(context, left + width / 2, barTop + barHeight / 2, Math.min(3, barHeight / 2 - 1));
     context.stroke();
     return;
   }
@@ -204,15 +190,15 @@ function drawOdd(picture: LanesPicture, { operation, left, width }: Bar, barTop:
 }
 
 /** Draws each label inside its bar, or beside it if only that has room. */
-function drawLabels(picture: LanesPicture, bars: readonly Bar[], barTop: number, barHeight: number): void {
-  const { context, colours, run, scale, core } = picture;
+function drawLabels(picture: LanesPicture, bars: readonly Bar[], { barTop, barHeight }: ShownRow): void {
+  const { context, colours, run, scale, view } = picture;
   context.font = barFont;
   for (const [index, { operation, left, width }] of bars.entries()) {
     const start = Math.max(left, scale.left);
     const end = Math.min(left + width, scale.right);
     const text = labelOf(run, operation).slice(0, 80);
     const inside = Math.floor((end - start - 8) / letterPx);
-    const besideFrom = end + (core.has(operation) ? 22 : 3);
+    const besideFrom = end + (coreIn(run, view).has(operation) ? 22 : 3);
     const beside = Math.floor(((bars[index + 1]?.left ?? scale.right) - besideFrom - 4) / letterPx);
     const middle = barTop + barHeight / 2 + 0.5;
     if (inside < text.length && beside >= text.length) {
@@ -220,14 +206,14 @@ function drawLabels(picture: LanesPicture, bars: readonly Bar[], barTop: number,
       context.fillText(text, besideFrom, middle);
     } else if (inside >= 3) {
       const name = run.operations.functions[run.operations.function[operation] ?? 0] ?? "";
-      context.fillStyle = run.operations.outcome[operation] === outcomeOk ? inkOn(name, colours) : colours.text;
+      context.fillStyle = run.operations.outcome[operation] === outcomeOk ? colours[inkOn(name)] : colours.text;
       context.fillText(text.length <= inside ? text : `${text.slice(0, inside - 1)}…`, start + 4, middle);
     }
   }
 }
 
 /** Draws a line from the first unknown outcome to the end, since it may take effect until then. */
-function drawTail(picture: LanesPicture, row: Row, barTop: number, barHeight: number): void {
+function drawTail(picture: LanesPicture, row: ShownRow): void {
   const { context, scale, run, colours } = picture;
   const { operations } = run;
   const total = row.infos[row.operations.length] ?? 0;
@@ -242,8 +228,8 @@ function drawTail(picture: LanesPicture, row: Row, barTop: number, barHeight: nu
   context.lineWidth = 1;
   context.setLineDash([2, 3]);
   context.beginPath();
-  context.moveTo(fromX, barTop + barHeight + 1.5);
-  context.lineTo(toX, barTop + barHeight + 1.5);
+  context.moveTo(fromX, row.barTop + row.barHeight + 1.5);
+  context.lineTo(toX, row.barTop + row.barHeight + 1.5);
   context.stroke();
   context.setLineDash([]);
 }
@@ -288,54 +274,41 @@ function drawMarked(
   context.textAlign = "left";
 }
 
-function drawMatches(picture: LanesPicture): void {
-  const { matches, layout, run, scale, context, colours, scrollTop, height } = picture;
-  if (matches === null) return;
-  for (const row of layout.rows) {
-    const top = row.top - scrollTop;
-    if (top > height || top + row.height < 0) continue;
-    const { from, to } = inView(run.operations, row, scale, run.endNs);
-    let lastX = Number.NEGATIVE_INFINITY;
-    const crowded = to - from > (scale.right - scale.left) / 3;
-    for (let place = from; place < to; place++) {
-      const operation = row.operations[place] ?? 0;
-      if (matches[operation] !== 1) continue;
-      if (!crowded) {
-        drawMarked(picture, operation);
-        continue;
-      }
-      const x = Math.round(scale.x(run.operations.callNs[operation] ?? 0));
-      if (x - lastX < 2) continue;
-      lastX = x;
-      context.fillStyle = colours.accent;
-      context.fillRect(x - 1, top + 1, 3, row.height - 2);
+function drawMatches(picture: LanesPicture, row: ShownRow, matches: Uint8Array): void {
+  const { scale, context, colours } = picture;
+  let lastX = Number.NEGATIVE_INFINITY;
+  const crowded = row.to - row.from > (scale.right - scale.left) / 3;
+  for (let place = row.from; place < row.to; place++) {
+    const operation = row.operations[place] ?? 0;
+    if (matches[operation] !== 1) continue;
+    if (!crowded) {
+      drawMarked(picture, operation);
+      continue;
     }
+    const x = Math.round(scale.x(row.call(place)));
+    if (x - lastX < 2) continue;
+    lastX = x;
+    context.fillStyle = colours.accent;
+    context.fillRect(x - 1, row.top + 1, 3, row.height - 2);
   }
 }
 
 export function drawLanes(picture: LanesPicture): void {
-  const { context, height, scrollTop, scale, run, layout, colours } = picture;
-  drawBackground(context, scale, run, colours, height);
-  faultTints(picture);
+  const { context, height, scale, run, view, layout, matches } = picture;
+  drawBackground(picture);
   laneFrames(picture);
-  drawViolationLines(context, scale, run, colours, height);
+  drawViolationLines(picture);
   context.save();
   context.beginPath();
   context.rect(scale.left, 0, scale.right - scale.left, height);
   context.clip();
-  for (const row of layout.rows) {
-    const top = row.top - scrollTop;
-    if (top > height || top + row.height < 0) continue;
-    const gap = row.height >= 16 ? 4 : row.height >= 10 ? 2 : 1;
-    const barTop = Math.round(top) + gap - (row.height >= 16 ? 1 : 0);
-    const barHeight = row.height - 2 * gap;
-    const { from, to } = inView(run.operations, row, scale, run.endNs);
-    drawTail(picture, row, barTop, barHeight);
-    if (to - from > (scale.right - scale.left) * barsPerPixel) drawDense(picture, row, from, to, barTop, barHeight);
-    else drawSparse(picture, row, from, to, barTop, barHeight);
+  for (const row of visible(picture, layout.rows).map((one) => shownRow(picture, one))) {
+    drawTail(picture, row);
+    if (row.to - row.from > (scale.right - scale.left) * barsPerPixel) drawDense(picture, row);
+    else drawSparse(picture, row);
+    if (matches !== null) drawMatches(picture, row, matches);
   }
-  drawMatches(picture);
   const numbered = new Map<number, number>();
-  for (const [operation, number] of picture.core) drawMarked(picture, operation, number, numbered);
+  for (const [operation, number] of coreIn(run, view)) drawMarked(picture, operation, number, numbered);
   context.restore();
 }

@@ -1,7 +1,7 @@
 // Draws the whole run as one strip: load, failures, faults, violations and the current view.
 import { outcomeOk } from "../../../columns.js";
 import type { Run } from "../load.js";
-import type { Chart } from "../canvas.js";
+import { clear, type Chart } from "../canvas.js";
 import { mergedSpans } from "../faults.js";
 import { timeScale, wholeOf, type TimeScale } from "../view.js";
 
@@ -34,11 +34,10 @@ export function overviewScale({ endNs }: Run, width: number): TimeScale {
   return timeScale(wholeOf(endNs), width);
 }
 
-export function drawOverview(chart: Chart, height: number, overview: Overview): void {
-  const { context, width, run, colours, scale: view } = chart;
+export function drawOverview(chart: Chart, overview: Overview): void {
+  const { context, width, height, run, colours, view } = chart;
   const scale = overviewScale(run, width);
-  context.fillStyle = colours.panel;
-  context.fillRect(0, 0, width, height);
+  clear(chart);
   for (const { fromNs, toNs } of mergedSpans(run.faults)) {
     context.fillStyle = colours["fault-tint-strong"];
     context.fillRect(scale.x(fromNs), 0, Math.max(1.5, scale.x(toNs) - scale.x(fromNs)), height);

@@ -3,13 +3,13 @@ import { useState } from "preact/hooks";
 import { messageOf } from "../../../../history/message-of.js";
 import { plural } from "../format.js";
 import type { Viewed } from "../view.js";
-import type { TimelineController } from "./controller.js";
-import { historyFile, operationsInView, type ExportKind } from "./history-file.js";
+import { timeline } from "./controller.js";
+import { historyFile, type ExportKind } from "./history-file.js";
 import { pngOf, svgOf } from "./picture.js";
+import { operationsInView } from "./rows.js";
 
 interface Properties extends Viewed {
   readonly found: Int32Array | null;
-  readonly controller: { readonly current: TimelineController | null };
 }
 
 /** Offers a file for download. The page creates it without a network. */
@@ -21,7 +21,7 @@ function download(name: string, content: Blob): void {
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
 }
 
-export function Export({ run, store, found, controller }: Properties) {
+export function Export({ run, store, found }: Properties) {
   const [status, setStatus] = useState("");
   const name = run.payload.run.id.replaceAll(/[^\w.-]+/g, "-").slice(0, 80);
   const guarded = async (make: () => Promise<string> | string): Promise<void> => {
@@ -32,14 +32,15 @@ export function Export({ run, store, found, controller }: Properties) {
     }
   };
   const picture = async (kind: "png" | "svg"): Promise<string> => {
-    const pictured = controller.current?.pictured();
+    const pictured = timeline.current?.pictured();
     if (pictured === undefined) return "the timeline is not drawn yet";
     const content = kind === "png" ? await pngOf(pictured) : new Blob([svgOf(pictured)], { type: "image/svg+xml" });
     download(`${name}.${kind}`, content);
     return `${name}.${kind}`;
   };
   const history = (kind: ExportKind): string => {
-    const chosen = operationsInView(run, store.view, found);
+    const wanted = found === null ? null : new Set(found);
+    const chosen = operationsInView(run.operations, store.view).filter((row) => wanted?.has(row) ?? true);
     if (chosen.length === 0) return "no operation is in view";
     const file = historyFile(run, chosen, kind, store.view.toNs);
     if (!file.ok) return file.problem;

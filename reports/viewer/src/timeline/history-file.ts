@@ -3,10 +3,9 @@
 // - `these` exports only the chosen operations.
 // - `their keys` exports the prefix of their keys up to the view's end, for `minos check`.
 import type { HistoryEvent, JsonValue } from "../../../../history/index.js";
-import { areTransactions, isOnKey, outcomes } from "../../../columns.js";
+import { areTransactions, outcomes } from "../../../columns.js";
 import { isRecorded, pageClock } from "../../../payload.js";
 import { operationOf, type Run } from "../load.js";
-import type { View } from "../view.js";
 import { isolationOf } from "../../../verdict-words.js";
 
 export type ExportKind = "these" | "their keys";
@@ -17,23 +16,6 @@ const operationsLimit = 1_000_000;
 export type HistoryFile =
   | { readonly ok: true; readonly text: string; readonly operations: number }
   | { readonly ok: false; readonly problem: string };
-
-/** The operations called in view that pass the key filter and the search. */
-export function operationsInView(
-  run: Run,
-  { fromNs, toNs, key }: Pick<View, "fromNs" | "toNs" | "key">,
-  found: Int32Array | null,
-): readonly number[] {
-  const { operations } = run;
-  const all: number[] = [];
-  const take = (row: number): void => {
-    const callNs = operations.callNs[row] ?? 0;
-    if (callNs >= fromNs && callNs <= toNs && isOnKey(operations, row, key)) all.push(row);
-  };
-  if (found === null) for (let row = 0; row < operations.count; row++) take(row);
-  else for (const row of found) take(row);
-  return all;
-}
 
 /** All operations on the same keys up to a time; on all keys if the history is not keyed. */
 function untilOf(run: Run, chosen: readonly number[], toNs: number): readonly number[] {

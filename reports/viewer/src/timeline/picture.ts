@@ -1,11 +1,10 @@
 // Exports the timeline as a picture: a title, the head, and all lanes, even those out of view.
 import { verdictTitles } from "../../../verdict-words.js";
-import { surface } from "../canvas.js";
+import { chartOf, clear, contextOf } from "../canvas.js";
 import { seconds } from "../format.js";
-import { coreIn, type Run } from "../load.js";
-import { palette } from "../palette.js";
+import type { Run } from "../load.js";
 import { SvgPen, type Pen } from "../pen.js";
-import { timeScale, type View } from "../view.js";
+import type { View } from "../view.js";
 import { drawHead, headHeight } from "./draw-head.js";
 import { drawLanes } from "./draw-lanes.js";
 import type { Layout } from "./rows.js";
@@ -43,27 +42,23 @@ function pictureHeight({ run, layout }: Pictured): number {
 /** Draws the picture. `down` sets the vertical offset. */
 function paint(picture: Pictured, pen: Pen, down: (by: number) => void): void {
   const { run, view, layout, matches, width } = picture;
-  const colours = palette();
-  const scale = timeScale(view, width);
+  const whole = chartOf(pen, run, view, width, pictureHeight(picture));
   const head = headHeight(run);
-  const height = lanesHeight(layout);
   down(0);
-  pen.fillStyle = colours.panel;
-  pen.fillRect(0, 0, width, pictureHeight(picture));
+  clear(whole);
   pen.textBaseline = "middle";
   pen.textAlign = "left";
-  pen.fillStyle = colours.text;
+  pen.fillStyle = whole.colours.text;
   pen.font = "bold 13px system-ui, sans-serif";
   pen.fillText(titleOf(picture), 8, titleHeight / 2, width - 16);
   down(titleHeight);
-  drawHead({ context: pen, width, scale, run, colours }, head);
+  drawHead({ ...whole, height: head });
   down(titleHeight + head);
-  const core = coreIn(run, view);
-  drawLanes({ context: pen, width, height, scrollTop: 0, scale, run, layout, colours, matches, core });
+  drawLanes({ ...whole, height: lanesHeight(layout), scrollTop: 0, layout, matches });
 }
 
 export function svgOf(picture: Pictured): string {
-  const measuring = surface(document.createElement("canvas")).context;
+  const measuring = contextOf(document.createElement("canvas"));
   const pen = new SvgPen((text, font) => {
     measuring.font = font;
     return measuring.measureText(text);
@@ -76,7 +71,7 @@ export async function pngOf(picture: Pictured): Promise<Blob> {
   const canvas = document.createElement("canvas");
   canvas.width = picture.width * pixelsPerUnit;
   canvas.height = pictureHeight(picture) * pixelsPerUnit;
-  const { context } = surface(canvas, true);
+  const context = contextOf(canvas, { alpha: true });
   paint(picture, context, (by) => context.setTransform(pixelsPerUnit, 0, 0, pixelsPerUnit, 0, by * pixelsPerUnit));
   return await new Promise((resolve, reject) => {
     canvas.toBlob(

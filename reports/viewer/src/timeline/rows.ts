@@ -3,7 +3,7 @@
 // operations costs only two binary searches.
 import { isOnKey, outcomeFail, outcomeInfo, outcomeOpen, type Operations } from "../../../columns.js";
 import { byName } from "../../../order.js";
-import type { LaneKind } from "../view.js";
+import type { LaneKind, View } from "../view.js";
 
 export interface Row {
   /** Operations in order of time, without overlaps. */
@@ -23,7 +23,6 @@ export interface Lane {
   readonly node: number;
   readonly top: number;
   readonly height: number;
-  readonly rows: readonly Row[];
 }
 
 export interface Layout {
@@ -53,6 +52,20 @@ export function lowerBound(length: number, wanted: number, of: (place: number) =
     else high = middle;
   }
   return low;
+}
+
+/** The first `most` operations called in view that pass the key filter. */
+export function operationsInView(
+  operations: Operations,
+  { fromNs, toNs, key }: Pick<View, "fromNs" | "toNs" | "key">,
+  most = Number.POSITIVE_INFINITY,
+): readonly number[] {
+  const found: number[] = [];
+  for (let row = 0; row < operations.count && found.length < most; row++) {
+    const callNs = operations.callNs[row] ?? 0;
+    if (callNs >= fromNs && callNs <= toNs && isOnKey(operations, row, key)) found.push(row);
+  }
+  return found;
 }
 
 class RowBuilder {
@@ -134,7 +147,7 @@ export function layOut(operations: Operations, kind: LaneKind, key: number | nul
     row.operations.push(operation);
     row.freeFromNs = Math.max(row.freeFromNs, occupiedUntil(operations, operation, endNs));
   }
-  const shown = order.filter((lane) => key === null || (builders.get(lane)?.length ?? 0) > 0);
+  const shown = order.filter((lane) => (builders.get(lane)?.length ?? 0) > 0);
   const { row: height, pad } = heights(kind, shown.length);
   const rowOf = new Int32Array(operations.count).fill(-1);
   const rows: Row[] = [];
@@ -145,15 +158,12 @@ export function layOut(operations: Operations, kind: LaneKind, key: number | nul
     const node = nodeOf(operations, own);
     const laneTop = top;
     top += pad / 2;
-    const laneRows = own.map((builder): Row => {
+    for (const builder of own) {
       const members = Int32Array.from(builder.operations);
       for (const operation of members) rowOf[operation] = rows.length;
-      const row = { operations: members, ...sums(operations, members, endNs), top, height };
-      rows.push(row);
+      rows.push({ operations: members, ...sums(operations, members, endNs), top, height });
       top += height;
-      return row;
-    });
-    if (own.length === 0) top += height;
+    }
     top += pad / 2;
     lanes.push({
       label: laneLabel(operations, kind, lane),
@@ -161,7 +171,6 @@ export function layOut(operations: Operations, kind: LaneKind, key: number | nul
       node,
       top: laneTop,
       height: top - laneTop,
-      rows: laneRows,
     });
   }
   return { lanes, height: top, rowOf, rows };

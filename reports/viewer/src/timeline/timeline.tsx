@@ -7,17 +7,13 @@ import type { FaultSpan } from "../faults.js";
 import { labelOf, operationOf, type Run } from "../load.js";
 import { handleKey, moves } from "../navigate.js";
 import { showViolation } from "../show-violation.js";
-import { Section } from "../parts.js";
+import { Alternative, Section } from "../parts.js";
 import { useView, type Viewed, type ViewStore } from "../view.js";
-import { TimelineController, type Under } from "./controller.js";
-import { Details, TextAlternative, Tooltip } from "./details.js";
+import { timeline, TimelineController, type Under } from "./controller.js";
+import { Details, InView, Tooltip } from "./details.js";
 import { Export } from "./export.js";
 import { lowerBound } from "./rows.js";
 import { Legend, Toolbar, useSearch } from "./toolbar.js";
-
-interface Properties extends Viewed {
-  readonly onController: (controller: TimelineController) => void;
-}
 
 /** Next or previous operation of the selected one's row. */
 function step(run: Run, store: ViewStore, controller: TimelineController, by: 1 | -1): void {
@@ -58,27 +54,24 @@ function summaryOf(run: Run): string {
   );
 }
 
-export function Timeline({ run, store, onController }: Properties) {
+export function Timeline({ run, store }: Viewed) {
   const plot = useRef<HTMLDivElement>(null);
-  const controller = useRef<TimelineController | null>(null);
   const [under, setUnder] = useState<Under | null>(null);
   const pinned = useView(store, (view) => view.pinned);
-  const found = useSearch(run, store, controller);
+  const found = useSearch({ run, store });
 
   useEffect(() => {
-    if (plot.current === null) return;
-    const made = new TimelineController(run, store, plot.current, setUnder);
-    controller.current = made;
-    onController(made);
-    return () => made.end();
-  }, [run, store]);
+    if (plot.current !== null) timeline.current = new TimelineController(run, store, plot.current, setUnder);
+  }, []);
+
+  useEffect(() => timeline.current?.setMatches(found), [found]);
 
   useEffect(() => {
-    if (pinned !== null) controller.current?.reveal(pinned);
+    if (pinned !== null) timeline.current?.reveal(pinned);
   }, [pinned]);
 
   const onKeyDown = (event: KeyboardEvent): void => {
-    const own = controller.current;
+    const own = timeline.current;
     if (own === null) return;
     handleKey(event, {
       ...moves(store, event.shiftKey),
@@ -102,7 +95,7 @@ export function Timeline({ run, store, onController }: Properties) {
   return (
     <Section id="timeline" title="Timeline" about={about}>
       <Toolbar run={run} store={store} found={found}>
-        <Export run={run} store={store} found={found} controller={controller} />
+        <Export run={run} store={store} found={found} />
       </Toolbar>
       <div ref={plot} class="plot" style={{ position: "relative" }}>
         <canvas class="overview" aria-hidden="true" />
@@ -137,7 +130,9 @@ export function Timeline({ run, store, onController }: Properties) {
           : `${labelOf(run, pinned)}, ${outcomes[selected.outcome]}, process ${selected.process}, called at ${seconds(selected.callNs)}`}
       </p>
       {pinned !== null && <Details run={run} store={store} operation={pinned} />}
-      <TextAlternative run={run} store={store} />
+      <Alternative title="The operations in view as a table">
+        <InView run={run} store={store} />
+      </Alternative>
     </Section>
   );
 }

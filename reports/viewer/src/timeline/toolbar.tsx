@@ -6,40 +6,33 @@ import { count } from "../format.js";
 import { byName } from "../../../order.js";
 import type { MarkRecord } from "../../../payload.js";
 import { badgeOf, isOfProgram, type Run } from "../load.js";
+import { functionColour } from "../palette.js";
 import { search } from "../search.js";
 import { Swatch } from "../parts.js";
 import { showViolation } from "../show-violation.js";
 import { laneKindsOf, useView, type Viewed, type ViewStore } from "../view.js";
-import type { TimelineController } from "./controller.js";
 
 const searchDelayMs = 160;
 
-export function useSearch(
-  run: Run,
-  store: ViewStore,
-  controller: { readonly current: TimelineController | null },
-): Int32Array | null {
+export function useSearch({ run, store }: Viewed): Int32Array | null {
   const query = useView(store, (view) => view.query);
   const [found, setFound] = useState<Int32Array | null>(null);
   useEffect(() => {
     if (query.trim() === "") {
       setFound(null);
-      controller.current?.setMatches(null);
       return;
     }
     const stop = new AbortController();
     const timer = setTimeout(() => {
       void search(run, query, stop.signal).then((rows) => {
-        if (rows === null) return;
-        setFound(rows);
-        controller.current?.setMatches(rows);
+        if (rows !== null) setFound(rows);
       });
     }, searchDelayMs);
     return () => {
       clearTimeout(timer);
       stop.abort();
     };
-  }, [query, run, controller]);
+  }, [query, run]);
   return found;
 }
 
@@ -172,7 +165,7 @@ export function Legend({ run }: { readonly run: Run }) {
     <ul class="legend" aria-label="Legend">
       {functions.map((name) => (
         <li key={name}>
-          <Swatch colour={["get", "put", "cas"].includes(name) ? name : "other"} /> {name}
+          <Swatch colour={functionColour(name)} /> {name}
         </li>
       ))}
       <li>

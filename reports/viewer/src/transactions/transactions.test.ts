@@ -8,7 +8,8 @@ import { textWidth } from "../../../picture/shapes.js";
 import { ring, sampleTransactions } from "../../../testing/sample-transactions.js";
 import { labelOf, runOf } from "../load.js";
 import { search } from "../search.js";
-import { historyFile, operationsInView } from "../timeline/history-file.js";
+import { historyFile } from "../timeline/history-file.js";
+import { operationsInView } from "../timeline/rows.js";
 import { conclusionOf, layOutCycle, stepStyle, type Area } from "./layout.js";
 import { stepText } from "./steps.js";
 
@@ -109,7 +110,7 @@ test("the search and the filter find a transaction by each of its keys, and the 
   const run = loaded(ring(4));
   const view = { fromNs: 0, toNs: run.endNs, key: run.operations.keys.indexOf('"k2"') };
   expect(await search(run, "key:k2", new AbortController().signal)).toEqual(Int32Array.of(1, 2));
-  expect(operationsInView(run, view, null)).toEqual([1, 2]);
+  expect(operationsInView(run.operations, view)).toEqual([1, 2]);
   const file = historyFile(run, [1], "their keys", run.endNs);
   expect(file.ok && file.text.match(/"key":null/g)).toHaveLength(8);
   expect(file.ok && file.text).toContain('"isolation":"serializable"');

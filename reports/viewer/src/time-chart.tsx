@@ -1,0 +1,43 @@
+// A canvas over the time in view, as wide as its parent.
+import type { RenderableProps } from "preact";
+import { useEffect, useRef } from "preact/hooks";
+import { chartOf, contextOf, fit, keepDrawn, type Chart } from "./canvas.js";
+import { debounced, type Viewed } from "./view.js";
+
+interface Properties extends Viewed {
+  readonly look: string;
+  readonly label: string;
+  readonly height: number;
+  /** Called after each render, and whenever the time span, the width or the colours change. */
+  readonly draw: (chart: Chart<CanvasRenderingContext2D>) => void;
+  /** Drawing may take longer than a frame, so it waits until the view rests. */
+  readonly isSlow?: boolean;
+  /** Called once, to add listeners. */
+  readonly attach?: (holder: HTMLElement) => void;
+}
+
+export function TimeChart(properties: RenderableProps<Properties>) {
+  const { run, store, look, label, height, isSlow = false, attach, children } = properties;
+  const latest = useRef(properties);
+  latest.current = properties;
+  const canvas = useRef<HTMLCanvasElement>(null);
+  const redraw = useRef<(() => void) | null>(null);
+  useEffect(() => {
+    const holder = canvas.current?.parentElement;
+    if (canvas.current === null || holder == null) return;
+    const context = contextOf(canvas.current);
+    redraw.current = keepDrawn(holder, () => {
+      const width = holder.clientWidth;
+      if (width > 0) latest.current.draw(chartOf(fit(context, width, height), run, store.view, width, height));
+    });
+    store.listenToSpan(isSlow ? debounced(redraw.current) : redraw.current);
+    attach?.(holder);
+  }, []);
+  useEffect(() => redraw.current?.());
+  return (
+    <div class={look}>
+      <canvas ref={canvas} role="img" aria-label={label} style={{ height: `${height}px` }} />
+      {children}
+    </div>
+  );
+}
