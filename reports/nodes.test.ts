@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { nodeNames, type NodeName } from "../cluster/index.js";
 import { gatherForks, gatherNodes, sinceLoad, type ReportStatusSample } from "./nodes.js";
-import { readSeries, statesAt } from "./viewer/src/nodes/series.js";
+import { metrics, readSeries, valueAt } from "./viewer/src/nodes/series.js";
 
 const [n1, n2] = nodeNames(2) as [NodeName, NodeName];
 
@@ -57,7 +57,8 @@ test("a node that reports no decided entries is not shown as silent, and nothing
     [null, [1]],
     [null, [1]],
   ]);
-  expect(statesAt(readSeries(nodes), [], 0)[0]?.values).toEqual({
+  const values = readSeries(nodes).map((one) => metrics.map((metric) => [metric, valueAt(one, metric, 0)]));
+  expect(Object.fromEntries(values[0] ?? [])).toEqual({
     behind: null,
     decided: null,
     cpu: null,
@@ -81,7 +82,7 @@ test("a node's state at a moment is its latest sample, and its lag is relative t
   const all = readSeries(
     gatherNodes([sample(n1, 0, 5), sample(n1, 100, 9), sample(n2, 50, 5), sample(n2, 150, 6), sample(n2, 250, null)]),
   );
-  const at = (ms: number) => statesAt(all, [], ms * 1e6).map(({ values: { decided, behind } }) => [decided, behind]);
+  const at = (ms: number) => all.map((one) => [valueAt(one, "decided", ms * 1e6), valueAt(one, "behind", ms * 1e6)]);
   expect(at(60)).toEqual([
     [5, 0],
     [5, 0],

@@ -138,12 +138,8 @@ export function layOut(operations: Operations, kind: LaneKind, key: number | nul
     const own = builders.get(of[operation] ?? 0);
     if (own === undefined) continue;
     const callNs = operations.callNs[operation] ?? 0;
-    let row = own.find((candidate) => candidate.freeFromNs <= callNs);
-    if (row === undefined) {
-      row = own.length < rowsPerLane ? new RowBuilder() : own[rowsPerLane - 1];
-      if (row === undefined) continue;
-      if (own.length < rowsPerLane) own.push(row);
-    }
+    const free = own.findIndex(({ freeFromNs }) => freeFromNs <= callNs);
+    const row = (own[free === -1 ? Math.min(own.length, rowsPerLane - 1) : free] ??= new RowBuilder());
     row.operations.push(operation);
     row.freeFromNs = Math.max(row.freeFromNs, occupiedUntil(operations, operation, endNs));
   }
