@@ -42,6 +42,10 @@ const ofModel = new Map<AnyModel, readonly [functions: readonly string[], ...fur
   [models.mutex, [["acquire", "release"]]],
 ]);
 
+/** A copy such as `{ ...checker, check }` has no model, or `minos check` would skip the new code and say valid. */
+const withModel = (model: string | undefined, checker: Checker): Checker =>
+  Object.defineProperty(checker, "model", { value: model, enumerable: false });
+
 /**
  * Checks that each key behaves like one copy of the model, in an order that respects real time.
  * `model` is a built-in model's name, such as "cas-register", "counter" or "set", or comes from
@@ -56,11 +60,10 @@ export function linearizable(model: string | AnyModel): Checker {
     return result.valid === true ? { ...result, measures: measureCorruptions(run, chosen, result.keys) } : result;
   };
   const growing = new WeakMap<readonly Operation[], GrowingHistory>();
-  return {
+  return withModel(ofModel.has(chosen) ? chosen.name : undefined, {
     name,
     question: `whether the answers are linearizable for the model \`${chosen.name}\``,
     functions,
-    ...(ofModel.has(chosen) ? { model: chosen.name } : {}),
     checkPrefix({ operations, initial, budget }) {
       const history = growing.get(operations) ?? new GrowingHistory(chosen, initial);
       growing.set(operations, history);
@@ -79,7 +82,7 @@ export function linearizable(model: string | AnyModel): Checker {
         ),
       ]);
     },
-  };
+  });
 }
 
 const rejections: readonly string[] = ["malformed", "checker-threw"];
@@ -120,11 +123,10 @@ export function isolation(level: IsolationLevel | "planned", model: TransactionM
   const name = "isolation";
   const atLevel = (run: Recorded): Recorded => (level === "planned" ? run : { ...run, isolation: level });
   const check = (run: Recorded): Result => checkIsolation(atLevel(run), model);
-  return {
+  return withModel(model, {
     name,
     question: `whether the transactions of the model \`${model}\` satisfy the isolation level`,
     functions: [transactionFunction],
-    model,
     ...(level === "planned" ? {} : { level }),
     checkPrefix: (run) => checkIsolation(atLevel(run), model, true),
     check(run) {
@@ -134,17 +136,16 @@ export function isolation(level: IsolationLevel | "planned", model: TransactionM
       const holds = results.every(({ valid }) => valid === true);
       return composed([...results, ...(owesAll && holds ? resultsOf(durability, run) : [])]);
     },
-  };
+  });
 }
 
 /**
  * Checks queues with `enqueue`, `dequeue` and `is-empty`. Each acknowledged message must come out
  * at least once, and no other may. The run must end with a drain.
  */
-export const atLeastOnceQueue: Checker = {
+export const atLeastOnceQueue = withModel("at-least-once-queue", {
   name: "delivery",
   question: "whether each acknowledged message is delivered at least once",
   functions: ["enqueue", "dequeue", "is-empty"],
-  model: "at-least-once-queue",
   check: (run) => checkDelivery(run.operations, run.initial, run.onlyLeaderServes === true ? [] : run.nodes),
-};
+});

@@ -156,4 +156,9 @@ describe("a user's model", () => {
     expect(() => defineModel<number>({ ...base, hash: String })).toThrow(/give equal too/);
     expect(() => defineModel<number>({ ...base, identify: String, equal: Object.is })).toThrow(/not both/);
   });
+
+  test("refuses a misspelt field, which would change the verdict", () => {
+    const misspelt = { name: "fine", initial: () => 0, step: (state: number) => ({ state }), partiton: () => 0 };
+    expect(() => defineModel<number>(misspelt)).toThrow('a model has no field "partiton"');
+  });
 });

@@ -13,7 +13,7 @@ export async function systemNamed(name: string, choice: SystemChoice = {}): Prom
   const lacks = (what: string): UsageError =>
     new UsageError(`${name} has no ${what} to choose from`, "`minos systems` lists those that do");
   if (choice.system_version !== undefined) throw lacks("versions");
-  if (name === "store") return store(choice);
+  if (name === "store") return store({ settings: choice.settings });
   const system = await systemOfModule(name);
   if (choice.settings === undefined) return system;
   // Only simulated nodes of a module get settings, and only a module that draws them reads them.

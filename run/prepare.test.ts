@@ -30,6 +30,8 @@ test.each<readonly [object, string]>([
   [{ on: "local" }, "test.on: expected a backend, such as local()"],
   [{ on: simulation }, "test.on: expected a backend"],
   [{ system: Promise.resolve(usual.system) }, "test.system: expected a system, such as await store()"],
+  [{ workload: { ...workloads.register, checker: "register" } }, 'the "checker" of register is not a checker'],
+  [{ system: { ...usual.system, checker: () => true } }, 'the "checker" of store is not a checker'],
   [{ workload: undefined }, "test.workload: expected a workload"],
   [{ nemesis: "standard" }, "test.nemesis: expected a nemesis"],
   [{ nemesis: faults("packet-loss") }, "a simulated connection has no packets"],
@@ -43,4 +45,8 @@ test.each<readonly [object, string]>([
 test("run refuses an unknown option, and a field that a prepared test would ignore", async () => {
   await expect(run(usual, { folder: "runs" } as object)).rejects.toThrow('unknown option of a run "folder"');
   await expect(run({ ...(await prepare(usual)), seed: 5 })).rejects.toThrow("test.seed: a test with a plan runs as");
+});
+
+test.each([{ bug: "M14" }, "bug=M14"])("store(%j) is refused, because it would plant no bug", async (options) => {
+  await expect(store(options as object)).rejects.toThrow("store() takes only { settings }");
 });

@@ -1,6 +1,6 @@
 // Completes the plan of a test, and finds every reason to refuse it before anything starts.
 import { randomInt } from "node:crypto";
-import { defaultIsolation, isolationLevels } from "../checker/index.js";
+import { defaultIsolation, demandChecker, isolationLevels } from "../checker/index.js";
 import { capabilitiesOf, nodesOn, sparesOf, type GroupLayout, type System } from "../cluster/index.js";
 import { messageOf } from "../history/index.js";
 import {
@@ -39,6 +39,8 @@ export async function prepare(test: Test): Promise<PreparedTest> {
   }
   on.demandMachine?.(numbers);
   demandFunctions(workload, system);
+  for (const { name, checker } of [workload, system])
+    if (checker !== undefined) orRefusal(() => demandChecker(checker, `the "checker" of ${name}`), "own-workload");
   const sized = { ...numbers, workload: { name: workload.name, options: test.load?.options ?? {} } };
   const limits = await scheduleLimits({ system, on, plan: sized });
   const options = workloadOptionsOf({ system, on, plan: sized }, limits.groups);
@@ -91,12 +93,12 @@ function usualNemesis({ defaults }: System, own: Parameters<typeof schedule>[0] 
   return own === undefined ? orRefusal(() => faults(...name.split(","))) : { ...schedule(own), name };
 }
 
-/** Turns an error about faults into a UsageError. */
-function orRefusal<T>(read: () => T): T {
+/** Turns an error into a UsageError that points to a page in docs/. */
+function orRefusal<T>(read: () => T, page = "faults"): T {
   try {
     return read();
   } catch (error) {
-    throw error instanceof UsageError ? error : new UsageError(messageOf(error), "see docs/faults.md");
+    throw error instanceof UsageError ? error : new UsageError(messageOf(error), `see docs/${page}.md`);
   }
 }
 

@@ -95,3 +95,14 @@ test.each([
 ])("%j is refused", (change, sentence) => {
   expect(() => defineWorkload({ ...definition, ...change } as WorkloadDefinition)).toThrow(sentence);
 });
+
+test("a choice with a misspelt input is refused, because every write would be null", () => {
+  const workload = defineWorkload({ ...definition, begin: () => ({ next: () => ({ function: "put", value: 1 }) }) });
+  expect(() => driven(workload)).toThrow('mine chose the field "value"');
+});
+
+test("a second checker does not cost a register its floors", () => {
+  const checker = allOf(linearizable("cas-register"), { name: "mine", check: () => ({ valid: true }) });
+  expect(defineWorkload({ ...definition, checker }).floorsBeyond).toEqual({});
+  expect(defineWorkload({ ...definition, checker: linearizable("kv") }).floorsBeyond).not.toEqual({});
+});

@@ -73,7 +73,8 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
     const keys = given.map(String);
     return (definition.finalReads?.(keys) ?? usual(keys)).map((one) => requestOf(definition, one, keys, keys[0] ?? ""));
   };
-  const floorsBeyond = ["register", "cas-register"].includes(checker.model ?? "")
+  // The functions tell a register also inside `all`, which has no model.
+  const floorsBeyond = ["get,put", "get,put,cas"].includes(String(checker.functions))
     ? {}
     : { exposing_read_share: onlyRegisters, exposing_reads_near_faults: onlyRegisters };
   const about = { name, description, functions, reads, checker, readsOf, floorsBeyond };
@@ -104,12 +105,15 @@ function problemOf(definition: WorkloadDefinition, reads: readonly string[], che
 }
 
 function requestOf({ name, functions }: WorkloadDefinition, chosen: Chosen, keys: readonly string[], usualKey: string) {
-  const { key = usualKey, input = null } = chosen;
-  if (!functions.includes(chosen.function))
-    throw new Error(`the workload ${name} chose "${chosen.function}", which is not one of its functions`);
+  const { function: called, key = usualKey, input = null, ...rest } = chosen;
+  const [stranger] = Object.keys(rest);
+  if (stranger !== undefined)
+    throw new Error(`the workload ${name} chose the field "${stranger}"; known are function, input, key`);
+  if (!functions.includes(called))
+    throw new Error(`the workload ${name} chose "${called}", which is not one of its functions`);
   if (!keys.includes(key))
     throw new Error(`the workload ${name} chose the key ${JSON.stringify(key)}, which is not one of the run's keys`);
-  return { function: chosen.function, key, input };
+  return { function: called, key, input };
 }
 
 function loadOf(definition: WorkloadDefinition, { keys, options: given, seed, own }: Beginning): Generator {

@@ -78,3 +78,32 @@ test("what is no checker, model or level is refused at once", () => {
   expect(() => linearizable({ name: "raw" } as never)).toThrow("does not come from defineModel()");
   expect(() => isolation("strict" as never)).toThrow('isolation level "strict" is not one of');
 });
+
+test("a checker that empties its list of operations takes none from the others, or from its own violation", () => {
+  const emptying: Checker = {
+    name: "mine",
+    check({ operations }) {
+      (operations as unknown[]).length = 0;
+      return { valid: false, violations: [{ class: "odd", sentence: "It is odd.", operations: [0] }] };
+    },
+  };
+  const { valid, counts } = judged(simple, { checker: emptying });
+  expect([valid, counts]).toEqual([false, judged(simple, { checker: saying({ valid: true }) }).counts]);
+});
+
+test("a doubt that a checker adds to the result of another is not lost", () => {
+  const inner = linearizable("cas-register");
+  const checker: Checker = { name: "mine", check: (run) => ({ ...inner.check(run), unknown }) as Result };
+  expect(judged(simple, { checker }).valid).toBe("unknown");
+});
+
+test("all keeps an isolation level, unless another of its checkers has a different one", () => {
+  expect(all(saying({ valid: true }), isolation("read-committed")).level).toBe("read-committed");
+  expect(all(isolation("read-committed"), isolation("planned"))).not.toHaveProperty("level");
+});
+
+test("a copy of a built-in checker has no model, by which a stored history could be called valid without its code", () => {
+  const builtIn = [linearizable("counter"), isolation("serializable")];
+  expect(builtIn.map(({ model }) => model)).toEqual(["counter", "list-append"]);
+  expect(builtIn.map((one) => ({ ...one, ...saying({ valid: true }) }).model)).toEqual([undefined, undefined]);
+});

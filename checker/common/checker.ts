@@ -21,14 +21,14 @@ export interface Checker {
    * Judges a run that is still going on. Its open operations have the outcome `info`.
    * A violation ends the run, so report only those that no later event can undo.
    * It runs between the clients' operations, and no longer once it takes over 100 ms each time.
-   * One run always passes the same list of operations, which grows.
+   * One run always passes the same list of operations, which grows. Do not change it.
    */
   checkPrefix?(run: Recorded): Result;
   /** The only functions that it can judge. Default: any. */
   readonly functions?: readonly string[] | undefined;
   /** Only on checkers of Minos: the model by which `minos check` judges the stored history again. */
-  readonly model?: string;
-  /** Only on `isolation`: the level, unless the plan chooses it. */
+  readonly model?: string | undefined;
+  /** Only on `isolation`, and on `all` of it: the level, unless the plan chooses it. */
   readonly level?: IsolationLevel;
 }
 
@@ -40,12 +40,14 @@ export function all(...checkers: readonly Checker[]): Checker {
   if (checkers.length === 0) throw new Error("all() needs at least one checker");
   for (const checker of checkers) demandChecker(checker, "an argument of all()");
   const early = checkers.filter((one) => one.checkPrefix !== undefined);
-  const [first, ...others] = checkers.flatMap(({ functions }) => (functions === undefined ? [] : [functions]));
+  const [first, ...others] = checkers.filter(({ functions }) => functions !== undefined);
+  const level = others.every((one) => one.level === first?.level) ? first?.level : undefined;
   const checkPrefix = (run: Recorded): Result => composed(early.flatMap((one) => resultsOf(one, run, "checkPrefix")));
   return {
     name: checkers.map(({ name }) => name).join(", "),
     question: checkers.flatMap(({ question }) => question ?? []).join(", and "),
-    functions: first?.filter((name) => others.every((functions) => functions.includes(name))),
+    functions: first?.functions?.filter((name) => others.every(({ functions }) => functions?.includes(name))),
+    ...(level === undefined ? {} : { level }),
     check: (run) => composed(checkers.flatMap((one) => resultsOf(one, run))),
     ...(early.length === 0 ? {} : { checkPrefix }),
   };
@@ -78,7 +80,8 @@ export function resultsOf(
   method: "check" | "checkPrefix" = "check",
 ): readonly CheckerResult[] {
   try {
-    const result = checker[method]?.(run);
+    // A user's checker may sort or empty its list. A prefix is known by the identity of the list.
+    const result = checker[method]?.(method === "check" ? { ...run, operations: [...run.operations] } : run);
     return isComposed(result) ? result.parts : [completed(checker.name, result, run.operations)];
   } catch (error) {
     if (error instanceof CertificateMismatch) throw error;
@@ -90,6 +93,7 @@ export function resultsOf(
 /** A user's checker may copy a composed result and overrule it. Its parts no longer count then. */
 function isComposed(result: Result | undefined): result is Result & Required<Pick<Result, "parts">> {
   if (!Array.isArray(result?.parts)) return false;
-  const { valid, violations } = composed(result.parts);
-  return result.valid === valid && result.violations?.length === violations?.length;
+  const whole = composed(result.parts);
+  const keeps = (list: "violations" | "unknown"): boolean => result[list]?.length === whole[list]?.length;
+  return result.valid === whole.valid && keeps("violations") && keeps("unknown");
 }

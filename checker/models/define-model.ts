@@ -67,11 +67,15 @@ export interface DefinedModel<State, Functions extends FunctionTable<Functions>>
 /** The function table of an untyped model. */
 export type AnyFunctions = Readonly<Record<string, { readonly input: JsonValue; readonly output: JsonValue }>>;
 
-/** Makes a model of your own ready for `check`, `judge` and `checkLinearizability`. */
+const fields = "name initial step nondeterministic partition identify equal hash refuses isRead describe".split(" ");
+
+/** Makes a model of your own ready for `linearizable` and `check`. Throws an Error for a wrong definition. */
 export function defineModel<State, Functions extends FunctionTable<Functions> = AnyFunctions>(
   definition: ModelDefinition<State, Functions>,
 ): DefinedModel<State, Functions> {
-  if (!/^[a-z][a-z0-9-]*$/.test(definition.name))
+  const stranger = Object.keys(definition).find((field) => !fields.includes(field));
+  if (stranger !== undefined) throw new Error(`a model has no field "${stranger}"; known are ${fields.join(", ")}`);
+  if (typeof definition.name !== "string" || !/^[a-z][a-z0-9-]*$/.test(definition.name))
     throw new Error(`"${definition.name}" is not a valid name for a model: use kebab-case`);
   if (definition.identify !== undefined && (definition.equal !== undefined || definition.hash !== undefined))
     throw new Error(`model ${definition.name}: give identify, or equal and hash, not both`);

@@ -21,6 +21,7 @@ export const programCheckers = {
 /** Ends the sentence of each violation with its typical cause. */
 export const withCauses = (checker: Checker): Checker => ({
   ...checker,
+  model: checker.model,
   check: (run) => composed(resultsOf(checker, run).map(withTypicalCauses)),
 });
 

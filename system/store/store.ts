@@ -24,7 +24,9 @@ export interface StoreOptions {
  * The replicated key-value store that comes with Minos. It runs on every backend.
  * Rejects with UsageError for an unknown setting or bug, or for a patch that does not fit.
  */
-export async function store({ settings }: StoreOptions = {}): Promise<System> {
+export async function store({ settings, ...rest }: StoreOptions = {}): Promise<System> {
+  // Otherwise a misspelt bug would not be planted, and the run would be valid.
+  if (Object.keys(rest).length > 0) throw new UsageError('store() takes only { settings }, such as "bug=M14"');
   const ofNodes = settingsOfNodes(settings);
   const name = bugOf(settings);
   const chosen = settings === undefined || settings === "" ? {} : { settings };
