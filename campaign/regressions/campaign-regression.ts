@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { UsageError } from "../../run/exit-code.js";
 import { classesOf } from "../batch/run-summary.js";
 import { runOnCluster, type CiSurroundings, type ClusterRun } from "./cluster-runs.js";
-import { fileFormat, knownBadIn, type CampaignRegression, type RegressionFile } from "./regressions.js";
+import { knownBadIn, type CampaignRegression, type RegressionFile } from "./regressions.js";
 import { reasonOf, type Outcome } from "./trial.js";
 
 export async function performCampaignRegression(
@@ -82,7 +82,8 @@ export async function makeCampaign(
       "find the bug in simulation, where it comes every time: minos hunt, then minos ci add",
     );
   return {
-    ...fileFormat,
+    format: "minos-regression",
+    version: 1,
     kind: "campaign",
     title,
     took_ms: tookMs,

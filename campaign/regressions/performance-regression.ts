@@ -12,13 +12,7 @@ import { deterministicOf, isSimulated, systemNamed } from "../../plan/systems.js
 import { outcomeOfCurrent } from "./campaign-regression.js";
 import { runOnCluster, type CiSurroundings, type ClusterRun } from "./cluster-runs.js";
 import { figureOf, measures, type MeasuredRun, type MeasureName } from "./measures.js";
-import {
-  fileFormat,
-  knownBadIn,
-  processorMsSince,
-  type PerformanceRegression,
-  type RegressionFile,
-} from "./regressions.js";
+import { knownBadIn, processorMsSince, type PerformanceRegression, type RegressionFile } from "./regressions.js";
 import { reasonOf, type Outcome } from "./trial.js";
 import { readJson } from "../../run/stored-runs/store.js";
 
@@ -159,7 +153,8 @@ export async function makePerformance(
       `it has to be ${percent(2 * band)} or more, or a regression could not see such a bug`,
     );
   return {
-    ...fileFormat,
+    format: "minos-regression",
+    version: 1,
     kind: "performance",
     title: `An operation takes ${words(now, plan, measure)}, and with ${basename(knownBad)} ${words(bad, plan, measure)}.`,
     took_ms: tookMs,

@@ -15,12 +15,9 @@ const strings = v.pipe(v.array(text), v.minLength(1));
 const seeds = v.pipe(v.array(v.pipe(v.number(), v.safeInteger(), v.minValue(0))), v.minLength(1));
 const positive = v.pipe(v.number(), v.finite(), v.gtValue(0));
 
-/** The first fields of each `regression.json`. */
-export const fileFormat = { format: "minos-regression", version: 1 } as const;
-
 const common = {
-  format: v.literal(fileFormat.format),
-  version: v.literal(fileFormat.version),
+  format: v.literal("minos-regression"),
+  version: v.literal(1),
   /** What went wrong, in a sentence. */
   title: text,
   /** Processor time measured at creation, for the budget. */

@@ -14,13 +14,7 @@ import type { Plan } from "../../run/plan.js";
 import { finalReadsOption, listOption } from "../../run/listed-load.js";
 import { withKnownBad } from "../../plan/planted-bugs.js";
 import { deterministicOf, isPath, systemNamed } from "../../plan/systems.js";
-import {
-  fileFormat,
-  knownBadIn,
-  processorMsSince,
-  type MadeRegression,
-  type ScheduleRegression,
-} from "./regressions.js";
+import { knownBadIn, processorMsSince, type MadeRegression, type ScheduleRegression } from "./regressions.js";
 import type { Outcome } from "./trial.js";
 
 /** A run's node events by name, such as `cut`, `receive Prepare` or `become leader, accept`. */
@@ -175,7 +169,8 @@ export async function makeSchedule(from: string, plan: Plan, knownBad: string): 
   const system = isPath(plan.system) ? relative(process.cwd(), plan.system) : plan.system;
   return {
     file: {
-      ...fileFormat,
+      format: "minos-regression",
+      version: 1,
       kind: "schedule",
       title: summary,
       known_bad: knownBad,
