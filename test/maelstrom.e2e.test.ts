@@ -21,6 +21,13 @@ test("nodes that ask a service are valid", async () => {
   expect([ended.code, documentOf(ended)["valid"]], ended.err).toEqual([0, true]);
 });
 
+test("a node that fails during its boot is a violation", async () => {
+  const cwd = temporaryFolder();
+  writeFileSync(join(cwd, "node.js"), 'throw new Error("no config");');
+  const ended = await minos(["maelstrom", "echo", "--program", "node.js", "--node-count", "1", "--json"], { cwd });
+  expect([ended.code, documentOf(ended)["summary"]]).toEqual([1, expect.stringContaining("Error: no config")]);
+});
+
 test("minos clean ends the programs of a killed run", async () => {
   isolateCleaning();
   const cwd = temporaryFolder();

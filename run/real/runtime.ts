@@ -51,10 +51,11 @@ export function realRuntime(cluster: Cluster, system: System, directory: string,
     idle: () => delayWithTimer(idleMs, stop.signal),
     begin() {
       clock = systemClock();
-      messages?.loadBegins(clock);
       return driver;
     },
     async drive(phases) {
+      // The cluster now reports what went wrong during its boot, so the history must be open.
+      messages?.loadBegins(clock);
       lag = recordLag((record) => recording.record(record));
       // A real run cannot be repeated, so what it has recorded is judged even after an error.
       await phases().catch((error: unknown) => recording.cutByError(error));
