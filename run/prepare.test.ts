@@ -45,6 +45,8 @@ test.each<readonly [object, string]>([
 test("run refuses an unknown option, and a field that a prepared test would ignore", async () => {
   await expect(run(usual, { folder: "runs" } as object)).rejects.toThrow('unknown option of a run "folder"');
   await expect(run({ ...(await prepare(usual)), seed: 5 })).rejects.toThrow("test.seed: a test with a plan runs as");
+  const renamed = { ...usual.workload, name: "other" };
+  await expect(run({ ...(await prepare(usual)), workload: renamed })).rejects.toThrow("not of other");
 });
 
 test.each([{ bug: "M14" }, "bug=M14"])("store(%j) is refused, because it would plant no bug", async (options) => {

@@ -139,5 +139,7 @@ export function isPrepared(test: Test | PreparedTest): test is PreparedTest {
     (name) => name in test && !["system", "on", "workload"].includes(name),
   );
   if (idle !== undefined) throw new UsageError(`test.${idle}: a test with a plan runs as that plan says`);
-  return true;
+  const { plan, workload } = test as PreparedTest;
+  if (plan.workload.name === workload.name) return true;
+  throw new UsageError(`test.workload: the plan is one of ${plan.workload.name}, not of ${workload.name}`);
 }

@@ -30,6 +30,11 @@ test.each([
   expect([valid, summary]).toEqual(["unknown", expect.stringContaining(`the mine checker returned ${words}`)]);
 });
 
+test("a valid result with a misspelt field is unknown", () => {
+  const { valid, summary } = judged(simple, { checker: saying({ valid: true, violation: violations }) });
+  expect([valid, summary]).toEqual(["unknown", expect.stringContaining('the unknown field "violation"')]);
+});
+
 test("fields that a result must not have do not reach the verdict, where reports would trust them", () => {
   const result = { valid: false, keys: 5, violations: [{ ...violations[0], explanation: "because" }] };
   const [mine] = judged(simple, { checker: saying(result) }).checkers;

@@ -27,6 +27,7 @@ export function completed(
 
 /** A complete result names its checker. Any other keeps only these fields, because reports trust the rest. */
 const words = ["sentence", "warnings", "figures", "isBoundByTime", "details"];
+const fields = ["valid", "violations", "unknown", "parts", ...words];
 
 function violationOf(checker: string, finding: Finding | Violation, all: readonly Operation[]): Violation {
   if ("checker" in finding && "fingerprint" in finding) return finding;
@@ -59,6 +60,9 @@ function nonsenseIn(result: Result | null, count: number): string | null {
   if (!isText(sentence) || !isListOf(warnings, isText)) return "a sentence or warnings that are not text";
   if (!isListOf(figures, (one) => isText(one?.name) && Number.isFinite(one?.value)))
     return "figures that are not a list of { name, value }";
+  // Dropping a misspelt `violations` would turn it into valid.
+  const odd = Object.keys(result ?? {}).find((name) => !fields.includes(name));
+  if (valid === true && odd !== undefined && !("checker" in Object(result))) return `the unknown field "${odd}"`;
   if (valid === (violations.length > 0 ? false : unknown.length > 0 ? "unknown" : true)) return null;
   return `valid: ${valid} with ${violations.length} violations and ${unknown.length} reasons in "unknown"`;
 }
