@@ -57,7 +57,7 @@ export { cellFlags, cellKnobs, matrixOf, parseSeeds } from "./many-runs/matrix.j
 export { mergedLogs, operationTime, type LogEntry, type LogQuery } from "../run/stored-runs/node-logs.js";
 export { catchAll, ModuleError, moduleErrorOf, onModuleError, reportModuleError } from "../run/module-errors.js";
 export { packageInfo } from "../run/package-root.js";
-export { AdaptiveParallel, roomOfCluster, roomOfSimulation, isStarved, type Parallel } from "./batch/parallel.js";
+export { AdaptiveParallel, roomOfCluster, roomOfSimulation, isStarved } from "./batch/parallel.js";
 export { floorNames, type Plan } from "../run/plan.js";
 export { parsePlanFile, readPlanFields, readPlanFile } from "../plan/plan-file.js";
 export { prepareRun, storedTest, systemOfRequest, type PreparedRun } from "../plan/prepare.js";
@@ -98,7 +98,6 @@ export {
 } from "../run/stored-runs/store.js";
 export { shrink } from "./hunt/shrink.js";
 export { simulate } from "../run/simulated/simulate.js";
-export { DamagedFile, orDamage } from "../run/stored-runs/damage.js";
 export { readStoredPlan, readStoredVerdict, sha256Of, storeVerdict } from "../run/stored-runs/run-files.js";
 export { StoreIndex } from "./browse/store-index.js";
 export { triage, type TriageGroup } from "./browse/triage.js";
@@ -112,7 +111,7 @@ export {
   type CommitEntry,
 } from "./bisect/bisect.js";
 export { lookAtCommits } from "./bisect/look-at-commit.js";
-export { wilson, type Interval } from "./bisect/rates.js";
+export { wilson } from "./bisect/rates.js";
 export { readFailure } from "./bisect/failure.js";
 export { Repository, short, type Commit } from "./bisect/repository.js";
 export { engineNames, jobOf, textFor, type EngineName, type JobRequest } from "./jobs/engines.js";

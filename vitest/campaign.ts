@@ -52,21 +52,18 @@ function limitOf({ time_limit_ms: limit }: PlanFields): number {
 
 async function performCell(cell: Cell, plan: PlanFields, store: string, context: TestContext): Promise<void> {
   const folder = scratchFolder("plan");
-  try {
-    const planFile = join(folder, "plan.json");
-    writeFileSync(planFile, JSON.stringify(plan));
-    const words = ["--plan", planFile, "--allow-code", ...cellFlags(cell), "--store", store];
-    for await (const [, run] of batch([{ words }], { workers: 1, signal: context.signal })) {
-      const attachment = attachmentOf(run);
-      if (attachment !== null) context.task.meta.minos = attachment;
-      const why = whyNotValid(run);
-      if (why === null) return;
-      throw new Error([...why, "", ...(attachment === null ? [] : attachmentLines(attachment))].join("\n"));
-    }
-    throw new Error("the test ended before its run began");
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
+  context.onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const planFile = join(folder, "plan.json");
+  writeFileSync(planFile, JSON.stringify(plan));
+  const words = ["--plan", planFile, "--allow-code", ...cellFlags(cell), "--store", store];
+  for await (const [, run] of batch([{ words }], { workers: 1, signal: context.signal })) {
+    const attachment = attachmentOf(run);
+    if (attachment !== null) context.task.meta.minos = attachment;
+    const why = whyNotValid(run);
+    if (why === null) return;
+    throw new Error([...why, "", ...(attachment === null ? [] : attachmentLines(attachment))].join("\n"));
   }
+  throw new Error("the test ended before its run began");
 }
 
 /** Null: there was no run. */
