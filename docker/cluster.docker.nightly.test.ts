@@ -181,12 +181,12 @@ await describeWithDocker("the Docker cluster", () => {
     // Simulate a cleanup between the image's lookup and its use.
     const create = docker.createContainer.bind(docker);
     let taken = 0;
-    const spy = vi.spyOn(Docker.prototype, "createContainer").mockImplementation((async (
-      options: Docker.ContainerCreateOptions,
-    ) => {
-      if (options.Image === own && taken++ === 0) await docker.getImage(own).remove();
-      return create(options);
-    }) as typeof docker.createContainer);
+    const spy = vi
+      .spyOn(Docker.prototype, "createContainer")
+      .mockImplementation(async (options: Docker.ContainerCreateOptions) => {
+        if (options.Image === own && taken++ === 0) await docker.getImage(own).remove();
+        return create(options);
+      });
     onTestFinished(() => spy.mockRestore());
     const second = await bootTiny({ system });
     expect(taken).toBeGreaterThan(2);
