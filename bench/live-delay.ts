@@ -4,7 +4,7 @@
 // reads is wrong. The clock skips the pauses, and the checks take the processor time that they need.
 import { linearizable } from "../checker/index.js";
 import type { HistoryEvent } from "../history/index.js";
-import { watchPrefix } from "../run/watch-prefix.js";
+import { watchPrefix } from "../run/index.js";
 import { eventsOf, registerHistory, type RegisterHistoryOptions } from "./checker-histories.js";
 import { quantile } from "./results.js";
 

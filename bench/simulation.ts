@@ -4,7 +4,8 @@ import { execFileSync } from "node:child_process";
 import { cpus } from "node:os";
 import { parseArgs } from "node:util";
 import { build } from "esbuild";
-import type { HuntBase, Plan } from "../campaign/index.js";
+import type { HuntBase } from "../campaign/index.js";
+import type { Plan } from "../run/index.js";
 import { packageRoot } from "../system/index.js";
 import { machine, writePart } from "./results.js";
 
@@ -21,7 +22,7 @@ await build({
 });
 const { deterministicOf, huntPlan, simulate, simulateAndJudge, storedTest, systemNamed } = (await import(
   built
-)) as typeof import("../campaign/index.js");
+)) as typeof import("../campaign/index.js") & typeof import("../plan/index.js") & typeof import("../run/index.js");
 
 const { values: flags } = parseArgs({
   options: {

@@ -7,13 +7,21 @@ import type { StatusSample } from "../cluster/index.js";
 import type { HistoryDocument } from "../history/index.js";
 import { writeReport, type ReportInput } from "../reports/index.js";
 import { judgeDocument } from "./recorded/judge-document.js";
-import type { Plan } from "../run/plan.js";
-import { rerunLine } from "../plan/rerun.js";
-import { DamagedFile, orDamage, readStored } from "../run/stored-runs/damage.js";
-import { readStoredPlan, readStoredVerdict } from "../run/stored-runs/run-files.js";
-import { readJsonLines, storedNodes, type RunDirectory } from "../run/stored-runs/store.js";
-import type { Environment } from "../run/environment.js";
-import { readStoredHistory, reportInputOf } from "../run/judge-run.js";
+import {
+  DamagedFile,
+  orDamage,
+  readJsonLines,
+  readStored,
+  readStoredHistory,
+  readStoredPlan,
+  readStoredVerdict,
+  reportInputOf,
+  storedNodes,
+  type Environment,
+  type Plan,
+  type RunDirectory,
+} from "../run/index.js";
+import { rerunLine } from "../plan/index.js";
 
 export interface StoredReport extends ReportInput {
   readonly plan: Plan;

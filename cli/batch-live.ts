@@ -2,17 +2,8 @@
 // line a minute. Programs get a JSON object for each event.
 import { appendFileSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
-import {
-  exitCodes,
-  figuresLine,
-  formatDuration,
-  makeFolder,
-  runsAsked,
-  UsageError,
-  wordOf,
-  type ExitCode,
-  type Tally,
-} from "../campaign/index.js";
+import { figuresLine, runsAsked, wordOf, type Tally } from "../campaign/index.js";
+import { exitCodes, formatDuration, makeFolder, UsageError, type ExitCode } from "../run/index.js";
 import type { Terminal } from "./terminal.js";
 import { visible } from "./visible.js";
 

@@ -3,18 +3,14 @@ import { join, resolve } from "node:path";
 import {
   canaryLines,
   confidenceLines,
-  exitCodes,
-  formatDuration,
-  makeFolder,
   missingShardsSentence,
   sentenceOf,
   summaryPage,
   wordOf,
-  writeJson,
-  writeText,
   type Summary,
   type SummaryRow,
 } from "../campaign/index.js";
+import { exitCodes, formatDuration, makeFolder, writeJson, writeText } from "../run/index.js";
 import type { Terminal } from "./terminal.js";
 
 /** A hunt can have thousands of violations. Its page lists more. */

@@ -1,13 +1,7 @@
 // One recorded history, from its file to its verdict.
 import { statSync } from "node:fs";
-import {
-  exitCodeOf,
-  exitCodes,
-  judgeDocument,
-  judgeTransactionDocument,
-  type ExitCode,
-  type JudgedDocument,
-} from "../campaign/index.js";
+import { judgeDocument, judgeTransactionDocument, type JudgedDocument } from "../campaign/index.js";
+import { exitCodeOf, exitCodes, type ExitCode } from "../run/index.js";
 import {
   InputTooLarge,
   InputTooSlow,

@@ -1,6 +1,6 @@
 // Joins the commands and turns every way of ending into the documented exit code.
 import { Command, CommanderError } from "commander";
-import { exitCodes, moduleErrorOf, packageInfo, type ExitCode } from "../campaign/index.js";
+import { exitCodes, moduleErrorOf, packageInfo, type ExitCode } from "../run/index.js";
 import { printError } from "./print-error.js";
 import { createTerminal, type CommandTerminal } from "./terminal.js";
 

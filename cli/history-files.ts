@@ -1,7 +1,7 @@
 // Finds the files for `minos check` in a run's directory, or in a folder of runs and histories.
 import { readdirSync, realpathSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { UsageError } from "../campaign/index.js";
+import { UsageError } from "../run/index.js";
 import { holdsCobraLogs } from "../history/index.js";
 
 /** These files of a run hold the same history. The first one that exists is used. */

@@ -6,12 +6,12 @@ import {
   parseKnob,
   readPlanFile,
   refuseCode,
+  type ClusterSettings,
   type Knob,
   type KnobName,
   type KnobValues,
   type PlanRequest,
-  type ClusterSettings,
-} from "../campaign/index.js";
+} from "../plan/index.js";
 
 function describe({ help, type, usual }: Knob): string {
   const choices = type.placeholder === "choice" ? ` [${type.allowed}]` : "";

@@ -1,5 +1,5 @@
 // Formats a log entry: seconds on the runner's clock, node and text. `**` marks an event.
-import type { LogEntry } from "../campaign/index.js";
+import type { LogEntry } from "../run/index.js";
 import type { Terminal } from "./terminal.js";
 import { visible } from "./visible.js";
 

@@ -3,8 +3,6 @@ import {
   cellOf,
   cellTitle,
   classesOf,
-  exitCodes,
-  formatDuration,
   isJob,
   isLie,
   isShardDone,
@@ -12,18 +10,17 @@ import {
   openRuns,
   performRuns,
   performSession,
-  quoted,
   runsAsked,
   runsOf,
   summarise,
   summaryOfFolders,
   takeStarved,
   type BatchRecord,
-  type ExitCode,
   type RunSummary,
   type Session,
   type Summary,
 } from "../campaign/index.js";
+import { exitCodes, formatDuration, quoted, type ExitCode } from "../run/index.js";
 import { strengthOf } from "../checker/index.js";
 import { BatchLive, draw, loudWordOf, openEvents, type Events } from "./batch-live.js";
 import { isNotable, printSummary } from "./batch-text.js";

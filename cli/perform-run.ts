@@ -1,22 +1,19 @@
 // One run with its progress on the terminal: shared by `minos run` and `minos campaign`.
 import { readFileSync } from "node:fs";
 import { relative } from "node:path";
+import { rerunOfReplay } from "../campaign/index.js";
 import {
   exitCodeOf,
-  leftoverNotes,
   progressLine,
   readStoredHistory,
-  rerunLine,
-  rerunOfReplay,
   run,
-  storedTest,
   type ExitCode,
   type Plan,
-  type PreparedRun,
   type Run,
   type RunDirectory,
   type RunObserver,
-} from "../campaign/index.js";
+} from "../run/index.js";
+import { leftoverNotes, rerunLine, storedTest, type PreparedRun } from "../plan/index.js";
 import { faultSpans } from "../checker/index.js";
 import type { System } from "../cluster/index.js";
 import type { HistoryEvent } from "../history/index.js";

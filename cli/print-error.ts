@@ -1,7 +1,7 @@
 // Reports a failed command: the error and a hint, on standard error and in the --json document.
 import { CommanderError } from "commander";
 import { InputTooLarge, messageOf } from "../history/index.js";
-import { exitCodes, ModuleError, UsageError, type ExitCode } from "../campaign/index.js";
+import { exitCodes, ModuleError, UsageError, type ExitCode } from "../run/index.js";
 import { BootInterrupted, ClusterError } from "../cluster/index.js";
 import { Interrupted, LeftAtOnce } from "./interrupt.js";
 import type { CommandTerminal } from "./terminal.js";

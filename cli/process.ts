@@ -1,12 +1,5 @@
 // Wraps a command, so that it always ends with a documented exit code and a whole --json document.
-import {
-  catchAll,
-  exitCodes,
-  ModuleError,
-  moduleErrorOf,
-  reportModuleError,
-  type ExitCode,
-} from "../campaign/index.js";
+import { catchAll, exitCodes, ModuleError, moduleErrorOf, reportModuleError, type ExitCode } from "../run/index.js";
 import { runCli, wantsJson, type Register } from "./cli.js";
 import { endOnSignals, interruptAll, Interrupted, LeftAtOnce } from "./interrupt.js";
 import { printError } from "./print-error.js";

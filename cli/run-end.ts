@@ -1,7 +1,7 @@
 // The closing lines of a run: verdict, load, blind spots, report, and how to repeat it. A valid run
 // takes at most eight lines. Any other run first says what happened and what to do next.
 import { formatErrors, type FaultSpan, type UnknownReason, type Verdict } from "../checker/index.js";
-import { quoted, replicasUnseen } from "../campaign/index.js";
+import { quoted, replicasUnseen } from "../run/index.js";
 import { blindSpots } from "../nemesis/index.js";
 import { figuresOf, isolationOf, meaningOf } from "../reports/index.js";
 import { counterexampleLines, levelLines } from "./isolation-text.js";

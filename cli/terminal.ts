@@ -2,7 +2,7 @@
 // respect NO_COLOR. With --json, standard output holds exactly one JSON document.
 // Control characters are spelled out here, so that no command can forget it.
 import { createColors } from "picocolors";
-import { asTyped, minosCommand } from "../campaign/index.js";
+import { asTyped, minosCommand } from "../run/index.js";
 import { Output } from "./output.js";
 import { visible, visibleWithColors } from "./visible.js";
 

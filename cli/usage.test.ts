@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { ModuleError, reportModuleError } from "../campaign/index.js";
+import { ModuleError, reportModuleError } from "../run/index.js";
 import { documentOf } from "../test/testing/minos.js";
 import { folderWith, perform } from "./testing/perform.js";
 

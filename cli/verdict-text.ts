@@ -1,5 +1,6 @@
 // Formats a verdict for the terminal.
-import { canaryOf, type Run } from "../campaign/index.js";
+import { canaryOf } from "../lies/index.js";
+import type { Run } from "../run/index.js";
 import { measureWords, type MeasureBound, type MeasureId, type Verdict, type Violation } from "../checker/index.js";
 import { isolationOf } from "../reports/index.js";
 import { counterexampleLines, levelLines } from "./isolation-text.js";

@@ -1,5 +1,6 @@
 // The main entry, `minos-suite`: what a user needs to write a test in code. docs/library.md lists each value.
-export { defineCampaign, prepare, run, type Load, type Run, type RunOptions, type Test } from "../campaign/index.js";
+export { defineCampaign } from "../campaign/index.js";
+export { prepare, run, type Load, type Run, type RunOptions, type Test } from "../run/index.js";
 export { all, atLeastOnceQueue, defineModel, isolation, linearizable } from "../checker/index.js";
 export type { Checker, Recorded, Result, Verdict } from "../checker/index.js";
 export { libraryClient } from "../cluster/index.js";

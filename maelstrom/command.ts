@@ -1,10 +1,7 @@
 // minos maelstrom: `minos run --program`, under the names and units of Maelstrom's command.
 import { Option, type Command } from "commander";
 import { isolationLevels } from "../checker/index.js";
-import { quoted } from "../run/command-line.js";
-import { exitCodes, UsageError } from "../run/exit-code.js";
-import type { CommandHost } from "../run/extension.js";
-import { ranges } from "../run/test.js";
+import { exitCodes, quoted, ranges, UsageError, type CommandHost } from "../run/index.js";
 import { hasTransactions } from "../workloads/index.js";
 import { commandText } from "./cluster/command.js";
 import { latencyDistributions } from "./cluster/settings.js";

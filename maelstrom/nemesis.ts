@@ -1,7 +1,7 @@
 // The faults of a program's run.
 import { createRandom, type JsonValue, type Random } from "../history/index.js";
 import { schedule, type Nemesis } from "../nemesis/index.js";
-import { unknownWord, UsageError } from "../run/exit-code.js";
+import { unknownWord, UsageError } from "../run/index.js";
 
 const oneNode = { by: "random", count: 1 };
 

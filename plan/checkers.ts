@@ -1,8 +1,7 @@
 // The checkers by the model that a history's file names.
-import { ownChecker } from "../run/cluster-records.js";
+import { ownChecker, type Extension } from "../run/index.js";
 import { all, atLeastOnceQueue, isolation, linearizable, modelNames, type Checker } from "../checker/index.js";
 import { transactionModels } from "../history/index.js";
-import type { Extension } from "../run/extension.js";
 import * as listed from "./extensions.js";
 
 export const extensions: readonly Extension[] = Object.values(listed);

@@ -5,11 +5,8 @@ import { messageOf } from "../history/index.js";
 import { parseFaults } from "../nemesis/index.js";
 import { parseScenes, parseSettings, parseTriggers, settingsOption } from "../simulation/index.js";
 import { bugOf } from "../system/index.js";
-import { UsageError } from "../run/exit-code.js";
+import { listOption, parseOperations, planSchema, UsageError, type Plan } from "../run/index.js";
 import { planFileOf } from "./plan-file.js";
-import type { Plan } from "../run/plan.js";
-import { listOption, parseOperations } from "../run/listed-load.js";
-import { planSchema } from "../run/stored-runs/run-files.js";
 import { isPath } from "./systems.js";
 
 type NamesCode = Partial<Readonly<Record<"system" | "settings" | "mutant" | "program", unknown>>>;

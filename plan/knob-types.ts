@@ -1,7 +1,6 @@
 // The types of knobs. A type gives the parser, the limits in the docs and the JSON Schema at once.
 import * as v from "valibot";
-import { durationPattern, formatDuration, parseDuration } from "../run/duration.js";
-import { either } from "../run/exit-code.js";
+import { durationPattern, either, formatDuration, parseDuration } from "../run/index.js";
 
 export interface KnobType<T> {
   /** Stands for the value in `--help`. */

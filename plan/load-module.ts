@@ -4,8 +4,7 @@ import { basename, dirname, extname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { threadId } from "node:worker_threads";
 import { messageOf } from "../history/index.js";
-import { UsageError } from "../run/exit-code.js";
-import { actAs, ModuleError, wasThrownBy } from "../run/module-errors.js";
+import { actAs, ModuleError, UsageError, wasThrownBy } from "../run/index.js";
 
 type Exports = Readonly<Record<string, unknown>>;
 

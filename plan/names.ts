@@ -1,7 +1,6 @@
 // Finds workloads and backends by name: those that ship with Minos, and those that a system brings.
 import type { Backend } from "../cluster/index.js";
-import { unknownWord } from "../run/exit-code.js";
-import type { SystemWithParts } from "../run/extension.js";
+import { unknownWord, type SystemWithParts } from "../run/index.js";
 import { workloads, type Workload } from "../workloads/index.js";
 import * as backends from "./backends.js";
 

@@ -1,7 +1,7 @@
 // Turns the words of `--nemesis` into a nemesis.
 import type { System } from "../cluster/index.js";
 import { faults, kindsWith, presetNames, type Nemesis } from "../nemesis/index.js";
-import { unknownWord } from "../run/exit-code.js";
+import { unknownWord } from "../run/index.js";
 
 /** Reads a preset, or comma-separated kinds of faults of Minos and of the system. Throws UsageError. */
 export function nemesisNamed(text: string, system?: System, place = "--nemesis: "): Nemesis {

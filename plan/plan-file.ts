@@ -4,11 +4,9 @@ import * as v from "valibot";
 import { parse } from "yaml";
 import { messageOf, type JsonValue } from "../history/index.js";
 import { checkFaults, type FaultKinds } from "../nemesis/index.js";
-import { UsageError } from "../run/exit-code.js";
+import { floorNames, readText, UsageError, type Floors } from "../run/index.js";
 import { knobByName, knobs, schemaOf, type KnobName } from "./run-flags.js";
-import { floorNames, type Floors } from "../run/plan.js";
 import type { PlanFile } from "./request.js";
-import { readText } from "../run/stored-runs/store.js";
 
 type Fields = Readonly<Record<string, unknown>>;
 

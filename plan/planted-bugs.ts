@@ -1,8 +1,7 @@
 // A planted bug is the store's setting `bug`. This file translates the other ways to name one, so
 // that campaigns and regressions see only a system with settings.
 import { basename, dirname, join } from "node:path";
-import { UsageError } from "../run/exit-code.js";
-import type { Plan } from "../run/plan.js";
+import { UsageError, type Plan } from "../run/index.js";
 import { bugOf, isPatchFile, plantedBug, withBug } from "../system/index.js";
 import { isModule, isPath } from "./systems.js";
 

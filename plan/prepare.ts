@@ -1,14 +1,18 @@
 // Turns flags and plan files into a test, and a stored plan into a test that runs as it is.
 import type { System } from "../cluster/index.js";
-import { lying, onViolationOf } from "../lies/canary.js";
-import { whyNotApplicable } from "../lies/lies.js";
+import { lying, onViolationOf, whyNotApplicable } from "../lies/index.js";
 import { schedule, type Nemesis } from "../nemesis/index.js";
-import type { Provenance } from "../run/environment.js";
-import { UsageError } from "../run/exit-code.js";
-import type { SystemWithParts } from "../run/extension.js";
-import type { Plan } from "../run/plan.js";
-import { nodeCountOf, prepare, withKindsLoaded } from "../run/prepare.js";
-import type { PreparedTest, Test } from "../run/test.js";
+import {
+  nodeCountOf,
+  prepare,
+  UsageError,
+  withKindsLoaded,
+  type Plan,
+  type PreparedTest,
+  type Provenance,
+  type SystemWithParts,
+  type Test,
+} from "../run/index.js";
 import { hasTransactions } from "../workloads/index.js";
 import { backendNamed, workloadNamed, type ClusterSettings } from "./names.js";
 import { nemesisNamed } from "./nemeses.js";

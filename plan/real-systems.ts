@@ -4,7 +4,7 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import type { System } from "../cluster/index.js";
 import { installedReleases, packageRoot, versionsFolder, type CatalogueEntry, type Release } from "../system/index.js";
-import { unknownWord, UsageError } from "../run/exit-code.js";
+import { unknownWord, UsageError } from "../run/index.js";
 
 /** The fields of a plan that choose a variant of a system. */
 export interface SystemChoice {

@@ -1,7 +1,7 @@
 // What a user asks for: flags, and perhaps a plan file.
 import type { JsonValue } from "../history/index.js";
 import { builtInKinds } from "../nemesis/index.js";
-import type { Floors, Plan } from "../run/plan.js";
+import type { Floors, Plan } from "../run/index.js";
 import { backendNamed, workloadNamed } from "./names.js";
 import { nemesisNamed } from "./nemeses.js";
 import { faultsFrom } from "./plan-file.js";

@@ -1,9 +1,6 @@
 // Where each value of a plan came from, and the command that repeats the plan.
 import { relative } from "node:path";
-import { quoted } from "../run/command-line.js";
-import type { Origin, Provenance } from "../run/environment.js";
-import type { Plan } from "../run/plan.js";
-import type { PreparedTest } from "../run/test.js";
+import { quoted, type Origin, type Plan, type PreparedTest, type Provenance } from "../run/index.js";
 import { allowingCode } from "./foreign-plan.js";
 import { givenKnobs, type PlanRequest } from "./request.js";
 import { knobs, type KnobName, type KnobValue } from "./run-flags.js";

@@ -2,9 +2,8 @@
 // defaults, `--help`, docs/plans.md and the JSON Schema come from this table.
 import * as v from "valibot";
 import { defaultIsolation, isolationLevels } from "../checker/index.js";
-import { UsageError } from "../run/exit-code.js";
-import { lieNames } from "../lies/lies.js";
-import { ranges } from "../run/test.js";
+import { ranges, UsageError } from "../run/index.js";
+import { lieNames } from "../lies/index.js";
 import { backendNames } from "./names.js";
 import { choice, duration, number, orPerNode, text, whole, type KnobType, type Range } from "./knob-types.js";
 

@@ -3,10 +3,7 @@ import type { Verdict } from "../checker/index.js";
 import type { DeterministicSystem, System } from "../cluster/index.js";
 import type { Trace } from "../simulation/index.js";
 import { storedTest } from "./prepare.js";
-import type { Plan } from "../run/plan.js";
-import { jsonLines } from "../run/stored-runs/store.js";
-import { demandAgreement, verdictOf } from "../run/verdict.js";
-import { simulate, type SimulatedRun } from "../run/simulated/simulate.js";
+import { demandAgreement, jsonLines, simulate, verdictOf, type Plan, type SimulatedRun } from "../run/index.js";
 
 export interface JudgedSimulation {
   readonly plan: Plan;

@@ -1,8 +1,7 @@
 // Loads systems under test by their names.
 import type { DeterministicSystem, System } from "../cluster/index.js";
 import { catalogue, store, type CatalogueEntry } from "../system/index.js";
-import { unknownWord, UsageError } from "../run/exit-code.js";
-import type { ProgramKnobs, SystemWithParts } from "../run/extension.js";
+import { unknownWord, UsageError, type ProgramKnobs, type SystemWithParts } from "../run/index.js";
 import { extensions } from "./checkers.js";
 import { systemOfModule } from "./module-parts.js";
 import { realSystem, type SystemChoice } from "./real-systems.js";

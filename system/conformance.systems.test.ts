@@ -4,7 +4,7 @@ import { writeFileSync } from "node:fs";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { systemNamed } from "../campaign/index.js";
+import { systemNamed } from "../plan/index.js";
 import {
   ClusterError,
   invokeClient,

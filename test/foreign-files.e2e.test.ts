@@ -2,7 +2,8 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { readReplayFile, writeJson } from "../campaign/index.js";
+import { readReplayFile } from "../campaign/index.js";
+import { writeJson } from "../run/index.js";
 import { mutants } from "../system/store/mutants/index.js";
 import { isNightly } from "./testing/cases.js";
 import { documentOf, minos, temporaryFolder } from "./testing/minos.js";

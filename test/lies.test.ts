@@ -6,7 +6,8 @@ import { describe, expect, test } from "vitest";
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { batch, exitCodes, type RunSummary } from "../campaign/index.js";
+import { batch, type RunSummary } from "../campaign/index.js";
+import { exitCodes } from "../run/index.js";
 import { judge, linearizable, registerSpecification, verifyLinearization, type Validity } from "../checker/index.js";
 import { simulateRegister } from "../checker/testing/simulated-register.js";
 import {

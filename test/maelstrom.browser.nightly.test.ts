@@ -1,7 +1,8 @@
 // The report of a real program's run, in a browser. Skipped without Chromium.
 import { resolve } from "node:path";
 import { expect, test } from "vitest";
-import { rebuildReport, runDirectoryAt } from "../campaign/index.js";
+import { rebuildReport } from "../campaign/index.js";
+import { runDirectoryAt } from "../run/index.js";
 import { describeInBrowser } from "../reports/testing/browser-suite.js";
 import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
 

@@ -4,7 +4,8 @@ import { readFileSync } from "node:fs";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
-import { campaignOf, knobs } from "../campaign/index.js";
+import { campaignOf } from "../campaign/index.js";
+import { knobs } from "../plan/index.js";
 import { compositions, presetNames } from "../nemesis/index.js";
 import { workloads } from "../workloads/index.js";
 

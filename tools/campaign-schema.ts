@@ -1,10 +1,9 @@
 // Builds docs/schemas/campaign.schema.json from the registries that the parser also reads. Only the
 // parser checks the limits of duration strings, the order of seed ranges, and module paths.
 import { toJsonSchema } from "@valibot/to-json-schema";
-import { floorNames, knobByName, knobs, type Knob, type KnobName } from "../campaign/index.js";
-import { backendNames } from "../plan/names.js";
+import { floorNames, planSchema } from "../run/index.js";
+import { backendNames, knobByName, knobs, type Knob, type KnobName } from "../plan/index.js";
 import { builtInKinds, presetNames } from "../nemesis/index.js";
-import { planSchema } from "../run/stored-runs/run-files.js";
 import { workloads } from "../workloads/index.js";
 
 type Schema = Readonly<Record<string, unknown>>;

@@ -7,15 +7,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { parseSync, type ParseResult } from "oxc-parser";
 import { comparedNames, type Names } from "./compared-names.js";
-import {
-  isTest,
-  knowsNames,
-  partsOfCampaign,
-  pureFolders,
-  removableFolders,
-  rooms,
-  shippedNames,
-} from "./import-rules.js";
+import { isTest, knowsNames, pureFolders, removableFolders, rooms, shippedNames } from "./import-rules.js";
 
 export interface ImportFound {
   readonly specifier: string;
@@ -57,10 +49,7 @@ const targetOf = (path: string, { specifier }: ImportFound): string =>
 /** The viewer is a program of its own, which takes single files from other folders. */
 const isOfViewer = (path: string): boolean => path.startsWith("reports/viewer/");
 
-function roomOf(path: string): string {
-  const [folder = ""] = path.split("/");
-  return partsOfCampaign.includes(folder) ? "campaign" : folder;
-}
+const roomOf = (path: string): string => path.split("/")[0] ?? "";
 
 /** What is wrong with one import of the file at `path` (relative to the root), or null. */
 function problemWith(path: string, found: ImportFound): string | null {
@@ -79,7 +68,6 @@ function problemWith(path: string, found: ImportFound): string | null {
   if (rooms[targetRoom] === undefined) return `"${target}" lies in no room`;
   const permission = rule.may[targetRoom];
   if (permission === undefined) return `${room} may not import ${targetRoom}`;
-  if (partsOfCampaign.includes(target.split("/")[0] ?? "")) return null;
   if (permission === "type" && !found.typeOnly) return `${room} may import only types of ${targetRoom}`;
   // A backend has an entry of its own, which loads the rest of its folder only for a run.
   return target === `${targetRoom}/index.js` || target === `${targetRoom}/backend.js`
@@ -102,7 +90,7 @@ export function checkTree(
   names: Names,
 ): { readonly files: number; readonly problems: readonly string[] } {
   const present = new Set(readdirSync(root));
-  const files = [...Object.keys(rooms), ...partsOfCampaign]
+  const files = Object.keys(rooms)
     .filter((room) => present.has(room))
     .flatMap((room) => sourceFiles(root, room));
   const problems: string[] = [];

@@ -1,6 +1,6 @@
 // docs/commands.md, made from the commands themselves.
 import type { Command } from "commander";
-import { exitCodes } from "../campaign/index.js";
+import { exitCodes } from "../run/index.js";
 import { commands as registered } from "../cli/all-commands.js";
 import { programOf } from "../cli/cli.js";
 import { createTerminal } from "../cli/terminal.js";

@@ -2,7 +2,7 @@
 //   npx tsx tools/generated-docs.ts   writes them; a test compares them.
 import { readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { knobs, type Knob } from "../campaign/index.js";
+import { knobs, type Knob } from "../plan/index.js";
 import { mutants, type Mutant } from "../system/store/mutants/index.js";
 import { faultsDocument } from "../nemesis/index.js";
 import { catalogue } from "../system/index.js";

@@ -14,7 +14,7 @@ const value = (...rooms: string[]): Record<string, Permission> =>
 const type = (...rooms: string[]): Record<string, Permission> =>
   Object.fromEntries(rooms.map((room) => [room, "type"]));
 
-const allButCliAndBench = [
+const belowPlan = [
   "history",
   "checker",
   "cluster",
@@ -26,6 +26,8 @@ const allButCliAndBench = [
   "local",
   "docker",
   "reports",
+  "run",
+  "lies",
 ];
 
 export const rooms: Readonly<Record<string, Room>> = {
@@ -39,16 +41,17 @@ export const rooms: Readonly<Record<string, Room>> = {
   simulation: { may: value("history", "checker", "cluster", "nemesis") },
   local: { may: value("cluster", "toxiproxy") },
   docker: { may: value("cluster", "toxiproxy") },
-  campaign: { may: value(...allButCliAndBench) },
   reports: { may: { ...value("history", "checker"), ...type("cluster", "nemesis") } },
-  cli: { may: value(...allButCliAndBench, "campaign") },
-  vitest: { may: value("history", "checker", "cluster", "campaign") },
-  library: { may: value(...allButCliAndBench, "campaign") },
-  bench: { may: value(...allButCliAndBench, "campaign", "cli") },
+  run: { may: value("history", "checker", "cluster", "nemesis", "workloads", "simulation", "reports") },
+  lies: { may: value("history", "checker", "cluster") },
+  maelstrom: { may: value("history", "checker", "cluster", "nemesis", "workloads", "local", "run") },
+  plan: { may: value(...belowPlan, "maelstrom") },
+  campaign: { may: value(...belowPlan, "plan") },
+  cli: { may: value(...belowPlan, "plan", "campaign") },
+  vitest: { may: value("history", "checker", "cluster", "run", "plan", "campaign") },
+  library: { may: value(...belowPlan, "plan", "campaign") },
+  bench: { may: value(...belowPlan, "plan", "campaign", "cli") },
 };
-
-/** Folders that come out of campaign/. They count as that room until each has its own index.ts. */
-export const partsOfCampaign: readonly string[] = ["run", "plan", "maelstrom", "lies"];
 
 /** Folders that import nothing from outside, which keeps out I/O, time and randomness. */
 export const pureFolders: readonly string[] = ["system/store/core/"];

@@ -6,17 +6,9 @@
 // large run. Both limits are processor time, so other work does not disturb them.
 // Exit code 1: fewer than 80 % of the "must" bugs became small.
 import { parseArgs } from "node:util";
-import {
-  deterministicOf,
-  huntPlan,
-  parseDuration,
-  shrink,
-  simulate,
-  simulateAndJudge,
-  storedTest,
-  systemNamed,
-  type Plan,
-} from "../campaign/index.js";
+import { huntPlan, shrink } from "../campaign/index.js";
+import { deterministicOf, simulateAndJudge, storedTest, systemNamed } from "../plan/index.js";
+import { parseDuration, simulate, type Plan } from "../run/index.js";
 import type { DeterministicSystem, System } from "../cluster/index.js";
 import { mutants, type Mutant } from "../system/store/mutants/index.js";
 import { sizeOf, sizeText, type Size } from "./scoreboard.js";

@@ -11,17 +11,9 @@ import { spawnSync } from "node:child_process";
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { parseArgs } from "node:util";
-import {
-  batch,
-  classesOf,
-  deterministicOf,
-  huntBaseOf,
-  huntPlan,
-  parseDuration,
-  shrink,
-  systemNamed,
-  type HuntWork,
-} from "../campaign/index.js";
+import { batch, classesOf, huntBaseOf, huntPlan, shrink, type HuntWork } from "../campaign/index.js";
+import { deterministicOf, systemNamed } from "../plan/index.js";
+import { parseDuration } from "../run/index.js";
 import { mutants, type Mutant } from "../system/store/mutants/index.js";
 import { machineName } from "./real-rates.js";
 import {

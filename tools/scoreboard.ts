@@ -1,6 +1,7 @@
 // The pure parts of the scoreboard: seeds, rows and the table. `tools/mutants.ts` runs the hunts.
 import { isDeepStrictEqual } from "node:util";
-import { distributionOf, type JudgedSimulation } from "../campaign/index.js";
+import { distributionOf } from "../campaign/index.js";
+import type { JudgedSimulation } from "../plan/index.js";
 import type { Mutant } from "../system/store/mutants/index.js";
 
 /** Where the latest full scoreboard is kept; `docs/mutants.md` shows it. */

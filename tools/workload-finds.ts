@@ -9,15 +9,9 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { operationsOf } from "../history/index.js";
-import {
-  deterministicOf,
-  judgeSimulated,
-  parseDuration,
-  parseSeeds,
-  prepareRun,
-  simulate,
-  storedTest,
-} from "../campaign/index.js";
+import { parseSeeds } from "../campaign/index.js";
+import { deterministicOf, judgeSimulated, prepareRun, storedTest } from "../plan/index.js";
+import { parseDuration, simulate } from "../run/index.js";
 import { mutants } from "../system/store/mutants/index.js";
 import { workloads } from "../workloads/index.js";
 import { plantedBugs } from "../workloads/testing/planted-bugs.js";

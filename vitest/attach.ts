@@ -1,6 +1,6 @@
 // Adds a run's seed, report and repeat command to a failing test.
 import type { TaskMeta } from "vitest";
-import { quoted } from "../campaign/index.js";
+import { quoted } from "../run/index.js";
 
 /** Describes the run behind a test. Reporters find it in `meta.minos`. */
 export interface RunAttachment {

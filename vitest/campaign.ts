@@ -3,22 +3,18 @@ import { rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { describe, test, type TestContext } from "vitest";
 import {
-  allowingCode,
   batch,
   campaignOf,
   classesOf,
   cellFlags,
   cellTitle,
-  exitCodes,
-  parseDuration,
   type CampaignFile,
   type Cell,
   type PlanFields,
-  readPlanFields,
   type RunSummary,
-  asTyped,
-  quoted,
 } from "../campaign/index.js";
+import { allowingCode, readPlanFields } from "../plan/index.js";
+import { asTyped, exitCodes, parseDuration, quoted } from "../run/index.js";
 import { scratchFolder } from "../cluster/index.js";
 import { attachmentLines, type RunAttachment } from "./attach.js";
 

@@ -1,19 +1,17 @@
 // A cluster that a test controls, with recording clients, confirmed kills and a report on failure.
 import { rmSync } from "node:fs";
+import { rebuildReport, type PlanFields } from "../campaign/index.js";
 import {
   createRunDirectory,
   describeEnvironment,
   historyHeader,
-  parsePlanFile,
-  prepareRun,
-  rebuildReport,
   runIdOf,
   storeVerdict,
   UsageError,
   writeJson,
   type Plan,
-  type PlanFields,
-} from "../campaign/index.js";
+} from "../run/index.js";
+import { parsePlanFile, prepareRun } from "../plan/index.js";
 import { judge } from "../checker/index.js";
 import { nodeNames, Readiness, type Cluster, type ClusterEvent, type NodeName } from "../cluster/index.js";
 import { createRandom, FileSink, Recorder, systemClock, type HistoryEvent, type Random } from "../history/index.js";

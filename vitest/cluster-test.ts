@@ -1,6 +1,7 @@
 // Extends vitest's `test` with a cluster per test. A failing test keeps its history and report.
 import { test, type TestAPI } from "vitest";
-import { quoted, type PlanFields } from "../campaign/index.js";
+import { type PlanFields } from "../campaign/index.js";
+import { quoted } from "../run/index.js";
 import { attachmentLines, attachToFailure, quotedPattern } from "./attach.js";
 import { bootFixture, type ClusterFixture } from "./cluster-fixture.js";
 

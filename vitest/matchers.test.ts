@@ -1,7 +1,8 @@
 // Tests the matchers on valid, violating and undecidable histories, also negated.
 import { expect, test } from "vitest";
 import { summaryOfAnswer } from "../campaign/batch/process.js";
-import { quoted, type RunSummary } from "../campaign/index.js";
+import { type RunSummary } from "../campaign/index.js";
+import { quoted } from "../run/index.js";
 import { checkSet, type RecordedOperation } from "../checker/index.js";
 import { whyNotValid } from "./campaign.js";
 import { quotedPattern } from "./attach.js";

@@ -3,14 +3,14 @@ import { rmSync } from "node:fs";
 import { parentPort } from "node:worker_threads";
 import type { Verdict } from "../../checker/index.js";
 import { scratchFolder, type System } from "../../cluster/index.js";
-import { backendNamed } from "../../plan/names.js";
-import { storedTest } from "../../plan/prepare.js";
-import { deterministicOf } from "../../plan/systems.js";
-import { exitCodeOf } from "../../run/exit-code.js";
-import { keepModuleErrors } from "../../run/module-errors.js";
-import type { Plan } from "../../run/plan.js";
-import { run } from "../../run/run.js";
-import { simulateAndJudge, type JudgedSimulation } from "../../plan/simulate-and-judge.js";
+import {
+  backendNamed,
+  deterministicOf,
+  simulateAndJudge,
+  storedTest,
+  type JudgedSimulation,
+} from "../../plan/index.js";
+import { exitCodeOf, keepModuleErrors, run, type Plan } from "../../run/index.js";
 import { loadBuild } from "./build.js";
 import { failureOf, type RunSummary } from "./run-summary.js";
 import { statesOf } from "./states.js";

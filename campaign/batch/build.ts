@@ -1,7 +1,7 @@
 // Names a system so that another thread can load it.
 import type { System } from "../../cluster/index.js";
-import { systemNamed } from "../../plan/systems.js";
-import type { Plan } from "../../run/plan.js";
+import { systemNamed } from "../../plan/index.js";
+import type { Plan } from "../../run/index.js";
 import { storeBuiltIn } from "../../system/index.js";
 
 export interface Build {

@@ -2,9 +2,7 @@
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { exitCodeOf, exitCodes, type ExitCode } from "../../run/exit-code.js";
-import { frozenNote } from "../../run/frozen-note.js";
-import { packageInfo } from "../../run/package-root.js";
+import { exitCodeOf, exitCodes, frozenNote, packageInfo, type ExitCode } from "../../run/index.js";
 import type { RunSummary } from "./run-summary.js";
 
 export interface ProcessOrder {

@@ -1,10 +1,7 @@
 // What a batch knows about one run. A process and a thread give the same fields.
 import type { Validity } from "../../checker/index.js";
 import { messageOf } from "../../history/index.js";
-import type { Coverage } from "../../run/coverage.js";
-import { exitCodes, type ExitCode } from "../../run/exit-code.js";
-import type { MachineLoad } from "../../run/machine-load.js";
-import { moduleErrorOf } from "../../run/module-errors.js";
+import { exitCodes, moduleErrorOf, type Coverage, type ExitCode, type MachineLoad } from "../../run/index.js";
 
 /** The end of one run. A run in a process also has all other fields of `minos run --json`. */
 export interface RunSummary {

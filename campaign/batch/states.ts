@@ -1,5 +1,5 @@
 // Abstract protocol states, which show when a hunt stops finding new behaviour.
-import type { SimulatedRun } from "../../run/simulated/simulate.js";
+import type { SimulatedRun } from "../../run/index.js";
 
 /**
  * The protocol states of a run: for each group and sample, the members' phases, how many are

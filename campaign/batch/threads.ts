@@ -1,9 +1,8 @@
 // Makes runs in worker threads. A thread keeps its system loaded, and takes one plan after another.
 import type { Worker } from "node:worker_threads";
 import { startWorker } from "../../history/index.js";
-import { isVirtualBackend } from "../../plan/names.js";
-import { exitCodes } from "../../run/exit-code.js";
-import type { Plan } from "../../run/plan.js";
+import { isVirtualBackend } from "../../plan/index.js";
+import { exitCodes, type Plan } from "../../run/index.js";
 import type { Build } from "./build.js";
 import type { RunSummary } from "./run-summary.js";
 

@@ -1,13 +1,10 @@
 // The failure to look for. A run with another failure is inconclusive: it may have ended too early.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { UsageError } from "../../run/exit-code.js";
-import { checkedPlan } from "../../plan/foreign-plan.js";
+import { readJson, readStoredVerdict, runDirectoryAt, UsageError, type Plan } from "../../run/index.js";
+import { checkedPlan } from "../../plan/index.js";
 import { classesOf } from "../batch/run-summary.js";
 import { readReplayFile } from "../hunt/replay-file.js";
-import type { Plan } from "../../run/plan.js";
-import { readJson, runDirectoryAt } from "../../run/stored-runs/store.js";
-import { readStoredVerdict } from "../../run/stored-runs/run-files.js";
 
 export interface Failure {
   readonly classes: readonly string[];

@@ -1,8 +1,7 @@
 // Runs seeds on the system of one commit, as one batch.
 import { messageOf } from "../../history/index.js";
-import { withKnownBad } from "../../plan/planted-bugs.js";
-import { isSimulated } from "../../plan/systems.js";
-import type { Plan } from "../../run/plan.js";
+import { isSimulated, withKnownBad } from "../../plan/index.js";
+import type { Plan } from "../../run/index.js";
 import { batch } from "../batch/batch.js";
 import { loadBuild, type Build } from "../batch/build.js";
 import type { Look, LookAtCommit } from "./bisect.js";

@@ -2,13 +2,9 @@
 import { isDeepStrictEqual } from "node:util";
 import { huntPlan, loadOf, usualLoad } from "../hunt/hunt-plan.js";
 import { swarmName } from "../../simulation/index.js";
-import { noFloors, type Plan } from "../../run/plan.js";
+import { noFloors, scheduleLimits, type Plan } from "../../run/index.js";
 import type { System } from "../../cluster/index.js";
-import { backendNamed } from "../../plan/names.js";
-import { withKnownBad } from "../../plan/planted-bugs.js";
-import { nemesisNamed } from "../../plan/nemeses.js";
-import { scheduleLimits } from "../../run/prepare.js";
-import { deterministicOf, isSimulated } from "../../plan/systems.js";
+import { backendNamed, deterministicOf, isSimulated, nemesisNamed, withKnownBad } from "../../plan/index.js";
 
 /** Runs on busy machines count despite their lag. */
 const floors: Plan["floors"] = { ...noFloors, max_runner_lag_ms: 600_000 };

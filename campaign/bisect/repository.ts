@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { mkdirSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { messageOf } from "../../history/index.js";
-import { UsageError } from "../../run/exit-code.js";
+import { UsageError } from "../../run/index.js";
 
 export interface Commit {
   readonly hash: string;

@@ -5,9 +5,9 @@ import { existsSync, mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { dirname, join, relative, sep } from "node:path";
 import { messageOf } from "../../history/index.js";
 import { projectFolder, scratchFolder, sendSignal, withLimit } from "../../cluster/index.js";
-import { UsageError } from "../../run/exit-code.js";
+import { UsageError } from "../../run/index.js";
 import { buildSystem } from "../../system/index.js";
-import { isPath } from "../../plan/systems.js";
+import { isPath } from "../../plan/index.js";
 import type { Build } from "../batch/build.js";
 import type { Commit, Repository } from "./repository.js";
 

@@ -6,9 +6,15 @@ import { Readable } from "node:stream";
 import type { Verdict } from "../../checker/index.js";
 import type { ListedCampaign, ListedRun } from "../../reports/index.js";
 import { readReport, type StoredReport } from "../rebuild-report.js";
-import { codeOfDamage, DamagedFile, orDamage } from "../../run/stored-runs/damage.js";
-import { readRunFiles, type RunFiles } from "../../run/stored-runs/run-files.js";
-import { runDirectoryAt, timeOfStamp } from "../../run/stored-runs/store.js";
+import {
+  codeOfDamage,
+  DamagedFile,
+  orDamage,
+  readRunFiles,
+  runDirectoryAt,
+  timeOfStamp,
+  type RunFiles,
+} from "../../run/index.js";
 import { CampaignProgress } from "./campaign-progress.js";
 import { triagedRun, type TriagedRun } from "./triage.js";
 

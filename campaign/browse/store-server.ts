@@ -18,7 +18,7 @@ import {
 } from "../../reports/index.js";
 import { StoreIndex, storedFile } from "./store-index.js";
 import { triage } from "./triage.js";
-import { DamagedFile } from "../../run/stored-runs/damage.js";
+import { DamagedFile } from "../../run/index.js";
 
 export interface StoreServerOptions {
   readonly store: string;

@@ -4,8 +4,8 @@
 import { basename } from "node:path";
 import type { Verdict } from "../../checker/index.js";
 import type { Shown } from "../bisect/rates.js";
-import type { Plan } from "../../run/plan.js";
-import { subjectOf } from "../../plan/planted-bugs.js";
+import type { Plan } from "../../run/index.js";
+import { subjectOf } from "../../plan/index.js";
 
 export interface TriagedRun {
   readonly path: string;

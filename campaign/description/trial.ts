@@ -1,11 +1,8 @@
 // The trial run of a description: a few calm seconds, then one fault of each relevant kind.
 import { isTransactionModel } from "../../history/index.js";
 import { nodeNames, type System } from "../../cluster/index.js";
-import { workloadsOf } from "../../plan/names.js";
-import { UsageError } from "../../run/exit-code.js";
-import type { KnobValues } from "../../plan/run-flags.js";
-import { noFloors } from "../../run/plan.js";
-import type { PlanRequest } from "../../plan/request.js";
+import { workloadsOf, type KnobValues, type PlanRequest } from "../../plan/index.js";
+import { noFloors, UsageError } from "../../run/index.js";
 
 const calmMs = 5_000;
 

@@ -1,11 +1,9 @@
 // Turns the trial run of a description into findings and a verdict.
-import type { PreparedTest } from "../../run/test.js";
+import { readStoredHistory, type PreparedTest, type Run } from "../../run/index.js";
 import { nodeNames } from "../../cluster/index.js";
 import { sinceLoad } from "../../reports/index.js";
 import type { Validity } from "../../checker/index.js";
-import { readStoredHistory } from "../../run/judge-run.js";
 import { readStatuses } from "../rebuild-report.js";
-import type { Run } from "../../run/run.js";
 import { findingsOf } from "./findings.js";
 
 /** Judges a trial run. A wrong description makes it unknown, even with a violation. */

@@ -1,7 +1,7 @@
 // The shape of a seed: the system's settings, the size of the cluster, and how hard clients load it.
 import { sparesOf, type DeterministicSystem, type System } from "../../cluster/index.js";
 import { createRandom, type Random } from "../../history/index.js";
-import type { Plan } from "../../run/plan.js";
+import type { Plan } from "../../run/index.js";
 
 interface ShapeInput {
   readonly system: System;

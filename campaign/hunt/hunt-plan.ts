@@ -2,10 +2,8 @@
 import { sparesOf, type DeterministicSystem, type System } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
 import { builtInKinds, parseFaults } from "../../nemesis/index.js";
-import { UsageError } from "../../run/exit-code.js";
-import { noFloors, type Plan } from "../../run/plan.js";
-import { demandFunctions, isolationOf } from "../../run/prepare.js";
-import { workloadNamed } from "../../plan/names.js";
+import { demandFunctions, isolationOf, noFloors, UsageError, type Plan } from "../../run/index.js";
+import { workloadNamed } from "../../plan/index.js";
 import { isConnectivity, swarmName } from "../../simulation/index.js";
 import { drawRests, putRests, restMs } from "./calm.js";
 import { drawClocks, drawDuels } from "./draw-clocks.js";

@@ -1,5 +1,5 @@
 // How a hunt makes its runs: each seed draws a plan, which a thread simulates.
-import { deterministicOf } from "../../plan/systems.js";
+import { deterministicOf } from "../../plan/index.js";
 import { loadBuild } from "../batch/build.js";
 import type { HuntWork } from "../record/header.js";
 import type { Runner } from "../record/session.js";

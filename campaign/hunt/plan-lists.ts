@@ -2,8 +2,7 @@
 import { nodeNames } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { Fault } from "../../nemesis/index.js";
-import type { Plan } from "../../run/plan.js";
-import { listOption, parseOperations, type ListedOperation } from "../../run/listed-load.js";
+import { listOption, parseOperations, type ListedOperation, type Plan } from "../../run/index.js";
 import {
   isConnectivity,
   parseScenes,

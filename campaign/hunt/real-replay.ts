@@ -3,7 +3,7 @@
 import type { FaultEvent, HistoryEvent, JsonValue } from "../../history/index.js";
 import { builtInKinds, parseFaults, type Fault } from "../../nemesis/index.js";
 import type { Verdict } from "../../checker/index.js";
-import type { Plan } from "../../run/plan.js";
+import type { Plan } from "../../run/index.js";
 import type { ReplayFile } from "./replay-file.js";
 
 /** The injected faults with their actual start times, counted from the start of the load. */

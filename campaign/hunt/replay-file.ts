@@ -3,14 +3,17 @@ import { createHash } from "node:crypto";
 import { basename, join } from "node:path";
 import * as v from "valibot";
 import { patchSchema, plantedBug, type Patch } from "../../system/index.js";
-import { quoted } from "../../run/command-line.js";
-import { UsageError } from "../../run/exit-code.js";
-import { allowingCode, checkedPlan, parseContent } from "../../plan/foreign-plan.js";
-import { isVirtualBackend } from "../../plan/names.js";
-import { historyText, type JudgedSimulation } from "../../plan/simulate-and-judge.js";
-import type { Plan } from "../../run/plan.js";
-import { makeFolder, readJson, writeJson } from "../../run/stored-runs/store.js";
-import { patchFileOf, withKnownBad } from "../../plan/planted-bugs.js";
+import { makeFolder, quoted, readJson, UsageError, writeJson, type Plan } from "../../run/index.js";
+import {
+  allowingCode,
+  checkedPlan,
+  historyText,
+  isVirtualBackend,
+  parseContent,
+  patchFileOf,
+  withKnownBad,
+  type JudgedSimulation,
+} from "../../plan/index.js";
 
 export interface ReplayFile {
   readonly format: "minos-replay";

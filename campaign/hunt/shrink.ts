@@ -6,10 +6,9 @@
 // shifts later random choices, so a candidate that passes is retried with other seeds.
 import { isAsBad, type Verdict } from "../../checker/index.js";
 import type { DeterministicSystem, System } from "../../cluster/index.js";
-import type { Plan } from "../../run/plan.js";
-import { finalReadsOption, listOperations, type ListedOperation } from "../../run/listed-load.js";
+import { finalReadsOption, listOperations, type ListedOperation, type Plan } from "../../run/index.js";
 import { isConnectivity, settingsOption } from "../../simulation/index.js";
-import { simulateAndJudge, type JudgedSimulation } from "../../plan/simulate-and-judge.js";
+import { simulateAndJudge, type JudgedSimulation } from "../../plan/index.js";
 import {
   faultsIn,
   listedIn,

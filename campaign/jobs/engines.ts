@@ -1,12 +1,15 @@
 // Turns what `minos jobs` was asked into a job, and refuses what could not work on the engine.
-import { isVirtualBackend } from "../../plan/names.js";
-import { UsageError } from "../../run/exit-code.js";
+import {
+  givenKnobs,
+  isVirtualBackend,
+  needsOf,
+  parsePlanFile,
+  refuseUnknownNames,
+  type KnobValues,
+} from "../../plan/index.js";
+import { readText, UsageError } from "../../run/index.js";
 import { cellKnobs } from "../many-runs/matrix.js";
 import type { Campaign } from "../many-runs/campaign-file.js";
-import { parsePlanFile } from "../../plan/plan-file.js";
-import { givenKnobs, needsOf, refuseUnknownNames } from "../../plan/request.js";
-import type { KnobValues } from "../../plan/run-flags.js";
-import { readText } from "../../run/stored-runs/store.js";
 import { githubLimits, githubWorkflow } from "./github.js";
 import { defaultImage, durationWord, type Job } from "./job.js";
 import { kubernetesManifest } from "./kubernetes.js";

@@ -1,5 +1,5 @@
 // A workflow of GitHub Actions. Runners share no disk, so each shard uploads its store.
-import { exitCodes } from "../../run/exit-code.js";
+import { exitCodes } from "../../run/index.js";
 import { mergeMs, mergeWords, retries, titleOf, workerWords, type Job } from "./job.js";
 
 /** GitHub's limits for a matrix, and for a job on its own runners. */

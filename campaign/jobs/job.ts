@@ -1,5 +1,5 @@
 // What the text for each engine is made of.
-import { quotedForPosix } from "../../run/command-line.js";
+import { quotedForPosix } from "../../run/index.js";
 
 export interface Job {
   readonly kind: "campaign" | "hunt";

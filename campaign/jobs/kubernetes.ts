@@ -1,6 +1,6 @@
 // An Indexed Job. Its last index merges, because only the pods of one Job share an id.
 import { stringify } from "yaml";
-import { exitCodes } from "../../run/exit-code.js";
+import { exitCodes } from "../../run/index.js";
 import {
   defaultImage,
   imageUser,

@@ -1,6 +1,6 @@
 // A script that runs a replicated job of Docker Swarm. It handles three surprises of Docker 20.10,
 // which findings/swarm-jobs.sh shows: the first slot, restarts without a limit, and dead nodes.
-import { exitCodes } from "../../run/exit-code.js";
+import { exitCodes } from "../../run/index.js";
 import { imageUser, mergeWords, mounted, shellWord, titleOf, workerWords, type Job } from "./job.js";
 
 const defaultStore = "/mnt/minos";

@@ -3,16 +3,17 @@ import { resolve } from "node:path";
 import * as v from "valibot";
 import { LineCounter, parseDocument } from "yaml";
 import { fields } from "../../nemesis/index.js";
-import { parseDuration } from "../../run/duration.js";
-import { UsageError } from "../../run/exit-code.js";
-import { exportsOf } from "../../plan/load-module.js";
-import { parseKnob, type KnobName } from "../../plan/run-flags.js";
+import { parseDuration, readText, UsageError } from "../../run/index.js";
+import {
+  exportsOf,
+  parseKnob,
+  planFileOf,
+  refuseUnknownNames,
+  settingOfMutant,
+  type KnobName,
+} from "../../plan/index.js";
 import type { Cell } from "../record/header.js";
 import { matrixOf, parseSeeds } from "./matrix.js";
-import { planFileOf } from "../../plan/plan-file.js";
-import { settingOfMutant } from "../../plan/planted-bugs.js";
-import { refuseUnknownNames } from "../../plan/request.js";
-import { readText } from "../../run/stored-runs/store.js";
 
 /** A plan's fields as a plan file has them; see docs/plans.md. */
 export type PlanFields = Readonly<Record<string, unknown>>;

@@ -1,7 +1,6 @@
 // The canary of a campaign: one run for each lie that applies.
-import { workloadNamed } from "../../plan/names.js";
-import { lieNames, whyNotApplicable, type LieName } from "../../lies/lies.js";
-import type { PreparedRun } from "../../plan/prepare.js";
+import { workloadNamed, type PreparedRun } from "../../plan/index.js";
+import { lieNames, whyNotApplicable, type LieName } from "../../lies/index.js";
 import type { NotApplicable } from "../record/canary-summary.js";
 import type { Cell } from "../record/header.js";
 

@@ -1,6 +1,6 @@
 // A campaign: many runs of one request, over seeds, workloads, nemeses and settings.
-import { knobByName, type KnobValues } from "../../plan/run-flags.js";
-import { UsageError } from "../../run/exit-code.js";
+import { knobByName, type KnobValues } from "../../plan/index.js";
+import { UsageError } from "../../run/index.js";
 import type { Cell } from "../record/header.js";
 
 export interface MatrixRequest {

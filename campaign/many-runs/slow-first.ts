@@ -1,9 +1,8 @@
 // Deals a campaign's runs to its shards, the slow runs first. So the shards take about equally long,
 // and no slow run starts when all other workers are done. Every worker computes the same deal.
-import { parseDuration } from "../../run/duration.js";
+import { parseDuration } from "../../run/index.js";
 import { shardAt, type Shard } from "../record/shards.js";
-import { isVirtualBackend } from "../../plan/names.js";
-import { knobByName } from "../../plan/run-flags.js";
+import { isVirtualBackend, knobByName } from "../../plan/index.js";
 import type { Campaign } from "./campaign-file.js";
 import type { Cell } from "../record/header.js";
 

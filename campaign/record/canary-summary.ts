@@ -1,8 +1,7 @@
 // Summarises which lies a campaign caught, missed, or never injected.
 import type { CanaryRow } from "../../reports/index.js";
-import type { CanaryOutcome } from "../../lies/canary.js";
-import { lieKinds, type LieName } from "../../lies/lies.js";
-import { exitCodes, type ExitCode } from "../../run/exit-code.js";
+import { lieKinds, type CanaryOutcome, type LieName } from "../../lies/index.js";
+import { exitCodes, type ExitCode } from "../../run/index.js";
 import type { RunSummary } from "../batch/run-summary.js";
 
 /** A lie that no workload of the campaign allows. */

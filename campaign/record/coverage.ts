@@ -1,5 +1,5 @@
 // The fault coverage of a campaign, and the bound on its violation rate.
-import { violationBound, type Coverage } from "../../run/coverage.js";
+import { violationBound, type Coverage } from "../../run/index.js";
 
 export type CampaignCoverage = Readonly<ReturnType<typeof sumCoverage>>;
 

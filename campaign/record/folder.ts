@@ -9,9 +9,14 @@ import { randomBytes } from "node:crypto";
 import { existsSync, realpathSync, statSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { namesIn } from "../../cluster/index.js";
-import { UsageError } from "../../run/exit-code.js";
-import { DamagedFile, readStored } from "../../run/stored-runs/damage.js";
-import { createRunDirectory, makeStoreFolder, writeJson } from "../../run/stored-runs/store.js";
+import {
+  createRunDirectory,
+  DamagedFile,
+  makeStoreFolder,
+  readStored,
+  UsageError,
+  writeJson,
+} from "../../run/index.js";
 import { hashOf, headerSchema, type Header } from "./header.js";
 import { allShards, type Shard } from "./shards.js";
 

@@ -4,9 +4,7 @@ import { closeSync, fsyncSync, openSync, statSync, writeFileSync } from "node:fs
 import { join } from "node:path";
 import * as v from "valibot";
 import { maxBytesOf } from "../../history/index.js";
-import { exitCodes } from "../../run/exit-code.js";
-import { DamagedFile, readStoredText } from "../../run/stored-runs/damage.js";
-import { validitySchema, withKnownMeasures } from "../../run/stored-runs/run-files.js";
+import { DamagedFile, exitCodes, readStoredText, validitySchema, withKnownMeasures } from "../../run/index.js";
 import { sizeNames, type RunSummary, type Sizes } from "../batch/run-summary.js";
 import type { BatchFolder } from "./folder.js";
 import { isJob, runNumber, type Header } from "./header.js";

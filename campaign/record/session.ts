@@ -1,6 +1,6 @@
 // A session makes the runs that its record lacks. A new campaign or hunt is the case of no records.
 import { join } from "node:path";
-import { exitCodes, UsageError } from "../../run/exit-code.js";
+import { exitCodes, UsageError } from "../../run/index.js";
 import { batch, type BatchOptions, type Order } from "../batch/batch.js";
 import { isStarved } from "../batch/parallel.js";
 import { failureOf, type RunSummary } from "../batch/run-summary.js";

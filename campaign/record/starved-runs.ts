@@ -4,8 +4,7 @@
 import { readFileSync, unlinkSync } from "node:fs";
 import { join } from "node:path";
 import { namesIn } from "../../cluster/index.js";
-import { machineName } from "../../run/machine-load.js";
-import { makeStoreFolder, writeText } from "../../run/stored-runs/store.js";
+import { machineName, makeStoreFolder, writeText } from "../../run/index.js";
 import { isStarved } from "../batch/parallel.js";
 import { runsOf } from "./header.js";
 import type { BatchRecord } from "./record.js";

@@ -1,7 +1,5 @@
 // The summary of a campaign or a hunt: of one session, of a folder, or of the folders of its shards.
-import { quoted } from "../../run/command-line.js";
-import { violationBound } from "../../run/coverage.js";
-import { combineExitCodes, exitCodes, UsageError, type ExitCode } from "../../run/exit-code.js";
+import { combineExitCodes, exitCodes, quoted, UsageError, violationBound, type ExitCode } from "../../run/index.js";
 import { isStarved } from "../batch/parallel.js";
 import { wordOf, type RunSummary } from "../batch/run-summary.js";
 import { canaryExitCode, canaryResult, summariseCanary } from "./canary-summary.js";

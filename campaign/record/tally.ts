@@ -1,6 +1,6 @@
 // The state of each run of a campaign or a hunt, and their sums. A hunt may have millions of runs,
 // so it keeps only the sizes of a valid one, and the details of only some others.
-import { exitCodes, type ExitCode } from "../../run/exit-code.js";
+import { exitCodes, type ExitCode } from "../../run/index.js";
 import { isStarved } from "../batch/parallel.js";
 import { sizeNames, type RunSummary, type Sizes } from "../batch/run-summary.js";
 import { shardsOf, type Header } from "./header.js";

@@ -1,7 +1,7 @@
 // The last step of a job waits for the workers. Neither Kubernetes nor Swarm can order two jobs.
 import { existsSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
-import { formatDuration } from "../../run/duration.js";
+import { formatDuration } from "../../run/index.js";
 import { BatchFolder, headerFile } from "./folder.js";
 
 export interface Waiting {

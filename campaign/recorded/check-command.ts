@@ -1,7 +1,7 @@
 // Formats `minos check` commands that the user can copy.
 import type { IsolationLevel } from "../../checker/index.js";
 import type { ReadOptions } from "../../history/index.js";
-import { quoted } from "../../run/command-line.js";
+import { quoted } from "../../run/index.js";
 
 /** The user's options: how to read a history, and the level that its transactions must satisfy. */
 export interface Asked extends ReadOptions {

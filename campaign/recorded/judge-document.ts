@@ -1,7 +1,7 @@
 // Judges a recorded history. The file, the user or the operations decide the model. If no model
 // fits, the verdict is unknown and comes with advice.
-import { ownChecker } from "../../run/cluster-records.js";
-import { checkerOfModel } from "../../plan/checkers.js";
+import { ownChecker } from "../../run/index.js";
+import { checkerOfModel } from "../../plan/index.js";
 import {
   judge,
   modelNamed,

@@ -2,13 +2,18 @@
 import { existsSync, rmSync, statSync } from "node:fs";
 import { basename, join, relative } from "node:path";
 import { processFolder, scratchFolder } from "../../cluster/index.js";
-import { knownBadOf, storyOf, withKnownBad } from "../../plan/planted-bugs.js";
-import { UsageError } from "../../run/exit-code.js";
-import { checkedPlan, refuseCode } from "../../plan/foreign-plan.js";
+import {
+  checkedPlan,
+  isModule,
+  isPath,
+  isSimulated,
+  knownBadOf,
+  refuseCode,
+  storyOf,
+  withKnownBad,
+} from "../../plan/index.js";
+import { readJson, UsageError, writeJson, type Plan } from "../../run/index.js";
 import { readReplayFile, unpackPlan } from "../hunt/replay-file.js";
-import type { Plan } from "../../run/plan.js";
-import { isModule, isPath, isSimulated } from "../../plan/systems.js";
-import { readJson, writeJson } from "../../run/stored-runs/store.js";
 import { makeCampaign } from "./campaign-regression.js";
 import { makePerformance } from "./performance-regression.js";
 import type { MeasureName } from "./measures.js";

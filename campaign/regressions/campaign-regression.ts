@@ -1,7 +1,7 @@
 // A regression that is a short campaign on a real cluster. All runs of the current build must be
 // valid. Real runs depend on chance, so the known-bad build must fail only once.
 import { join } from "node:path";
-import { UsageError } from "../../run/exit-code.js";
+import { UsageError } from "../../run/index.js";
 import { classesOf } from "../batch/run-summary.js";
 import { runOnCluster, type CiSurroundings, type ClusterRun } from "./cluster-runs.js";
 import { knownBadIn, type CampaignRegression, type RegressionFile } from "./regressions.js";

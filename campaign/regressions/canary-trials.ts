@@ -1,10 +1,8 @@
 // The canary of `minos ci`: injects each lie in simulation, to show that the checker finds it.
-import { workloadNamed } from "../../plan/names.js";
-import { canaryOf, lying } from "../../lies/canary.js";
-import { lieKinds, lieNames, whyNotApplicable, type LieName } from "../../lies/lies.js";
-import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
+import { simulateAndJudge, workloadNamed } from "../../plan/index.js";
+import { canaryOf, lieKinds, lieNames, lying, whyNotApplicable, type LieName } from "../../lies/index.js";
 import { swarmName } from "../../simulation/index.js";
-import type { Plan } from "../../run/plan.js";
+import type { Plan } from "../../run/index.js";
 import { huntPlan, type HuntBase } from "../hunt/hunt-plan.js";
 import type { Outcome, Trial } from "./trial.js";
 

@@ -1,5 +1,5 @@
 // GitHub annotations and the job summary of `minos ci`.
-import { exitCodes } from "../../run/exit-code.js";
+import { exitCodes } from "../../run/index.js";
 import {
   againOf,
   bisectOf,

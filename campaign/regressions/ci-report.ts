@@ -1,12 +1,9 @@
 // The terminal output and exit code of `minos ci`.
 import { dirname } from "node:path";
-import { quoted } from "../../run/command-line.js";
-import { allowingCode } from "../../plan/foreign-plan.js";
+import { combineExitCodes, exitCodes, quoted, type ExitCode, type Plan } from "../../run/index.js";
+import { allowingCode, type JudgedSimulation } from "../../plan/index.js";
 import type { HistoryEvent } from "../../history/index.js";
-import { combineExitCodes, exitCodes, type ExitCode } from "../../run/exit-code.js";
 import { scenesIn, triggersIn } from "../hunt/plan-lists.js";
-import type { JudgedSimulation } from "../../plan/simulate-and-judge.js";
-import type { Plan } from "../../run/plan.js";
 import { commandOfRegression } from "./regressions.js";
 import { doubtOf, parts, reasonOf, type Outcome, type Part, type TrialResult } from "./trial.js";
 

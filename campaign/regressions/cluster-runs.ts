@@ -1,6 +1,6 @@
 // Runs a regression's plan on a real cluster, in a separate process.
-import { flagsOfKnownBad } from "../../plan/planted-bugs.js";
-import { exitCodes } from "../../run/exit-code.js";
+import { flagsOfKnownBad } from "../../plan/index.js";
+import { exitCodes } from "../../run/index.js";
 import { batch } from "../batch/batch.js";
 import { isStarved } from "../batch/parallel.js";
 import type { RunSummary } from "../batch/run-summary.js";

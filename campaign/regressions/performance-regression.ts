@@ -4,17 +4,13 @@
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { operationsOf, readHistory } from "../../history/index.js";
-import { UsageError } from "../../run/exit-code.js";
-import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
-import type { Plan } from "../../run/plan.js";
-import { withKnownBad } from "../../plan/planted-bugs.js";
-import { deterministicOf, isSimulated, systemNamed } from "../../plan/systems.js";
+import { readJson, UsageError, type Plan } from "../../run/index.js";
+import { deterministicOf, isSimulated, simulateAndJudge, systemNamed, withKnownBad } from "../../plan/index.js";
 import { outcomeOfCurrent } from "./campaign-regression.js";
 import { runOnCluster, type CiSurroundings, type ClusterRun } from "./cluster-runs.js";
 import { figureOf, measures, type MeasuredRun, type MeasureName } from "./measures.js";
 import { knownBadIn, processorMsSince, type PerformanceRegression, type RegressionFile } from "./regressions.js";
 import { reasonOf, type Outcome } from "./trial.js";
-import { readJson } from "../../run/stored-runs/store.js";
 
 /** `inside`: within the noise band. `slower`: at least twice the band above the baseline. */
 export type Change = "inside" | "between" | "slower";

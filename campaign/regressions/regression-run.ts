@@ -1,7 +1,6 @@
 // The trials of `minos ci`, in order: regressions, canary, fixed seeds, and the commit's seeds.
 import { join } from "node:path";
-import { subjectOf } from "../../plan/planted-bugs.js";
-import { systemNamed } from "../../plan/systems.js";
+import { subjectOf, systemNamed } from "../../plan/index.js";
 import { usualLoad, type HuntBase } from "../hunt/hunt-plan.js";
 import { canaryTrials } from "./canary-trials.js";
 import { performCampaignRegression } from "./campaign-regression.js";

@@ -3,11 +3,9 @@
 import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import * as v from "valibot";
-import { quoted } from "../../run/command-line.js";
-import { unknownWord, UsageError } from "../../run/exit-code.js";
+import { quoted, readJson, unknownWord, UsageError, writeJson } from "../../run/index.js";
 import { readReplayFile, type ReplayFile } from "../hunt/replay-file.js";
-import { readJson, writeJson } from "../../run/stored-runs/store.js";
-import { isPath } from "../../plan/systems.js";
+import { isPath } from "../../plan/index.js";
 import { measureNames } from "./measures.js";
 
 const text = v.pipe(v.string(), v.nonEmpty());

@@ -1,9 +1,8 @@
 // Renews a regression that no longer detects its bug, by hunting the known-bad build again.
-import { UsageError } from "../../run/exit-code.js";
+import { UsageError } from "../../run/index.js";
 import { loadOf, usualLoad } from "../hunt/hunt-plan.js";
 import { shrink } from "../hunt/shrink.js";
-import { withKnownBad, type BuildChoice } from "../../plan/planted-bugs.js";
-import { deterministicOf, systemNamed } from "../../plan/systems.js";
+import { deterministicOf, systemNamed, withKnownBad, type BuildChoice } from "../../plan/index.js";
 import { knownBadIn, writeRegression, type RegressionFile, type ScheduleRegression } from "./regressions.js";
 import { makeSchedule, performSchedule } from "./schedule-regression.js";
 import { findViolation, mostSeeds, shrinkMs } from "./seed-trials.js";

@@ -5,15 +5,11 @@ import { messageOf } from "../../history/index.js";
 import type { TraceEvent } from "../../cluster/index.js";
 import type { UnknownReason, Verdict } from "../../checker/index.js";
 import { Trace } from "../../simulation/index.js";
-import { UsageError } from "../../run/exit-code.js";
-import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
+import { finalReadsOption, listOption, UsageError, type Plan } from "../../run/index.js";
+import { deterministicOf, isPath, simulateAndJudge, systemNamed, withKnownBad } from "../../plan/index.js";
 import { classesOf } from "../batch/run-summary.js";
 import { scenesIn, triggersIn, withWorkload } from "../hunt/plan-lists.js";
 import { replayOf } from "../hunt/replay-file.js";
-import type { Plan } from "../../run/plan.js";
-import { finalReadsOption, listOption } from "../../run/listed-load.js";
-import { withKnownBad } from "../../plan/planted-bugs.js";
-import { deterministicOf, isPath, systemNamed } from "../../plan/systems.js";
 import { knownBadIn, processorMsSince, type MadeRegression, type ScheduleRegression } from "./regressions.js";
 import type { Outcome } from "./trial.js";
 

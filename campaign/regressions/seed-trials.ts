@@ -1,7 +1,7 @@
 // Simulated runs of `minos ci`: fixed seeds, and new but repeatable seeds for each commit.
 import { createHash } from "node:crypto";
 import { availableParallelism } from "node:os";
-import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
+import { simulateAndJudge } from "../../plan/index.js";
 import { batch } from "../batch/batch.js";
 import { classesOf, type RunSummary } from "../batch/run-summary.js";
 import { huntPlan, type HuntBase } from "../hunt/hunt-plan.js";

@@ -1,7 +1,7 @@
 // Runs the trials of `minos ci` within a budget. A trial is a regression, a lie or a seed batch.
 import { messageOf } from "../../history/index.js";
 import type { Violation } from "../../checker/index.js";
-import type { JudgedSimulation } from "../../plan/simulate-and-judge.js";
+import type { JudgedSimulation } from "../../plan/index.js";
 
 export const parts = ["regressions", "canary", "fixed seeds", "seeds of this commit"] as const;
 export type Part = (typeof parts)[number];

@@ -1,16 +1,9 @@
 // minos bisect: finds the commit that introduced a failure, even an intermittent one.
 import { resolve } from "node:path";
 import type { Command } from "commander";
-import {
-  bisect,
-  exitCodes,
-  knownBadOf,
-  lookAtCommits,
-  readFailure,
-  refuseCode,
-  Repository,
-  type ExitCode,
-} from "../../campaign/index.js";
+import { bisect, lookAtCommits, readFailure, Repository } from "../../campaign/index.js";
+import { exitCodes, type ExitCode } from "../../run/index.js";
+import { knownBadOf, refuseCode } from "../../plan/index.js";
 import { bisectDocument, bisectLines, bisectProgressLine, entryLine } from "../bisect-text.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";

@@ -1,13 +1,8 @@
 // minos check-system: tests a description on the running system, and reports its flaws.
 import type { Command } from "commander";
-import {
-  exitCodeOf,
-  prepareRun,
-  systemOfRequest,
-  trialOf,
-  tryDescription,
-  type Finding,
-} from "../../campaign/index.js";
+import { trialOf, tryDescription, type Finding } from "../../campaign/index.js";
+import { exitCodeOf } from "../../run/index.js";
+import { prepareRun, systemOfRequest } from "../../plan/index.js";
 import type { Session } from "../cli.js";
 import { requestFrom, settingsFrom, type RunWords } from "../knob-options.js";
 import { performRun } from "../perform-run.js";

@@ -6,16 +6,14 @@ import {
   addRegression,
   chosenRegressions,
   commandOfRegression,
-  exitCodes,
   measureNames,
   readRegressions,
   renewRegression,
-  UsageError,
   whyRenew,
   type AddInput,
-  type ExitCode,
   type RegressionFile,
 } from "../../campaign/index.js";
+import { exitCodes, UsageError, type ExitCode } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
 import { allowCodeOption, durationOption } from "../options.js";

@@ -14,27 +14,29 @@ import {
   commitHere,
   doubtOfCi,
   exitCodeOfCi,
-  exitCodes,
   jobSummaryOf,
   junitOf,
-  makeStoreFolder,
-  packageInfo,
   performTrials,
   readRegressions,
   replayOf,
   sarifOf,
-  silentObserver,
-  systemNamed,
   trialsOf,
-  UsageError,
   usualRegressions,
   whyOf,
-  writeJson,
   type CiResult,
-  type ExitCode,
   type Part,
   type TrialResult,
 } from "../../campaign/index.js";
+import {
+  exitCodes,
+  makeStoreFolder,
+  packageInfo,
+  silentObserver,
+  UsageError,
+  writeJson,
+  type ExitCode,
+} from "../../run/index.js";
+import { systemNamed } from "../../plan/index.js";
 import type { Session } from "../cli.js";
 import { registerRegressionCommands } from "./ci-regressions.js";
 import { interruptible } from "../interrupt.js";

@@ -1,14 +1,7 @@
 // minos clean: removes what runs with dead owners left behind, or with --older, old stored runs.
 import type { Command } from "commander";
-import {
-  exitCodes,
-  oldRuns,
-  parseDuration,
-  removeDeadLinks,
-  removeRun,
-  UsageError,
-  type ExitCode,
-} from "../../campaign/index.js";
+import { oldRuns, removeDeadLinks, removeRun } from "../../campaign/index.js";
+import { exitCodes, parseDuration, UsageError, type ExitCode } from "../../run/index.js";
 import { privateFolders, type CleanReport } from "../../cluster/index.js";
 import { cleanLocal, removeDeadDrafts } from "../../local/index.js";
 import type { Session } from "../cli.js";

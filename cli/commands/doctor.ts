@@ -1,15 +1,9 @@
 // minos doctor: reports what works on this machine, and what is refused and why. It also tests the
 // checker on a correct history and on one with a planted lie.
 import type { Command } from "commander";
-import {
-  backendNamed,
-  exitCodes,
-  formatDuration,
-  historyText,
-  huntPlan,
-  simulateAndJudge,
-  systemNamed,
-} from "../../campaign/index.js";
+import { huntPlan } from "../../campaign/index.js";
+import { backendNamed, historyText, simulateAndJudge, systemNamed } from "../../plan/index.js";
+import { exitCodes, formatDuration } from "../../run/index.js";
 import { judge, linearizable } from "../../checker/index.js";
 import {
   capabilitiesOf,

@@ -8,28 +8,20 @@ import {
   classesOf,
   demandSameBuild,
   folderToResume,
-  givenKnobs,
   huntBaseOf,
   huntPlan,
   huntRunner,
-  knownBadOf,
-  makeStoreFolder,
-  parseDuration,
   parseShard,
   replayOf,
   rerunOfReplay,
   shrink,
-  simulateAndJudge,
-  UsageError,
   wordsOfLoad,
-  writeJson,
-  type ExitCode,
-  type JudgedSimulation,
   type HuntBase,
   type HuntWork,
-  type Plan,
   type Summary,
 } from "../../campaign/index.js";
+import { givenKnobs, knownBadOf, simulateAndJudge, type JudgedSimulation } from "../../plan/index.js";
+import { makeStoreFolder, parseDuration, UsageError, writeJson, type ExitCode, type Plan } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { knobsFrom, withEarlier } from "../knob-options.js";
 import { durationOption, jobOption, largestSeed, numberOption, threadsOption } from "../options.js";

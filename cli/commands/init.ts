@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import type { Command } from "commander";
-import { isInstalledFor, makeFolder, packageInfo, quoted, UsageError } from "../../campaign/index.js";
+import { isInstalledFor, makeFolder, packageInfo, quoted, UsageError } from "../../run/index.js";
 import type { Session } from "../cli.js";
 
 export function registerInit(program: Command, session: Session): void {

@@ -1,14 +1,7 @@
 // minos jobs: prints what Kubernetes, Docker Swarm or GitHub Actions needs to run a campaign or a hunt.
 import { Argument, type Command } from "commander";
-import {
-  engineNames,
-  jobOf,
-  readCampaign,
-  textFor,
-  UsageError,
-  type EngineName,
-  type JobRequest,
-} from "../../campaign/index.js";
+import { engineNames, jobOf, readCampaign, textFor, type EngineName, type JobRequest } from "../../campaign/index.js";
+import { UsageError } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { knobsFrom } from "../knob-options.js";
 import { durationOption, largestSeed, numberOption } from "../options.js";

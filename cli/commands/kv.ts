@@ -1,7 +1,7 @@
 // minos kv get|put|cas|members: one operation against a running cluster.
 import { join } from "node:path";
 import type { Command } from "commander";
-import { exitCodes, UsageError, type ExitCode, type RunAddresses } from "../../campaign/index.js";
+import { exitCodes, UsageError, type ExitCode, type RunAddresses } from "../../run/index.js";
 import type { Address } from "../../cluster/index.js";
 import { maxBytesOf, readBounded, type JsonValue } from "../../history/index.js";
 import { describeKvReply, runKv, shippedBuild, type KvCommand } from "../../system/index.js";

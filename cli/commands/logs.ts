@@ -7,14 +7,14 @@ import {
   operationTime,
   parseDuration,
   readStoredPlan,
-  storedNodes,
   readStoredVerdict,
   runWithHistoryAt,
+  storedNodes,
   UsageError,
   type LogEntry,
   type LogQuery,
   type RunDirectory,
-} from "../../campaign/index.js";
+} from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { logText } from "../log-text.js";
 import { durationOption } from "../options.js";

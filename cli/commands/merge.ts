@@ -6,15 +6,13 @@ import {
   BatchFolder,
   BatchRecord,
   estimatedRunMs,
-  formatDuration,
   headerFile,
   isJob,
   starvedOnce,
   summaryOfFolders,
-  UsageError,
   waitForJob,
-  type ExitCode,
 } from "../../campaign/index.js";
+import { formatDuration, UsageError, type ExitCode } from "../../run/index.js";
 import { messageOf } from "../../history/index.js";
 import { printSummary } from "../batch-text.js";
 import type { Session } from "../cli.js";

@@ -1,16 +1,7 @@
 // minos replay FILE --on local|docker: counts how often a real cluster reproduces a simulated run.
-import {
-  deterministicOf,
-  exitCodes,
-  faultsCarriedOut,
-  realPlan,
-  reproductionOf,
-  simulateAndJudge,
-  storedTest,
-  type ExitCode,
-  type ReplayFile,
-  rerunOfReplay,
-} from "../../campaign/index.js";
+import { faultsCarriedOut, realPlan, reproductionOf, type ReplayFile, rerunOfReplay } from "../../campaign/index.js";
+import { deterministicOf, simulateAndJudge, storedTest } from "../../plan/index.js";
+import { exitCodes, type ExitCode } from "../../run/index.js";
 import type { Verdict } from "../../checker/index.js";
 import type { System } from "../../cluster/index.js";
 import { performRun } from "../perform-run.js";

@@ -1,16 +1,9 @@
 // minos replay: simulates a replay file, stores the run, and checks that the history is identical.
 import { resolve } from "node:path";
 import { Option, type Command } from "commander";
-import {
-  exitCodeOf,
-  exitCodes,
-  readReplayFile,
-  refuseCode,
-  sha256Of,
-  systemNamed,
-  unpackPlan,
-  UsageError,
-} from "../../campaign/index.js";
+import { readReplayFile, unpackPlan } from "../../campaign/index.js";
+import { exitCodeOf, exitCodes, sha256Of, UsageError } from "../../run/index.js";
+import { refuseCode, systemNamed } from "../../plan/index.js";
 import type { Session } from "../cli.js";
 import { knobsFrom, withEarlier } from "../knob-options.js";
 import { allowCodeOption, numberOption } from "../options.js";

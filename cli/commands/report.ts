@@ -2,16 +2,15 @@
 import { existsSync, statSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
 import type { Command } from "commander";
+import { documentReport, rebuildReport } from "../../campaign/index.js";
 import {
-  documentReport,
   makeFolder,
-  rebuildReport,
   runDirectoryAt,
   UsageError,
   writeText,
   type ExitCode,
   type RunDirectory,
-} from "../../campaign/index.js";
+} from "../../run/index.js";
 import { processFolder } from "../../cluster/index.js";
 import { holdsCobraLogs } from "../../history/index.js";
 import { drawPicture, findChromium, writePng, writeReport, type ReportInput } from "../../reports/index.js";

@@ -1,6 +1,7 @@
 // minos run: one run, live progress, the verdict, the report's path.
 import type { Command } from "commander";
-import { extensions, prepareRun, type CommandHost } from "../../campaign/index.js";
+import { extensions, prepareRun } from "../../plan/index.js";
+import type { CommandHost } from "../../run/index.js";
 import type { Register, Session } from "../cli.js";
 import { addFreezeOptions, freezeForMs, type FreezeWords } from "../freeze-options.js";
 import { addRunOptions, knobsFrom, requestFrom, settingsFrom, type RunWords } from "../knob-options.js";

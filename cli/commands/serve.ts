@@ -2,7 +2,8 @@
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import type { Command } from "commander";
-import { serveStore, UsageError } from "../../campaign/index.js";
+import { serveStore } from "../../campaign/index.js";
+import { UsageError } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { numberOption, refuseFileAsStore } from "../options.js";
 import { interruptible } from "../interrupt.js";

@@ -1,6 +1,6 @@
 // minos systems: the real systems that Minos can test, and what this machine has of them.
 import type { Command } from "commander";
-import { entryNamed, installClient, installDebian, installVersion } from "../../campaign/index.js";
+import { entryNamed, installClient, installDebian, installVersion } from "../../plan/index.js";
 import { catalogue, installedReleases, type CatalogueEntry } from "../../system/index.js";
 import type { Session } from "../cli.js";
 import { folded, labelled } from "../labelled.js";

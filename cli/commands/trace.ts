@@ -1,6 +1,6 @@
 // minos trace: prints the messages, requests, writes, state changes and faults of a simulated run.
 import type { Command } from "commander";
-import { runWithHistoryAt } from "../../campaign/index.js";
+import { runWithHistoryAt } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { addTraceOptions, printTrace, type TraceWords } from "../trace-options.js";
 

@@ -2,7 +2,8 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Command } from "commander";
-import { exitCodes, quoted, StoreIndex, triage, UsageError, type TriageGroup } from "../../campaign/index.js";
+import { StoreIndex, triage, type TriageGroup } from "../../campaign/index.js";
+import { exitCodes, quoted, UsageError } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { refuseFileAsStore } from "../options.js";
 import type { Terminal } from "../terminal.js";

@@ -1,7 +1,7 @@
 // Establishes a system's table of errors. Each test provokes one error on the real system, heals
 // the cluster, and looks whether the writes with this error took effect.
 import { expect, test } from "vitest";
-import { systemNamed } from "../../campaign/index.js";
+import { systemNamed } from "../../plan/index.js";
 import { invokeClient, type Client, type ClientReply, type ClientRequest, type NodeName } from "../../cluster/index.js";
 import { BenchCluster } from "../../cluster/testing/bench-cluster.js";
 import { until } from "../../cluster/testing/until.js";

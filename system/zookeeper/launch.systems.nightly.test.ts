@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { systemNamed } from "../../campaign/index.js";
+import { systemNamed } from "../../plan/index.js";
 import { allTcpSockets, nodeName, socketInodes } from "../../cluster/index.js";
 import { BenchCluster } from "../../cluster/testing/bench-cluster.js";
 import { createLocalCluster } from "../../local/index.js";

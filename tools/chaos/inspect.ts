@@ -2,7 +2,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import { PassThrough } from "node:stream";
-import { exitCodes, serveStore } from "../../campaign/index.js";
+import { serveStore } from "../../campaign/index.js";
+import { exitCodes } from "../../run/index.js";
 import type { Verdict } from "../../checker/index.js";
 import { commands } from "../../cli/all-commands.js";
 import { runCli, wantsJson } from "../../cli/cli.js";

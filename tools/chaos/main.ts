@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { Command } from "commander";
-import { exitCodes, UsageError } from "../../campaign/index.js";
+import { exitCodes, UsageError } from "../../run/index.js";
 import { numberOption } from "../../cli/options.js";
 import { messageOf } from "../../history/index.js";
 import { drawCase } from "./cases.js";

@@ -1,7 +1,7 @@
 // Performs one case: starts its subject, interrupts it, and inspects what remains.
 import { cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
-import { exitCodes } from "../../campaign/index.js";
+import { exitCodes } from "../../run/index.js";
 import { createRandom } from "../../history/index.js";
 import { isSignal, phases, planOf, type Case } from "./cases.js";
 import type { Engine } from "./engine.js";

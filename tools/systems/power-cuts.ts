@@ -9,7 +9,7 @@ import { setTimeout as elapse } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { asRegisters, withBug } from "../../system/index.js";
-import { systemNamed } from "../../campaign/index.js";
+import { systemNamed } from "../../plan/index.js";
 import {
   capabilitiesOf,
   nodeNames,

@@ -4,7 +4,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { parseKnob } from "../../../campaign/index.js";
+import { parseKnob } from "../../../plan/index.js";
 import { UsageError } from "../../../cluster/index.js";
 import { applyPatch } from "../patch.js";
 import { mutants } from "./index.js";

@@ -1,7 +1,8 @@
 // Shows that a hunt finds the bugs that need settings, load, clocks or a large group. Each has the
 // settings that it needs, and a seed that shows it.
 import { expect, test } from "vitest";
-import { deterministicOf, huntPlan, replayOf, simulateAndJudge, systemNamed } from "../../../campaign/index.js";
+import { huntPlan, replayOf } from "../../../campaign/index.js";
+import { deterministicOf, simulateAndJudge, systemNamed } from "../../../plan/index.js";
 import { isNightly } from "../../../test/testing/cases.js";
 import { mutantNamed } from "./testing/build-all.js";
 import { withBug } from "../../index.js";

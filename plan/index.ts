@@ -1,0 +1,32 @@
+// Turns flags and files into tests. Only this folder knows the names of systems, workloads and backends.
+export { checkerOfModel, extensions } from "./checkers.js";
+export { allowingCode, checkedPlan, parseContent, refuseCode } from "./foreign-plan.js";
+export { exportsOf } from "./load-module.js";
+export {
+  backendNamed,
+  backendNames,
+  isVirtualBackend,
+  leftoverNotes,
+  workloadNamed,
+  workloadsOf,
+  type ClusterSettings,
+} from "./names.js";
+export { nemesisNamed } from "./nemeses.js";
+export { parsePlanFile, planFileOf, readPlanFields, readPlanFile } from "./plan-file.js";
+export {
+  flagsOfKnownBad,
+  knownBadOf,
+  patchFileOf,
+  settingOfMutant,
+  storyOf,
+  subjectOf,
+  withKnownBad,
+  type BuildChoice,
+} from "./planted-bugs.js";
+export { prepareRun, storedTest, systemOfRequest, type PreparedRun } from "./prepare.js";
+export { installClient, installDebian, installVersion } from "./real-systems.js";
+export { givenKnobs, needsOf, refuseUnknownNames, type PlanRequest } from "./request.js";
+export { rerunLine } from "./rerun.js";
+export { knobByName, knobs, parseKnob, type Knob, type KnobName, type KnobValues } from "./run-flags.js";
+export { historyText, judgeSimulated, simulateAndJudge, type JudgedSimulation } from "./simulate-and-judge.js";
+export { deterministicOf, entryNamed, isModule, isPath, isSimulated, systemNamed } from "./systems.js";

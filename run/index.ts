@@ -1,0 +1,71 @@
+// One run: a test becomes a plan, an execution, a folder and a verdict. Nothing here looks up a name.
+export { historyHeader, ownChecker } from "./cluster-records.js";
+export { asTyped, isInstalledFor, minosCommand, quoted, quotedForPosix } from "./command-line.js";
+export { violationBound, type Coverage } from "./coverage.js";
+export { durationPattern, formatDuration, parseDuration } from "./duration.js";
+export { describeEnvironment, type Environment, type Origin, type Provenance } from "./environment.js";
+export {
+  combineExitCodes,
+  either,
+  exitCodeOf,
+  exitCodes,
+  unknownWord,
+  UsageError,
+  type ExitCode,
+} from "./exit-code.js";
+export type { CommandHost, Extension, ProgramKnobs, SystemWithParts } from "./extension.js";
+export { frozenNote } from "./frozen-note.js";
+export { readStoredHistory, readTrace, reportInputOf } from "./judge-run.js";
+export { finalReadsOption, listOperations, listOption, parseOperations, type ListedOperation } from "./listed-load.js";
+export { machineName, type MachineLoad } from "./machine-load.js";
+export {
+  actAs,
+  catchAll,
+  keepModuleErrors,
+  ModuleError,
+  moduleErrorOf,
+  onModuleError,
+  reportModuleError,
+  systemOf,
+  wasThrownBy,
+  workloadOf,
+} from "./module-errors.js";
+export { packageInfo } from "./package-root.js";
+export { floorNames, noFloors, type Floors, type Plan } from "./plan.js";
+export { demandFunctions, isolationOf, nodeCountOf, prepare, scheduleLimits, withKindsLoaded } from "./prepare.js";
+export { progressLine, silentObserver, type RunObserver } from "./progress.js";
+export type { RunAddresses } from "./real/runtime.js";
+export { run, runIdOf, type Run, type RunOptions } from "./run.js";
+export { simulate, type SimulatedRun } from "./simulated/simulate.js";
+export { codeOfDamage, DamagedFile, orDamage, readStored, readStoredText } from "./stored-runs/damage.js";
+export { mergedLogs, operationTime, type LogEntry, type LogQuery } from "./stored-runs/node-logs.js";
+export {
+  planSchema,
+  readRunFiles,
+  readStoredPlan,
+  readStoredVerdict,
+  sha256Of,
+  storeVerdict,
+  validitySchema,
+  withKnownMeasures,
+  type RunFiles,
+} from "./stored-runs/run-files.js";
+export {
+  createRunDirectory,
+  jsonLines,
+  makeFolder,
+  makeStoreFolder,
+  readJson,
+  readJsonLines,
+  readText,
+  runDirectoryAt,
+  runWithHistoryAt,
+  storedNodes,
+  timeOfStamp,
+  writeJson,
+  writeText,
+  type RunDirectory,
+} from "./stored-runs/store.js";
+export { ranges, type Load, type PreparedTest, type Test } from "./test.js";
+export { demandAgreement, replicasUnseen, verdictOf } from "./verdict.js";
+export { watchPrefix } from "./watch-prefix.js";
