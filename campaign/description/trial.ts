@@ -15,7 +15,7 @@ export function trialOf(name: string, system: System, flags: KnobValues): PlanRe
   const leader = system.electsLeaders === true ? { by: "leader", group: 0 } : { by: "name", nodes: ["n1"] };
   const nodes = system.refuses(3, 3) === null ? 3 : (system.defaults?.nodes ?? 3);
   // Two followers may never talk to each other, but n1 talks to someone in its group.
-  const others = nodeNames(Number(flags.replication ?? flags.nodes ?? nodes)).slice(1);
+  const others = nodeNames(flags.replication ?? flags.nodes ?? nodes).slice(1);
   const links = others.flatMap((other) => [`n1>${other}`, `${other}>n1`]);
   const faults = [
     { kind: "kill", target: leader },
@@ -24,7 +24,7 @@ export function trialOf(name: string, system: System, flags: KnobValues): PlanRe
     ...(links.length === 0 ? [] : [{ kind: "partition", shape: "custom", mode: "drop", links }]),
   ].map((fault, index) => ({ ...fault, at_ms: calmMs + index * (for_ms + gapMs), for_ms }));
   const workload = system.defaults?.workload ?? workloadFor(system);
-  const hasTransactions = isTransactionModel(String(flags.workload ?? workload));
+  const hasTransactions = isTransactionModel(flags.workload ?? workload);
   return {
     flags: { system: name, ...flags },
     file: {

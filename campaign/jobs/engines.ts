@@ -57,7 +57,7 @@ export function jobOf(request: JobRequest): Job {
   const cpus = request.cpus ?? (isSimulated ? 1 : 2);
   const deadlineMs =
     request.deadlineMs ?? (isHunt ? null : work.campaign.timeMs) ?? (engine === "github" ? 4 : 8) * hourMs;
-  const loadsMs = kinds.map((kind) => (isVirtualBackend(kind.on) ? 0 : Number(kind.time_limit_ms ?? 0)));
+  const loadsMs = kinds.map((kind) => (isVirtualBackend(kind.on) ? 0 : (kind.time_limit_ms ?? 0)));
   const endMs = Math.ceil((deadlineMs + Math.max(...loadsMs) + lastRunMs) / 60_000) * 60_000;
   if (engine === "github" && endMs > githubLimits.jobMs)
     throw new UsageError("GitHub ends a job after 6 hours", "choose an earlier --deadline, and more --shards");
