@@ -6,7 +6,7 @@ import { loadavg } from "node:os";
 import { join } from "node:path";
 import { scratchFolder } from "../cluster/index.js";
 import { buildMinosImage } from "../docker/index.js";
-import { packageRoot } from "../system/index.js";
+import { packageInfo } from "../cluster/index.js";
 import { machine, writePart } from "./results.js";
 
 const runs = 3;
@@ -27,10 +27,10 @@ function secondsOf(program: string, words: readonly string[]): number {
 const confined = ["--rm", "--cpus=2", "--memory=4g", "--cap-drop=ALL", `-v=${store}:/store`, `-v=${file}:/c.yaml:ro`];
 const inContainer = (words: string): number => secondsOf("docker", ["run", ...confined, image, ...words.split(" ")]);
 
-await buildMinosImage(packageRoot(), image);
+await buildMinosImage(packageInfo().root, image);
 try {
   const loadBefore = loadavg()[0] ?? 0;
-  const main = join(packageRoot(), "dist/cli/main.js");
+  const main = join(packageInfo().root, "dist/cli/main.js");
   const host = secondsOf(process.execPath, [main, "campaign", file, "--parallel=1", `--store=${folder}/alone`]);
   let workers = 0;
   for (let shard = 1; shard <= runs; shard++)

@@ -1,11 +1,11 @@
 // bench/RESULTS.md has a part for each benchmark, between two markers, which `--write` replaces.
 import { readFile, writeFile } from "node:fs/promises";
 import { cpus, release } from "node:os";
-import { packageRoot } from "../system/index.js";
+import { packageInfo } from "../cluster/index.js";
 
 /** Replaces the part of this name, or adds it at the end. */
 export async function writePart(name: string, text: string): Promise<void> {
-  const path = `${packageRoot()}/bench/RESULTS.md`;
+  const path = `${packageInfo().root}/bench/RESULTS.md`;
   const [open, close] = [`<!-- bench:${name} -->`, `<!-- /bench:${name} -->`];
   const present = await readFile(path, "utf8").catch(() => "# Results\n");
   const part = `${open}\n${text.trimEnd()}\n${close}`;

@@ -5,7 +5,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { loadavg } from "node:os";
 import { join } from "node:path";
 import { scratchFolder } from "../cluster/index.js";
-import { packageRoot } from "../system/index.js";
+import { packageInfo } from "../cluster/index.js";
 import { machine, writePart } from "./results.js";
 
 /** From its first echo on, a node keeps `window` requests to `peer` open. Its peer answers each. */
@@ -35,7 +35,13 @@ writeFileSync(join(folder, "node.js"), node);
 
 /** Messages a second, from the start of the load to their count. Throws unless the run is valid. */
 function rateOf(words: string): number {
-  const command = [process.execPath, join(packageRoot(), "dist/cli/main.js"), "maelstrom", "echo", "--program=node.js"];
+  const command = [
+    process.execPath,
+    join(packageInfo().root, "dist/cli/main.js"),
+    "maelstrom",
+    "echo",
+    "--program=node.js",
+  ];
   const all = ["--cpu-list", "0", ...command, "--time-limit=10", "--json", ...words.split(" ")];
   const out = execFileSync("taskset", all, { cwd: folder, encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] });
   const { history } = JSON.parse(out) as { readonly history: string };

@@ -6,14 +6,14 @@ import { parseArgs } from "node:util";
 import { build } from "esbuild";
 import type { HuntBase } from "../campaign/index.js";
 import type { Plan } from "../run/index.js";
-import { packageRoot } from "../system/index.js";
+import { packageInfo } from "../cluster/index.js";
 import { machine, writePart } from "./results.js";
 
 // Measure the built code that users run, not the loader's version of the sources.
-const built = `${packageRoot()}/dist/chunks/bench-simulation.js`;
+const built = `${packageInfo().root}/dist/chunks/bench-simulation.js`;
 const parts = `export * from "./campaign/index.js"; export * from "./plan/index.js"; export * from "./run/index.js";`;
 await build({
-  stdin: { contents: parts, resolveDir: packageRoot() },
+  stdin: { contents: parts, resolveDir: packageInfo().root },
   outfile: built,
   bundle: true,
   packages: "external",
@@ -135,7 +135,7 @@ for (const load of loads) {
 /** Counts the runs of a 30 s hunt. Pinning also keeps the garbage collector on these cores. */
 function runsOfHunt(threads: number, processors: readonly number[]): number {
   const words = `hunt --seed 1 --search-time 30s --keep-going --threads ${threads} --json`.split(" ");
-  const program = [process.execPath, `${packageRoot()}/dist/cli/main.js`, ...words];
+  const program = [process.execPath, `${packageInfo().root}/dist/cli/main.js`, ...words];
   const text = execFileSync("taskset", ["-c", processors.join(","), ...program], {
     stdio: ["ignore", "pipe", "ignore"],
   });

@@ -27,6 +27,7 @@ import {
   countsOf,
   notJudged,
   reasonWith,
+  resultOf,
   verdictVersion,
   type CheckerResult,
   type Result,
@@ -41,6 +42,8 @@ export interface JudgeInput extends Observed {
   readonly checker: Checker;
   /** The checkers of the system and of the cluster. */
   readonly others?: readonly (Checker | undefined)[];
+  /** The violation that `checkPrefix` of one of them saw while the run went on. */
+  readonly seenLive?: Violation | null;
 }
 
 /**
@@ -48,7 +51,7 @@ export interface JudgeInput extends Observed {
  * A checker that throws makes the verdict unknown. Only CertificateMismatch propagates, because
  * then no verdict is reliable.
  */
-export function judge({ checker, others = [], ...given }: JudgeInput): Verdict {
+export function judge({ checker, others = [], seenLive = null, ...given }: JudgeInput): Verdict {
   const input = withoutRefused(given);
   const { events, mode } = input;
   let operations: readonly Operation[];
@@ -68,7 +71,7 @@ export function judge({ checker, others = [], ...given }: JudgeInput): Verdict {
     ...others.filter((one) => one !== undefined),
     { name: "stats", check: () => checkStats(operations, events) },
   );
-  const found = resultsOf(whole, run);
+  const found = withoutContradiction(resultsOf(whole, run), seenLive);
   // For a run that ended early, report the cause and not each floor that it missed.
   const early = input.endedByViolation === true || troubleOf(input).length > 0;
   let strength: readonly Measure[] = [];
@@ -117,6 +120,13 @@ export const unseenInHistories: readonly string[] = [
   "A recorded history shows only what its clients saw. Which faults there were, and whether the system was disturbed at all, is unknown.",
   "Nothing is said about keys, nodes and times that the history does not contain.",
 ];
+
+/** A checker that convicts a prefix and not the whole history is wrong in one of them. */
+function withoutContradiction(found: readonly CheckerResult[], seen: Violation | null): readonly CheckerResult[] {
+  if (seen === null || found.some(({ checker, valid }) => checker === seen.checker && valid !== true)) return found;
+  const sentence = `the ${seen.checker} checker saw a violation during the run, but none in the whole history: ${seen.sentence}`;
+  return [...found, resultOf("prefix", [], undefined, [{ code: "checker-threw", sentence }])];
+}
 
 /** The verdict lists all measures in one place. */
 function withoutMeasures(result: CheckerResult): CheckerResult {

@@ -1,10 +1,10 @@
 // The contract of a cluster: where a system runs and what can be done to it there.
 import type { Checker } from "../checker/index.js";
-import type { JsonValue } from "../history/index.js";
 import type { Executor, ExecutorRun } from "../nemesis/index.js";
 import type { CapabilityName } from "./capabilities.js";
 import type { Address, NodeName } from "./names.js";
 import type * as parts from "./parts.js";
+import type { Plan } from "./plan.js";
 import type { Runtime } from "./runtime.js";
 import type { NodeStatus, System } from "./system.js";
 
@@ -144,13 +144,8 @@ export interface ClusterOptions {
   readonly directory: string;
   /** What the run's faults need. A cluster sets up libraries, disks and sidecars only for these. */
   readonly prepare?: readonly CapabilityName[];
-  /** The fields of the run's plan from which a simulation draws its world. */
-  readonly plan?: {
-    readonly seed: number;
-    readonly settings?: string;
-    readonly time_limit_ms: number;
-    readonly nemesis: { readonly options: Readonly<Record<string, JsonValue>> };
-  };
+  /** The run's plan, from which a simulation draws its world. */
+  readonly plan?: Plan;
 }
 
 /** The signal of `boot` was aborted. Neither the system nor the machine has failed. */

@@ -25,7 +25,9 @@ export * from "./loop-disk.js";
 export * from "./memory-files.js";
 export * from "./membership.js";
 export * from "./names.js";
+export * from "./package-root.js";
 export * from "./parts.js";
+export type * from "./plan.js";
 export * from "./private-folder.js";
 export * from "./os/index.js";
 export * from "./programs.js";
@@ -44,6 +46,5 @@ export {
   writeWhole,
   type JsonValue,
   type MicroOperation,
-  type Outcome,
 } from "../history/index.js";
 export * from "./usage-error.js";

@@ -7,4 +7,3 @@ export { createLocalCluster } from "./cluster.js";
 export { withDescendants } from "./marks.js";
 export { leasePorts } from "./ports.js";
 export { RunRegistration } from "./registry.js";
-export type { LocalClusterOptions } from "./options.js";

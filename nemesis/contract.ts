@@ -1,6 +1,6 @@
 // The interface of an executor, which carries a schedule out: its options, limits, events and final report.
-import type { Cluster, GroupLayout, NodeName, SystemTiming } from "../cluster/index.js";
-import type { FaultEvent, HistoryEvent, JsonValue, Random } from "../history/index.js";
+import type { Cluster, GroupLayout, NodeName, Plan, SystemTiming } from "../cluster/index.js";
+import type { FaultEvent, HistoryEvent, Random } from "../history/index.js";
 import type { ClientControl } from "./client-control.js";
 import type { Fault, FaultKinds } from "./faults/index.js";
 
@@ -81,11 +81,7 @@ export interface ExecutorOptions {
 
 /** What a run gives to a cluster that brings its own executor. */
 export interface ExecutorRun extends ExecutorOptions {
-  readonly plan: {
-    readonly nemesis: { readonly name: string; readonly options: Readonly<Record<string, JsonValue>> };
-    readonly time_limit_ms: number;
-    readonly recovery_bound_ms: number;
-  };
+  readonly plan: Plan;
   /** Calls the listener with each later event of the history. */
   readonly subscribe: (listener: (event: HistoryEvent) => void) => unknown;
   /** Brings `groups` and `leaderOf` up to date at once. */

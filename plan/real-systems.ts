@@ -2,8 +2,8 @@
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import type { System } from "../cluster/index.js";
-import { installedReleases, packageRoot, versionsFolder, type CatalogueEntry, type Release } from "../system/index.js";
+import { packageInfo, type System } from "../cluster/index.js";
+import { installedReleases, versionsFolder, type CatalogueEntry, type Release } from "../system/index.js";
 import { unknownWord, UsageError } from "../run/index.js";
 
 /** The fields of a plan that choose a variant of a system. */
@@ -75,7 +75,7 @@ export function installVersion(entry: CatalogueEntry, version: string): string {
 export function installClient({ packages }: CatalogueEntry): string | null {
   const missing = packages.filter((name) => !isInstalled(name));
   if (missing.length === 0) return null;
-  const { devDependencies: tested } = JSON.parse(readFileSync(join(packageRoot(), "package.json"), "utf8")) as {
+  const { devDependencies: tested } = JSON.parse(readFileSync(join(packageInfo().root, "package.json"), "utf8")) as {
     readonly devDependencies: Readonly<Record<string, string>>;
   };
   return `npm install --save-dev ${missing.map((name) => `${name}@${tested[name] ?? "latest"}`).join(" ")}`;

@@ -2,7 +2,7 @@
 // section is deflated; then they are joined and encoded by `letters.ts`.
 import type { JsonValue, Reading, TimeNs } from "../history/index.js";
 import type { Measure, MeasureWords, Verdict } from "../checker/index.js";
-import type { Fault } from "../nemesis/index.js";
+import type { Plan } from "../cluster/index.js";
 import type { Dictionaries } from "./columns.js";
 import type { ForkRecord, NodeSeries } from "./nodes.js";
 import type { Diagram } from "./trace/diagram.js";
@@ -11,32 +11,8 @@ export const payloadVersion = 4;
 /** Id of the script element that carries the payload. */
 export const payloadElement = "minos-data";
 
-/** The part of campaign/'s `Plan` that the report needs. */
-export interface ReportPlan {
-  readonly name: string;
-  readonly system: string;
-  /** The command of a program on standard input and output. */
-  readonly program?: string;
-  readonly system_version?: string;
-  readonly settings?: string;
-  readonly build: string | null;
-  readonly on: string;
-  readonly nodes: number;
-  readonly replication: number;
-  readonly seed: number;
-  readonly workload: { readonly name: string; readonly options: { readonly [name: string]: JsonValue } };
-  readonly nemesis: {
-    readonly name: string;
-    readonly options: { readonly [name: string]: JsonValue };
-    readonly faults: readonly Fault[];
-  };
-  readonly time_limit_ms: number;
-  readonly rate_per_s: number;
-  readonly concurrency: number;
-  readonly keys: number;
-  readonly operation_timeout_ms: number;
-  readonly recovery_bound_ms: number;
-}
+/** The part of a plan that the report needs. */
+export type ReportPlan = Omit<Plan, "version" | "floors" | "checker">;
 
 /** How the page's nanoseconds stand for the times of a history: `time = origin + ns / scale`. */
 export interface PageClock {

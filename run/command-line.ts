@@ -2,7 +2,7 @@
 // Minos is not installed, `npx minos` would fetch another package.
 import { existsSync, realpathSync } from "node:fs";
 import { delimiter, join, relative } from "node:path";
-import { packageInfo, upwards } from "./package-root.js";
+import { packageInfo, upwards } from "../cluster/index.js";
 
 export interface Surroundings {
   readonly directory: string;

@@ -1,7 +1,6 @@
 // `environment.json`: the versions and hashes of a run, and each knob with its origin.
 import { arch, cpus, platform, release, totalmem } from "node:os";
-import type { BootReport } from "../cluster/index.js";
-import { packageInfo } from "./package-root.js";
+import { packageInfo, type BootReport } from "../cluster/index.js";
 import type { PreparedTest } from "./test.js";
 
 /** Where a knob's value came from. */

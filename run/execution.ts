@@ -14,12 +14,11 @@ import {
 import type { WorkloadRun } from "../workloads/index.js";
 import { historyHeader } from "./cluster-records.js";
 import { DecisionCollector } from "./collect-decisions.js";
-import { frozenNote } from "./frozen-note.js";
 import { createLoad } from "./listed-load.js";
 import { isLoadedModule, ModuleError, onModuleError } from "./module-errors.js";
 import { performPhases } from "./phases.js";
-import type { RunObserver } from "./progress.js";
-import { Freeze } from "./real/freeze.js";
+import { noProgress, type RunObserver } from "./progress.js";
+import { Freeze, frozenNote } from "./real/freeze.js";
 import { patientCount, runPatientClients } from "./real/patient-clients.js";
 import { realRuntime } from "./real/runtime.js";
 import { Recording } from "./recording.js";
@@ -27,7 +26,7 @@ import { RunLoop } from "./run-loop.js";
 import type { RunFolder } from "./run.js";
 import { StatusWatch } from "./status-watch.js";
 import type { PreparedTest } from "./test.js";
-import { watchRun } from "./watch-run.js";
+import { watchPrefix } from "./watch-prefix.js";
 
 export interface ExecutionInput extends PreparedTest {
   readonly signal: AbortSignal;
@@ -41,6 +40,7 @@ export type Executed = Awaited<ReturnType<Execution["perform"]>>;
 
 /** Load after a violation. Later reads distinguish stale reads from lost or resurrected writes. */
 const evidenceNs = 3e9;
+const progressEveryMs = 100;
 const byViolation = { reason: "a violation was seen", cause: "violation" } as const;
 
 /** The state of one run under way. */
@@ -126,10 +126,12 @@ export class Execution {
       samples: this.#watch.samples,
       workload: this.#run,
       decisions: this.#decisions,
+      /** Faults that must be confirmed. */
       faults: this.#executor?.tally?.faults ?? plan.nemesis.faults.length,
       /** Faults that found no target; `faults` does not count them. */
       skippedFaults: this.#executor?.tally?.skipped ?? 0,
       checker: this.cluster.checker,
+      /** The violation that a check saw while the run went on. */
       seenLive: this.#seenLive,
       cutShort: recording.brokenOff,
       endedByViolation: recording.endedByViolation,
@@ -190,8 +192,8 @@ export class Execution {
       operationTimeoutMs: plan.operation_timeout_ms,
     });
     const nemesis = (this.#executor = this.#createExecutor(loop, recorder));
-    const onViolation = (seen: Violation): void => this.#sawViolation(seen, driver);
-    const stopWatching = watchRun(this.input, { recorder, loop, nemesis, driver, setup: run.setup, onViolation });
+    const stopChecks = this.input.live === false ? null : this.#checkPrefixes(recorder, driver, run);
+    const stopProgress = this.#reportProgress(recorder, driver, loop, nemesis);
     const patients = { plan, driver, recorder, nodes, run };
     const end = await performPhases({
       plan,
@@ -210,10 +212,50 @@ export class Execution {
       interrupted: AbortSignal.any([signal, recording.decided.signal]),
       ...(freeze === null ? {} : { faultsOver: () => freeze.done() }),
       healed: (report) => this.#healed(report),
-    }).finally(stopWatching);
+    }).finally(() => {
+      stopProgress();
+      stopChecks?.();
+    });
     if (end === null) return;
     if (!end.caughtUp) recording.note("a replica did not catch up with its group");
     this.#decisions = (await this.#collector?.finish(end.groups, recording.note)) ?? [];
+  }
+
+  /** Judges the history while it grows. Returns a function that stops this. */
+  #checkPrefixes(recorder: Recorder, driver: Driver, { setup }: WorkloadRun): () => void {
+    const { plan, system, on, workload } = this.input;
+    return watchPrefix({
+      checkers: [workload.checker, system.checker],
+      known: { initial: system.initialValue, isolation: plan.isolation, setup },
+      recorder,
+      clock: driver,
+      isVirtual: on.isVirtual === true,
+      onGivenUp: (why) => this.#recording.note(`the run is judged only at its end from now on: ${why}`),
+      onViolation: (seen) => this.#sawViolation(seen, driver),
+    });
+  }
+
+  /** The user's clock paces the progress, also in virtual time. Returns a function that stops it. */
+  #reportProgress(recorder: Recorder, driver: Driver, loop: RunLoop, nemesis: Executor): () => void {
+    const { plan, observer } = this.input;
+    let confirmed = 0;
+    const unsubscribe = recorder.subscribe((event) => {
+      if (event.type === "fault" && event.stage === "confirmed-on") confirmed += 1;
+    });
+    const timer = setInterval(() => {
+      const elapsedMs = driver.now() / 1e6;
+      observer.progress({
+        ...noProgress(plan, elapsedMs < plan.time_limit_ms ? "load" : "quiet"),
+        ...loop.counts,
+        elapsedMs,
+        active: nemesis.active(),
+        faultsConfirmed: confirmed,
+      });
+    }, progressEveryMs);
+    return () => {
+      clearInterval(timer);
+      unsubscribe();
+    };
   }
 
   #sawViolation(seen: Violation, driver: Driver): void {

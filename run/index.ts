@@ -14,7 +14,6 @@ export {
   type ExitCode,
 } from "./exit-code.js";
 export type { CommandHost, Extension, ProgramKnobs, SystemWithParts } from "./extension.js";
-export { frozenNote } from "./frozen-note.js";
 export { readStoredHistory, readTrace, reportInputOf } from "./judge-run.js";
 export { finalReadsOption, listOperations, listOption, parseOperations, type ListedOperation } from "./listed-load.js";
 export { machineName, type MachineLoad } from "./machine-load.js";
@@ -30,10 +29,11 @@ export {
   wasThrownBy,
   workloadOf,
 } from "./module-errors.js";
-export { packageInfo } from "./package-root.js";
+export { packageInfo } from "../cluster/index.js";
 export { floorNames, noFloors, type Floors, type Plan } from "./plan.js";
 export { demandFunctions, isolationOf, nodeCountOf, prepare, scheduleLimits, withKindsLoaded } from "./prepare.js";
 export { progressLine, silentObserver, type RunObserver } from "./progress.js";
+export { frozenNote } from "./real/freeze.js";
 export type { RunAddresses } from "./real/runtime.js";
 export { run, runIdOf, type Run, type RunOptions } from "./run.js";
 export { simulate, type SimulatedRun } from "./simulated/simulate.js";
@@ -67,5 +67,5 @@ export {
   type RunDirectory,
 } from "./stored-runs/store.js";
 export { ranges, type Load, type PreparedTest, type Test } from "./test.js";
-export { demandAgreement, replicasUnseen, verdictOf } from "./verdict.js";
+export { replicasUnseen, verdictOf } from "./verdict.js";
 export { watchPrefix } from "./watch-prefix.js";

@@ -1,4 +1,4 @@
-// Judges a stored run and writes its report. The verdict must agree with the live checker.
+// Judges a stored run and writes its report.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
@@ -22,7 +22,7 @@ import { noProgress } from "./progress.js";
 import type { Executed } from "./execution.js";
 import { isDiskFull } from "./recording.js";
 import type { RunFolder, RunInput } from "./run.js";
-import { demandAgreement, verdictOf } from "./verdict.js";
+import { verdictOf } from "./verdict.js";
 import { DamagedFile, orDamage, readStoredText } from "./stored-runs/damage.js";
 import { storeVerdict } from "./stored-runs/run-files.js";
 
@@ -72,7 +72,6 @@ function judgeAndStore(input: RunInput, { directory, environment }: RunFolder, r
   writeText(directory.faultsFile, jsonLines(events.filter((event) => event.type === "fault")));
   writeText(directory.ednFile, formatEdn(events));
   storeVerdict(directory, verdict);
-  demandAgreement(recorded, verdict, directory.path);
   const judged = { verdict, document };
   const coverage = coverageOf(events, input.workload.functions);
   observer.progress(noProgress(plan, "report"));

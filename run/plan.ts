@@ -1,19 +1,8 @@
-// The plan: everything that decides a run, fully resolved and serialisable. Names carry the units.
-import { furtherFloorNames, type FurtherFloors, type IsolationLevel } from "../checker/index.js";
-import type { JsonValue } from "../history/index.js";
-import type { Fault } from "../nemesis/index.js";
+// The floors that a plan may have.
+import { furtherFloorNames } from "../checker/index.js";
+import type { Floors } from "../cluster/index.js";
 
-/** Below one of these a run is `unknown: weak`. */
-export interface Floors extends FurtherFloors {
-  readonly completed_operations: number;
-  readonly confirmed_faults: number;
-  readonly operations_per_node: number;
-  readonly exposing_read_share?: number;
-  /** Reads within a fault or five election timeouts after it. */
-  readonly exposing_reads_near_faults?: number;
-  readonly max_info_share: number;
-  readonly max_runner_lag_ms: number;
-}
+export type { Floors, Plan } from "../cluster/index.js";
 
 /** What `floors` of a test or a plan file may name. */
 export const floorNames = [
@@ -35,47 +24,3 @@ export const noFloors: Floors = {
   max_info_share: 1,
   max_runner_lag_ms: 2000,
 };
-
-export interface Plan {
-  readonly version: 1;
-  readonly name: string;
-  readonly system: string;
-  /** The command of a program on standard input and output. `system` is then only its name. */
-  readonly program?: string;
-  /** The exact version of a system of the catalogue. */
-  readonly system_version?: string;
-  /** The settings that were chosen for it, as `NAME=VALUE,NAME=VALUE`. A later one wins. */
-  readonly settings?: string;
-  /** Content hash of the system's build. */
-  readonly build: string | null;
-  /** A label: the lie that the clients tell, to test the checker. Absent: they are honest. */
-  readonly canary?: string;
-  /** What the run does when a violation is seen; absent: it ends soon. */
-  readonly on_violation?: "continue" | "freeze";
-  /** The backend's name. */
-  readonly on: string;
-  readonly nodes: number;
-  readonly replication: number;
-  readonly seed: number;
-  readonly workload: { readonly name: string; readonly options: { readonly [name: string]: JsonValue } };
-  /** The level that transactions must satisfy; absent: the workload has none. */
-  readonly isolation?: IsolationLevel;
-  readonly nemesis: {
-    readonly name: string;
-    readonly options: { readonly [name: string]: JsonValue };
-    /** The schedule that the seed drew, so that a plan file replays without the generator. */
-    readonly faults: readonly Fault[];
-  };
-  readonly time_limit_ms: number;
-  /** Mean arrivals per second over all threads; open loop. */
-  readonly rate_per_s: number;
-  readonly concurrency: number;
-  readonly keys: number;
-  readonly operation_timeout_ms: number;
-  /** After the final heal every group must serve within this bound. */
-  readonly recovery_bound_ms: number;
-  readonly floors: Floors;
-  /** Floors of the preset that do not apply, each with the reason for the verdict. */
-  readonly floors_not_asked?: { readonly [floor: string]: string };
-  readonly checker: { readonly time_ms: number; readonly memory_mb: number };
-}

@@ -21,6 +21,7 @@ import type {
   TeardownReport,
 } from "../cluster/index.js";
 import type { Executor, ExecutorRun } from "../nemesis/index.js";
+import { describeSettings } from "./settings.js";
 import { SwarmExecutor, swarmName } from "./swarm/swarm.js";
 import type { World } from "./world.js";
 
@@ -39,31 +40,20 @@ const refusals: Refusals = {
   "roll-back": "a simulated disk keeps no earlier state of itself; hunts wipe disks and lose what was not durable",
 };
 
-export interface SimulatedClusterOptions {
-  readonly system: System;
-  readonly nodes: readonly NodeName[];
-  /** Null if the world is created at boot. */
-  readonly world: World | null;
-  /** The made-up host name in all addresses. */
-  readonly host?: string;
-}
-
 const bootLimitNs = 60e9;
 /** Marks the requests for changes of members in a trace. No thread of the load has this number. */
 const nemesisThread = -1;
 
 export class SimulatedCluster implements Cluster {
-  readonly nodes: readonly NodeName[];
-  readonly host: string;
-  protected readonly system: System;
-  protected made: World | null;
+  /** The made-up host name in all addresses. */
+  host = "simulation";
+  /** Null until a subclass has made it. */
+  protected made: World | null = null;
 
-  constructor({ system, nodes, world, host = "simulation" }: SimulatedClusterOptions) {
-    this.nodes = nodes;
-    this.host = host;
-    this.system = system;
-    this.made = world;
-  }
+  constructor(
+    protected readonly system: System,
+    readonly nodes: readonly NodeName[],
+  ) {}
 
   get #world(): World {
     if (this.made === null) throw new ClusterError("the cluster has not been booted");
@@ -86,7 +76,8 @@ export class SimulatedCluster implements Cluster {
       world.runUntil(world.queue.nowNs + 1e6);
       if (!world.queue.step()) throw new ClusterError("the nodes wait for nothing and are not ready");
     }
-    return { bootMs: (world.queue.nowNs - beganNs) / 1e6, details: { simulation: `seed ${world.options.seed}` } };
+    const details = { simulation: `seed ${world.options.seed}`, settings: describeSettings(world.settings) };
+    return { bootMs: (world.queue.nowNs - beganNs) / 1e6, details };
   }
 
   onEvent(listener: (event: ClusterEvent) => void): void {
@@ -185,8 +176,8 @@ export class SimulatedCluster implements Cluster {
     }
   }
 
+  /** Kills no node: the world is only memory, and the trace must end with the history. */
   async teardown(): Promise<TeardownReport> {
-    for (const node of this.made?.nodes ?? []) if (node.alive) this.#world.stop(node.name, "SIGKILL");
     return { teardownMs: 0, leftBehind: [] };
   }
 

@@ -2,13 +2,10 @@
 // runs any `DeterministicSystem`. The seed decides everything, so it reproduces a bug.
 export { simulation } from "./backend.js";
 export * from "./cluster.js";
-export { SimulatedClient, type InvocationHooks } from "./clients.js";
 export * from "./driver.js";
 export * from "./invariants.js";
 export * from "./settings.js";
-export { simulatedSystem, type SimulatedSystemDescription } from "./simulated-system.js";
-export { diskTroubles, type DiskTrouble } from "./disk.js";
-export { SimulatedNode } from "./node.js";
+export { simulatedSystem } from "./simulated-system.js";
 export * from "./swarm/scenes.js";
 export { swarmName } from "./swarm/swarm.js";
 export { modes, newFile, parseTriggers, type Trigger } from "./swarm/triggers.js";

@@ -106,7 +106,7 @@ export class SimulatedNode {
 
   start(): void {
     if (this.node !== null) throw new Error(`${this.name} runs already`);
-    const { at, nodes, replication, clusterId, settings = "" } = this.#identity;
+    const { at, settings = "", ...cluster } = this.#identity;
     this.incarnation += 1;
     this.state = "running";
     this.exit = null;
@@ -115,15 +115,7 @@ export class SimulatedNode {
     this.#waiting = [];
     this.#busyUntilNs = this.queue.nowNs;
     const { incarnation } = this;
-    const options = {
-      node: at + 1,
-      nodes,
-      replication,
-      clusterId,
-      identity: this.#diskIdentity,
-      incarnation,
-      settings,
-    };
+    const options = { ...cluster, node: at + 1, identity: this.#diskIdentity, incarnation, settings };
     try {
       this.node = this.machine.run(() => this.system.createNode(options, this.disk.open()));
     } catch (error) {

@@ -1,21 +1,12 @@
 // The cluster of a simulated run: a world, which is also the run's clock and a checker of invariants.
 // It reads no real clock, so equal plan, build and seed give the same history, byte for byte.
 import type { Checker } from "../checker/index.js";
-import type {
-  BootReport,
-  ClusterOptions,
-  DeterministicSystem,
-  Inside,
-  NodeName,
-  Runtime,
-  StatusSample,
-  TeardownReport,
-} from "../cluster/index.js";
+import type { ClusterOptions, DeterministicSystem, Inside, NodeName, Runtime, StatusSample } from "../cluster/index.js";
 import { SimulatedCluster } from "./cluster.js";
 import { createSimulatedDriver } from "./driver.js";
 import type { InvariantViolation } from "./invariants.js";
 import { judgeInvariants } from "./judge-invariants.js";
-import { describeSettings, parseSettings } from "./settings.js";
+import { parseSettings } from "./settings.js";
 import type { Trace } from "./trace.js";
 import { World } from "./world.js";
 
@@ -23,7 +14,7 @@ export interface WorldClusterOptions extends Pick<ClusterOptions, "system" | "no
   readonly deterministic: DeterministicSystem;
   /** Default true. */
   readonly invariants?: boolean;
-  readonly trace?: Trace;
+  readonly trace?: Trace | undefined;
 }
 
 /** The option of a plan's nemesis that pins knobs of the world. */
@@ -42,7 +33,7 @@ export class WorldCluster extends SimulatedCluster {
 
   constructor(private readonly options: WorldClusterOptions) {
     const { system, nodes, replication, plan, deterministic, invariants = true, trace } = options;
-    super({ system, nodes, world: null });
+    super(system, nodes);
     this.world = new World({
       seed: plan?.seed ?? 0,
       nodes: nodes.length,
@@ -51,7 +42,7 @@ export class WorldCluster extends SimulatedCluster {
       systemSettings: plan?.settings,
       pinned: parseSettings(plan?.nemesis.options[settingsOption]),
       invariants,
-      ...(trace === undefined ? {} : { trace }),
+      trace,
       onViolation: (violation) => this.#onViolation?.(violation),
       onWrite: ({ name, node }) => {
         if (this.#onSnapshot === null) return;
@@ -78,11 +69,6 @@ export class WorldCluster extends SimulatedCluster {
   get checker(): Checker | undefined {
     const { invariants } = this.world;
     return invariants === null ? undefined : judgeInvariants(this.violations, invariants.checks);
-  }
-
-  override async boot(signal: AbortSignal): Promise<BootReport> {
-    const { bootMs, details } = await super.boot(signal);
-    return { bootMs, details: { ...details, settings: describeSettings(this.world.settings) } };
   }
 
   readonly #inside: Inside = {
@@ -135,10 +121,5 @@ export class WorldCluster extends SimulatedCluster {
     const status = this.#inside.statusOf(name);
     const error = status === null ? `no answer: ${state}` : null;
     return { time_ns: this.elapsedNs, node: name, status, error, cpu_time_ms: cpuNs / 1e6, resident_bytes: null };
-  }
-
-  /** Kills no node: the world is only memory, and the trace must end with the history. */
-  override async teardown(): Promise<TeardownReport> {
-    return { teardownMs: 0, leftBehind: [] };
   }
 }

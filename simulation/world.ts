@@ -38,7 +38,7 @@ export interface WorldOptions {
   readonly onViolation?: (violation: InvariantViolation) => void;
   /** Called after each turn that writes. */
   readonly onWrite?: (node: SimulatedNode) => void;
-  readonly trace?: Trace;
+  readonly trace?: Trace | undefined;
 }
 
 /** Sees each message when it is sent and when it arrives. It must schedule any reaction. */

@@ -5,9 +5,9 @@ import { spawnSync } from "node:child_process";
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { build, type BuildOptions, type Plugin } from "esbuild";
-import { packageRoot } from "../system/index.js";
+import { packageInfo } from "../cluster/index.js";
 
-const root = packageRoot();
+const root = packageInfo().root;
 const dist = join(root, "dist");
 
 const { exports } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {

@@ -34,7 +34,7 @@ export function capabilitiesByCluster(): Readonly<Record<ClusterKind, Capabiliti
   // The table assumes that all optional tools are installed.
   const installed = { ...options, faketime: "libfaketimeMT.so.1", noPowerCuts: null };
   return {
-    simulation: capabilitiesOf(new SimulatedCluster({ ...options, world: null }), system),
+    simulation: capabilitiesOf(new SimulatedCluster(system, options.nodes), system),
     local: capabilitiesOf(createLocalCluster(installed), system),
     docker: capabilitiesOf(createDockerCluster({ ...installed, noSlowDisks: null }), system),
   };

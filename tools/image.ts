@@ -1,7 +1,7 @@
 // Builds the image of Minos from this built clone, without a registry: npm run image [-- TAG]
 import { buildMinosImage } from "../docker/index.js";
-import { packageRoot } from "../system/index.js";
+import { packageInfo } from "../cluster/index.js";
 
 const [tag = "minos"] = process.argv.slice(2);
-await buildMinosImage(packageRoot(), tag);
+await buildMinosImage(packageInfo().root, tag);
 console.log(`built the image ${tag}; try: docker run --rm ${tag} hunt --search-time 10s`);

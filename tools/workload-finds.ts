@@ -10,8 +10,8 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { operationsOf } from "../history/index.js";
 import { parseSeeds } from "../campaign/index.js";
-import { deterministicOf, judgeSimulated, prepareRun, storedTest } from "../plan/index.js";
-import { parseDuration, simulate } from "../run/index.js";
+import { deterministicOf, prepareRun, storedTest } from "../plan/index.js";
+import { parseDuration, simulate, verdictOf } from "../run/index.js";
 import { mutants } from "../system/store/mutants/index.js";
 import { workloads } from "../workloads/index.js";
 import { plantedBugs } from "../workloads/testing/planted-bugs.js";
@@ -50,8 +50,11 @@ async function play(workload: string, mutant: string, seed: number, timeLimitMs:
   const { plan, system } = await prepareRun({ flags, file: null }, { toxiproxy: null, baseImage: null });
   const deterministic = await deterministicOf(system);
   // Neither invariants nor the nodes' own logs: only what the clients saw.
-  const run = await simulate({ ...storedTest(plan, system), deterministic, invariants: false });
-  const { violations } = judgeSimulated({ ...run, samples: [], decisions: [] }, plan, system);
+  const test = storedTest(plan, system);
+  const run = await simulate({ ...test, deterministic, invariants: false });
+  const { violations } = verdictOf({ ...run, samples: [], decisions: [] }, test, run.events, {
+    corruptions: { count: 0 },
+  });
   const operations = operationsOf(run.events);
   if (violations.length === 0) return null;
   const end = Math.max(...operations.map(({ callNs }) => callNs));

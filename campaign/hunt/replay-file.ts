@@ -3,11 +3,10 @@ import { createHash } from "node:crypto";
 import { basename, join } from "node:path";
 import * as v from "valibot";
 import { patchSchema, plantedBug, type Patch } from "../../system/index.js";
-import { makeFolder, quoted, readJson, UsageError, writeJson, type Plan } from "../../run/index.js";
+import { jsonLines, makeFolder, quoted, readJson, UsageError, writeJson, type Plan } from "../../run/index.js";
 import {
   allowingCode,
   checkedPlan,
-  historyText,
   isVirtualBackend,
   parseContent,
   patchFileOf,
@@ -81,7 +80,7 @@ export function replayOf({ plan, run, verdict }: JudgedSimulation): ReplayFile {
     valid: verdict.valid,
     classes: [...new Set(verdict.violations.map((violation) => violation.class))],
     fingerprints: [...new Set(verdict.violations.map(({ fingerprint }) => fingerprint))],
-    history_sha256: createHash("sha256").update(historyText(run)).digest("hex"),
+    history_sha256: createHash("sha256").update(jsonLines(run.events)).digest("hex"),
   };
 }
 

@@ -2,8 +2,8 @@
 // checker on a correct history and on one with a planted lie.
 import type { Command } from "commander";
 import { huntPlan } from "../../campaign/index.js";
-import { backendNamed, historyText, simulateAndJudge, systemNamed } from "../../plan/index.js";
-import { exitCodes, formatDuration } from "../../run/index.js";
+import { backendNamed, simulateAndJudge, systemNamed } from "../../plan/index.js";
+import { exitCodes, formatDuration, jsonLines } from "../../run/index.js";
 import { judge, linearizable } from "../../checker/index.js";
 import {
   capabilitiesOf,
@@ -101,7 +101,7 @@ async function simulationFindings(system: System): Promise<readonly Finding[]> {
   const plan = huntPlan(1, { system, deterministic, timeLimitMs: 2_000, ratePerS: 50 });
   const first = await simulateAndJudge(plan, system, deterministic);
   const second = await simulateAndJudge(plan, system, deterministic);
-  const same = historyText(first.run) === historyText(second.run);
+  const same = jsonLines(first.run.events) === jsonLines(second.run.events);
   const works = same && first.verdict.valid !== false;
   const problem = same ? first.verdict.summary : "one seed gave two histories";
   const detail = works ? "virtual time in this process; seed 1 twice, the same bytes" : problem;

@@ -3,9 +3,11 @@ import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { messageOf } from "../../history/index.js";
 import { delayWithTimer as elapse } from "../../nemesis/index.js";
-import { frozenNote } from "../frozen-note.js";
 import { ClusterError, isStruck, type Cluster, type NodeName, type StatusSample } from "../../cluster/index.js";
 import { writeJson } from "../stored-runs/store.js";
+
+/** Prefix of stderr lines about frozen nodes. A campaign forwards these lines at once. */
+export const frozenNote = "frozen: ";
 
 export interface FreezeOptions {
   readonly cluster: Cluster;

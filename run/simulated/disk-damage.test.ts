@@ -6,11 +6,12 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { Fault } from "../../nemesis/index.js";
 import { huntPlan } from "../../campaign/hunt/hunt-plan.js";
-import { simulateAndJudge, historyText, type JudgedSimulation } from "../../plan/simulate-and-judge.js";
+import { simulateAndJudge, type JudgedSimulation } from "../../plan/simulate-and-judge.js";
 import type { Plan } from "../plan.js";
 import { drawDamage } from "../../campaign/hunt/draw-swarm.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
 import { withBug } from "../../system/index.js";
+import { jsonLines } from "../stored-runs/store.js";
 
 const kinds = ["bit-flip", "latent-error", "wipe-disk"] as const;
 type Kind = (typeof kinds)[number];
@@ -115,7 +116,7 @@ test("a plan with damage gives the same history again, byte for byte, and reads 
   const faults = [faultOf("bit-flip", "n2")];
   const first = await runWith(faults, "swarm");
   const second = await runWith(JSON.parse(JSON.stringify(faults)) as readonly Fault[], "swarm");
-  expect(historyText(second.run)).toBe(historyText(first.run));
+  expect(jsonLines(second.run.events)).toBe(jsonLines(first.run.events));
 });
 
 /** Bugs that only such faults can show, each in one place of the sources, with a seed that shows it. */

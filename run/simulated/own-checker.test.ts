@@ -123,6 +123,20 @@ test("the checkers of the workload and of the system join those that nobody can 
   );
 });
 
+test.each(["end", "continue"] as const)(
+  "a checker that convicts only a prefix gives unknown, if the run is to %s at a violation",
+  async (onViolation) => {
+    const wrong: Result = { valid: false, violations: [{ class: "odd", sentence: "It is odd." }] };
+    const checker = { ...fine, checkPrefix: () => wrong };
+    const load = { timeLimitMs: 2_000, ratePerS: 30, keys: 2 };
+    const { verdict } = await runOf({ ...own, checker }, { onViolation, load });
+    expect(verdict.valid).toBe("unknown");
+    expect(verdict.unknown.map(({ sentence }) => sentence)).toContain(
+      "the fine checker saw a violation during the run, but none in the whole history: It is odd.",
+    );
+  },
+);
+
 test.each<[string, WorkloadDefinition, true | "unknown"]>([
   ["a checker", own, "unknown"],
   ["a model", { ...own, checker: linearizable(tally) }, "unknown"],

@@ -34,7 +34,8 @@ export class PacedCluster extends SimulatedCluster {
   #timer: NodeJS.Timeout | null = null;
 
   constructor(private readonly options: PacedClusterOptions) {
-    super({ system: options.system, nodes: options.nodes, world: null, host: `simulation-${options.runId}` });
+    super(options.system, options.nodes);
+    this.host = `simulation-${options.runId}`;
   }
 
   override async boot(signal: AbortSignal): Promise<BootReport> {
@@ -72,6 +73,7 @@ export class PacedCluster extends SimulatedCluster {
   override async teardown(): Promise<TeardownReport> {
     if (this.#timer !== null) clearInterval(this.#timer);
     this.#timer = null;
+    for (const node of this.made?.nodes ?? []) if (node.alive) this.made?.stop(node.name, "SIGKILL");
     return super.teardown();
   }
 }

@@ -1,11 +1,10 @@
 // Builds the store from a source tree into four bundles and a manifest. Clusters run a build, and
 // simulations import it. Its hash depends only on the sources.
 import { createHash, randomUUID } from "node:crypto";
-import { existsSync } from "node:fs";
 import * as fs from "node:fs/promises";
 import { createRequire } from "node:module";
 import { basename, dirname, join, relative, resolve, sep } from "node:path";
-import { fileURLToPath } from "node:url";
+import { packageInfo } from "../../cluster/index.js";
 
 /** A build as its manifest describes it; file names are relative to `directory`. */
 export interface SystemBuild {
@@ -42,20 +41,9 @@ const entries = {
 /** What goes into a build, and so into its hash. */
 const sourceFolders = ["client", "core", "runtime"];
 
-/** The package's root, whether this file runs from the sources or compiled below `dist`. */
-export function packageRoot(): string {
-  let directory = dirname(fileURLToPath(import.meta.url));
-  while (!existsSync(join(directory, "package.json"))) {
-    const parent = dirname(directory);
-    if (parent === directory) throw new Error("the package's root was not found");
-    directory = parent;
-  }
-  return directory;
-}
-
 /** The store's sources in the package. */
 export function shippedSources(): string {
-  return join(packageRoot(), "system", "store");
+  return join(packageInfo().root, "system", "store");
 }
 
 /** Bundles a source tree. If it does not compile, rejects and leaves the output unchanged. */
@@ -65,7 +53,7 @@ export async function buildSystem(options: BuildOptions): Promise<SystemBuild> {
   const hash = await hashSources(source);
   const bundles = await bundle(source);
   const name = options.name ?? "store";
-  const version = options.version ?? (await packageVersion());
+  const version = options.version ?? packageInfo().version;
   const files = { core: "core.js", node: "node.js", client: "client.js", simulation: "simulation.js" } as const;
   const manifest = { name, version, ...files, hash };
   await fs.mkdir(out, { recursive: true });
@@ -87,7 +75,7 @@ export async function readBuild(directory: string): Promise<SystemBuild> {
 
 /** Returns the build of the shipped sources, rebuilt if needed. Safe to call concurrently. */
 export async function shippedBuild(): Promise<SystemBuild> {
-  const outDirectory = join(packageRoot(), "dist", "build", "store");
+  const outDirectory = join(packageInfo().root, "dist", "build", "store");
   const hash = await hashSources(shippedSources());
   const existing = await readBuild(outDirectory).catch(() => null);
   return existing?.hash === hash ? existing : buildSystem({ outDirectory });
@@ -150,9 +138,4 @@ async function bundle(source: string): Promise<ReadonlyMap<string, string>> {
 function msgpackrFile(): string {
   const main = createRequire(import.meta.url).resolve("msgpackr");
   return join(dirname(main), "..", "index.js");
-}
-
-async function packageVersion(): Promise<string> {
-  const text = await fs.readFile(join(packageRoot(), "package.json"), "utf8");
-  return (JSON.parse(text) as { readonly version: string }).version;
 }

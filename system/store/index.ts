@@ -2,11 +2,10 @@
 // protocol, `runtime/` adds sockets and a disk, and `client/` is its client. Other folders use
 // these only through a build (`build.ts`) and its description (`description.ts`).
 export { bugOf, withBug } from "./bug-setting.js";
-export { buildSystem, hashSources, packageRoot, readBuild, shippedBuild, shippedSources } from "./build.js";
+export { buildSystem, hashSources, readBuild, shippedBuild, shippedSources } from "./build.js";
 export type { SystemBuild } from "./build.js";
 export { describeKvReply, loadClient, runKv, storeSystem } from "./description.js";
 export type { ClientModule, KvCommand } from "./description.js";
-export type { PipelinedConnection } from "./client/index.js";
 export { applyPatch, patchSchema, type Patch } from "./patch.js";
 export { settingsHelp as storeSettings } from "./runtime/settings.js";
 export { isPatchFile, plantedBug, store, storeBuiltIn, type StoreOptions } from "./store.js";

@@ -1,9 +1,10 @@
 // What a seed of a hunt leaves behind, as one hash: history, trace, decided logs and statuses.
 import { createHash } from "node:crypto";
 import { Trace } from "../../../simulation/index.js";
-import { historyText, simulateAndJudge } from "../../../plan/simulate-and-judge.js";
+import { simulateAndJudge } from "../../../plan/simulate-and-judge.js";
 import { huntPlan } from "../../../campaign/hunt/hunt-plan.js";
 import { deterministicOf, systemNamed } from "../../../plan/systems.js";
+import { jsonLines } from "../../stored-runs/store.js";
 
 export interface SeedBytes {
   readonly seed: number;
@@ -21,7 +22,7 @@ export async function bytesOfSeeds(seeds: readonly number[], timeLimitMs: number
     const plan = huntPlan(seed, { system, deterministic, timeLimitMs, ratePerS: 40 });
     const trace = new Trace(deterministic);
     const { run, verdict } = await simulateAndJudge(plan, system, deterministic, trace);
-    const history = historyText(run);
+    const history = jsonLines(run.events);
     const rest = JSON.stringify([run.samples, run.decisions, run.counts, run.settings]);
     all.push({
       seed,
