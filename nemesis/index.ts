@@ -21,7 +21,7 @@ export * from "./parse.js";
 export { presetFloors, unseatsLeader, type FloorsBeyond, type PresetFloor } from "./preset-floors.js";
 export { presetNames, presets, type PresetName } from "./presets.js";
 export { fitsFewElections } from "./schedule.js";
-export { agreedLeader, type ClusterView } from "./view.js";
+export { agreedLeader, linksBetween, type ClusterView } from "./view.js";
 export type { Sight } from "./watcher.js";
 export * from "./words.js";
 export { delayWithTimer } from "./delay.js";

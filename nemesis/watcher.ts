@@ -38,6 +38,12 @@ export function sightOfAll(parts: readonly (readonly [name: string, Sight])[]): 
   };
 }
 
+/** Takes the looks of all parts, and confirms when every part does. No two may differ in one look. */
+export const watchAll = (parts: Readonly<Record<string, Watcher>>): Watcher => ({
+  looks: () => Object.values(parts).reduce((looks: Looks, part) => ({ ...looks, ...part.looks() }), {}),
+  see: (sample) => sightOfAll(Object.entries(parts).map(([name, part]) => [name, part.see(sample)])),
+});
+
 export function sightOfLinks(parts: readonly (readonly [name: string, LinkSight])[]): Sight {
   return { ...sightOfAll(parts), byLink: new Map(parts) };
 }

@@ -6,7 +6,7 @@ import { newestEpoch, seeChange } from "../member-changes.js";
 import type { Sample } from "../observe.js";
 import { planProcessFault, type PlannedFault } from "../planning.js";
 import { stayingIn, whyNoMajority, type Changing, type ClusterView } from "../view.js";
-import { sightOfAll, watchNodes, type Watcher } from "../watcher.js";
+import { watchAll, watchNodes, type Watcher } from "../watcher.js";
 import { defineKind, type Draw } from "./definition.js";
 import { watchRenewed } from "./processes.js";
 
@@ -98,16 +98,7 @@ const changeMembers = ({ how, group }: Changing, nodes: readonly NodeName[]): Ac
   looksBefore: { processes: nodes, statuses: true },
   watchOn: ({ last }) => {
     const changed = watchChange(group, nodes, how === "add" ? "add" : "remove", last);
-    if (how !== "replace") return changed;
-    const renewed = watchRenewed(nodes, last);
-    return {
-      looks: () => ({ ...changed.looks(), ...renewed.looks() }),
-      see: (sample) =>
-        sightOfAll([
-          ["members", changed.see(sample)],
-          ["processes", renewed.see(sample)],
-        ]),
-    };
+    return how === "replace" ? watchAll({ members: changed, processes: watchRenewed(nodes, last) }) : changed;
   },
   watchOff: (_, beforeHeal) => watchChange(group, nodes, how === "add" ? "remove" : "add", beforeHeal),
 });

@@ -5,7 +5,7 @@ import type { Random } from "../../history/index.js";
 import type { Action } from "../actions.js";
 import { planProcessFault } from "../planning.js";
 import { majoritySize, type ClusterView } from "../view.js";
-import { sightOfAll, watchNodes } from "../watcher.js";
+import { watchAll, watchNodes } from "../watcher.js";
 import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
 import { endsWithRestart, missingFsyncs, recoveryFromDisk, watchRestarted, watchStopped } from "./processes.js";
@@ -113,20 +113,13 @@ function powerCut({ cut, behind, informed }: Struck, behindMs: number, { hangMs,
     startsNodes: true,
     hasSteps: true,
     watchOn: ({ last }) => {
-      const stopped = watchStopped(nodes, last);
       const disks = watchNodes(cut, {}, (node) => ({
         confirmed: markers.get(node) === (flush ? "kept" : "lost"),
         evidence: markers.get(node) ?? null,
       }));
-      return {
-        looks: () => stopped.looks(),
-        see: (sample) =>
-          sightOfAll([
-            ["markers", disks.see(sample)],
-            ["killed", { confirmed: true, evidence: { before: behind, after: informed } }],
-            ["processes", stopped.see(sample)],
-          ]),
-      };
+      const killed = { confirmed: true, evidence: { before: behind, after: informed } };
+      const processes = watchStopped(nodes, last);
+      return watchAll({ markers: disks, killed: { looks: () => ({}), see: () => killed }, processes });
     },
     watchOff: ({ last }) => watchRestarted(nodes, last),
   };

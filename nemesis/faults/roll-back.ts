@@ -3,7 +3,7 @@ import * as v from "valibot";
 import { partOf, sameContents, type DiskContents, type NodeName } from "../../cluster/index.js";
 import type { Action } from "../actions.js";
 import { strikeNodes } from "../planning.js";
-import { sightOfAll, watchNodes, type Watcher } from "../watcher.js";
+import { watchAll, watchNodes, type Watcher } from "../watcher.js";
 import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
 import { endsWithRestart, watchRestarted, watchStopped } from "./processes.js";
@@ -78,19 +78,11 @@ export function watchRolledBack(
   nodes: readonly NodeName[],
   rolledBack: ReadonlyMap<NodeName, RolledBack>,
 ): Watcher {
-  const looks = { ...stopped.looks(), files: nodes };
-  const disks = watchNodes(nodes, looks, (node, sample) => {
+  const disks = watchNodes(nodes, { files: nodes }, (node, sample) => {
     const [is, states] = [sample.files?.get(node), rolledBack.get(node)];
     const confirmed =
       is !== undefined && states !== undefined && sameContents(is, states.kept) && !sameContents(is, states.forgotten);
     return { confirmed, evidence: { is: shown(is), kept: shown(states?.kept), forgotten: shown(states?.forgotten) } };
   });
-  return {
-    looks: disks.looks,
-    see: (sample) =>
-      sightOfAll([
-        ["processes", stopped.see(sample)],
-        ["disks", disks.see(sample)],
-      ]),
-  };
+  return watchAll({ processes: stopped, disks });
 }

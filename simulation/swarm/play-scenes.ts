@@ -2,12 +2,12 @@
 import { linkName, type GroupLayout, type NodeName } from "../../cluster/index.js";
 import { keysOf } from "../../checker/index.js";
 import type { HistoryEvent, JsonValue, Random } from "../../history/index.js";
-import { builtInKinds, definitionOf } from "../../nemesis/index.js";
+import { builtInKinds, definitionOf, linksBetween } from "../../nemesis/index.js";
 import type { SimulatedNode } from "../node.js";
 import type { WorldSettings } from "../settings.js";
 import type { World } from "../world.js";
 import { isConnectivity, type ConnectivityScene, type HandOverScene, type HandOverStep, type Scene } from "./scenes.js";
-import { cutLinks, linksOf, openView, strikeNode, type Strike } from "./strike.js";
+import { cutLinks, openView, strikeNode, type Strike } from "./strike.js";
 
 /** Starts and records a fault. The returned function ends it. */
 export type Begin = (strike: Strike | null, cause: JsonValue) => Promise<End>;
@@ -254,7 +254,7 @@ export class ScenePlayer {
     if (followers.length === 0) return null;
     const { name } = step.strikes === "leader" ? leader : random.pick(followers);
     const names = members.map((member) => member.name);
-    const links = linksOf(name, names).filter((link) => world.link(link).cut === null);
+    const links = linksBetween([name], names).filter((link) => world.link(link).cut === null);
     const place = { nowMs: this.#nowMs, forMs: Math.max(1, scene.for_ms), group: scene.group, links };
     return begin(strikeNode(world, name, step, place), cause(scene, `strikes the ${step.strikes}`));
   }

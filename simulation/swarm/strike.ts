@@ -42,15 +42,6 @@ const troubleDisk = (world: World, node: NodeName, how: DiskTrouble): DiskAction
   },
 });
 
-/** The links between a node and the other members, in both directions. */
-export const linksOf = (node: NodeName, members: readonly NodeName[]): readonly DirectedLink[] =>
-  members
-    .filter((other) => other !== node)
-    .flatMap((other) => [
-      { from: node, to: other },
-      { from: other, to: node },
-    ]);
-
 /** Cuts these links, in the name of `spec`. Null if there are none. */
 export function cutLinks(world: World, spec: Fault & { mode: CutMode }, links: readonly DirectedLink[]): Strike | null {
   const { at_ms, for_ms, mode } = spec;

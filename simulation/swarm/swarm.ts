@@ -10,6 +10,7 @@ import {
   createObserver,
   defaultExecutorLimits,
   definitionOf,
+  linksBetween,
   NodeControl,
   Planner,
   whyNotHarmed,
@@ -28,7 +29,7 @@ import type { SimulatedNode } from "../node.js";
 import type { World } from "../world.js";
 import { ScenePlayer, ServingWatch, type Begin } from "./play-scenes.js";
 import { parseScenes } from "./scenes.js";
-import { linksOf, strikeNode, type Strike } from "./strike.js";
+import { strikeNode, type Strike } from "./strike.js";
 import { parseTriggers, watchTriggers, type Trigger } from "./triggers.js";
 
 /** The name of this nemesis in a plan. */
@@ -144,7 +145,7 @@ export class SwarmExecutor implements Executor {
     const reported = node.node?.inspect()?.group;
     const group = this.options.groups().find((one) => one.members.includes(node.name) || one.group === reported);
     if (signal.aborted || group === undefined || this.#leftMs <= 0) return;
-    const links = linksOf(node.name, group.members);
+    const links = linksBetween([node.name], group.members);
     const isStruck =
       trigger.do === "cut"
         ? links.some((link) => world.link(link).cut !== null)
