@@ -100,6 +100,15 @@ test("the first test of docs/library.md runs, and prints only what it asks for",
   expect(ran.stdout).toMatch(/^Valid.*\n.*report\.html\n$/);
 });
 
+if (isNightly)
+  test.each([
+    ["bank.mjs", /^Valid.*\n.*\nViolation.*The accounts hold/],
+    ["own-fault.mjs", /^Valid.* under \d+ faults.*\n.*\nValid.* under \d+ faults/],
+  ])("the example %s runs with the packed Minos", (name, printed) => {
+    const ran = spawnSync(process.execPath, [join("library", name)], { cwd: project, encoding: "utf8" });
+    expect([ran.status, ran.stdout], ran.stderr).toEqual([0, expect.stringMatching(printed)]);
+  });
+
 test("every entry of the package can be imported", () => {
   const { exports } = JSON.parse(readFileSync("package.json", "utf8")) as { readonly exports: object };
   const entries = Object.keys(exports).filter((entry) => !/json|vitest/.test(entry));
