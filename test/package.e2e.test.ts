@@ -146,7 +146,7 @@ const test = clusterTest({ plan: { system, on: "local", nodes: 3, replication: 3
 test("looks at nothing", { timeout: 60_000 }, async ({ cluster }) => {
   await cluster.client("n1").put("x", 1);
   const ended = new Promise((resolve) => cluster.control.onEvent((event) => event.type === "exited" && resolve()));
-  const { pid } = await cluster.control.observeProcess(cluster.nodes[1]);
+  const { pid } = await cluster.control.processes.observe(cluster.nodes[1]);
   process.kill(pid, "SIGKILL");
   await ended;
 });
