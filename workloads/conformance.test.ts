@@ -18,7 +18,7 @@ function play(workload: Workload, seed: number, store: Partial<StoreBehaviour> =
   const groupOfKey = workload.ownFaults === null ? testOptions.groupOfKey : () => 0;
   const run = workload.create({ ...testOptions, groupOfKey, keys, timeLimitMs, own }, seed);
   const played = simulate({ ...behaviour, seed, ...store }, [run.load, { ...finalOf(run) }]);
-  return { run, ...played, own: ownResult(workload, run, played) };
+  return { run, ...played, judge: () => ownResult(workload, run, played) };
 }
 
 /** Creates the final reads after the load, because only then are all keys known. */
@@ -60,12 +60,13 @@ describe.each(generated.map((workload) => [workload.name, workload] as const))("
   test.each(isNightly ? [1, 2] : [1])(
     "a correct store is valid though replies are lost and everything stalls once, seed %i",
     (seed) => {
-      const { operations, own, run } = play(workload, seed, {
+      const { operations, judge, run } = play(workload, seed, {
         lostReplies: 0.03,
         stall: { fromMs: 3_000, toMs: 4_000 },
       });
       const linearizability = checkLinearizability(operations, "cas-register", { initial: null });
       expect(linearizability).toMatchObject({ valid: true, violations: [], unknown: [] });
+      const own = judge();
       if (own !== null) expect(own).toMatchObject({ valid: true, violations: [], unknown: [] });
       // Neither stall nor losses may leave a key out.
       const written = operations.filter(({ outcome, function: name }) => outcome === "ok" && name === "put");
@@ -98,7 +99,8 @@ const lies: readonly (readonly [string, Partial<StoreBehaviour>])[] = [
 
 describe.each(generated.map((workload) => [workload.name, workload] as const))("the judge of %s", (_, workload) => {
   test.each(lies)("convicts a store with %s", (_what, store) => {
-    const { own, operations } = play(workload, 6, store);
+    const { judge, operations } = play(workload, 6, store);
+    const own = judge();
     // Those without a judge of their own leave it to the model.
     const valid = own === null ? decide(operations, "cas-register", { initial: null }).valid : own.valid;
     expect(valid).toBe(false);
