@@ -9,7 +9,7 @@ export const isOwn = ({ checker }: CheckerResult): boolean => !["linearizability
 /** Null if the workload leaves everything to its model. */
 export function ownResult({ checker }: Workload, { setup }: WorkloadRun, history: History): CheckerResult | null {
   // The search stops at once: these tests do not ask for it.
-  const quick = { budget: { timeMs: -1 }, corruptions: { count: 0 } };
+  const quick = { engine: "wing-gong", budget: { configurations: 1 }, corruptions: { count: 0 } } as const;
   const results = resultsOf(checker, { mode: "run", initial: null, faults: [], setup, ...quick, ...history });
   return results.find(isOwn) ?? null;
 }
