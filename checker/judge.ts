@@ -47,7 +47,7 @@ export interface JudgeInput extends Observed {
 }
 
 /**
- * Judges a run or a recorded history. To the given checkers it adds those that nobody can leave out.
+ * Judges a run or a recorded history. To the given checkers it adds the mandatory ones.
  * A checker that throws makes the verdict unknown. Only CertificateMismatch propagates, because
  * then no verdict is reliable.
  */

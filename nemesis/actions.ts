@@ -40,7 +40,7 @@ export interface Action {
   readonly harmsDisks?: true;
   /** It is confirmed only if the call succeeded. */
   readonly callMustSucceed?: true;
-  /** The final heal cannot undo it. So unless it is seen to end, nobody may demand recovery. */
+  /** The final heal cannot undo it. So the system owes no recovery unless it is seen to end. */
   readonly outlastsFinalHeal?: true;
   /** Whether its start, or its end, can be confirmed on unused links too. */
   isSeenOnUnusedLinks?(healed: boolean): boolean;

@@ -113,7 +113,7 @@ test("a workload without reads is not vacuous, but one with a function that neve
   expect((await runOf(raising)).verdict.summary).toBe("Unknown: vacuous: no look succeeded.");
 });
 
-test("the checkers of the workload and of the system join those that nobody can leave out", async () => {
+test("the checkers of the workload and of the system join the mandatory ones", async () => {
   const wrong: Result = { valid: false, violations: [{ class: "odd", sentence: "It is odd.", operations: [0] }] };
   const system = { ...(await counters()), checker: { name: "promise", check: () => wrong } };
   const { verdict } = await runOf(own, { system });
