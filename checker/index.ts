@@ -59,3 +59,5 @@ export { isRefusedCas, isTransaction, keysOf, keysWritten } from "./common/acces
 export * from "./common/isolation.js";
 export * from "./transactions/result.js";
 export * from "./check-transactions.js";
+export { adviceOf, causeOf, causes, doubt, type Cause } from "./common/causes.js";
+export { withCommonestError } from "./common/errors.js";

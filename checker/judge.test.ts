@@ -250,7 +250,7 @@ describe("a run that was cut short", () => {
     const verdict = judged({ interrupted: "Ctrl-C" });
     expect([verdict.valid, verdict.unknown]).toEqual([
       "unknown",
-      [{ code: "interrupted", sentence: "the run was cut short: Ctrl-C" }],
+      [expect.objectContaining({ code: "interrupted", sentence: "the run was cut short: Ctrl-C" })],
     ]);
   });
 
@@ -295,7 +295,9 @@ describe("what cannot be judged", () => {
     });
     const verdict = judged({ checker: linearizable(explodes) });
     expect(verdict.valid).toBe("unknown");
-    expect(verdict.unknown).toEqual([{ code: "checker-threw", sentence: "the linearizability checker threw: boom" }]);
+    expect(verdict.unknown).toMatchObject([
+      { code: "checker-threw", sentence: "the linearizability checker threw: boom" },
+    ]);
   });
 
   test("operations that the model refuses are judged by none of its checkers", () => {

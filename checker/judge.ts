@@ -7,6 +7,7 @@ import { checkBallots } from "./checkers/ballots.js";
 import { checkCatchUp } from "./checkers/catch-up.js";
 import { checkCrashes } from "./checkers/crash.js";
 import { keysOf } from "./common/access.js";
+import { causesFirst, doubt, type Cause } from "./common/causes.js";
 import { all, resultsOf, type Checker } from "./common/checker.js";
 import { checkStats } from "./checkers/stats.js";
 import { decidedLogs, type DecidedLogs } from "./checkers/decided-logs.js";
@@ -16,6 +17,7 @@ import { faultSpans } from "./common/faults.js";
 import type { Observed, Recorded } from "./common/judge-input.js";
 import { countErrors } from "./common/errors.js";
 import { notSettled } from "./checkers/not-settled.js";
+import { brokenClient, diagnosed } from "./strength/diagnosis.js";
 import { isStarved } from "./strength/runner-lag.js";
 import { measureStrength, weaknesses } from "./strength/test-strength.js";
 import { vacuities } from "./strength/vacuity.js";
@@ -62,7 +64,7 @@ export function judge({ checker, others = [], seenLive = null, ...given }: Judge
     return notJudged({ code, sentence: messageOf(error) }, input);
   }
   const logs = logsOf(input);
-  const unsettled = notSettled(events);
+  const unsettled = notSettled(events, operations);
   const run: Recorded = { ...input, operations, faults: faultSpans(events), logs, isUnsettled: unsettled !== null };
   const whole = all(
     checker,
@@ -77,24 +79,26 @@ export function judge({ checker, others = [], seenLive = null, ...given }: Judge
   let strength: readonly Measure[] = [];
   const checkStrength = (): Result => {
     strength = [...measureStrength(run), ...found.flatMap(({ measures = [] }) => measures)];
-    return doubtsOnly(early ? [] : weaknesses(strength));
+    return doubtsOnly(early ? [] : weaknesses(strength, run));
   };
-  const checkVacuity = (): Result => doubtsOnly([...doubtsOf(run), ...(unsettled === null ? [] : [unsettled])]);
+  const client = mode === "run" ? brokenClient(operations) : null;
+  const checkVacuity = (): Result => doubtsOnly([client ?? [], doubtsOf(run), unsettled ?? []].flat());
   const checkers = [
     ...found.map(withoutMeasures),
     ...resultsOf({ name: "strength", check: checkStrength }, run),
     ...resultsOf({ name: "vacuity", check: checkVacuity }, run),
   ]
-    // A slow group on a starved machine is not a bug.
-    .map((result) =>
-      result.isBoundByTime === true && isStarved(strength) ? excused(result, "starved", starved) : result,
-    )
+    // A group is not to blame for missing answers if the machine or the client is.
+    .map((result) => {
+      if (result.isBoundByTime !== true) return result;
+      if (isStarved(strength)) return excused(result, "runner-starved", starved);
+      return client === null ? result : excused(result, "no-observation", "a broken client shows nothing of a group");
+    })
     .map((result) => byClock(result, operations, input.clock));
   const valid = composeValidity(checkers.map((result) => result.valid));
   const violations = worstFirst(checkers.flatMap((result) => result.violations));
-  // What a run did not see is only a consequence of its early end.
-  const isCause = ({ code }: UnknownReason): number => Number(code === "interrupted" || code === "infrastructure");
-  const unknown = checkers.flatMap((result) => result.unknown).sort((one, other) => isCause(other) - isCause(one));
+  const doubts = checkers.flatMap((result) => result.unknown);
+  const unknown = mode === "run" ? diagnosed(doubts, run) : causesFirst(doubts);
   return {
     version: verdictVersion,
     valid,
@@ -135,8 +139,8 @@ function withoutMeasures(result: CheckerResult): CheckerResult {
 }
 
 /** Turns the violations of a result into doubts. */
-function excused(result: CheckerResult, code: UnknownReason["code"], excuse: string): CheckerResult {
-  const doubts = result.violations.map(({ sentence }) => ({ code, sentence: `${excuse}: ${sentence}` }));
+function excused(result: CheckerResult, cause: Cause, excuse: string): CheckerResult {
+  const doubts = result.violations.map(({ sentence }) => doubt(cause, `${excuse}: ${sentence}`));
   return doubts.length === 0
     ? result
     : { ...result, valid: "unknown", violations: [], unknown: [...result.unknown, ...doubts] };
@@ -219,9 +223,9 @@ function troubleOf(input: Observed): readonly UnknownReason[] {
   for (const event of input.events) {
     if (event.type !== "runner") continue;
     if (event.what === "interrupted" && interrupted === null)
-      reasons.push(reasonWith("interrupted", "the run was cut short", textOf(event.detail)));
+      reasons.push(reasonWith("cut-short", "the run was cut short", textOf(event.detail)));
     if (event.what === "proxy-died")
-      reasons.push(reasonWith("infrastructure", "the proxy died in mid-run", JSON.stringify(event.detail)));
+      reasons.push(reasonWith("test-failed", "the proxy died in mid-run", JSON.stringify(event.detail)));
   }
   if (input.mode === "run" && !endsProperly(input) && reasons.length === 0)
     reasons.push({ code: "interrupted", sentence: "the history ends in mid-run" });

@@ -1,7 +1,7 @@
 // Tests the closing lines of a run, for each verdict.
 import { createColors } from "picocolors";
 import { expect, test } from "vitest";
-import { reasonWith, type FaultSpan, type Verdict, type Violation } from "../checker/index.js";
+import { doubt, reasonWith, type FaultSpan, type Verdict, type Violation } from "../checker/index.js";
 import { endOfRun, type EndOfRun } from "./run-end.js";
 import { measureRun } from "../checker/index.js";
 
@@ -59,14 +59,15 @@ test("a valid run prints its verdict, load, blind spots, report and rerun comman
 });
 
 test("an unknown run says what that means, why, and what to do next", () => {
-  const evidence = reasonWith("vacuous", "fault 0 (latency) was never confirmed", '{"n1":{"bytes":0}}');
-  const weak = { code: "weak", sentence: "too few operations" } as const;
+  const evidence = reasonWith("fault-unconfirmed", "fault 0 (latency) was never confirmed", '{"n1":{"bytes":0}}');
+  const weak = doubt("too-short", "too few operations");
   const errors = [{ outcome: "info", reason: "closed connection", count: 2300 } as const];
-  const lines = said({ valid: "unknown", unknown: [evidence, weak], errors });
+  const lines = said({ valid: "unknown", unknown: [evidence, evidence, weak], errors });
   expect(lines[0]).toMatch(/^\? unknown {4}Nothing wrong was found/);
-  expect(lines).toContain("why          fault 0 (latency) was never confirmed (1 more in the report)");
+  expect(lines).toContain("why          fault 0 (latency) was never confirmed (and 1 more of this kind)");
+  expect(lines).toContain("also         too few operations");
   expect(lines).toContain("             unknown outcome: closed connection × 2300");
-  expect(lines).toContain("next         run it for longer (--time-limit 2m) or with another --seed");
+  expect(lines.join("\n")).toMatch(/this kind\)\nnext +the report shows what Minos saw/);
 });
 
 test("a violation says what is wrong first, and where to look", () => {

@@ -1,6 +1,6 @@
 // The closing lines of a run: verdict, load, blind spots, report, and how to repeat it. A valid run
 // takes at most eight lines. Any other run first says what happened and what to do next.
-import { formatErrors, type FaultSpan, type UnknownReason, type Verdict } from "../checker/index.js";
+import { adviceOf, causeOf, formatErrors, grouped, type FaultSpan, type Verdict } from "../checker/index.js";
 import { quoted, replicasUnseen } from "../run/index.js";
 import { blindSpots } from "../nemesis/index.js";
 import { figuresOf, isolationOf, meaningOf } from "../reports/index.js";
@@ -87,32 +87,20 @@ function documentedLines({ violations }: Verdict): readonly string[] {
   ];
 }
 
+/** Each cause gets one line, so that none hides behind another. The report has all reasons. */
 function unknownLines({ verdict, faults }: EndOfRun, word: string): readonly string[] {
-  const [first, ...others] = verdict.unknown;
-  const more = others.length === 0 ? "" : ` (${others.length} more in the report)`;
+  const [first, ...others] = [...grouped(verdict.unknown, causeOf).values()].flatMap(([reason, ...alike]) => {
+    const more = alike.length === 0 ? "" : ` (and ${alike.length} more of this kind)`;
+    return reason === undefined ? [] : { why: `${reason.brief ?? reason.sentence}${more}`, next: adviceOf(reason) };
+  });
   return [
     ...folded(word, meaningOf(verdict)),
-    ...(first === undefined ? [] : folded("why", `${first.brief ?? first.sentence}${more}`)),
+    ...(first === undefined ? [] : [...folded("why", first.why), ...folded("next", first.next)]),
+    ...others.flatMap(({ why }) => folded("also", why)),
     ...folded("did", whatWasDone(verdict, faults)),
     ...formatErrors(verdict.errors ?? [], 1).flatMap((line) => folded("", line)),
-    ...(first === undefined ? [] : folded("next", first.advice ?? nextSteps[first.code])),
   ];
 }
-
-/** What to do about each reason for an unknown verdict. */
-const nextSteps: Readonly<Record<UnknownReason["code"], string>> = {
-  vacuous: "run it for longer (--time-limit 2m) or with another --seed",
-  weak: "run it for longer (--time-limit 2m) or with another --seed",
-  starved: "run it again while nothing else keeps this machine busy",
-  "not-settled": "give the system more time to recover: --recovery-bound 1m; minos logs --errors shows what delayed it",
-  budget: "raise the checker's limits: --checker-time 10m, --checker-memory 4096",
-  interrupted: "fix the problem above, then run it again",
-  infrastructure: "minos doctor shows what works on this machine; then run it again",
-  "checker-threw": "correct the checker, if it is yours; else keep the run's folder and report this as a bug of Minos",
-  "nothing-to-judge": "find out why no operation was answered: see the reasons above and minos logs --errors",
-  malformed: "correct the workload or the client, if it is yours (docs/checker.md#models); else report a bug of Minos",
-  "not-applicable": "choose a workload whose model fits the system",
-};
 
 function whatWasDone({ counts }: Verdict, faults: readonly FaultSpan[]): string {
   const byKind = new Map<string, number>();

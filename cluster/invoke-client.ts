@@ -1,6 +1,6 @@
 // Runs one operation through a client. A client is user code: if it throws, hangs or gives an
 // invalid answer, the operation still gets an honest outcome.
-import { outcomes } from "../history/index.js";
+import { brokenContract, outcomes } from "../history/index.js";
 import { errorText } from "./ask-status.js";
 import type { Client, ClientAnswer, ClientHooks, ClientInvocation, ClientReply } from "./client.js";
 
@@ -65,20 +65,6 @@ export async function invokeClient(
     isOver = true;
     clearTimeout(timer);
   }
-}
-
-/** Prefixes of the errors for clients that broke their contract. Histories store only the text. */
-const brokenContract = {
-  late: "the client gave no answer",
-  threw: "the client threw",
-  answered: "the client answered",
-} as const;
-export type BrokenContract = keyof typeof brokenContract;
-
-/** Returns how a client broke its contract, or null if the error is the client's own. */
-export function brokenContractIn(error: string): BrokenContract | null {
-  const kinds = Object.keys(brokenContract) as BrokenContract[];
-  return kinds.find((kind) => error.startsWith(brokenContract[kind])) ?? null;
 }
 
 const reply = (outcome: ClientReply["outcome"], error: string | null): ClientReply => ({

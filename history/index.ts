@@ -27,3 +27,4 @@ export { stepWords } from "./transactions/step-words.js";
 export * from "./transactions/transaction-history.js";
 export { startWorker } from "./worker-file.js";
 export { syncToDisk, writeWhole } from "./write-whole.js";
+export { brokenContract, brokenContractIn } from "./broken-contract.js";

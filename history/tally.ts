@@ -14,7 +14,14 @@ interface Kind {
 
 const kindsLimit = 50;
 const longestReason = 200;
-const number = /((?=[a-f]*\d)[0-9a-f]{4,}|\d+)/i;
+/** What differs between repeats of one error. */
+const varying = [
+  /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/, // a UUID
+  /\[[\da-f.]*:[\da-f:.]+\]|\d+(?:\.\d+){3}|localhost/, // an address
+  /(?<![a-z\d])(?=[a-z]*\d+[a-z])[a-z\d]{6,}/, // an id that mixes letters and digits
+  /(?=[a-f]*\d)[\da-f]{4,}|\d+/,
+];
+const number = new RegExp(`(${varying.map(({ source }) => source).join("|")})`, "i");
 
 const rowOf = ({ pieces, count }: Kind): CountedReason => ({ reason: pieces.join(""), count });
 
@@ -44,6 +51,11 @@ export class ReasonTally {
     const kinds = [...this.#kinds.values()].map(rowOf);
     const others = this.#others === 0 ? [] : [{ reason: "other reasons", count: this.#others }];
     return [...kinds, ...others].toSorted((one, other) => other.count - one.count);
+  }
+
+  /** Never the count that the rare kinds share. */
+  get commonest(): CountedReason | null {
+    return [...this.#kinds.values()].map(rowOf).toSorted((one, other) => other.count - one.count)[0] ?? null;
   }
 
   /** Lists the latest reason, then the most frequent: `timed out (once) and 3 other reasons`. */

@@ -2,6 +2,7 @@
 //   npx tsx tools/generated-docs.ts   writes them; a test compares them.
 import { readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
+import { causes } from "../checker/index.js";
 import { knobs, type Knob } from "../plan/index.js";
 import { mutants, type Mutant } from "../system/store/mutants/index.js";
 import { faultsDocument } from "../nemesis/index.js";
@@ -52,6 +53,26 @@ A plan file can have three more fields:
 | \`faults\` | a list of faults, instead of those that \`nemesis\` draws ([faults](faults.md)) |
 | \`floors\` | what the run must reach to be valid ([floors](test-strength.md#floors)) |
 | \`workload: { name, options }\` | a workload with options of its own ([workloads](workloads.md)) |
+
+This page is made by \`tools/generated-docs.ts\`.
+`;
+}
+
+function unknownDocument(): string {
+  const rows = Object.entries(causes).map(([cause, [, meaning, advice]]) => [`\`${cause}\``, meaning, advice]);
+  return `# Unknown verdicts
+
+On this page you look up why a run proves nothing, and what to do about it.
+
+\`\`\`sh
+npx minos run --on simulation --keys 500 --rate 20 --seed 1    # exit code 2: too many keys for the load
+\`\`\`
+
+The line \`why\` names the cause, and \`next\` says what removes it. Each further cause gets a line \`also\`.
+A cause in this table can bring about those below it, so Minos names the highest one first.
+In \`verdict.json\` and \`--json\`, each reason of a run has its \`cause\`, and the first one has \`advice\`.
+
+${table(["cause", "meaning", "what to do"], rows)}
 
 This page is made by \`tools/generated-docs.ts\`.
 `;
@@ -148,6 +169,7 @@ This page is made by \`tools/generated-docs.ts\`.
 export const generatedDocs: Readonly<Record<string, () => string>> = {
   "docs/commands.md": commandsDocument,
   "docs/plans.md": plansDocument,
+  "docs/unknown.md": unknownDocument,
   "docs/mutants.md": mutantsDocument,
   "docs/faults.md": () => faultsDocument(faultTableSection(), readFileSync("examples/library/own-fault.mjs", "utf8")),
   "docs/schemas/campaign.schema.json": campaignSchemaText,

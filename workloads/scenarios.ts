@@ -1,7 +1,9 @@
 // The three scenarios of the store's original course project, with their expected answers.
 import { overRegisters } from "./derived.js";
 import {
+  doubt,
   resultOf,
+  withCommonestError,
   violationAt,
   type Checker,
   type CheckerResult,
@@ -70,7 +72,7 @@ function judgeChains(
       );
       if (!inside) {
         const said = `${step.function} of key ${JSON.stringify(step.key)} was not answered while the node was dead`;
-        found("unavailable", step, [], `${said}, although a quorum lived.`);
+        found("unavailable", step, [], `${said}, although a quorum lived${withCommonestError(tries)}.`);
       }
     } else if (answered.length === 0) {
       const sentence = `${checker}: ${step.function} of key ${JSON.stringify(step.key)} was never answered (${tries.length} tries).`;
@@ -157,7 +159,7 @@ function deathOf(events: readonly HistoryEvent[]): (Interval & { readonly nodes:
 
 /** Also proves the kill from two sources, because the original scenario silently killed no node. */
 function judgeScenario3(history: Recorded): CheckerResult {
-  const unknown = (sentence: string) => resultOf("scenario-3", [], undefined, [{ code: "vacuous", sentence }]);
+  const unknown = (sentence: string) => resultOf("scenario-3", [], undefined, [doubt("fault-unconfirmed", sentence)]);
   const death = deathOf(history.events);
   if (death === null) return unknown("scenario-3: no node was seen to die, so nothing was shown.");
   const exits = history.events.filter((event): event is NodeEvent => event.type === "node" && event.what === "exited");

@@ -7,8 +7,15 @@ import {
   type FaultSpan,
   type Verdict,
 } from "../../checker/index.js";
-import { brokenContractIn, type StatusSample, type System } from "../../cluster/index.js";
-import { fieldOf, operationsOf, ReasonTally, type HistoryEvent, type Operation } from "../../history/index.js";
+import { type StatusSample, type System } from "../../cluster/index.js";
+import {
+  fieldOf,
+  operationsOf,
+  brokenContractIn,
+  ReasonTally,
+  type HistoryEvent,
+  type Operation,
+} from "../../history/index.js";
 
 export interface Finding {
   /** `wrong`: runs would misjudge the system. `missing`, `unused`: they would detect less. */

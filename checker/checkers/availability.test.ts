@@ -26,7 +26,7 @@ test("availability: a run that never reached its quiet phase", () => {
     checker: "availability",
     valid: "unknown",
     violations: [],
-    unknown: [{ code: "vacuous", sentence: "the run never reached its quiet phase" }],
+    unknown: [{ code: "vacuous", cause: "cut-short", sentence: "the run never reached its quiet phase" }],
   });
 });
 
@@ -76,7 +76,7 @@ test("availability: groups that answer in time, late, never, too soon to tell, a
         fingerprint: "unavailable/availability/group",
       },
     ],
-    unknown: [{ code: "vacuous", sentence: "group 3 received no request in the quiet phase" }],
+    unknown: [{ code: "vacuous", cause: "keys-untouched", sentence: "group 3 received no request in the quiet phase" }],
     details: {
       quiet_since_ns: 10000000000,
       served: [
@@ -115,6 +115,7 @@ test("availability: the end came before the bound", () => {
     unknown: [
       {
         code: "vacuous",
+        cause: "final-reads-missing",
         sentence: "group 0 served nothing in the quiet phase, but that ended before the bound of 1000 ms",
       },
     ],

@@ -1,6 +1,8 @@
 // Availability: after all faults are healed, each group answers within the bound. This checker also
 // measures the longest gap between answers, and the recovery time after each fault.
 import type { HistoryEvent, JsonValue, Operation, TimeNs } from "../../history/index.js";
+import { doubt } from "../common/causes.js";
+import { withCommonestError } from "../common/errors.js";
 import { dueNs, startOfPhase } from "../common/events.js";
 import type { FaultSpan } from "../common/faults.js";
 import { secondsOf } from "../explain/moments.js";
@@ -22,7 +24,7 @@ export function checkAvailability(input: AvailabilityInput): CheckerResult {
   const since = startOfPhase(events, "quiet");
   if (since === null)
     return resultOf("availability", [], undefined, [
-      { code: "vacuous", sentence: "the run never reached its quiet phase" },
+      doubt("cut-short", "the run never reached its quiet phase", "vacuous"),
     ]);
   const last = events.at(-1);
   const end = last !== undefined && last.type !== "header" ? last.time : since;
@@ -41,16 +43,17 @@ export function checkAvailability(input: AvailabilityInput): CheckerResult {
       const sentence =
         own.length === 0
           ? `group ${group} received no request in the quiet phase`
-          : `group ${group} served nothing in the quiet phase, but that ended before the bound of ${boundMs} ms`;
-      unknown.push({ code: "vacuous", sentence });
+          : `group ${group} served nothing in the quiet phase, but that ended before the bound of ${boundMs} ms${withCommonestError(own)}`;
+      unknown.push(doubt(own.length === 0 ? "keys-untouched" : "final-reads-missing", sentence));
       continue;
     }
     const [healed = "", firstAnswer = ""] = secondsOf(since, first ?? since);
     const how = first === null ? `served nothing` : `served nothing until ${firstAnswer}`;
+    const errors = withCommonestError(own.filter(({ callNs }) => first === null || callNs < first));
     violations.push({
       class: "unavailable",
       checker: "availability",
-      sentence: `Group ${group} ${how}, though every fault was healed by ${healed} and the bound is ${boundMs} ms (${own.length} operations tried).`,
+      sentence: `Group ${group} ${how}, though every fault was healed by ${healed} and the bound is ${boundMs} ms (${own.length} operations tried${errors}).`,
       key: null,
       operations: own.slice(0, 20).map(({ index }) => index),
       timeNs: deadline,

@@ -6,6 +6,7 @@
 //
 // A dequeue that finds nothing proves nothing, because a dead consumer may still hold messages.
 // Only `is-empty` counts those too. A dequeue of unknown outcome may have taken one message.
+import { doubt } from "../common/causes.js";
 import type { JsonValue, Operation } from "../../history/index.js";
 import { splitByKey } from "../common/keys.js";
 import { show } from "../common/values.js";
@@ -70,7 +71,7 @@ function lossOf(
   if (twice !== undefined)
     return { code: "not-applicable", sentence: `got ${show(twice.value)} twice, so a redelivery could hide a loss` };
   const lastNs = messages.reduce((last, one) => Math.max(last, one.acknowledged?.returnNs ?? last), -Infinity);
-  if (lastNs === -Infinity) return { code: "vacuous", sentence: "acknowledged no message" };
+  if (lastNs === -Infinity) return doubt("no-observation", "acknowledged no message", "vacuous");
   const missing = messages.flatMap(({ acknowledged, taken: by }) => (by.length === 0 ? (acknowledged ?? []) : []));
   const undelivered = `acknowledged messages that were never delivered: ${missing.length}`;
 
@@ -81,17 +82,17 @@ function lossOf(
   const empty = proofs.at(-1);
   if (empty === undefined || silent.length > 0) {
     const through = silent.length === 0 ? "" : ` through ${silent.join(", ")}`;
-    return { code: "vacuous", sentence: `was not drained: it was not seen empty${through}; ${undelivered}` };
+    return doubt("final-reads-missing", `was not drained: it was not seen empty${through}; ${undelivered}`);
   }
 
   const [first] = missing;
   if (first === undefined) return null;
   const unknown = operations.filter((one) => one.function === "dequeue" && one.outcome === "info").length;
   if (missing.length <= unknown)
-    return {
-      code: "weak",
-      sentence: `may have given messages to dequeues of unknown outcome (${unknown}); ${undelivered}`,
-    };
+    return doubt(
+      "unknown-outcomes",
+      `may have given messages to dequeues of unknown outcome (${unknown}); ${undelivered}`,
+    );
   return {
     kind: "lost",
     name: "lost write",

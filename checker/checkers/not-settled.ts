@@ -1,11 +1,15 @@
 // Handles a run whose system had not settled when the final reads began. A missing write may then
 // still exist: on the disk of a node that is down, or in an unconfirmed log.
-import type { HistoryEvent } from "../../history/index.js";
-import { fieldOf, listOf } from "../common/values.js";
+import type { HistoryEvent, Operation } from "../../history/index.js";
+import { withCommonestError } from "../common/errors.js";
+import { fieldOf, listOf, numberIn } from "../common/values.js";
 import type { UnknownReason } from "../common/verdict.js";
 
 /** Why the system had not settled, or null if the run saw no such problem. */
-export function notSettled(events: readonly HistoryEvent[]): UnknownReason | null {
+export function notSettled(
+  events: readonly HistoryEvent[],
+  operations: readonly Operation[] = [],
+): UnknownReason | null {
   const event = events.find((one) => one.type === "runner" && one.what === "not-settled");
   if (event?.type !== "runner") return null;
   const listed = (name: string): readonly string[] => listOf(fieldOf(event.detail, name)).map(String);
@@ -13,9 +17,12 @@ export function notSettled(events: readonly HistoryEvent[]): UnknownReason | nul
     ...listed("nodes").map((node) => `${node} answered nothing`),
     ...listed("groups").map((group) => `group ${group} accepted no write`),
   ];
-  const forMs = JSON.stringify(fieldOf(event.detail, "waited_ms") ?? null);
+  const forMs = numberIn(event.detail, "waited_ms");
+  const meanwhile = operations.filter(
+    ({ callNs }) => callNs <= event.time && callNs >= event.time - (forMs ?? 0) * 1e6,
+  );
   return {
     code: "not-settled",
-    sentence: `the system had not settled ${forMs} ms after its last fault was over: ${missing.join(", ")}`,
+    sentence: `the system had not settled ${forMs} ms after its last fault was over: ${missing.join(", ")}${withCommonestError(meanwhile)}`,
   };
 }

@@ -14,6 +14,20 @@ export function countErrors(operations: readonly Operation[]): readonly ErrorCou
   });
 }
 
+/** The most frequent error of some operations, whatever their outcome. Null if all succeeded. */
+export function commonestError(operations: readonly Operation[]): (CountedReason & { readonly words: string }) | null {
+  const tally = new ReasonTally();
+  for (const operation of operations) if (operation.outcome !== "ok") tally.add(reasonOf(operation));
+  const { commonest } = tally;
+  return commonest === null ? null : { ...commonest, words: `${commonest.count} ended with "${commonest.reason}"` };
+}
+
+/** `; 8100 ended with "stream not found"`, or nothing if none has an error. */
+export function withCommonestError(operations: readonly Operation[]): string {
+  const error = commonestError(operations.filter((one) => one.error !== null));
+  return error === null ? "" : `; ${error.words}`;
+}
+
 function reasonOf({ error, returnEvent }: Operation): string {
   if (error !== null && error.trim() !== "") return error;
   return returnEvent === null ? "no answer when the history ended" : "no reason was recorded";

@@ -74,6 +74,8 @@ function spanOf(fault: number, stages: readonly FaultEvent[]): FaultSpan {
 function whyOf(evidence: JsonValue): string {
   const error = fieldOf(evidence, "seen") === null ? fieldOf(evidence, "error") : null;
   if (typeof error === "string") return error.slice(0, 200);
+  const reason = fieldOf(evidence, "reason");
+  if (typeof reason === "string") return reason.slice(0, 200);
   const late = fieldOf(evidence, "not_ready") ?? fieldOf(fieldOf(evidence, "seen") ?? null, "not_ready") ?? null;
   if (typeof late !== "object" || late === null || Array.isArray(late)) return JSON.stringify(evidence).slice(0, 200);
   return Object.entries(late)

@@ -1,5 +1,6 @@
 // The results of checkers and the verdict of a run. They combine as false > unknown > true.
 import type { JsonValue, Operation } from "../../history/index.js";
+import { doubt, type Cause } from "./causes.js";
 import type { ErrorCount } from "./errors.js";
 import type { Claim } from "../explain/claims.js";
 import type { Counterexample, IsolationLevel } from "./isolation.js";
@@ -151,16 +152,18 @@ export const unknownCodes = [
 /** Why a verdict is unknown, as a machine-readable code and a sentence. */
 export interface UnknownReason {
   readonly code: (typeof unknownCodes)[number];
+  /** More exact than the code; docs/unknown.md lists all. Default: the most general one of the code. */
+  readonly cause?: Cause;
   readonly sentence: string;
   /** The sentence without the measurements at its end, where it has some. */
   readonly brief?: string;
-  /** What to do next. Default: the advice for its code. */
+  /** What to do next. Default: the advice for its cause. */
   readonly advice?: string;
 }
 
 /** Builds a reason that ends with recorded evidence, which is text or JSON. */
-export function reasonWith(code: UnknownReason["code"], sentence: string, recorded: string): UnknownReason {
-  const whole = { code, sentence: `${sentence}: ${recorded}` };
+export function reasonWith(cause: Cause, sentence: string, recorded: string): UnknownReason {
+  const whole = doubt(cause, `${sentence}: ${recorded}`);
   return recorded.startsWith("{") ? { ...whole, brief: sentence } : whole;
 }
 

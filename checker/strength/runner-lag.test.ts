@@ -51,13 +51,13 @@ test("above a limit of the runner's a run is starved, and its sentence says how 
   expect(isStarved([measure("runner_lag_p99_ms", 4, 4), measure("runner_lag_ms", 9), held])).toBe(false);
   expect(isStarved([measure("info_share", 5, 4)])).toBe(false);
   expect(runnerStrain([measure("runner_lag_ms", 1, 4), measure("runner_lag_share", 0.1, 0.2), held])).toBe(0.5);
-  expect(weaknesses([late, held])).toEqual([
+  expect(weaknesses([late, held])).toMatchObject([
     {
       code: "starved",
       sentence: "p99 of the runner's lag: 5 ms, above the limit of 4; its processor quota held it back for 70 ms",
     },
   ]);
-  expect(weaknesses([late])).toEqual([
+  expect(weaknesses([late])).toMatchObject([
     { code: "starved", sentence: "p99 of the runner's lag: 5 ms, above the limit of 4" },
   ]);
 });

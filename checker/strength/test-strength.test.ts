@@ -304,5 +304,5 @@ test.each([
   ["at-most", undefined, []],
 ] as const)("a weakness is a figure strictly below its floor or above its limit: %s %j", (kind, value, sentences) => {
   const found = weaknesses([measureRun("completed_operations", 5, boundOf(kind, value))]);
-  expect(found).toEqual(sentences.map((sentence) => ({ code: "weak", sentence })));
+  expect(found).toMatchObject(sentences.map((sentence) => ({ code: "weak", sentence })));
 });

@@ -1,5 +1,7 @@
 // Test strength: how much a run could have shown. Below a floor the run is `unknown: weak`.
 import type { HistoryEvent, Operation } from "../../history/index.js";
+import { doubt, type Cause } from "../common/causes.js";
+import { withCommonestError } from "../common/errors.js";
 import { leaderChanges } from "../common/events.js";
 import { struckNothing, type FaultSpan } from "../common/faults.js";
 import type { Recorded } from "../common/judge-input.js";
@@ -107,17 +109,58 @@ function concurrencyByKey(
   return { concurrent: share(overlapping.size, operations.filter(({ returnNs }) => returnNs !== null).length), most };
 }
 
+/** Why a measure misses its floor, unless `causesBehind` finds a deeper cause. Others need a longer run. */
+const causeOfMeasure: Partial<Record<MeasureId, Cause>> = {
+  info_share: "unknown-outcomes",
+  mean_concurrency: "no-contention",
+  contended_transactions: "no-contention",
+  in_flight_at_fault: "faults-met-no-load",
+  called_during_fault: "faults-met-no-load",
+  sent_to_deposed: "leader-kept",
+  leader_changes_open: "leader-kept",
+  leaders_deposed: "leader-kept",
+  cut_links_proved: "fault-unconfirmed",
+  exposing_read_share: "reads-show-little",
+  exposing_reads_near_faults: "reads-show-little",
+};
+
+type Evidence = Pick<Recorded, "events" | "operations" | "faults" | "nodes">;
+
 /** Why the run is too weak, or its runner was too slow, for it to be called valid. */
-export function weaknesses(strength: readonly Measure[]): readonly UnknownReason[] {
+export function weaknesses(
+  strength: readonly Measure[],
+  run: Evidence = { events: [], operations: [], faults: [] },
+): readonly UnknownReason[] {
   const throttled = strength.find(({ id }) => id === "runner_throttled_ms")?.value ?? 0;
   const held = throttled === 0 ? "" : `; its processor quota held it back for ${throttled} ms`;
   return strength.flatMap((measure) => {
     const { id, value, unit, bound } = measure;
     if (bound === null || bound.kind === "not-asked" || keepsBound(measure)) return [];
-    const measured = `${measureWords(measure).name}: ${value} ${unit}`;
-    if (bound.kind === "at-least")
-      return [{ code: "weak", sentence: `${measured}, below the floor of ${bound.value}` }];
-    const sentence = `${measured}, above the limit of ${bound.value}`;
-    return [runnerMeasures.has(id) ? { code: "starved", sentence: `${sentence}${held}` } : { code: "weak", sentence }];
+    const missed = bound.kind === "at-least" ? "below the floor" : "above the limit";
+    const sentence = `${measureWords(measure).name}: ${value} ${unit}, ${missed} of ${bound.value}`;
+    if (runnerMeasures.has(id)) return doubt("runner-starved", `${sentence}${held}`);
+    const [cause, more = ""] = causeOfWeakness(id, run);
+    return doubt(cause, `${sentence}${more}`, "weak");
   });
+}
+
+/** The cause, and the evidence for it. */
+function causeOfWeakness(id: MeasureId, { operations, nodes = [], faults, events }: Evidence): [Cause, string?] {
+  const cause = causeOfMeasure[id] ?? "too-short";
+  if (id === "info_share") return [cause, withCommonestError(operations.filter(({ outcome }) => outcome === "info"))];
+  if (id === "operations_per_node" || id === "node_share") {
+    const served = (node: string): number =>
+      operations.filter((one) => one.node === node && one.outcome === "ok").length;
+    const [least = "", ...others] = nodes.toSorted((one, other) => served(one) - served(other));
+    // If all nodes did equally little, none of them is the cause.
+    if (2 * served(least) >= served(others.at(-1) ?? least)) return [cause];
+    const own = operations.filter(({ node }) => node === least);
+    return ["node-serves-little", `: ${least} got ${own.length} operations${withCommonestError(own)}`];
+  }
+  const isCutInVain = faults.some(struckNothing) && !faults.some(({ cuts }) => cuts.length > 0);
+  if (cause === "leader-kept" && isCutInVain) return ["links-unused", "; no fault struck a link that the system uses"];
+  // Leaders changed, but the load was too thin to meet them.
+  if (cause === "leader-kept" && id === "sent_to_deposed" && leaderChanges(events).length > 0)
+    return ["faults-met-no-load"];
+  return [cause];
 }

@@ -1,5 +1,7 @@
 // Vacuity: a run that skipped what it was meant to test is unknown, not valid.
-import type { JsonValue } from "../../history/index.js";
+import type { JsonValue, Operation } from "../../history/index.js";
+import { doubt, type Cause } from "../common/causes.js";
+import { withCommonestError } from "../common/errors.js";
 import { isCalledIn } from "../common/events.js";
 import { struckNothing, type FaultSpan } from "../common/faults.js";
 import type { Recorded } from "../common/judge-input.js";
@@ -15,52 +17,58 @@ export type VacuityInput = Pick<
 >;
 
 export function vacuities(input: VacuityInput): readonly UnknownReason[] {
-  const sentences = [
-    ...functionGaps(input),
-    ...keyGaps(input),
-    ...(input.finalReads === false ? [] : finalReadGaps(input)),
-  ];
+  const gaps = [...functionGaps(input), ...keyGaps(input), ...(input.finalReads === false ? [] : finalReadGaps(input))];
   if (input.operations.some(isTransaction) && contendedTransactions(input) === 0)
-    sentences.push("no committed transaction of several steps read a key while another tried to write it");
-  return [...faultGaps(input), ...sentences.map(vacuous)];
+    gaps.push(
+      vacuous("no-contention", "no committed transaction of several steps read a key while another tried to write it"),
+    );
+  return [...faultGaps(input), ...gaps];
 }
 
-const vacuous = (sentence: string): UnknownReason => ({ code: "vacuous", sentence });
+const vacuous = (cause: Cause, sentence: string): UnknownReason => doubt(cause, sentence, "vacuous");
 
 function faultGaps({ faults, expectedFaults = 0, operations, events }: VacuityInput): UnknownReason[] {
   const gaps: UnknownReason[] = [];
   for (let fault = 0; fault < expectedFaults; fault++) {
     const span = faults.find((one) => one.fault === fault);
     const name = `fault ${fault}${span === undefined ? "" : ` (${span.kind})`}`;
-    if (span === undefined) gaps.push(vacuous(`${name} of the schedule was never begun`));
-    else if (span.trouble?.stage === "void") gaps.push(withTrouble(`${name} was void`, span));
+    if (span === undefined) gaps.push(vacuous("fault-not-begun", `${name} of the schedule was never begun`));
+    else if (span.trouble?.stage === "void") gaps.push(withTrouble(causeOfVoid(span), `${name} was void`, span));
     else if (struckNothing(span)) continue;
-    else if (span.confirmedOn === null) gaps.push(withTrouble(`${name} was never confirmed at its target`, span));
-    else if (span.confirmedOff === null) gaps.push(withTrouble(`${name} was never seen to end`, span));
+    else if (span.confirmedOn === null)
+      gaps.push(withTrouble("fault-unconfirmed", `${name} was never confirmed at its target`, span));
+    else if (span.confirmedOff === null)
+      gaps.push(withTrouble("fault-not-ended", `${name} was never seen to end`, span));
   }
   if (expectedFaults > 0 && faults.length > 0 && faults.every(struckNothing))
-    gaps.push(vacuous("no fault struck a link that the system uses"));
+    gaps.push(vacuous("links-unused", "no fault struck a link that the system uses"));
   const open = new OpenOperations(operations, events);
   const overlapped = faults.filter(
     ({ confirmedOn, healRequested }) =>
       confirmedOn !== null && open.countBetween(confirmedOn, healRequested ?? confirmedOn) > 0,
   );
-  if (expectedFaults > 0 && overlapped.length === 0) gaps.push(vacuous("no operation overlapped a fault"));
+  if (expectedFaults > 0 && overlapped.length === 0)
+    gaps.push(vacuous("faults-met-no-load", "no operation overlapped a fault"));
   return gaps;
 }
 
-function withTrouble(sentence: string, { trouble }: FaultSpan): UnknownReason {
-  return trouble === null ? vacuous(sentence) : reasonWith("vacuous", sentence, trouble.why);
+const causeOfVoid = ({ trouble }: FaultSpan): Cause =>
+  trouble?.why.includes("no leader") === true ? "no-leader-known" : "fault-not-begun";
+
+function withTrouble(cause: Cause, sentence: string, { trouble }: FaultSpan): UnknownReason {
+  return trouble === null ? vacuous(cause, sentence) : reasonWith(cause, sentence, trouble.why);
 }
 
 /** Nothing else would notice that a function of a user's workload always fails. */
-function functionGaps({ setup, operations }: VacuityInput): string[] {
-  return (setup?.declared?.functions ?? [])
-    .filter((name) => !operations.some((one) => one.function === name && one.outcome === "ok"))
-    .map((name) => `no ${name} succeeded`);
+function functionGaps({ setup, operations }: VacuityInput): UnknownReason[] {
+  return (setup?.declared?.functions ?? []).flatMap((name) => {
+    const own = operations.filter((one) => one.function === name);
+    if (own.some(({ outcome }) => outcome === "ok")) return [];
+    return vacuous(own.length === 0 ? "too-short" : "function-fails", `no ${name} succeeded${withCommonestError(own)}`);
+  });
 }
 
-function keyGaps({ keys = [], operations, setup }: VacuityInput): string[] {
+function keyGaps({ keys = [], operations, setup }: VacuityInput): UnknownReason[] {
   const written = new Set<string>();
   const read = new Set<string>();
   for (const operation of operations) {
@@ -69,16 +77,35 @@ function keyGaps({ keys = [], operations, setup }: VacuityInput): string[] {
       for (const key of keysWritten(operation, setup?.declared?.reads)) written.add(canonical(key));
     for (const key of keysRead(operation)) read.add(canonical(key));
   }
+  // If no write or no read works at all, more load on a key does not help.
+  const errorOf = (done: ReadonlySet<string>, tried: (one: Operation) => readonly JsonValue[]): string =>
+    done.size > 0 ? "" : withCommonestError(operations.filter((one) => tried(one).length > 0));
+  const errors = {
+    write: errorOf(written, (one) => keysWritten(one, setup?.declared?.reads)),
+    read: errorOf(read, keysRead),
+  };
+  const gap = (key: JsonValue, what: keyof typeof errors): UnknownReason =>
+    vacuous(
+      errors[what] === "" ? "keys-untouched" : "function-fails",
+      `key ${show(key)} has no completed ${what}${errors[what]}`,
+    );
   return keys.flatMap((key) => {
     const text = canonical(key);
-    if (!written.has(text)) return [`key ${show(key)} has no completed write`];
+    if (!written.has(text)) return gap(key, "write");
     // One read of a user's workload may show all keys. Its final reads say what it owes.
-    return read.has(text) || setup?.declared !== undefined ? [] : [`key ${show(key)} has no completed read`];
+    return read.has(text) || setup?.declared !== undefined ? [] : gap(key, "read");
   });
 }
 
 /** Checks that every key was read through every node after the last heal. */
-function finalReadGaps({ events, operations, nodes = [], keys = [], onlyLeaderServes, setup }: VacuityInput): string[] {
+function finalReadGaps({
+  events,
+  operations,
+  nodes = [],
+  keys = [],
+  onlyLeaderServes,
+  setup,
+}: VacuityInput): UnknownReason[] {
   const through = (node: string): string => (onlyLeaderServes === true ? "the leader" : node);
   const requests = setup?.declared?.finalReads;
   const asked = ({ function: name, key, input }: Request): JsonValue => [name, key, input];
@@ -95,5 +122,8 @@ function finalReadGaps({ events, operations, nodes = [], keys = [], onlyLeaderSe
   );
   if (missing.length === 0) return [];
   const more = missing.length > 3 ? `, and ${missing.length - 3} more` : "";
-  return [`the final reads are incomplete: ${missing.slice(0, 3).join(", ")}${more}`];
+  const error = withCommonestError(operations.filter((one) => isCalledIn(events, one, "final-read")));
+  return [
+    vacuous("final-reads-missing", `the final reads are incomplete: ${missing.slice(0, 3).join(", ")}${more}${error}`),
+  ];
 }

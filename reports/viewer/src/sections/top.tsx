@@ -178,7 +178,15 @@ function ThemeButton() {
 /** Why the verdict is unknown, and what to keep in mind. */
 function Doubts({ run }: { readonly run: Run }) {
   const { unknown, warnings } = run.payload.verdict;
-  const all = [...unknown, ...warnings.map((sentence) => ({ code: "warning", sentence }))];
+  const next = unknown
+    .slice(0, 1)
+    .flatMap(({ advice }) => (advice === undefined ? [] : { code: "next", sentence: advice }));
+  const all = [
+    ...unknown.slice(0, 1),
+    ...next,
+    ...unknown.slice(1),
+    ...warnings.map((sentence) => ({ code: "warning", sentence })),
+  ];
   if (all.length === 0) return null;
   return (
     <ul class="reasons">

@@ -1,0 +1,203 @@
+// The closed list of what makes a verdict unknown. Each cause has the advice that removes it.
+import type { UnknownReason } from "./verdict.js";
+
+type Row = readonly [code: UnknownReason["code"], meaning: string, advice: string];
+
+/**
+ * A cause stands above everything that can follow from it, and a verdict lists its reasons in this order.
+ * Most floors grow with the time limit, so a longer run helps only where the advice says so.
+ */
+export const causes = {
+  "test-failed": [
+    "infrastructure",
+    "a part of the test itself failed, such as a proxy",
+    "minos doctor shows which part of the test does not work on this machine; then run it again",
+  ],
+  "cut-short": [
+    "interrupted",
+    "a signal or an error ended the run early",
+    "remove what cut the run short, and let it run to its end",
+  ],
+  "client-broke-contract": [
+    "malformed",
+    "the client throws, gives no answer, or answers something else than an outcome",
+    "correct the client: `connect` must give a client, and `invoke` must answer ok, fail or info within its " +
+      "`timeoutMs` (docs/own-system.md); minos check-system tests that",
+  ],
+  "checker-failed": [
+    "checker-threw",
+    "a checker threw, or returned no result",
+    "correct the checker, if it is yours; else keep the run's folder and report this as a bug of Minos",
+  ],
+  "answers-malformed": [
+    "malformed",
+    "operations or answers do not have the form that the model needs",
+    "let the client and the workload use the forms of the model (docs/checker.md#models), if they are yours; " +
+      "else report a bug of Minos",
+  ],
+  "model-does-not-fit": [
+    "not-applicable",
+    "the model cannot decide such a history",
+    "choose a workload whose model fits the system",
+  ],
+  "runner-starved": [
+    "starved",
+    "Minos itself waited too long for a processor",
+    "give Minos a free processor: end what else keeps this machine busy, or lower --rate",
+  ],
+  "operations-time-out": [
+    "weak",
+    "most operations timed out",
+    "if the system is only slow, raise --operation-timeout or lower --rate; else minos logs --errors shows " +
+      "why operations time out",
+  ],
+  "operations-fail": [
+    "weak",
+    "most operations ended with an error",
+    "remove the cause of that error, in the client or in the system's set-up; minos logs --errors shows " +
+      "what the nodes say",
+  ],
+  "links-unused": [
+    "vacuous",
+    "the nodes sent nothing over the links that the faults struck",
+    "the nodes seem to bypass the proxies of Minos: let each dial the `peers` that `launch` is given, and no " +
+      "address that another node tells it (docs/own-system.md#addresses-and-ports); if they do not talk to " +
+      "each other, use --nemesis kill,pause",
+  ],
+  "no-leader-known": [
+    "vacuous",
+    "a fault aimed at a leader, and the nodes agreed on none",
+    "let `status` name the same leader on all members of a group; if the system has none, set " +
+      "`electsLeaders: false` (docs/own-system.md)",
+  ],
+  "fault-not-ended": [
+    "vacuous",
+    "a fault was not seen to end; most often a node was not ready after its restart",
+    "minos logs shows why a node did not come back; if it only needs more time, raise `timing.bootTimeoutMs`",
+  ],
+  "not-settled": [
+    "not-settled",
+    "the system had not recovered when the run ended",
+    "give the system more time to recover: --recovery-bound 1m; minos logs --errors shows what delayed it",
+  ],
+  "fault-unconfirmed": [
+    "vacuous",
+    "a fault showed no effect at its target",
+    "the report shows what Minos saw in place of the fault's effect; minos check-system tests which faults " +
+      "work on a system; leave the others out of --nemesis",
+  ],
+  "fault-not-begun": [
+    "vacuous",
+    "a fault found no target, or did not begin",
+    "aim the fault at nodes or links that exist and are up at its time, or leave it out of the schedule",
+  ],
+  "function-fails": [
+    "vacuous",
+    "one function of the workload never succeeded",
+    "correct that function in the client or in the system, or choose a workload without it",
+  ],
+  "node-serves-little": [
+    "weak",
+    "one node completed too few operations",
+    "minos logs --errors shows why that node serves so little; if only leaders serve, set `onlyLeaderServes`",
+  ],
+  "unknown-outcomes": [
+    "weak",
+    "too many operations are of unknown outcome",
+    "let the client answer `fail` where nothing can have happened, as for a read or a refused connection; " +
+      "if the system is only slow, raise --operation-timeout",
+  ],
+  "final-reads-missing": [
+    "vacuous",
+    "a node did not answer the reads at the end",
+    "minos logs --errors shows why a node does not answer the final reads; if it is only slow, raise " +
+      "--recovery-bound",
+  ],
+  "clients-busy": [
+    "weak",
+    "the system answered too slowly for the rate, so many operations were never sent",
+    "the clients could not keep up with the rate: lower --rate, or raise --concurrency",
+  ],
+  "keys-untouched": [
+    "vacuous",
+    "the load was too small to write and read every key",
+    "give each key more operations: lower --keys, or raise --rate or --time-limit",
+  ],
+  "no-observation": [
+    "nothing-to-judge",
+    "no answer could have contradicted the model",
+    "let the workload read what it writes, and raise --rate or --time-limit until some reads succeed",
+  ],
+  "leader-kept": [
+    "weak",
+    "too few faults made a leader lose its place",
+    "let faults last longer than an election: raise `timing.electionTimeoutMs` to what the system needs to " +
+      "replace a leader; if it never does, leave out `electsLeaders`",
+  ],
+  "faults-met-no-load": [
+    "weak",
+    "too few operations were under way during a fault",
+    "put more load on each fault: raise --rate, and --concurrency if all clients hang during a fault",
+  ],
+  "no-contention": [
+    "weak",
+    "too few operations met on a key",
+    "let more operations meet on a key: use fewer keys, or raise --rate and --concurrency",
+  ],
+  "reads-show-little": [
+    "weak",
+    "too few reads could have exposed an older value",
+    "let more reads follow a write: lower --keys, or raise --rate",
+  ],
+  "too-short": [
+    "weak",
+    "the run made fewer operations or faults than it needs",
+    "the run is too short for what it must show: raise --time-limit, or lower that floor in the plan",
+  ],
+  "checker-limit": [
+    "budget",
+    "the checker reached its limit of time or memory",
+    "raise the checker's limits: --checker-time 10m, --checker-memory 4096; or give it less to do on each " +
+      "key, with more --keys or a lower --concurrency",
+  ],
+  "checker-unsatisfied": [
+    "vacuous",
+    "a checker of your own did not see what it needs",
+    "change the load or the faults, so that the checker sees what it asks for",
+  ],
+} as const satisfies Record<string, Row>;
+
+export type Cause = keyof typeof causes;
+
+/** For a reason that has only a code, as those of a user's checker do. */
+const causeOfCode: Readonly<Record<UnknownReason["code"], Cause>> = {
+  vacuous: "checker-unsatisfied",
+  weak: "checker-unsatisfied",
+  starved: "runner-starved",
+  "not-settled": "not-settled",
+  budget: "checker-limit",
+  interrupted: "cut-short",
+  infrastructure: "test-failed",
+  "checker-threw": "checker-failed",
+  "nothing-to-judge": "no-observation",
+  malformed: "answers-malformed",
+  "not-applicable": "model-does-not-fit",
+};
+
+/** A reason for an unknown verdict. It gets the usual code of its cause, unless `code` is given. */
+export function doubt(cause: Cause, sentence: string, code: UnknownReason["code"] = causes[cause][0]): UnknownReason {
+  return { code, cause, sentence };
+}
+
+/** The cause of any reason, also of one from a user's checker or from a stored file. */
+export const causeOf = ({ cause, code }: UnknownReason): Cause =>
+  cause !== undefined && Object.hasOwn(causes, cause) ? cause : causeOfCode[code];
+
+/** What removes a reason in the next run. */
+export const adviceOf = (reason: UnknownReason): string => reason.advice ?? causes[causeOf(reason)][2];
+
+const order = Object.keys(causes);
+
+/** Sorts reasons, so that a cause comes before its symptoms. */
+export const causesFirst = (reasons: readonly UnknownReason[]): readonly UnknownReason[] =>
+  reasons.toSorted((one, other) => order.indexOf(causeOf(one)) - order.indexOf(causeOf(other)));

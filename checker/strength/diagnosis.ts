@@ -1,0 +1,71 @@
+// Finds out why a run did too little. A missed floor is a symptom; the errors of the operations name its cause.
+import { brokenContractIn, type Operation } from "../../history/index.js";
+import { adviceOf, causeOf, causesFirst, doubt, type Cause } from "../common/causes.js";
+import { commonestError } from "../common/errors.js";
+import type { Recorded } from "../common/judge-input.js";
+import { numberIn } from "../common/values.js";
+import type { UnknownReason } from "../common/verdict.js";
+
+/** What a lack of answers can bring about. */
+const symptoms: ReadonlySet<Cause> = new Set([
+  "not-settled",
+  "function-fails",
+  "node-serves-little",
+  "unknown-outcomes",
+  "final-reads-missing",
+  "keys-untouched",
+  "no-observation",
+  "no-contention",
+  "reads-show-little",
+  "too-short",
+]);
+
+const timeOut = /time[ds]?[ _-]?out|deadline|no answer|no reply/i;
+
+/**
+ * The reasons of a run with the causes behind them, the deepest first. Only that one gets advice,
+ * because the others may vanish with it.
+ */
+export function diagnosed(reasons: readonly UnknownReason[], run: Recorded): readonly UnknownReason[] {
+  return causesFirst([...reasons, ...causesBehind(reasons, run)]).map((reason, at) => ({
+    ...reason,
+    cause: causeOf(reason),
+    ...(at === 0 ? { advice: adviceOf(reason) } : {}),
+  }));
+}
+
+/** It adds none to a run that has no reason for doubt. */
+function causesBehind(reasons: readonly UnknownReason[], run: Recorded): readonly UnknownReason[] {
+  if (!reasons.some((reason) => symptoms.has(causeOf(reason)))) return [];
+  const { operations, events } = run;
+  const unanswered = operations.filter(({ outcome }) => outcome !== "ok").length;
+  const error = commonestError(operations);
+  const found: UnknownReason[] = [];
+  if (error !== null && unanswered > operations.length / 2) {
+    const sentence = `${unanswered} of ${operations.length} operations did not succeed; ${error.words}`;
+    const cause = timeOut.test(error.reason) ? "operations-time-out" : "operations-fail";
+    found.push(doubt(cause, sentence, unanswered === operations.length ? "nothing-to-judge" : "weak"));
+  }
+  const note = events.find((event) => event.type === "runner" && event.what === "dropped-arrivals");
+  const dropped = note?.type === "runner" ? (numberIn(note.detail, "count") ?? 0) : 0;
+  if (dropped > operations.length) {
+    const sentence = `${dropped} of ${dropped + operations.length} operations were never sent, because all clients were busy`;
+    found.push(doubt("clients-busy", sentence));
+  }
+  return found;
+}
+
+/**
+ * Why the client is to blame for missing answers, or null. A client that has worked may throw or hang
+ * because of the system, and such an operation has an honest outcome. Garbage has no such excuse.
+ */
+export function brokenClient(operations: readonly Operation[]): UnknownReason | null {
+  const hasWorked = operations.some(({ outcome }) => outcome === "ok");
+  const error = commonestError(
+    hasWorked
+      ? operations.filter((one) => one.error !== null && brokenContractIn(one.error) === "answered")
+      : operations,
+  );
+  if (error === null || brokenContractIn(error.reason) === null) return null;
+  return doubt("client-broke-contract", `${error.reason} (${error.count} of ${operations.length} operations)`);
+}

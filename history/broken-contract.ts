@@ -1,0 +1,15 @@
+// How a history shows that a client broke its contract.
+
+/** Prefixes of the errors for clients that broke their contract. Histories store only the text. */
+export const brokenContract = {
+  late: "the client gave no answer",
+  threw: "the client threw",
+  answered: "the client answered",
+} as const;
+type BrokenContract = keyof typeof brokenContract;
+
+/** Returns how a client broke its contract, or null if the error is the client's own. */
+export function brokenContractIn(error: string): BrokenContract | null {
+  const kinds = Object.keys(brokenContract) as BrokenContract[];
+  return kinds.find((kind) => error.startsWith(brokenContract[kind])) ?? null;
+}
