@@ -78,13 +78,6 @@ describe("check", () => {
       unknown: [{ code: "malformed", sentence: "operation 0 (deposit, event 0): it returns before it is called" }],
       keys: [],
     });
-    expect(await check([], account)).toEqual({
-      checker: "linearizability",
-      valid: true,
-      violations: [],
-      unknown: [],
-      keys: [],
-    });
   });
 
   test("takes the initial value from a header, where there is one and none is given", async () => {
@@ -127,7 +120,7 @@ describe("check", () => {
     expect((await check(history, account)).valid).toBe(true);
     // Its answer is not believed either, nor is a failure's.
     const odd = [{ ...balanceOf(99, 0), outcome: "info" }] as readonly object[] as readonly RecordedOperation[];
-    expect((await check(odd, account)).valid).toBe(true);
+    expect(await check(odd, account)).toMatchObject({ violations: [], unknown: [{ code: "nothing-to-judge" }] });
   });
 
   test("sorts violations by time, and rethrows a model's error", async () => {

@@ -73,7 +73,8 @@ const sliceMs = 20;
  * Checks whether a history is linearizable. The result's `valid` is:
  * - true, with a linearization of each key;
  * - false, with an explained core;
- * - "unknown", if a budget ran out or the history is malformed.
+ * - "unknown", if a budget ran out, the history is malformed, or no answer could have contradicted
+ *   the model.
  *
  * Rejects if the model's name is unknown, the signal aborts, or your model throws. It also rejects
  * if the verifier refutes an engine's answer, which is a bug in Minos.

@@ -1,5 +1,6 @@
 // `decide` agrees with the full check under both register engines, and says why it is unknown.
 import { expect, test } from "vitest";
+import { hasOrder } from "./testing/has-order.js";
 import { createRandom, type Operation } from "../history/index.js";
 import { decide } from "./decide.js";
 import { checkLinearizability } from "./linearizability/linearizability.js";
@@ -11,7 +12,7 @@ test("300 tiny histories get the verdict that the whole check gives them", () =>
   const seen = { valid: 0, invalid: 0 };
   for (let seed = 0; seed < 300; seed++) {
     const { operations, initial } = tinyHistory(createRandom(seed));
-    const { valid } = checkLinearizability(operations, "cas-register", { initial, explainMs: 1, explainKeys: 0 });
+    const valid = hasOrder(checkLinearizability(operations, "cas-register", { initial, explainMs: 1, explainKeys: 0 }));
     const engines = ["configuration-sets", "wing-gong", undefined] as const;
     for (const engine of engines)
       expect(decide(operations, "cas-register", { initial, ...(engine === undefined ? {} : { engine }) }).valid).toBe(

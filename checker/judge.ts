@@ -16,6 +16,7 @@ import { startOfPhase } from "./common/events.js";
 import { faultSpans } from "./common/faults.js";
 import type { Observed, Recorded } from "./common/judge-input.js";
 import { countErrors } from "./common/errors.js";
+import { nothingAnswered } from "./linearizability/observation.js";
 import { notSettled } from "./checkers/not-settled.js";
 import { brokenClient, diagnosed } from "./strength/diagnosis.js";
 import { isStarved } from "./strength/runner-lag.js";
@@ -97,7 +98,7 @@ export function judge({ checker, others = [], seenLive = null, ...given }: Judge
     .map((result) => byClock(result, operations, input.clock));
   const valid = composeValidity(checkers.map((result) => result.valid));
   const violations = worstFirst(checkers.flatMap((result) => result.violations));
-  const doubts = checkers.flatMap((result) => result.unknown);
+  const doubts = distinct(checkers.flatMap((result) => result.unknown));
   const unknown = mode === "run" ? diagnosed(doubts, run) : causesFirst(doubts);
   return {
     version: verdictVersion,
@@ -123,6 +124,11 @@ export function judge({ checker, others = [], seenLive = null, ...given }: Judge
 export const unseenInHistories: readonly string[] = [
   "A recorded history shows only what its clients saw. Which faults there were, and whether the system was disturbed at all, is unknown.",
   "Nothing is said about keys, nodes and times that the history does not contain.",
+];
+
+/** Several checkers may lack the same thing. */
+const distinct = (reasons: readonly UnknownReason[]): UnknownReason[] => [
+  ...new Map(reasons.map((reason) => [reason.sentence, reason])).values(),
 ];
 
 /** A checker that convicts a prefix and not the whole history is wrong in one of them. */
@@ -208,7 +214,7 @@ const doubtsOnly = (unknown: readonly UnknownReason[]): Result => ({
 function doubtsOf(run: Recorded): readonly UnknownReason[] {
   const trouble = troubleOf(run);
   if (!run.operations.some(({ outcome }) => outcome === "ok"))
-    return [...trouble, { code: "nothing-to-judge", sentence: "no operation was answered: there is nothing to judge" }];
+    return [...trouble, { code: "nothing-to-judge", sentence: nothingAnswered }];
   if (run.mode === "history" || trouble.length > 0) return trouble;
   if (run.endedByViolation === true)
     return [{ code: "interrupted", sentence: "the load was ended when a violation was seen" }];

@@ -196,7 +196,7 @@ test("the command line overrides a file's model and initial value", async () => 
 
 test("options set what a failed cas means and whether values are keyed", async () => {
   const failedCas =
-    "{:type :invoke :process 0 :f :cas :value [nil 1]}\n{:type :fail :process 0 :f :cas :value [nil 1]}\n{:type :invoke :process 0 :f :write :value 2}\n{:type :ok :process 0 :f :write :value 2}\n";
+    "{:type :invoke :process 0 :f :cas :value [nil 1]}\n{:type :fail :process 0 :f :cas :value [nil 1]}\n{:type :invoke :process 0 :f :write :value 2}\n{:type :ok :process 0 :f :write :value 2}\n{:type :invoke :process 0 :f :read :value nil}\n{:type :ok :process 0 :f :read :value 2}\n";
   const { minos } = folderWith({
     "cas.edn": failedCas,
     "keyed.edn": edn(8).replaceAll(/:value (\S+)}/g, ":value [1 $1]}"),

@@ -26,6 +26,11 @@ export interface Model<State> {
    * Engines drop an unanswered read, and linearize an answered read as soon as a state allows it.
    */
   isRead(operation: Operation): boolean;
+  /**
+   * Whether the operation's answer says something about the state, as that of a read, a cas or an
+   * acquire does. "Valid" needs such an answer. Default: Minos tries other answers and states.
+   */
+  observes?(operation: Operation): boolean;
   /** Describes a state in a few words. Default: the result of `identify`. */
   describe?(state: State): string;
 }

@@ -2,6 +2,7 @@
 // and by brute force. Where writes are not distinct the algorithm without a search must say that it
 // does not apply. The intervals are closed: touching operations are concurrent.
 import { describe, expect, test } from "vitest";
+import { hasOrder } from "../testing/has-order.js";
 import type { JsonValue, Operation } from "../../history/index.js";
 import { checkLinearizability } from "../linearizability/linearizability.js";
 import { bruteForce } from "../testing/brute-force.js";
@@ -24,13 +25,13 @@ function judged(name: string, initial: JsonValue, makers: readonly Maker[]): boo
   const history = operations(...makers);
   const truth = bruteForce(history, initial) !== null;
   const quick = checkLinearizability(history, "cas-register", { initial, engine: "no-search" });
-  expect(quick.valid, "no-search").toBe(needSearch.has(name) ? "unknown" : truth);
+  expect(hasOrder(quick), "no-search").toBe(needSearch.has(name) ? "unknown" : truth);
   if (needSearch.has(name)) expect(quick.unknown[0]?.code).toBe("not-applicable");
   for (const violation of quick.violations) expect(violation.certificate?.verified).toBe(true);
-  expect(checkLinearizability(history, "cas-register", { initial }).valid, "the engine chosen").toBe(truth);
+  expect(hasOrder(checkLinearizability(history, "cas-register", { initial })), "the engine chosen").toBe(truth);
   for (const engine of ["configuration-sets", "wing-gong"] as const) {
     const result = checkLinearizability(history, "cas-register", { initial, engine });
-    expect(result.valid, engine).toBe(truth);
+    expect(hasOrder(result), engine).toBe(truth);
     for (const violation of result.violations) expect(violation.certificate?.verified).toBe(true);
   }
   return truth;

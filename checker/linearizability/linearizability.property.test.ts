@@ -2,6 +2,7 @@
 // re-checked and minimal. The seed of a failure is in its message: tinyHistory(createRandom(seed))
 // makes the history again.
 import { describe, expect, test } from "vitest";
+import { hasOrder } from "../testing/has-order.js";
 import { createRandom } from "../../history/index.js";
 import { checkLinearizability } from "./linearizability.js";
 import { bruteForce } from "../testing/brute-force.js";
@@ -20,7 +21,7 @@ describe("tiny random histories", () => {
       const truth = bruteForce(operations, initial) !== null;
       const specification = registerSpecification(initial);
       const result = checkLinearizability(operations, "cas-register", { initial });
-      if (result.valid !== truth)
+      if (hasOrder(result) !== truth)
         throw new Error(`seed ${seed}: judged ${String(result.valid)}, but it is ${String(truth)}`);
       if (truth) {
         seen.valid += 1;
@@ -55,7 +56,7 @@ describe("tiny random histories", () => {
         explainMs: 1,
         explainKeys: 0,
       });
-      if (result.valid !== truth)
+      if (hasOrder(result) !== truth)
         throw new Error(`seed ${seed}: judged ${String(result.valid)}, but it is ${String(truth)}`);
     }
   });

@@ -38,12 +38,12 @@ describe("a result", () => {
     expect(result.keys[0]?.durationMs).toBeLessThan(performance.now() - beganMs);
   });
 
-  test("is valid for an empty history, and unknown for a malformed one", () => {
+  test("is unknown for an empty history, and for a malformed one", () => {
     expect(checkLinearizability([], "cas-register", register)).toEqual({
       checker: "linearizability",
-      valid: true,
+      valid: "unknown",
       violations: [],
-      unknown: [],
+      unknown: [{ code: "nothing-to-judge", sentence: "no operation was answered: there is nothing to judge" }],
       keys: [],
     });
     expect(checkLinearizability(operations(put(1, 5, 4)), "cas-register", register)).toEqual({

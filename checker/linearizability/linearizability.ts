@@ -15,6 +15,7 @@ import type { LoggedCommand } from "../common/judge-input.js";
 import { refusedOperation, smallestFirst, splitByKey, type KeyHistory } from "../common/keys.js";
 import type { AnyModel, Model } from "../common/model.js";
 import { casRegister, resolveModel } from "../models/index.js";
+import { demandObservation } from "./observation.js";
 import { withOneKey, type OneKey } from "./one-key.js";
 import { verifyCore } from "../verifier/verifier-core.js";
 import { registerSpecification, verifyLinearization, type Specification } from "../verifier/verifier.js";
@@ -54,7 +55,8 @@ export interface LinearizabilityResult extends CheckerResult {
 
 /**
  * Judges operations on any number of keys, synchronously.
- * Malformed input and exhausted budgets give "unknown". Throws CertificateMismatch if the verifier
+ * Malformed input, exhausted budgets and a history without an observation give "unknown".
+ * Throws CertificateMismatch if the verifier
  * rejects an engine's answer, which is a bug in Minos.
  */
 export function checkLinearizability(
@@ -77,7 +79,7 @@ export function* judgeKeyByKey(
   );
   if (quick !== null) {
     yield [quick, 1];
-    return quick;
+    return demandObservation(quick, operations, model, options.initial, [{ key: null, operations }]);
   }
   const malformed = refusedOperation(operations, model);
   if (malformed !== null) return malformedResult(malformed);
@@ -91,7 +93,7 @@ export function* judgeKeyByKey(
     yield [result, keys.length];
   }
   const results = keys.flatMap((key) => judged.get(key) ?? []);
-  return {
+  const whole: LinearizabilityResult = {
     checker: "linearizability",
     valid: composeValidity(results.map(({ valid }) => valid)),
     violations: results
@@ -100,6 +102,7 @@ export function* judgeKeyByKey(
     unknown: results.flatMap(({ unknown }) => unknown),
     keys: results.flatMap(({ keys }) => keys),
   };
+  return demandObservation(whole, operations, model, options.initial, keys);
 }
 
 /** The result for one key: a linearization, or why there is none. */

@@ -26,5 +26,6 @@ export const counter = anyModel<number>({
   },
   identify: String,
   refuses,
+  observes: ({ function: name, output }) => name === "get" || output !== null,
   isRead: ({ function: name }) => name === "get",
 });

@@ -55,6 +55,11 @@ export interface ModelDefinition<State, Functions extends FunctionTable<Function
    * True makes the search faster, and drops unanswered reads.
    */
   isRead?(operation: OperationOf<Functions>): boolean;
+  /**
+   * Whether an operation's answer says something about the state. "Valid" needs such an answer.
+   * Default: Minos finds out, by trying `step` with other answers and in other states.
+   */
+  observes?(operation: Operation): boolean;
   /** For people: a state in a few words. */
   describe?(state: State): string;
 }
@@ -67,7 +72,8 @@ export interface DefinedModel<State, Functions extends FunctionTable<Functions>>
 /** The function table of an untyped model. */
 export type AnyFunctions = Readonly<Record<string, { readonly input: JsonValue; readonly output: JsonValue }>>;
 
-const fields = "name initial step nondeterministic partition identify equal hash refuses isRead describe".split(" ");
+const fields =
+  "name initial step nondeterministic partition identify equal hash refuses isRead observes describe".split(" ");
 
 /** Makes a model of your own ready for `linearizable` and `check`. Throws an Error for a wrong definition. */
 export function defineModel<State, Functions extends FunctionTable<Functions> = AnyFunctions>(
@@ -103,7 +109,9 @@ function typed<Functions extends FunctionTable<Functions>>(operation: Operation)
 
 /** The fields that deterministic and powerset models share. */
 function shared<State, Functions extends FunctionTable<Functions>>(definition: ModelDefinition<State, Functions>) {
-  return { name: definition.name, refuses: (operation: Operation) => definition.refuses?.(operation) ?? null };
+  const observes = definition.observes?.bind(definition);
+  const refuses = (operation: Operation) => definition.refuses?.(operation) ?? null;
+  return { name: definition.name, refuses, ...(observes === undefined ? {} : { observes }) };
 }
 
 function modelOf<State, Functions extends FunctionTable<Functions>>(

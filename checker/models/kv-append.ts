@@ -24,6 +24,7 @@ export const kvAppend = anyModel<string>(
     },
     identify: (state) => state,
     refuses,
+    observes: ({ function: name }) => name === "get",
     isRead: ({ function: name }) => name === "get",
   },
   { appends: true },

@@ -3,6 +3,7 @@
 // - The model's typical violation is found, with an inconsistent core.
 // - On small random histories, the verdict matches a brute-force oracle that uses the reference.
 import { describe, expect, test } from "vitest";
+import { hasOrder } from "../testing/has-order.js";
 import { createRandom, type JsonValue, type Operation, type Random } from "../../history/index.js";
 import { check } from "../check.js";
 import { operation } from "../testing/builders.js";
@@ -327,7 +328,7 @@ describe.each(Object.entries(references))("%s", (name, reference) => {
     expect(violation).toMatchObject({ certificate: { minimal: true, verified: true } });
     expect(violation?.operations.length).toBeGreaterThan(0);
     // Every operation before the last: the object did nothing wrong yet.
-    expect((await check(operations.slice(0, -1), model, { initial })).valid).toBe(true);
+    expect(hasOrder(await check(operations.slice(0, -1), model, { initial }))).toBe(true);
   });
 
   test("on random histories, right and wrong, the verdict is the oracle's, whichever engine judges", async () => {
@@ -339,10 +340,9 @@ describe.each(Object.entries(references))("%s", (name, reference) => {
       const expected = oracle(reference, history);
       counts[expected ? "valid" : "invalid"] += 1;
       const result = await check(history, model, { initial, explainMs: 50 });
-      expect(result.unknown, `seed ${seed}`).toEqual([]);
-      expect(result.valid, `seed ${seed}: ${JSON.stringify(history)}`).toBe(expected);
+      expect(hasOrder(result), `seed ${seed}: ${JSON.stringify(history)}`).toBe(expected);
       if (seed % 4 === 0)
-        expect((await check(history, model, { initial, engine: "wing-gong", explainMs: 50 })).valid).toBe(expected);
+        expect(hasOrder(await check(history, model, { initial, engine: "wing-gong", explainMs: 50 }))).toBe(expected);
     }
     expect(Math.min(counts.valid, counts.invalid)).toBeGreaterThan(randomRuns / 12.5);
   });

@@ -28,6 +28,7 @@ export const mutex = anyModel<Lock>({
   },
   identify: (state) => (state === "free" ? "" : state.owner),
   refuses,
+  observes: () => true,
   isRead: () => false,
   describe: (state) => (state === "free" ? "free" : `held by ${state.owner}`),
 });

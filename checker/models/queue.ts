@@ -11,6 +11,8 @@ export function refusedByQueue({ function: name, input }: Operation): string | n
   return input === null ? null : "a dequeue takes no input";
 }
 
+const isDequeue = ({ function: name }: Pick<Operation, "function">): boolean => name === "dequeue";
+
 /** The elements as canonical JSON. The unordered queue sorts them. */
 type Elements = readonly string[];
 
@@ -30,6 +32,7 @@ export const queue = anyModel<Elements>({
   },
   identify: (state) => JSON.stringify(state),
   refuses: refusedByQueue,
+  observes: isDequeue,
   isRead: ({ function: name, output, outcome }) => name === "dequeue" && outcome === "ok" && output === null,
 });
 
@@ -55,4 +58,5 @@ export const unorderedQueue = defineModel<Elements, QueueFunctions>({
     return place === -1 ? "illegal" : { state: state.toSpliced(place, 1) };
   },
   refuses: refusedByQueue,
+  observes: isDequeue,
 });

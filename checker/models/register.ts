@@ -60,6 +60,7 @@ export function registerModel(name: string, withCas: boolean): Model<JsonValue> 
     step: stepRegister,
     identify: canonical,
     refuses: (operation) => refusesRegister(operation, withCas),
+    observes: ({ function: name, output }) => name === "get" || name === "cas" || output !== null,
     isRead: ({ function: name, output, outcome }) =>
       name === "get" || (name === "cas" && outcome === "ok" && fieldOf(output, "status") !== "ok"),
   };

@@ -49,6 +49,7 @@ export const set = anyModel<Elements>({
   },
   identify: (state) => state.join(" "),
   refuses,
+  observes: ({ function: name, output }) => name === "get" || name === "contains" || output !== null,
   isRead: ({ function: name }) => name === "get" || name === "contains",
   describe: (state) => `{${state.join(", ")}}`,
 });

@@ -1,0 +1,116 @@
+// "Valid" needs an observation. Writes alone always have a linearization, and so do writes that
+// follow all reads. A history that could not have shown a lost write is unknown.
+import type { JsonValue, Operation } from "../../history/index.js";
+import { splitByKey, type KeyHistory } from "../common/keys.js";
+import type { AnyModel, Model } from "../common/model.js";
+import { show } from "../common/values.js";
+import type { CheckerResult } from "../common/verdict.js";
+import { probedRoles, type Role } from "./probe.js";
+
+/** What the operations on one key have changed and seen. */
+interface Evidence {
+  readonly key: JsonValue;
+  readonly isWritten: boolean;
+  readonly isRead: boolean;
+  /** An observation ended after a write had begun. */
+  readonly isWriteRead: boolean;
+}
+
+/**
+ * Turns a valid result into unknown, unless an answer could have contradicted the model. Every
+ * check of a model ends here, with or without a search. A valid result names the keys that it says
+ * nothing about.
+ */
+export function demandObservation<Judged extends CheckerResult>(
+  result: Judged,
+  operations: readonly Operation[],
+  model: AnyModel,
+  initial: JsonValue,
+  keys: readonly KeyHistory[] = splitByKey(operations, model.partition),
+): Judged {
+  if (result.valid !== true) return result;
+  const evidence = keys.map(({ key, operations: own }, place) =>
+    model.open((opened) => evidenceOf(key, rolesOf(opened, own, initial, result.keys?.[place]?.linearization))),
+  );
+  const written = evidence.filter(({ isWritten }) => isWritten);
+  const unread = written.filter(({ isWriteRead }) => !isWriteRead);
+  const isRead = evidence.some((one) => one.isRead);
+  const isBlind = written.length > 0 && unread.length === written.length;
+  if (!isRead || (isBlind && model.open((opened) => beginsEmpty(opened, initial))))
+    return {
+      ...result,
+      valid: "unknown",
+      unknown: [{ code: "nothing-to-judge", ...lackOf(operations, isRead, model) }],
+    };
+  if (unread.length === 0) return result;
+  const named = `${unread
+    .slice(0, 3)
+    .map(({ key }) => show(key))
+    .join(", ")}${unread.length > 3 ? ", …" : ""}`;
+  const were = unread.length === 1 ? "was" : "were";
+  const warning = `${unread.length} of ${written.length} written keys ${were} never read after a write, so a loss there cannot show: ${named}`;
+  return { ...result, warnings: [...(result.warnings ?? []), warning] };
+}
+
+/** Otherwise the first reads see data that the system could have lost. */
+function beginsEmpty<State>(model: Model<State>, initial: JsonValue): boolean {
+  try {
+    return model.identify(model.initial(initial)) === model.identify(model.initial(null));
+  } catch {
+    // A user's model may need an initial value.
+    return false;
+  }
+}
+
+function* rolesOf<State>(
+  model: Model<State>,
+  operations: readonly Operation[],
+  initial: JsonValue,
+  linearization: readonly number[] | null | undefined,
+): Generator<Role> {
+  if (model.observes === undefined) return yield* probedRoles(model, operations, initial, linearization ?? []);
+  for (const operation of operations)
+    if (operation.outcome !== "fail")
+      yield {
+        operation,
+        // A dequeue adds nothing that could be lost.
+        writes: operation.function !== "dequeue" && !model.isRead(operation),
+        observes: operation.outcome === "ok" && model.observes(operation),
+      };
+}
+
+function evidenceOf(key: JsonValue, roles: Iterable<Role>): Evidence {
+  let [firstWriteNs, lastReadNs] = [Infinity, -Infinity];
+  for (const { operation, writes, observes } of roles) {
+    if (writes) firstWriteNs = Math.min(firstWriteNs, operation.callNs);
+    if (observes) lastReadNs = Math.max(lastReadNs, operation.returnNs ?? -Infinity);
+    if (lastReadNs >= firstWriteNs) break;
+  }
+  return {
+    key,
+    isWritten: firstWriteNs < Infinity,
+    isRead: lastReadNs > -Infinity,
+    isWriteRead: lastReadNs >= firstWriteNs,
+  };
+}
+
+/** Says what is missing, and how to get it. */
+function lackOf(operations: readonly Operation[], isRead: boolean, model: AnyModel) {
+  if (!operations.some(({ outcome }) => outcome === "ok")) return { sentence: nothingAnswered };
+  const lost = model.open((opened) =>
+    operations.filter((one) => one.outcome !== "ok" && (opened.observes?.(one) ?? false)),
+  );
+  const failed = lost.filter(({ outcome }) => outcome === "fail").length;
+  const why = lost.length === 0 ? "" : ` (${failed} failed, ${lost.length - failed} of unknown outcome)`;
+  const [read, write] = operations.some((one) => one.function === "enqueue")
+    ? ["dequeue", "an enqueue"]
+    : ["read", "a write"];
+  const missing = `no ${read} was answered${isRead ? ` after ${write} to its key had begun` : ""}`;
+  const cause = lost.length === 0 ? "" : "find out why they got no answer, and ";
+  return {
+    sentence: `${missing}${why}, so no answer could show a lost write`,
+    advice: `${cause}end the test with a ${read} of each key that is repeated until it succeeds`,
+  };
+}
+
+export const nothingAnswered = "no operation was answered: there is nothing to judge";
