@@ -22,7 +22,7 @@ import type { TransactionOptions, TransactionResult } from "./transactions/resul
 
 /** One transaction, as your test or tool records it. */
 export interface RecordedTransaction {
-  /** The sequential client. It must not call again after a transaction of unknown outcome. */
+  /** The sequential client. It may go on after an unknown outcome: that transaction may take effect later. */
   readonly process: number;
   /** Its reads with their answers, and its writes. Write each value at most once to a key. */
   readonly steps: readonly MicroOperation[];

@@ -57,6 +57,7 @@ export { isAsBad } from "./common/worst-first.js";
 export { registerSpecification, verifyLinearization } from "./verifier/verifier.js";
 export { isRefusedCas, isTransaction, keysOf, keysWritten } from "./common/access.js";
 export * from "./common/isolation.js";
+export { isolationLevelNamed, whyNoLevel } from "./common/level-names.js";
 export * from "./transactions/result.js";
 export * from "./check-transactions.js";
 export { adviceOf, causeOf, causes, doubt, type Cause } from "./common/causes.js";

@@ -1,13 +1,16 @@
 // Options for reading and judging a recorded history, shared by all commands that take one.
-import { Option, type Command } from "commander";
+import { InvalidArgumentError, Option, type Command } from "commander";
 import type { Asked } from "../campaign/index.js";
 import {
   defaultIsolation,
   engineNames,
+  isolationLevelNamed,
   isolationLevels,
   modelNames,
+  whyNoLevel,
   type BudgetLimits,
   type EngineName,
+  type IsolationLevel,
 } from "../checker/index.js";
 import { historyFormats, sessionFormats, transactionModels, type JsonValue } from "../history/index.js";
 import { durationOption, jsonOption, numberOption } from "./options.js";
@@ -23,6 +26,12 @@ export interface JudgeWords extends Omit<Asked, "initial"> {
 /** What a failed cas may mean in a Jepsen history. */
 const failedCasMeanings = ["mismatch", "unknown-reason"] as const;
 const beyond = "beyond it the verdict is unknown";
+
+function levelNamed(name: string): IsolationLevel {
+  const level = isolationLevelNamed(name);
+  if (level === null) throw new InvalidArgumentError(whyNoLevel(name));
+  return level;
+}
 
 export function withJudgeOptions(command: Command): Command {
   return command
@@ -41,7 +50,9 @@ export function withJudgeOptions(command: Command): Command {
       new Option(
         "--isolation <level>",
         `the level that transactions must satisfy (default: the run's own, else ${defaultIsolation})`,
-      ).choices(isolationLevels),
+      )
+        .choices(isolationLevels)
+        .argParser(levelNamed),
     )
     .option("--transaction-order <file>", "Jepsen: a map from the :index of a completion to the version of its writes")
     .addOption(jsonOption("--initial <json>", "initial value, as JSON (default: the file's own)"))

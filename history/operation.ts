@@ -25,7 +25,7 @@ export type TimeNs = number;
 export interface Operation {
   /** Position in the history, in order of call. */
   readonly index: number;
-  /** The sequential client. It never calls again after an `info`. */
+  /** The sequential client. It never calls again after an `info`, unless that is a transaction. */
   readonly process: number;
   /** `get`, `put`, `cas`, …: what the model understands. */
   readonly function: string;

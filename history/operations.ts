@@ -4,6 +4,7 @@ import type { TextPlace } from "./document.js";
 import { MalformedHistory } from "./malformed.js";
 import type { Operation, TimeNs } from "./operation.js";
 import { guardLimits } from "./read-file.js";
+import { transactionFunction } from "./transactions/micro-operation.js";
 
 interface OpenCall {
   readonly event: InvokeEvent;
@@ -16,7 +17,7 @@ interface OpenCall {
  * `returnNs` is null for an `info` and for a call without a completion. Throws MalformedHistory
  * for:
  * - a completion without a call, or with another function or key;
- * - a call by a busy process, or after its `info`;
+ * - a call by a busy process, or after its `info` that is no transaction;
  * - times that run backwards or are not safe integers.
  */
 export function operationsOf(events: readonly HistoryEvent[]): readonly Operation[] {
@@ -59,7 +60,8 @@ export class Pairing {
         throw at(position, `process ${event.process} returns from an operation that it never called`);
       checkCompletion(call, event, position);
       this.#open.delete(event.process);
-      if (event.type === "info") this.#ended.set(event.process, position);
+      // A session of transactions outlives an unknown outcome.
+      if (event.type === "info" && event.function !== transactionFunction) this.#ended.set(event.process, position);
       this.operations[call.index] = operationOf(call, event, position);
     }
   }

@@ -133,9 +133,9 @@ describe("Jepsen's transactions", () => {
     expect(document).toMatchObject({ history: { time: "none" }, warnings: { length: 2 } });
   });
 
-  test("an unknown outcome keeps the writes of its call, and ends its session", () => {
+  test("an unknown outcome keeps the writes of its call, and its client goes on", () => {
     const text = line("invoke", 0, "[[:r :x] [:w :x 7]]") + line("info", 0, ":timeout") + pair.slice(0, -5);
-    expect(brief(read(text))).toEqual(["0 info w,x,7", "1000 info w,x,1"]);
+    expect(brief(read(text))).toEqual(["0 info w,x,7", "0 info w,x,1"]);
     expect(read(text).leftOut).toEqual([{ count: 1, why: "line that was cut short", line: 4 }]);
   });
 
@@ -171,9 +171,9 @@ describe("Jepsen's transactions", () => {
     }
   });
 
-  test("both readers give a process that goes on after :info a number that is free", () => {
+  test("both readers keep the number of a process that goes on after :info", () => {
     const text = [-3, -3, 997, 997].map((process) => line("invoke", process) + line("info", process)).join("");
-    const processes = [-3, 1000, 997, 1997];
+    const processes = [-3, -3, 997, 997];
     expect([...read(text).history.process]).toEqual(processes);
     expect(readHistory(text)).toMatchObject({ operations: processes.map((process) => ({ process })) });
   });
@@ -364,7 +364,7 @@ test.each([
   [{ output: [["w", 1, 3]] }, "other steps than its call"],
   [{ process: NaN }, "process must be"],
   [{ outcome: "aborted" as "fail" }, "outcome must be"],
-  [{ callNs: 1 }, "calls before it knows"],
+  [{ callNs: 1 }, "calls before its previous"],
   [{ returnNs: 0 }, "must return"],
 ])("transactionsOf refuses an operation with %j", (change, message) => {
   const operations = operationsOfTransactions(read("w 1 1\n-\nw 1 2").history);

@@ -1,6 +1,6 @@
 // minos maelstrom: `minos run --program`, under the names and units of Maelstrom's command.
 import { Option, type Command } from "commander";
-import { isolationLevels } from "../checker/index.js";
+import { isolationLevelNamed, whyNoLevel } from "../checker/index.js";
 import { exitCodes, quoted, ranges, UsageError, type CommandHost } from "../run/index.js";
 import { hasTransactions } from "../workloads/index.js";
 import { commandText } from "./cluster/command.js";
@@ -185,10 +185,8 @@ function requestOf(
 }
 
 function levelOf(model: string | undefined): string | undefined {
-  if (model === undefined || isolationLevels.some((level) => level === model)) return model;
-  if (model === "strong-serializable") return "strict-serializable";
-  throw new UsageError(
-    `--consistency-models: name one of ${isolationLevels.join(", ")}`,
-    "the report shows all other levels, too",
-  );
+  if (model === undefined) return model;
+  const level = isolationLevelNamed(model);
+  if (level !== null) return level;
+  throw new UsageError(`--consistency-models: ${whyNoLevel(model)}`, "the report shows all other levels, too");
 }

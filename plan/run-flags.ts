@@ -1,7 +1,7 @@
 // A knob is one setting of a run: a field of a plan, and a flag of `minos run`. The parsers, the
 // defaults, `--help`, docs/plans.md and the JSON Schema come from this table.
 import * as v from "valibot";
-import { defaultIsolation, isolationLevels } from "../checker/index.js";
+import { defaultIsolation, isolationLevelNamed, isolationLevels, whyNoLevel } from "../checker/index.js";
 import { ranges, UsageError } from "../run/index.js";
 import { lieNames } from "../lies/index.js";
 import { backendNames } from "./names.js";
@@ -51,7 +51,11 @@ const table = {
   ),
   workload: knob(text(name, "a workload's name"), "register", "what the clients do"),
   isolation: knob(
-    choice(isolationLevels),
+    {
+      ...choice(isolationLevels),
+      schema: v.picklist(isolationLevels, ({ input }) => whyNoLevel(String(input))),
+      read: (given) => (typeof given === "string" ? (isolationLevelNamed(given) ?? given) : given),
+    },
     defaultIsolation,
     "the level that transactions must satisfy; if the system claims a level, that is the default",
   ),

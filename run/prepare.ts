@@ -1,6 +1,6 @@
 // Completes the plan of a test, and finds every reason to refuse it before anything starts.
 import { randomInt } from "node:crypto";
-import { defaultIsolation, demandChecker, isolationLevels } from "../checker/index.js";
+import { defaultIsolation, demandChecker, isolationLevelNamed, whyNoLevel } from "../checker/index.js";
 import { capabilitiesOf, nodesOn, sparesOf, type GroupLayout, type System } from "../cluster/index.js";
 import { messageOf } from "../history/index.js";
 import {
@@ -14,7 +14,7 @@ import {
   type ScheduleLimits,
 } from "../nemesis/index.js";
 import { hasTransactions, type Workload, type WorkloadOptions } from "../workloads/index.js";
-import { unknownWord, UsageError } from "./exit-code.js";
+import { UsageError } from "./exit-code.js";
 import { floorsOf } from "./floors.js";
 import type { Plan } from "./plan.js";
 import { checkTest, ranges, type PreparedTest, type Test } from "./test.js";
@@ -183,8 +183,8 @@ export function isolationOf(workload: Workload, system: System, asked?: string):
     throw new UsageError(`--isolation: the workload ${name} has no transactions`, "add --workload list-append");
   }
   const level = asked ?? system.defaults?.isolation ?? defaultIsolation;
-  const isolation = isolationLevels.find((one) => one === level);
-  if (isolation === undefined) throw unknownWord("isolation level", level, isolationLevels);
+  const isolation = isolationLevelNamed(level);
+  if (isolation === null) throw new UsageError(whyNoLevel(level));
   return { isolation };
 }
 

@@ -8,7 +8,6 @@ import {
 import { defaultIsolation, isolationLevels, type IsolationLevel } from "../common/isolation.js";
 import type { Recorded } from "../common/judge-input.js";
 import { resultOf, type CheckerResult } from "../common/verdict.js";
-import { implies } from "../transactions/common/levels.js";
 import { judgeTransactions } from "../transactions/judge-transactions.js";
 import type { TransactionOptions, TransactionResult } from "../transactions/result.js";
 
@@ -17,9 +16,6 @@ export function checkIsolation(run: Recorded, model: TransactionModel, isPrefix 
   const asked = run.isolation ?? events.find((event) => event.type === "header")?.isolation ?? defaultIsolation;
   const level = isolationLevels.find((one) => one === asked);
   if (level === undefined) return malformed(`"${asked}" is not an isolation level`);
-  // A read of an open transaction makes it count as committed. At these levels it may still fail.
-  if (isPrefix && !implies(level, "read-committed"))
-    return resultOf("isolation", [], undefined, [{ code: "not-applicable", sentence: `${level} needs a whole run` }]);
   try {
     const history = transactionsOf(operations, { model, initial, time: clock === "times" ? "nanoseconds" : "order" });
     return isolationResult(history, { level, budget, onlyLevel: isPrefix });

@@ -5,6 +5,7 @@ import type { JsonValue, MicroOperation, Outcome } from "../../history/index.js"
 export const isolationLevels = [
   "read-uncommitted",
   "read-committed",
+  "monotonic-atomic-view",
   "read-atomic",
   "causal",
   "parallel-snapshot-isolation",

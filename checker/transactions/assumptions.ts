@@ -1,8 +1,10 @@
 // What the checker needs of a history, and what it takes for granted.
 import { outcomeCodes } from "../../history/index.js";
+import type { IsolationLevel } from "../common/isolation.js";
 import { canonical, show } from "../common/values.js";
 import type { UnknownReason } from "../common/verdict.js";
-import { lastValueOf, type Facts } from "./common/facts.js";
+import { lastValueOf, roles, type Facts } from "./common/facts.js";
+import { allowsDirtyReads } from "./common/levels.js";
 import { Words } from "./explain/words.js";
 
 /** Why no level can be judged, or null. */
@@ -26,8 +28,18 @@ export function whyUnusable(facts: Facts): UnknownReason | null {
   if (!transactionOf.some((transaction) => history.outcome[transaction] === outcomeCodes.ok))
     return { code: "nothing-to-judge", sentence: "no transaction with a read or a write is known to have committed" };
   // Writes alone can break a level only through their version numbers.
-  if (history.isWrite.includes(0) || history.version !== null) return null;
+  if (history.isWrite.includes(0) || ordersTwoWriters(facts)) return null;
   return { code: "nothing-to-judge", sentence: "no committed transaction has a read, so no anomaly can show" };
+}
+
+/** Whether two committed transactions give version numbers to their writes of one key. */
+function ordersTwoWriters({ history, role, committed, transactionOf }: Facts): boolean {
+  const isNumbered = new Uint8Array(history.keyCount);
+  return history.key.some((key, step) => {
+    if (role[step] !== roles.finalWrite || committed[transactionOf[step] ?? 0] === 0) return false;
+    if (Number.isNaN(history.version?.[lastValueOf(history, step)] ?? NaN)) return false;
+    return (isNumbered[key] = (isNumbered[key] ?? 0) + 1) > 1;
+  });
 }
 
 /** A write of the initial value to a register, where a read of the register returns that value. */
@@ -43,7 +55,7 @@ function writeOfInitial({ history, writeOf, role }: Facts): number | undefined {
   });
 }
 
-export function assumptionsOf({ history, committed }: Facts): readonly string[] {
+export function assumptionsOf({ history, committed }: Facts, level: IsolationLevel): readonly string[] {
   const assumed = [
     history.model === "list-append"
       ? "Every list is empty at first."
@@ -54,7 +66,9 @@ export function assumptionsOf({ history, committed }: Facts): readonly string[] 
   for (let at = -1; (at = history.outcome.indexOf(outcomeCodes.info, at + 1)) >= 0; open++) seen += committed[at] ?? 0;
   if (open > 0)
     assumed.push(
-      `A transaction of unknown outcome counts as committed if a read shows one of its writes (${seen} of ${open}).`,
+      allowsDirtyReads(level)
+        ? `This level allows dirty reads, so a transaction of unknown outcome may have failed even if a read shows it (${seen} of ${open}).`
+        : `A transaction of unknown outcome counts as committed if a read shows one of its writes (${seen} of ${open}).`,
     );
   if (history.time === "order") assumed.push("The order of the events in the history is their order in real time.");
   if (history.version !== null) assumed.push("A value with a larger version number was written later.");

@@ -4,20 +4,25 @@ import type { TransactionHistory } from "../../history/index.js";
 import { Budget, BudgetExhausted } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
 import { defaultIsolation, isolationLevels, type IsolationLevel } from "../common/isolation.js";
-import { finished } from "../common/values.js";
+import { isolationLevelNamed, whyNoLevel } from "../common/level-names.js";
+import { finished, getOrCreate } from "../common/values.js";
 import type { UnknownReason, Validity } from "../common/verdict.js";
 import { verifyOrder } from "../verifier/transactions/verify-order.js";
 import { assumptionsOf, whyUnusable } from "./assumptions.js";
 import type { Answer, Cycle, Engine } from "./common/engine.js";
-import { factsOf, type Facts } from "./common/facts.js";
+import { factsOf, withoutInfos, type Facts } from "./common/facts.js";
 import { flawRules, type Flaw } from "./common/flaws.js";
-import { implies, levelRules, strongestFirst } from "./common/levels.js";
+import { allowsDirtyReads, implies, levelRules, needsSearch, strongestFirst } from "./common/levels.js";
 import { anomalyOf } from "./explain/counterexample.js";
 import { distinctFindings, findingOfCycle, findingOfFlaw, type Finding } from "./explain/findings.js";
 import { registerEngine } from "./registers/engine.js";
 import { isolationChecker, type TransactionOptions, type TransactionResult } from "./result.js";
 import { versionEngine } from "./versions/engine.js";
 import { versionsOf } from "./versions/versions.js";
+
+/** The limits of the first try: its share of the time, and its work for each level. */
+const shortShare = 0.75;
+const shortWork = { least: 100_000, perStep: 100 };
 
 /**
  * The synchronous form of `checkTransactions`. Throws an Error if the level does not exist, and
@@ -40,13 +45,29 @@ export function* judgeLevelByLevel(
   const judgement = new Judgement(facts, asked);
   const { levels } = judgement;
   yield levels;
-  for (const level of new Set([asked, ...strongestFirst])) {
-    const mayDecideAsked = levels[asked] === "unknown" && implies(asked, level);
-    if (levels[level] !== "unknown" || (options.onlyLevel === true && !mayDecideAsked)) continue;
-    judgement.judge(level, budget.part({}));
-    yield levels;
+  const isOpen = (level: IsolationLevel): boolean =>
+    levels[level] === "unknown" &&
+    (options.onlyLevel !== true || (levels[asked] === "unknown" && implies(asked, level)));
+  const askedFirst = [...new Set([asked, ...strongestFirst])];
+  const weak = strongestFirst.filter((level) => !needsSearch(levelRules[level])).reverse();
+  // A strong level that holds decides all weaker ones, and mostly does so with little work. So it
+  // gets a short try. A long search must wait until the weak levels have their answers.
+  const short = budget.part({
+    timeMs: shortShare * budget.leftMs,
+    configurations: shortWork.least + shortWork.perStep * facts.role.length,
+  });
+  for (const [round, limit] of [
+    [askedFirst, short],
+    [weak, budget],
+    [askedFirst, budget],
+  ] as const) {
+    for (const level of round) {
+      if (!isOpen(level) || !judgement.mayDecide(level, limit)) continue;
+      judgement.judge(level, limit);
+      yield levels;
+    }
   }
-  if (options.onlyLevel !== true) judgement.lookBehindFlaws(budget.part({}));
+  if (options.onlyLevel !== true) judgement.lookBehindFlaws(budget);
   return judgement.result();
 }
 
@@ -66,9 +87,9 @@ export function unusableResult(options: TransactionOptions, reason: UnknownReaso
 }
 
 function levelOf({ level = defaultIsolation }: TransactionOptions): IsolationLevel {
-  if (!isolationLevels.includes(level))
-    throw new Error(`unknown isolation level "${level}"; known are ${isolationLevels.join(", ")}`);
-  return level;
+  const known = isolationLevelNamed(level);
+  if (known === null) throw new Error(whyNoLevel(level));
+  return known;
 }
 
 function undecidedLevels(): Record<IsolationLevel, Validity> {
@@ -82,11 +103,20 @@ function flawsToShow({ flaws }: Facts): readonly Flaw[] {
   return fatal === undefined ? ranked : [fatal];
 }
 
+function engineOf(facts: Facts): Engine {
+  const versions = versionsOf(facts);
+  return versions === null ? registerEngine(facts) : versionEngine(versions);
+}
+
 class Judgement {
   readonly levels = undecidedLevels();
   readonly #flaws: readonly Finding[];
   readonly #answers = new Map<IsolationLevel, Answer>();
-  #engine: Engine | null = null;
+  /** By level: the budget of its last try. */
+  readonly #tried = new Map<IsolationLevel, Budget>();
+  readonly #engines = new Map<Facts, Engine>();
+  #budget: Budget | undefined;
+  #dirtyFacts: Facts | undefined;
 
   constructor(
     private readonly facts: Facts,
@@ -98,7 +128,16 @@ class Judgement {
     for (const { level } of this.#flaws) this.#decide(level, false);
   }
 
+  /** False if a try would only repeat the last one. */
+  mayDecide(level: IsolationLevel, budget: Budget): boolean {
+    const answer = this.#answers.get(level);
+    return answer?.holds !== "unknown" || (answer.code === undefined && this.#tried.get(level) !== budget);
+  }
+
   judge(level: IsolationLevel, budget: Budget): void {
+    // An engine remembers the searches that gave up, and a larger budget may finish them.
+    if (budget !== this.#budget) this.#engines.clear();
+    this.#tried.set(level, (this.#budget = budget));
     const answer = this.#ask(level, budget);
     this.#answers.set(level, answer);
     const refuted =
@@ -128,11 +167,8 @@ class Judgement {
       return { holds: "unknown", code: "not-applicable", reason: "the history does not record real time" };
     try {
       budget.look();
-      if (this.#engine === null) {
-        const versions = versionsOf(this.facts);
-        this.#engine = versions === null ? registerEngine(this.facts) : versionEngine(versions);
-      }
-      return this.#engine(level, budget);
+      const facts = allowsDirtyReads(level) ? (this.#dirtyFacts ??= withoutInfos(this.facts)) : this.facts;
+      return getOrCreate(this.#engines, facts, () => engineOf(facts))(level, budget.part({}));
     } catch (error) {
       if (!(error instanceof BudgetExhausted)) throw error;
       return { holds: "unknown", reason: `the check gave up (${error.message})` };
@@ -176,7 +212,7 @@ class Judgement {
           ? [{ code: answer.code ?? "budget", sentence: `${level} is not decided: ${answer.reason}` }]
           : [],
       order: answer?.holds === true ? answer.order : null,
-      assumed: assumptionsOf(facts),
+      assumed: assumptionsOf(facts, level),
     };
   }
 }

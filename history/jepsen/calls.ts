@@ -2,6 +2,7 @@
 import { MalformedHistory } from "../malformed.js";
 import { leavesUnknown, type Entry } from "./entry.js";
 import { Pairing, type Numbered } from "./pairing.js";
+import { stepsOfCall } from "./steps.js";
 import { guardLimits } from "../read-file.js";
 
 export interface Call {
@@ -48,7 +49,7 @@ export function callsOf(entries: readonly Entry[]): Calls {
       if (open === undefined) pairing.call(client, parts.length);
       operation = { call: entry, completion: null };
     } else if (open !== undefined) {
-      pairing.complete(client, leavesUnknown(entry));
+      pairing.complete(client, leavesUnknown(entry) && stepsOfCall(open.entry) === null);
       operation = open.operation = { call: open.entry, completion: entry };
     }
     parts.push({ entry, session: client.session, process, operation });

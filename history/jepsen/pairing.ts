@@ -1,5 +1,6 @@
 // How both readers of Jepsen's files pair events. A completion ends the open call of its process.
 // A call of unknown outcome may still run, so it ends its session, and the process gets a new one.
+// Transactions keep their session, because the levels of isolation ask about a client's past.
 
 /** The process of an event that names none. Each of its calls is a session. */
 export const noProcess = Number.MIN_SAFE_INTEGER;
@@ -45,9 +46,9 @@ export class Pairing {
   }
 
   /** The client must have an open call. */
-  complete(client: Client, isUnknown: boolean): void {
+  complete(client: Client, endsSession: boolean): void {
     client.open = -1;
-    client.needsSession = isUnknown || client.process === noProcess;
+    client.needsSession = endsSession || client.process === noProcess;
   }
 
   /** Numbers the sessions. Only the end of the file tells which numbers are free. */

@@ -104,7 +104,7 @@ export class JepsenPairing {
       this.#unrecorded = position;
     if (known.countWrites() > called.countWrites()) this.#callsLackWrites ||= called.areRecorded;
     else if (outcome === "info" && called.areRecorded) this.#onlyCalled = position;
-    this.#pairing.complete(client, outcome === "info");
+    this.#pairing.complete(client, false);
   }
 
   #advanceClock({ hasTime, seconds, nanoseconds }: JepsenEvent): void {
@@ -134,11 +134,7 @@ export class JepsenPairing {
     const unrecorded = Math.max(this.#unrecorded, this.#callsLackWrites ? this.#onlyCalled : -1);
     if (unrecorded >= 0) requireWriters(history, unrecorded);
     const { process, callNs, returnNs } = history;
-    const { processes, continued } = this.#pairing.finish();
-    if (continued !== null)
-      warnings.push(
-        `process ${continued.from} goes on after a transaction of unknown outcome, as process ${continued.to}`,
-      );
+    const { processes } = this.#pairing.finish();
     for (let at = 0; at < history.count; at++) {
       process[at] = processes[process[at] ?? 0] ?? 0;
       if (time === "nanoseconds") continue;

@@ -46,8 +46,8 @@ export function transactionsOf(
       const returnNs = outcome === "info" ? Infinity : (operation.returnNs ?? NaN);
       if (!(returnNs >= callNs)) throw new MalformedHistory("it must return at or after its call");
       if (callNs < (busyUntilNs.get(process) ?? -Infinity))
-        throw new MalformedHistory(`process ${process} calls before it knows the outcome of its previous transaction`);
-      busyUntilNs.set(process, returnNs);
+        throw new MalformedHistory(`process ${process} calls before its previous transaction returns`);
+      busyUntilNs.set(process, outcome === "info" ? callNs : returnNs);
       builder.complete(builder.call(process, callNs), outcome, returnNs);
       for (const step of steps[at] ?? []) builder.step(step);
     });
@@ -109,14 +109,23 @@ export function operationsOfTransactions(history: TransactionHistory): Operation
   });
 }
 
-/** The calls and completions, in order of time. A transaction of unknown outcome stays open. */
+/**
+ * The calls and completions, in order of time. A transaction of unknown outcome stays open until its
+ * client goes on.
+ */
 export function eventsOfTransactions(history: TransactionHistory): (InvokeEvent | CompleteEvent)[] {
+  const nextCallNs = new Map<number, number>();
   return operationsOfTransactions(history)
-    .flatMap(({ process, input, output, outcome, callNs, returnNs }): (InvokeEvent | CompleteEvent)[] => {
+    .reverse()
+    .map(({ process, input, output, outcome, callNs, returnNs }): (InvokeEvent | CompleteEvent)[] => {
       const common = { process, function: transactionFunction, key: null };
       const call = { type: "invoke", time: callNs, thread: process, node: null, input, ...common } as const;
-      return returnNs === null ? [call] : [call, { type: outcome, time: returnNs, output, ...common }];
+      const time = returnNs ?? nextCallNs.get(process);
+      nextCallNs.set(process, callNs);
+      return time === undefined ? [call] : [call, { type: outcome, time, output, ...common }];
     })
+    .reverse()
+    .flat()
     .sort((left, right) => left.time - right.time);
 }
 

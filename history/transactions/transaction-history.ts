@@ -19,7 +19,7 @@ export const outcomeCodes = { ok: 0, fail: 1, info: 2 } as const;
 export interface TransactionHistory {
   readonly model: TransactionModel;
   readonly count: number;
-  /** The client. Its transactions are in session order, and it has none after an `info`. */
+  /** The client. Its transactions are in session order, but an `info` may take effect after its later ones. */
   readonly process: Float64Array;
   /** One of `outcomeCodes`. */
   readonly outcome: Uint8Array;

@@ -1,15 +1,15 @@
 // One case of the fuzz of transactions. A wrong answer throws, with the seed and the history.
 import assert from "node:assert/strict";
 import { createRandom, type Random, type TransactionHistory } from "../../../history/index.js";
-import { isolationLevels, type IsolationLevel } from "../../common/isolation.js";
+import { isolationLevels, type Counterexample, type IsolationLevel } from "../../common/isolation.js";
 import { stepsIn } from "../../transactions/common/facts.js";
 import { judgeTransactions } from "../../transactions/judge-transactions.js";
 import type { TransactionResult } from "../../transactions/result.js";
 import { definitions } from "../../verifier/transactions/definitions.js";
 import { verifyCounterexample } from "../../verifier/transactions/verify-counterexample.js";
 import { verifyOrder } from "../../verifier/transactions/verify-order.js";
-import { databaseLevels, databaseSample, historyOf, smallSample, type Sample } from "./generate.js";
-import { explains, satisfies } from "./oracle.js";
+import { databaseLevels, databaseSample, historyOf, smallSample, type Sample, type Transaction } from "./generate.js";
+import { explains, finalWrites, satisfies } from "./oracle.js";
 import { assertTrueOf } from "./true-counterexample.js";
 
 /** A class must not overstate the fault: it says that this level is broken. */
@@ -33,11 +33,7 @@ export function smallCase(seed: number, mostTransactions = 5): TransactionResult
   const level = random.pick(isolationLevels);
   return describingFailure(`seed ${seed}, ${level}`, sample, (history) => {
     const all = judgeTransactions(history);
-    const steps = sample.transactions.flatMap((one) => (one.outcome === "ok" ? one.steps : []));
-    assert.equal(
-      all.class === "unusable",
-      steps.every(({ isWrite }) => isWrite && history.version === null),
-    );
+    assert.equal(all.class === "unusable", !observes(sample));
     if (all.class === "unusable") return all;
     // Registers that break causality may not show which session guarantee is at fault.
     const holds = (one: IsolationLevel) =>
@@ -54,12 +50,42 @@ export function smallCase(seed: number, mostTransactions = 5): TransactionResult
       assertTrueOf(sample, counterexample);
       for (const [pattern, broken] of brokenBy)
         if (pattern.test(counterexample.class))
-          assert.equal(all.levels[broken], false, `${counterexample.class}, but ${broken} holds`);
+          assert.equal(
+            all.levels[restsOnInfo(counterexample, broken) ? "read-committed" : broken],
+            false,
+            `${counterexample.class}, but ${broken} holds`,
+          );
     }
+    tryFailures(random, sample, all);
     tryCounterexamples(random, history, level, holds(level) === true);
     if (definitions[level].guarantee === undefined) tryOrders(random, sample, history, level);
     return all;
   });
+}
+
+/** Whether a committed transaction reads, or two of them number their last write of one key. */
+function observes({ transactions }: Sample): boolean {
+  const committed = transactions.filter(({ outcome }) => outcome === "ok");
+  const numbered = committed.flatMap(finalWrites).flatMap(({ key, version }) => (version === undefined ? [] : [key]));
+  return (
+    committed.some(({ steps }) => steps.some(({ isWrite }) => !isWrite)) || new Set(numbered).size < numbered.length
+  );
+}
+
+/** A cycle of writes through an `info` is an aborted read if that transaction failed. */
+function restsOnInfo({ class: name, transactions }: Counterexample, broken: IsolationLevel): boolean {
+  return name === "G0" && broken === "read-uncommitted" && transactions.some(({ outcome }) => outcome === "info");
+}
+
+/** `info` includes the case `fail`, so it never convicts where `fail` does not. */
+function tryFailures(random: Random, sample: Sample, { levels }: TransactionResult): void {
+  if (sample.transactions.every(({ outcome }) => outcome !== "info")) return;
+  const transactions = sample.transactions.map((one): Transaction =>
+    one.outcome === "info" && random.chance(0.7) ? { ...one, outcome: "fail" } : one,
+  );
+  const failed = judgeTransactions(historyOf({ ...sample, transactions })).levels;
+  for (const one of isolationLevels)
+    assert.ok(levels[one] !== false || failed[one] === false, `info convicts at ${one}, and fail does not`);
 }
 
 /** The verifier judges the whole history as the oracle does, and confirms no part of a valid one. */

@@ -36,6 +36,7 @@ export const databaseLevels = [
   "parallel-snapshot-isolation",
   "causal",
   "read-atomic",
+  "monotonic-atomic-view",
   "read-committed",
 ] as const;
 type DatabaseLevel = (typeof databaseLevels)[number];
@@ -60,17 +61,19 @@ export function databaseSample(random: Random, level: DatabaseLevel, count: numb
     const recent = (): bigint => union((_, at) => at < now - mostLag || random.chance(share));
     const rereads = steps.some(({ isWrite, key }, at) => !isWrite && writesOf(steps.slice(0, at), key).length > 0);
     let required = level.includes("snapshot") || (isList && rereads) ? rivals : 0n;
-    if (/session|parallel|causal/.test(level)) required |= union((other) => other.process === process);
+    if (/session|parallel|causal/.test(level))
+      required |= union((other) => other.process === process && other.outcome === "ok");
     let view = required | recent();
     for (const [at, step] of steps.entries()) {
       if (step.isWrite) continue;
       if (level === "read-committed") view = required | recent();
+      if (level === "monotonic-atomic-view") view |= recent();
       const seen = earlier.flatMap((other, position) => (((view >> BigInt(position)) & 1n) === 1n ? other.steps : []));
       step.values = writesOf([...seen, ...steps.slice(0, at)], step.key).slice(isList ? 0 : -1);
     }
     const own = 1n << BigInt(now);
     if (/^(strong-session-)?snapshot/.test(level)) brings.push(2n * own - 1n);
-    else brings.push(own | (isList ? rivals : 0n) | (level.startsWith("read") ? 0n : view));
+    else brings.push(own | (isList ? rivals : 0n) | (/^(read|monotonic)/.test(level) ? 0n : view));
   }
   return { isList, transactions: called };
 }
@@ -115,7 +118,8 @@ function withClients(random: Random, transactions: readonly Transaction[]): Tran
   for (const transaction of called) {
     const free = freeAtNs.findIndex((timeNs) => timeNs <= transaction.callNs && random.chance(0.6));
     transaction.process = free < 0 ? freeAtNs.length : free;
-    freeAtNs[transaction.process] = transaction.outcome === "info" ? Infinity : transaction.returnNs;
+    // A client may go on before its transaction of unknown outcome takes effect.
+    freeAtNs[transaction.process] = transaction.outcome === "info" ? transaction.callNs : transaction.returnNs;
   }
   return called;
 }

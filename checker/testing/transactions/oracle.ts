@@ -19,7 +19,7 @@ const isPrefix = (one: readonly number[], other: readonly number[]): boolean =>
 const ownWrites = ({ steps }: Transaction, read: Step): number[] =>
   writesOf(steps.slice(0, steps.indexOf(read)), read.key);
 const stateAfter = (order: Order, key: number): number[] => order.flatMap(({ steps }) => writesOf(steps, key));
-const finalWrites = ({ steps }: Transaction): Step[] =>
+export const finalWrites = ({ steps }: Transaction): Step[] =>
   steps.filter((step) => step === steps.findLast(({ isWrite, key }) => isWrite && key === step.key));
 const conflicts = (one: Transaction, other: Transaction): boolean =>
   one.steps.some(({ isWrite, key }) => isWrite && writesOf(other.steps, key).length > 0);
@@ -48,7 +48,15 @@ export function satisfies(sample: Sample, level: IsolationLevel): boolean {
   const { transactions } = sample;
   const candidates = transactions.filter(({ outcome }) => outcome !== "fail");
   const guarantee = guarantees[level];
-  if (guarantee !== undefined) return isPlausible(sample) && keepsGuarantee(sample, ...guarantee);
+  if (guarantee !== undefined)
+    return someSequence(
+      candidates,
+      (before, next) => before.every((one) => candidates.indexOf(one) < candidates.indexOf(next)),
+      (committed) =>
+        hasEveryOk(sample, committed) &&
+        isPlausible(sample, committed) &&
+        keepsGuarantee(sample, committed, ...guarantee),
+    );
   return someSequence(
     candidates,
     (before, next) => mayCommit(sample, level, before, next),
@@ -64,22 +72,28 @@ export function explains(sample: Sample, level: IsolationLevel, order: Order): b
   );
 }
 
+function hasEveryOk({ transactions }: Sample, committed: Order): boolean {
+  return transactions.every((one) => one.outcome !== "ok" || committed.includes(one));
+}
+
 function isComplete(sample: Sample, level: IsolationLevel, order: Order): boolean {
   const { transactions, isList } = sample;
-  if (transactions.some((one) => one.outcome === "ok" && !order.includes(one))) return false;
+  if (!hasEveryOk(sample, order)) return false;
   if (level !== "read-uncommitted") return true;
-  const failed = transactions.filter(({ outcome }) => outcome === "fail");
+  const failed = transactions.filter((one) => !order.includes(one));
   return (
     transactions.flatMap(readsOf).every(({ key, values }) => {
       const [state, aborted] = [stateAfter(order, key), stateAfter(failed, key)];
       const rest = values.filter((value) => !aborted.includes(value));
       return isList ? isPrefix(rest, state) : rest.every((value) => state.includes(value));
-    }) && isPlausible(sample)
+    }) && isPlausible(sample, order)
   );
 }
 
 function inSession({ transactions }: Sample, one: Transaction, other: Transaction): boolean {
-  return one.process === other.process && transactions.indexOf(one) < transactions.indexOf(other);
+  return (
+    one.outcome === "ok" && one.process === other.process && transactions.indexOf(one) < transactions.indexOf(other)
+  );
 }
 
 function mayCommit(sample: Sample, level: IsolationLevel, before: Order, next: Transaction): boolean {
@@ -114,6 +128,12 @@ function mayCommit(sample: Sample, level: IsolationLevel, before: Order, next: T
     (ownWrites(next, read).length > 0 ? [before] : snapshots).some((seen) => answers(seen, read)),
   );
   if (!readsCommits || level === "read-committed") return readsCommits;
+  if (level === "monotonic-atomic-view")
+    return readsOf(next).every((read, at, reads) => {
+      const shown = before.filter((writer) => readsFrom({ ...next, steps: reads.slice(0, at) }, writer));
+      const needed = shown.filter(({ steps }) => writesOf(steps, read.key).length > 0);
+      return snapshots.some((seen) => needed.every((writer) => seen.includes(writer)) && answers(seen, read));
+    });
   const seen: Transaction[] = [];
   for (const other of before.toReversed())
     if ([next, ...(level === "read-atomic" ? [] : seen)].some((one) => readsFrom(one, other) || mustSee(one, other)))
@@ -122,7 +142,7 @@ function mayCommit(sample: Sample, level: IsolationLevel, before: Order, next: T
 }
 
 /** What the levels that allow dirty reads still demand. */
-function isPlausible({ isList, transactions }: Sample): boolean {
+function isPlausible({ isList, transactions }: Sample, committed: Order): boolean {
   const reads = transactions.flatMap(readsOf);
   return transactions.every((reader) =>
     readsOf(reader).every((read) => {
@@ -134,7 +154,7 @@ function isPlausible({ isList, transactions }: Sample): boolean {
       );
       const rest = values.filter((value) => foreign.includes(value));
       if (String([...new Set(rest), ...own]) !== String(values)) return false;
-      const appends = transactions.filter(({ outcome }) => outcome !== "fail").map(({ steps }) => writesOf(steps, key));
+      const appends = committed.map(({ steps }) => writesOf(steps, key));
       return (
         !isList ||
         (appends.every((all) =>
@@ -149,11 +169,8 @@ function isPlausible({ isList, transactions }: Sample): boolean {
   );
 }
 
-function keepsGuarantee(sample: Sample, earlierWrites: boolean, laterWrites: boolean): boolean {
-  const { isList, transactions } = sample;
-  const committed = transactions.filter(
-    (one) => one.outcome === "ok" || (one.outcome === "info" && transactions.some((reader) => readsFrom(reader, one))),
-  );
+function keepsGuarantee(sample: Sample, committed: Order, earlierWrites: boolean, laterWrites: boolean): boolean {
+  const { isList } = sample;
   const stepsOf = (one: Transaction, writes: boolean): Step[] =>
     !writes ? readsOf(one) : isList ? one.steps.filter(({ isWrite }) => isWrite) : finalWrites(one);
   const pairs = committed.flatMap((one) =>

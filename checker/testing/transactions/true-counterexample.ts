@@ -19,7 +19,8 @@ export function assertTrueOf(sample: Sample, { transactions, edges, sentence, cl
     const [from, to] = [shown[edge.from], shown[edge.to]];
     const untrue = `untrue ${edge.kind} edge: ${edge.reason}: ${sentence}`;
     assert.ok(from !== undefined && to !== undefined && from !== to, untrue);
-    if (edge.kind === "process") assert.ok(from.process === to.process && from.index < to.index, untrue);
+    if (edge.kind === "process")
+      assert.ok(from.outcome === "ok" && from.process === to.process && from.index < to.index, untrue);
     else if (edge.kind === "realtime") assert.ok(from.outcome === "ok" && from.returnNs < to.callNs, untrue);
     else
       assert.ok(isConflict(sample, edge, name, from.steps[edge.fromStep ?? -1], to.steps[edge.toStep ?? -1]), untrue);

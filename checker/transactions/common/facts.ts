@@ -27,7 +27,10 @@ export interface Facts {
   readonly readOf: Int32Array;
   /** By transaction: 1 for `ok`, and for an `info` of which a read shows a write. */
   readonly committed: Uint8Array;
-  /** By committed transaction: the client's committed transaction before it. */
+  /**
+   * By committed transaction: the client's last transaction that was acknowledged before it. An
+   * `info` may take effect after the client's later ones, so several may follow one transaction.
+   */
   readonly previousInSession: Int32Array;
   /** By key of a list: its longest read. */
   readonly longestRead: Int32Array;
@@ -39,6 +42,15 @@ export interface Facts {
 
 export function factsOf(history: TransactionHistory): Facts {
   return new Pass(history);
+}
+
+/** The facts if every `info` failed. They are the same object if no read shows an `info`. */
+export function withoutInfos(facts: Facts): Facts {
+  const { history } = facts;
+  const isOk = (transaction: number): boolean => history.outcome[transaction] === outcomeCodes.ok;
+  if (facts.committed.every((isCommitted, transaction) => isCommitted === 0 || isOk(transaction))) return facts;
+  const committed = facts.committed.map((_, transaction) => Number(isOk(transaction)));
+  return { ...facts, committed, previousInSession: sessionsOf(history, committed) };
 }
 
 /** The value of a write or a register's read, or a list's last element. -1: the initial value. */
@@ -188,8 +200,17 @@ class Pass implements Facts {
       if (write < 0 || this.committed[this.transactionOf[write] ?? 0] === 0) continue;
       const before = this.#ownWriteBefore[write] ?? -1;
       if (before >= 0 && !this.#showsBefore(start, at, lastValueOf(this.history, before)))
-        this.#found("appends out of order", read, write, before);
+        this.#found(
+          this.#isOk(write) ? "appends out of order" : "appends out of order or aborted",
+          read,
+          write,
+          before,
+        );
     }
+  }
+
+  #isOk(step: number): boolean {
+    return this.history.outcome[this.transactionOf[step] ?? 0] === outcomeCodes.ok;
   }
 
   #showsBefore(start: number, at: number, element: number): boolean {
@@ -253,13 +274,13 @@ class Pass implements Facts {
   }
 }
 
-function sessionsOf({ count, process }: TransactionHistory, committed: Uint8Array): Int32Array {
+function sessionsOf({ count, process, returnNs }: TransactionHistory, committed: Uint8Array): Int32Array {
   const previous = emptyColumn(count);
   const latest = new Map<number, number>();
   for (let transaction = 0; transaction < count; transaction++) {
     if (committed[transaction] === 0) continue;
     previous[transaction] = latest.get(process[transaction] ?? 0) ?? -1;
-    latest.set(process[transaction] ?? 0, transaction);
+    if (returnNs[transaction] !== Infinity) latest.set(process[transaction] ?? 0, transaction);
   }
   return previous;
 }

@@ -23,6 +23,8 @@ export const flawRules = {
   "appends out of order": { class: "internal", breaks: isolationLevels },
   /** The read, the write. */
   "aborted read": { class: "G1a", breaks: ["read-committed"] },
+  /** As "appends out of order", where the outcome of the appends is unknown. */
+  "appends out of order or aborted": { class: "internal", breaks: ["read-committed"] },
   /** The read, the write, the next write of the same transaction. */
   "intermediate read": { class: "G1b", breaks: ["read-committed"] },
   /** The read and the write of one transaction, then those of the other. */

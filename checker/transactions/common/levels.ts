@@ -21,8 +21,8 @@ export interface LevelRule {
   /** The forbidden cycles. Null for a session guarantee, which is about one client and one key. */
   readonly forbids: CycleShape | null;
   readonly precedence: Precedence;
-  /** Whose writes a reader must not miss: those it read from, or all of its causal past. */
-  readonly mustSee?: "sources" | "past";
+  /** Whose writes a read must not miss: those that its transaction read from before it, or in any read, or all of its causal past. */
+  readonly mustSee?: "earlier sources" | "sources" | "past";
   /** The next weaker levels. */
   readonly implies: readonly IsolationLevel[];
 }
@@ -61,7 +61,14 @@ export const levelRules: Readonly<Record<IsolationLevel, LevelRule>> = {
     mustSee: "past",
     implies: ["read-atomic", "read-your-writes", "monotonic-reads", "monotonic-writes", "writes-follow-reads"],
   },
-  "read-atomic": { forbids: "G1c", precedence: "none", mustSee: "sources", implies: ["read-committed"] },
+  "read-atomic": { forbids: "G1c", precedence: "none", mustSee: "sources", implies: ["monotonic-atomic-view"] },
+  // Bailis and others, "Highly Available Transactions" (2014).
+  "monotonic-atomic-view": {
+    forbids: "G1c",
+    precedence: "none",
+    mustSee: "earlier sources",
+    implies: ["read-committed"],
+  },
   "read-committed": { forbids: "G1c", precedence: "none", implies: ["read-uncommitted"] },
   "read-uncommitted": { forbids: "G0", precedence: "none", implies: [] },
   "read-your-writes": sessionGuarantee,
@@ -69,6 +76,11 @@ export const levelRules: Readonly<Record<IsolationLevel, LevelRule>> = {
   "monotonic-writes": sessionGuarantee,
   "writes-follow-reads": sessionGuarantee,
 };
+
+/** From parallel snapshot isolation up, the order of writes may take a search. */
+export function needsSearch({ forbids }: Pick<LevelRule, "forbids">): boolean {
+  return forbids === "G-single" || forbids === "G-nonadjacent" || forbids === "G2-item";
+}
 
 /** No level comes after a strictly weaker one. */
 export const strongestFirst = Object.keys(levelRules) as readonly IsolationLevel[];
@@ -84,4 +96,9 @@ const implied = new Map(
 /** Whether every history that satisfies `level` satisfies `other`. A level implies itself. */
 export function implies(level: IsolationLevel, other: IsolationLevel): boolean {
   return implied.get(level)?.has(other) === true;
+}
+
+/** At such a level, a read of a write does not prove that its transaction committed. */
+export function allowsDirtyReads(level: IsolationLevel): boolean {
+  return !implies(level, "read-committed");
 }

@@ -25,6 +25,7 @@ export interface Finding {
 const worstFirst = [
   "G0",
   "aborted read",
+  "appends out of order or aborted",
   "intermediate read",
   "G1c",
   "lost update",

@@ -34,6 +34,8 @@ const flawClauses: Readonly<Record<FlawName, (say: Words, ...steps: number[]) =>
     `${say.by(read)} read ${say.value(write)} from ${say.key(read)} before the same transaction ${say.wrote} it`,
   "appends out of order": (say, read, write, earlier) =>
     `${say.by(read)} saw ${say.value(write)} in ${say.key(read)} without ${say.value(earlier)} before it, but ${say.by(write)} appended ${say.value(earlier)} first, in the same transaction`,
+  "appends out of order or aborted": (say, ...steps) =>
+    `${flawClauses["appends out of order"](say, ...steps)}: either that transaction failed, or its appends are out of order`,
   "aborted read": (say, read, write) =>
     `${say.by(read)} saw ${say.whoseEffect(write)}, but the transaction of that ${say.write} failed`,
   "intermediate read": (say, read, write, later) =>

@@ -140,10 +140,16 @@ export function knownGraph(
   return graph;
 }
 
-/** By transaction: the first transaction of its session. */
+/**
+ * By transaction: the first transaction of its session. An `info` that its client leaves behind is a
+ * session of its own, so that each session is in one order.
+ */
 export function sessionsFrom(previous: Int32Array): Int32Array {
   const sessions = numbersBelow(previous.length);
+  const next = new Int32Array(previous.length);
   for (let transaction = 0; transaction < previous.length; transaction++)
-    if (previous[transaction] !== -1) sessions[transaction] = sessions[previous[transaction] ?? 0] ?? 0;
+    if (previous[transaction] !== -1) next[previous[transaction] ?? 0] = transaction;
+  for (let transaction = 0; transaction < previous.length; transaction++)
+    if (next[transaction] !== 0) sessions[next[transaction] ?? 0] = sessions[transaction] ?? 0;
   return sessions;
 }

@@ -7,11 +7,11 @@ import { grouped } from "../../common/values.js";
 import { shapeOf, workBudget } from "../common/cycles.js";
 import type { Cycle, Edge } from "../common/engine.js";
 import { factsOf, lastValueOf } from "../common/facts.js";
-import { cycleShapes, levelRules, precedences, type Precedence } from "../common/levels.js";
+import { cycleShapes, levelRules, needsSearch, precedences, type Precedence } from "../common/levels.js";
 import { versionEngine } from "../versions/engine.js";
 import { versionsOf } from "../versions/versions.js";
 import { accessesOf, knownGraph, numberOf, type Accesses, type Demand } from "./accesses.js";
-import { decide, needsSearch } from "./decide.js";
+import { decide } from "./decide.js";
 import { decideGuarantee } from "./session-guarantees.js";
 
 /** Limits the dropping of steps, and each search for a mild order. */

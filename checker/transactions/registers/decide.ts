@@ -2,6 +2,7 @@
 // takes a search: serializability is NP-complete (Papadimitriou, 1979).
 import { BudgetExhausted, type Budget } from "../../common/budget.js";
 import { emptyColumn } from "../common/facts.js";
+import { needsSearch } from "../common/levels.js";
 import type { Accesses, Demand } from "./accesses.js";
 import { Chains } from "./chains.js";
 import { ForcedOrders } from "./forced-orders.js";
@@ -9,10 +10,6 @@ import type { Decision } from "./proof-graph.js";
 import { ParallelSchedule, Schedule } from "./schedule.js";
 import { Search } from "./search.js";
 import { decideWeakLevel } from "./weak-levels.js";
-
-export function needsSearch({ forbids }: Demand): boolean {
-  return forbids === "G-single" || forbids === "G-nonadjacent" || forbids === "G2-item";
-}
 
 /** Not for session guarantees. Only a demand that needs no search may throw BudgetExhausted. */
 export function decide(accesses: Accesses, demand: Demand, budget: Budget): Decision {

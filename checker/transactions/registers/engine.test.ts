@@ -17,8 +17,15 @@ const crossed =
 const histories: readonly (readonly [string, string, string, readonly IsolationLevel[]])[] = [
   ["an info that takes effect late", "0-1 info: w x 1 | 2-3: w x 2 | 4-5: r x 2 | 6-7: r x 1", "", []],
   ["circular information", "w x 1, r y 1 | w y 1, r x 1", "G1c circular information flow", ["read-committed"]],
-  ["a half seen info", "info: w x 1, w y 1 | r x 1, r y", "G-single read skew", ["read-atomic"]],
-  ["a half seen long transaction", `${manyWrites} | r k3 1, r k7`, "G-single read skew", ["read-atomic"]],
+  ["a half seen info", "info: w x 1, w y 1 | r x 1, r y", "G-single read skew", ["monotonic-atomic-view"]],
+  ["a transaction that appears between two reads", "w x 1, w y 1 | r y, r x 1", "G-single read skew", ["read-atomic"]],
+  [
+    "a value that returns",
+    "w x 1 | w x 2 | r x 1, r x 2, r x 1",
+    "internal non-repeatable read",
+    ["monotonic-atomic-view"],
+  ],
+  ["a half seen long transaction", `${manyWrites} | r k3 1, r k7`, "G-single read skew", ["monotonic-atomic-view"]],
   [
     "a half seen overwrite",
     "0-1: w x 1, w y 1 | 2-3: w x 2, w y 2 | 4-5: r x 1, r y 2",

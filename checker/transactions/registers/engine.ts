@@ -4,10 +4,10 @@ import type { IsolationLevel } from "../../common/isolation.js";
 import { getOrCreate } from "../../common/values.js";
 import type { Engine } from "../common/engine.js";
 import type { Facts } from "../common/facts.js";
-import { levelRules, precedences } from "../common/levels.js";
+import { levelRules, needsSearch, precedences } from "../common/levels.js";
 import { accessesOf, type Demand } from "./accesses.js";
 import { cycleOfCore } from "./core.js";
-import { decide, needsSearch } from "./decide.js";
+import { decide } from "./decide.js";
 import type { Decision } from "./proof-graph.js";
 import { decideGuarantee } from "./session-guarantees.js";
 

@@ -8,6 +8,7 @@ import { componentsOf, peel } from "../common/graph.js";
 import { groupsOf, lastBelow, numberedPairs, sessionsFrom, type Accesses } from "./accesses.js";
 import { ProofGraph, type Decision } from "./proof-graph.js";
 
+/** No `info` may count as committed. */
 export function decideGuarantee(accesses: Accesses, level: IsolationLevel): Decision {
   const { writes } = accesses;
   const reads = new Int32Array([...accesses.reads, ...accesses.ownReads]).sort();

@@ -2,7 +2,7 @@
 // Checking Transactional Consistency", 2019). If a reader must see a write but shows another, the
 // shown one is the later. The level holds if these orders have no cycle.
 import type { Budget } from "../../common/budget.js";
-import { emptyColumn, roles } from "../common/facts.js";
+import { emptyColumn, roles, stepsIn } from "../common/facts.js";
 import { peel, positionsIn } from "../common/graph.js";
 import {
   groupsOf,
@@ -26,10 +26,15 @@ export function decideWeakLevel(accesses: Accesses, demand: Demand, budget: Budg
   if (order !== null && demand.mustSee !== undefined) {
     // The edges of version numbers come last. They make no write visible.
     const before = graph.edgeCount - [...numberedPairs(accesses)].length;
-    graph.explainNext((read, write) => ({
-      steps: [read, write],
-      edges: graph.path(transactionOf[write] ?? 0, transactionOf[read] ?? 0, { before }) ?? [],
-    }));
+    graph.explainNext((read, write) => {
+      const [reader = 0, writer = 0] = [transactionOf[read], transactionOf[write]];
+      if (demand.mustSee === "past")
+        return { steps: [read, write], edges: graph.path(writer, reader, { before }) ?? [] };
+      const showing = stepsIn(history, reader).find(
+        (step) => history.isWrite[step] === 0 && transactionOf[shown[step] ?? -1] === writer,
+      );
+      return { steps: [read, write, showing ?? -1], edges: [] };
+    });
     const mustSee: MustSee = (read, write) => {
       const writer = transactionOf[write] ?? 0;
       // No write precedes the initial value, so this rw edge closes a cycle.
@@ -37,7 +42,7 @@ export function decideWeakLevel(accesses: Accesses, demand: Demand, budget: Budg
       else graph.link(writer, transactionOf[shown[read] ?? 0] ?? 0, read, write);
     };
     const previous = demand.precedence === "none" ? emptyColumn(history.count) : accesses.previousInSession;
-    if (demand.mustSee === "sources") seeSources(accesses, mustSee, budget);
+    if (demand.mustSee !== "past") seeSources(accesses, mustSee, demand.mustSee === "sources", budget);
     else new CausalPast(accesses, previous, order, mustSee).see(budget);
     order = peel(graph);
   }
@@ -48,10 +53,13 @@ export function decideWeakLevel(accesses: Accesses, demand: Demand, budget: Budg
 /** A source with this many steps for each read of its reader is searched by bisection. */
 const longSource = 16;
 
-function seeSources(accesses: Accesses, mustSee: MustSee, budget: Budget): void {
+/** With `bindsEarlier`, a source also binds the reads before the first one that shows it. */
+function seeSources(accesses: Accesses, mustSee: MustSee, bindsEarlier: boolean, budget: Budget): void {
   const { history, reads, writes, shown, transactionOf, role } = accesses;
   const { count, keyCount, key, firstStep } = history;
   const readOfKey = emptyColumn(keyCount);
+  /** By place in `reads`: that of the key's read before it. */
+  const readBefore = new Int32Array(reads.length);
   const lastReader = emptyColumn(count);
   let byKey: Groups | undefined;
   const bisect = (read: number, source: number): void => {
@@ -62,21 +70,25 @@ function seeSources(accesses: Accesses, mustSee: MustSee, budget: Budget): void 
   };
   for (let from = 0, to = 0; from < reads.length; from = to) {
     const reader = transactionOf[reads[from] ?? 0] ?? 0;
-    for (; to < reads.length && transactionOf[reads[to] ?? 0] === reader; to++)
+    for (; to < reads.length && transactionOf[reads[to] ?? 0] === reader; to++) {
+      readBefore[to] = readOfKey[key[reads[to] ?? 0] ?? 0] ?? -1;
       readOfKey[key[reads[to] ?? 0] ?? 0] = to;
+    }
     for (let at = from; at < to; at++) {
       const write = shown[reads[at] ?? 0] ?? -1;
       const source = write < 0 ? -1 : (transactionOf[write] ?? 0);
       if (source < 0 || lastReader[source] === reader) continue;
       lastReader[source] = reader;
       const end = firstStep[source + 1] ?? 0;
+      const bound = bindsEarlier ? from : at;
       if (end - (firstStep[source] ?? 0) > longSource * (to - from)) {
-        for (let other = from; other < to; other++) bisect(reads[other] ?? 0, source);
+        for (let other = bound; other < to; other++) bisect(reads[other] ?? 0, source);
         continue;
       }
       for (let step = firstStep[source] ?? 0; step < end; step++) {
-        const other = readOfKey[key[step] ?? 0] ?? -1;
-        if (other >= from && role[step] === roles.finalWrite) mustSee(reads[other] ?? 0, step);
+        if (role[step] !== roles.finalWrite) continue;
+        for (let other = readOfKey[key[step] ?? 0] ?? -1; other >= bound; other = readBefore[other] ?? -1)
+          mustSee(reads[other] ?? 0, step);
       }
     }
     budget.spend(1);

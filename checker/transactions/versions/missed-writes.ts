@@ -1,9 +1,10 @@
-// Read atomic and causal consistency: a reader must not miss a write of a transaction in its past.
-// A read of a list shows the writers of all its elements.
+// From monotonic atomic view to causal consistency, a reader must not miss a write of a transaction
+// in its past. A read of a list shows the writers of all its elements.
 import type { Budget } from "../../common/budget.js";
-import type { Cycle, Edge } from "../common/engine.js";
+import { edgeOfSteps, type Cycle, type Edge } from "../common/engine.js";
 import { emptyColumn } from "../common/facts.js";
 import { kinds, positionsIn } from "../common/graph.js";
+import type { LevelRule } from "../common/levels.js";
 import { edgeOf } from "./dependencies.js";
 import { writerAt, type Versions } from "./versions.js";
 
@@ -14,15 +15,20 @@ export class MissedWrites {
   readonly #earliestUnseen: Int32Array;
   /** By key: the first read of the latest reader. */
   readonly #read: Int32Array;
+  /** By step of a read: its transaction's next read of the key. */
+  readonly #nextRead: Int32Array;
   /** By transaction: the latest reader in whose past it is, and the next one on the way there. */
   readonly #reader: Int32Array;
   readonly #next: Int32Array;
+  /** By transaction that a read shows: the first such read, and the write that it shows. */
+  readonly #shownBy: Int32Array;
+  readonly #shownWrite: Int32Array;
 
   /** `order` respects all edges but rw. */
   constructor(
     private readonly versions: Versions,
     order: Int32Array,
-    private readonly mustSee: "sources" | "past",
+    private readonly mustSee: NonNullable<LevelRule["mustSee"]>,
   ) {
     const { count, keyCount } = versions.facts.history;
     this.#position = positionsIn(order);
@@ -35,6 +41,9 @@ export class MissedWrites {
     this.#read = emptyColumn(keyCount);
     this.#reader = emptyColumn(count);
     this.#next = new Int32Array(count);
+    this.#nextRead = new Int32Array(versions.place.length);
+    this.#shownBy = new Int32Array(count);
+    this.#shownWrite = new Int32Array(count);
   }
 
   find(budget: Budget): Cycle | null {
@@ -68,6 +77,7 @@ export class MissedWrites {
       const key = history.key[step] ?? 0;
       const missed = place[step] ?? -1;
       if (history.isWrite[step] === 1 || missed < 0) continue;
+      this.#nextRead[step] = this.#read[key] ?? -1;
       this.#read[key] = step;
       earliest = Math.min(
         earliest,
@@ -81,12 +91,15 @@ export class MissedWrites {
     const {
       facts: { history, previousInSession },
       place,
+      writes,
       firstWrite,
     } = this.versions;
-    const add = (source: number): void => {
+    const add = (source: number, read = -1, write = -1): void => {
       if (source === reader || this.#reader[source] === reader) return;
       this.#reader[source] = reader;
       this.#next[source] = transaction;
+      this.#shownBy[source] = read;
+      this.#shownWrite[source] = write;
       past.push(source);
     };
     const previous = this.mustSee === "past" ? (previousInSession[transaction] ?? -1) : -1;
@@ -95,7 +108,8 @@ export class MissedWrites {
       if (history.isWrite[step] === 1) continue;
       const last = (place[step] ?? 0) - 1;
       const first = Math.max(firstWrite[history.key[step] ?? 0] ?? 0, history.model === "list-append" ? 0 : last);
-      for (let at = last; at >= first && this.#positionAt(at) >= earliest; at--) add(writerAt(this.versions, at));
+      for (let at = last; at >= first && this.#positionAt(at) >= earliest; at--)
+        add(writerAt(this.versions, at), step, writes[at]);
     }
   }
 
@@ -104,20 +118,24 @@ export class MissedWrites {
       facts: { history },
       place,
     } = this.versions;
+    const first = history.firstStep[reader] ?? 0;
+    const bound = this.mustSee === "earlier sources" ? (this.#shownBy[writer] ?? 0) : first;
     for (let step = history.firstStep[writer] ?? 0; step < (history.firstStep[writer + 1] ?? 0); step++) {
-      const read = this.#read[history.key[step] ?? 0] ?? -1;
-      if (
-        history.isWrite[step] === 1 &&
-        read >= (history.firstStep[reader] ?? 0) &&
-        (place[step] ?? -1) >= (place[read] ?? 0)
-      )
-        return { from: reader, to: writer, kind: "rw", fromStep: read, toStep: step };
+      if (history.isWrite[step] === 0) continue;
+      for (let read = this.#read[history.key[step] ?? 0] ?? -1; read >= first; read = this.#nextRead[read] ?? -1)
+        if (read >= bound && (place[step] ?? -1) >= (place[read] ?? 0))
+          return { from: reader, to: writer, kind: "rw", fromStep: read, toStep: step };
     }
     return null;
   }
 
   #cycleFrom(missed: Edge): Cycle {
     const edges = [missed];
+    if (this.mustSee === "earlier sources") {
+      // Any other read of that writer may come too late to prove the violation.
+      edges.push(edgeOfSteps(this.versions.facts, "wr", this.#shownWrite[missed.to], this.#shownBy[missed.to]));
+      return { edges, support: [] };
+    }
     for (let from = missed.to; from !== missed.from; from = this.#next[from] ?? 0) {
       const to = this.#next[from] ?? 0;
       const isSession = this.mustSee === "past" && this.versions.facts.previousInSession[to] === from;

@@ -6,7 +6,7 @@ import { emptyColumn } from "../common/facts.js";
 import { withProof } from "./dependencies.js";
 import type { Versions } from "./versions.js";
 
-/** Finds a step that lies before a step of the client's earlier transaction. */
+/** Finds a step that lies before a step of the client's earlier transaction. No `info` may count as committed. */
 export function brokenGuarantee(versions: Versions, level: IsolationLevel): Cycle | null {
   const {
     facts: { history, committed, previousInSession },

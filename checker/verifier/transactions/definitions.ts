@@ -8,17 +8,26 @@ import type { IsolationLevel } from "../../common/isolation.js";
  * sees its own writes. Of the other transactions it sees:
  * - `anything`: any write.
  * - `commits`: in each read, the state after any earlier commit.
- * - `sources`: besides that, all writes of each transaction that one of its reads shows.
+ * - `earlier sources`: besides that, all writes of each transaction that an earlier read showed.
+ * - `sources`: the same, for each transaction that any of its reads shows.
  * - `past`: besides that, its client's earlier transactions, and all that a seen transaction saw.
  * - `rivals`: besides that, the earlier writers of the keys that it writes.
  * - `snapshot`: exactly the commits before its snapshot, which include those writers.
  * - `everything`: exactly the commits before its own.
  */
-export type View = "anything" | "commits" | "sources" | "past" | "rivals" | "snapshot" | "everything";
+export type View =
+  | "anything"
+  | "commits"
+  | "earlier sources"
+  | "sources"
+  | "past"
+  | "rivals"
+  | "snapshot"
+  | "everything";
 
 export interface Definition {
   readonly sees: View;
-  /** A transaction follows its client's earlier ones, or also all that returned before its call. */
+  /** A transaction follows those that returned before its call: its own client's, or all. */
   readonly follows?: "session" | "real time";
   /**
    * A session guarantee orders only the writes of each key. A client's step of the later kind must
@@ -30,6 +39,7 @@ export interface Definition {
 export const definitions: Readonly<Record<IsolationLevel, Definition>> = {
   "read-uncommitted": { sees: "anything" },
   "read-committed": { sees: "commits" },
+  "monotonic-atomic-view": { sees: "earlier sources" },
   "read-atomic": { sees: "sources" },
   causal: { sees: "past", follows: "session" },
   "parallel-snapshot-isolation": { sees: "rivals", follows: "session" },

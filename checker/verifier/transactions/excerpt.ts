@@ -25,7 +25,7 @@ export interface Read extends Step {
 export interface Excerpt {
   readonly history: TransactionHistory;
   readonly isList: boolean;
-  /** `ok`, or `info` and shown by a read. Like the steps, they are in the order of the history. */
+  /** Those that must have committed. Like the steps, they are in the order of the history. */
   readonly committed: ReadonlySet<number>;
   readonly writes: readonly Write[];
   /** A list loses the elements whose appends are not kept. A register loses the whole read. */
@@ -34,8 +34,11 @@ export interface Excerpt {
   readonly hasGarbage: boolean;
 }
 
-/** Returns null if the history writes a value twice, because a read then has no certain source. */
-export function excerptOf(history: TransactionHistory, kept: KeptSteps): Excerpt | null {
+/**
+ * Without dirty reads, an `info` that a read shows has committed. Returns null if the history writes
+ * a value twice, because a read then has no certain source.
+ */
+export function excerptOf(history: TransactionHistory, kept: KeptSteps, hasDirtyReads: boolean): Excerpt | null {
   const { firstStep, firstValue, values, isWrite, outcome } = history;
   const isList = history.model === "list-append";
   const isWritten = writtenValues(history);
@@ -64,7 +67,7 @@ export function excerptOf(history: TransactionHistory, kept: KeptSteps): Excerpt
     .filter(({ answer, shows }) => isList || shows.length === answer.length);
   const shown = new Set(reads.flatMap(({ shows }) => shows.map(({ transaction }) => transaction)));
   const commits = (one: number): boolean =>
-    outcome[one] === outcomeCodes.ok || (outcome[one] === outcomeCodes.info && shown.has(one));
+    outcome[one] === outcomeCodes.ok || (outcome[one] === outcomeCodes.info && shown.has(one) && !hasDirtyReads);
   return {
     history,
     isList,

@@ -1,13 +1,15 @@
 // Checks that no read is older than a write which its transaction must see. What a client must see
 // only grows, so each session visits a transaction at most once.
+import { outcomeCodes } from "../../../history/index.js";
 import type { View } from "./definitions.js";
 import { column, Refusal, type Replay } from "./replay.js";
 
 /** Throws a Refusal. The reads must already be known to show earlier commits. */
-export function checkPasts(replay: Replay, sees: View, nextInSession: Int32Array): void {
-  const previousInSession = column(nextInSession.length);
-  nextInSession.forEach((next, transaction) => {
-    if (next >= 0) previousInSession[next] = transaction;
+export function checkPasts(replay: Replay, sees: View, previousInSession: Int32Array): void {
+  const nextInSession = column(previousInSession.length);
+  // An `info` has no reads, and its client's later transactions need not see it.
+  previousInSession.forEach((previous, transaction) => {
+    if (previous >= 0 && replay.history.outcome[transaction] === outcomeCodes.ok) nextInSession[previous] = transaction;
   });
   const past = new Past(replay, sees, previousInSession);
   for (const first of replay.order) {
@@ -51,14 +53,26 @@ class Past {
   /** The session misses no commit before `horizon`, so those need no visit. */
   check(session: number, reader: number, horizon: number): void {
     const { replay } = this;
+    const { firstStep, key } = replay.history;
+    const isStepwise = this.sees === "earlier sources";
+    if (!isStepwise) this.#addSources(session, reader);
+    for (let step = firstStep[reader] ?? 0; step < (firstStep[reader + 1] ?? 0); step++) {
+      if (isStepwise) this.#addSourcesOfStep(session, step);
+      this.#seePending(session, reader, horizon);
+      if (this.#newestOf(session, key[step] ?? 0) > (replay.writtenAt[replay.valueOfStep(step)] ?? -1))
+        throw new Refusal(reader, "misses a write that it must see");
+    }
+  }
+
+  #seePending(session: number, reader: number, horizon: number): void {
+    const { replay } = this;
     const { firstStep, isWrite, key } = replay.history;
-    this.#addSources(session, reader);
     for (let seen; (seen = this.#pending.pop()) !== undefined;) {
       if (seen < 0 || seen === reader || this.#seenBy[seen] === session) continue;
       this.#seenBy[seen] = session;
       const at = replay.commitAt[seen] ?? 0;
       if (at < horizon) continue;
-      if (this.sees !== "sources") this.#addSources(session, seen);
+      if (this.sees === "past" || this.sees === "rivals") this.#addSources(session, seen);
       for (let step = firstStep[seen] ?? 0; step < (firstStep[seen + 1] ?? 0); step++) {
         const written = key[step] ?? 0;
         if (isWrite[step] === 0 || this.#newestOf(session, written) > at) continue;
@@ -66,9 +80,6 @@ class Past {
         this.#newest[written] = at;
       }
     }
-    for (let step = firstStep[reader] ?? 0; step < (firstStep[reader + 1] ?? 0); step++)
-      if (this.#newestOf(session, key[step] ?? 0) > (replay.writtenAt[replay.valueOfStep(step)] ?? -1))
-        throw new Refusal(reader, "misses a write that it must see");
   }
 
   #newestOf(session: number, key: number): number {
@@ -76,21 +87,25 @@ class Past {
   }
 
   #addSources(session: number, transaction: number): void {
-    const { history, writer, previous } = this.replay;
-    const { firstStep, isWrite, firstValue, values } = history;
+    const { firstStep } = this.replay.history;
     this.#pending.push(this.previousInSession[transaction] ?? -1);
-    for (let step = firstStep[transaction] ?? 0; step < (firstStep[transaction + 1] ?? 0); step++) {
-      if (isWrite[step] === 1) {
-        if (this.sees === "rivals") this.#pending.push(writer[previous[this.replay.valueOfStep(step)] ?? 0] ?? -1);
-        continue;
-      }
-      for (let at = (firstValue[step + 1] ?? 0) - 1; at >= (firstValue[step] ?? 0); at--) {
-        const value = values[at] ?? 0;
-        // A session that saw an element also saw those before it.
-        if (this.#valueSeenBy[value] === session) break;
-        this.#valueSeenBy[value] = session;
-        this.#pending.push(writer[value] ?? -1);
-      }
+    for (let step = firstStep[transaction] ?? 0; step < (firstStep[transaction + 1] ?? 0); step++)
+      this.#addSourcesOfStep(session, step);
+  }
+
+  #addSourcesOfStep(session: number, step: number): void {
+    const { history, writer, previous } = this.replay;
+    const { isWrite, firstValue, values } = history;
+    if (isWrite[step] === 1) {
+      if (this.sees === "rivals") this.#pending.push(writer[previous[this.replay.valueOfStep(step)] ?? 0] ?? -1);
+      return;
+    }
+    for (let at = (firstValue[step + 1] ?? 0) - 1; at >= (firstValue[step] ?? 0); at--) {
+      const value = values[at] ?? 0;
+      // A session that saw an element also saw those before it.
+      if (this.#valueSeenBy[value] === session) break;
+      this.#valueSeenBy[value] = session;
+      this.#pending.push(writer[value] ?? -1);
     }
   }
 }

@@ -21,10 +21,10 @@ export function verifyCounterexample(
   mostWork = 2_000_000,
 ): "confirmed" | "refuted" | "not checked" {
   if (Math.max(kept.size, [...kept.values()].flat().length) > mostSteps) return "not checked";
-  const excerpt = excerptOf(history, kept);
+  const definition = definitions[level];
+  const excerpt = excerptOf(history, kept, definition.sees === "anything");
   if (excerpt === null) return "refuted";
   if (excerpt.hasGarbage || !excerpt.reads.every((read) => isPossible(excerpt, read))) return "confirmed";
-  const definition = definitions[level];
   const demands =
     definition.guarantee === undefined
       ? demandsOfLevel(excerpt, definition)
@@ -75,6 +75,7 @@ function* shownOrders(excerpt: Excerpt): Generator<readonly [Write, Write]> {
 
 function precedes(history: TransactionHistory, one: number, other: number, follows: Definition["follows"]): boolean {
   const { process, time, returnNs, callNs } = history;
+  if (returnNs[one] === Infinity) return false;
   if (follows !== undefined && one < other && process[one] === process[other]) return true;
   return follows === "real time" && time !== "none" && (returnNs[one] ?? 0) < (callNs[other] ?? 0);
 }
@@ -99,7 +100,8 @@ function* demandsOfLevel(excerpt: Excerpt, { sees, follows }: Definition): Gener
       if (one < other && committed.has(one)) yield anyOf(before(one, other), before(other, one));
 }
 
-function* demandsOfRead(excerpt: Excerpt, { transaction: reader, key, shows }: Read, sees: View): Generator<Demand> {
+function* demandsOfRead(excerpt: Excerpt, read: Read, sees: View): Generator<Demand> {
+  const { transaction: reader, key, shows } = read;
   const snapshot = snapshotOf(reader, sees);
   const source = excerpt.isList ? undefined : shows[0]?.transaction;
   if (source === reader) return;
@@ -108,7 +110,7 @@ function* demandsOfRead(excerpt: Excerpt, { transaction: reader, key, shows }: R
   for (const { transaction } of foreign)
     yield excerpt.committed.has(transaction) ? anyOf([commitOf(transaction), snapshot]) : impossible;
   if (sees === "commits") return;
-  const past = sees === "sources" || sees === "past" ? pastOf(excerpt, reader, sees) : null;
+  const past = sees === "earlier sources" || sees === "sources" || sees === "past" ? pastOf(excerpt, read, sees) : null;
   for (const { transaction: missed } of committedWrites(excerpt, key)) {
     if (missed === reader || shows.some(({ transaction }) => transaction === missed)) continue;
     // The reader does not see this writer, or the value that it read has replaced the write.
@@ -119,11 +121,13 @@ function* demandsOfRead(excerpt: Excerpt, { transaction: reader, key, shows }: R
   }
 }
 
-function pastOf({ history, reads, committed }: Excerpt, reader: number, sees: "sources" | "past"): ReadonlySet<number> {
-  const past = new Set([reader]);
+function pastOf({ history, reads, committed }: Excerpt, { transaction, step }: Read, sees: View): ReadonlySet<number> {
+  const past = new Set([transaction]);
+  const counted = sees === "earlier sources" ? reads.filter((read) => read.step <= step) : reads;
   for (const one of past) {
-    for (const read of reads) if (read.transaction === one) for (const write of read.shows) past.add(write.transaction);
-    if (sees === "sources") break;
+    for (const read of counted)
+      if (read.transaction === one) for (const write of read.shows) past.add(write.transaction);
+    if (sees !== "past") break;
     for (const other of committed) if (precedes(history, other, one, "session")) past.add(other);
   }
   return past;

@@ -18,10 +18,11 @@ export function verifyOrder(history: TransactionHistory, level: IsolationLevel, 
   if (follows === "real time" && history.time === "none") return "the history does not record real time";
   try {
     const replay = new Replay(history, order, sees === "snapshot");
-    const nextInSession = follows === undefined ? column(history.count) : checkSessions(replay);
+    const previousInSession = follows === undefined ? column(history.count) : checkSessions(replay);
     if (follows === "real time") checkRealTime(replay);
     checkReads(replay, sees);
-    if (sees === "sources" || sees === "past" || sees === "rivals") checkPasts(replay, sees, nextInSession);
+    if (sees === "earlier sources" || sees === "sources" || sees === "past" || sees === "rivals")
+      checkPasts(replay, sees, previousInSession);
     return null;
   } catch (error) {
     if (error instanceof Refusal) return error.message;
@@ -29,20 +30,20 @@ export function verifyOrder(history: TransactionHistory, level: IsolationLevel, 
   }
 }
 
-/** Returns, by transaction, the client's next one that commits. */
-function checkSessions({ history: { count, process }, snapshotAt, commitAt }: Replay): Int32Array {
-  const next = column(count);
+/** Returns, by transaction, the client's last one that was acknowledged before it. */
+function checkSessions({ history: { count, process, outcome }, snapshotAt, commitAt }: Replay): Int32Array {
+  const previous = column(count);
   const latest = new Map<number | undefined, number>();
   for (let transaction = 0; transaction < count; transaction++) {
     if (commitAt[transaction] === -1) continue;
     const before = latest.get(process[transaction]);
-    latest.set(process[transaction], transaction);
+    if (outcome[transaction] === outcomeCodes.ok) latest.set(process[transaction], transaction);
     if (before === undefined) continue;
     if ((commitAt[before] ?? 0) > (snapshotAt[transaction] ?? 0))
       throw new Refusal(transaction, "begins before its client's earlier transaction commits");
-    next[before] = transaction;
+    previous[transaction] = before;
   }
-  return next;
+  return previous;
 }
 
 function checkRealTime({ history: { callNs, returnNs }, order }: Replay): void {
@@ -97,9 +98,9 @@ function committedReads(replay: Replay, sees: View): ReadCheck {
   };
 }
 
-/** A list may also hold failed appends, but each at one place in all reads. */
+/** A list may also hold appends that do not commit, but each at one place in all reads. */
 function dirtyReads({ history, next, writer, writtenAt }: Replay): ReadCheck {
-  const { model, firstValue, values, valueCount, key, outcome } = history;
+  const { model, firstValue, values, valueCount, key } = history;
   const shownAfter = column(next.length);
   const isShown = new Uint8Array(valueCount);
   return (reader, read, hasWritten) => {
@@ -107,8 +108,8 @@ function dirtyReads({ history, next, writer, writtenAt }: Replay): ReadCheck {
     let committed = before;
     for (let at = firstValue[read] ?? 0; at < (firstValue[read + 1] ?? 0); at++) {
       const value = values[at] ?? 0;
-      const hasFailed = outcome[writer[value] ?? -1] === outcomeCodes.fail;
-      if (!hasFailed && writtenAt[value] === -1) return "a value that is not written";
+      const hasFailed = writtenAt[value] === -1;
+      if (writer[value] === -1) return "a value that is not written";
       if (writer[value] === reader ? !hasWritten : writer[before] === reader) return "its own write in the wrong place";
       if (model !== "list-append") continue;
       if (shownAfter[before] === -1 && isShown[value] === 0) shownAfter[before] = value;

@@ -14,6 +14,7 @@ export const levelMeanings: Readonly<Record<IsolationLevel, string>> = {
   "parallel-snapshot-isolation": "Causal, and two concurrent writers of a key do not both commit.",
   causal: "A transaction that sees a write also sees everything that led to it.",
   "read-atomic": "A transaction sees all writes of another transaction, or none.",
+  "monotonic-atomic-view": "Once a transaction has seen a write of another, its later reads see all of its writes.",
   "read-committed": "A transaction sees only the final writes of committed transactions.",
   "read-uncommitted": "Transactions write all keys in one order. Reads may show uncommitted writes.",
   "read-your-writes": "A client sees its own earlier writes.",

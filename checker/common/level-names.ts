@@ -1,0 +1,70 @@
+// The other names that Elle has for isolation levels (`consistency_model.clj` in
+// github.com/jepsen-io/elle). Most of them come from Adya's thesis.
+import { isolationLevels, type IsolationLevel } from "./isolation.js";
+
+const synonyms: Readonly<Partial<Record<IsolationLevel, readonly string[]>>> = {
+  "read-uncommitted": ["pl-1"],
+  "read-committed": ["pl-2"],
+  "repeatable-read": ["pl-2.99"],
+  "snapshot-isolation": ["pl-si"],
+  serializable: ["pl-3", "conflict-serializable", "view-serializable", "1sr"],
+  "strong-session-serializable": ["session-serializable"],
+  "strict-serializable": ["pl-ss", "strong-serializable"],
+};
+
+/** A weaker level in their place could pass a violation, and a stronger one accuse a correct system. */
+const missing: readonly (readonly [names: readonly string[], nearest: readonly IsolationLevel[]])[] = [
+  [
+    ["cursor-stability", "pl-cs"],
+    ["read-committed", "repeatable-read"],
+  ],
+  [
+    ["monotonic-view", "pl-2l", "monotonic-snapshot-read", "pl-msr"],
+    ["monotonic-atomic-view", "snapshot-isolation"],
+  ],
+  [
+    ["consistent-view", "pl-2+", "forward-consistent-view", "pl-fcv", "prefix", "rola"],
+    ["read-atomic", "snapshot-isolation"],
+  ],
+  [
+    ["update-serializable", "pl-3u"],
+    ["read-atomic", "serializable"],
+  ],
+  // Elle lets serializability imply it, so it ignores the order of a client's transactions.
+  [["causal-cerone"], ["read-atomic", "causal"]],
+  [
+    ["strong-session-read-uncommitted", "strong-session-pl-1"],
+    ["read-uncommitted", "causal"],
+  ],
+  [
+    ["strong-session-read-committed", "strong-session-pl-2"],
+    ["read-committed", "causal"],
+  ],
+  [
+    ["strong-read-uncommitted", "strong-pl-1"],
+    ["read-uncommitted", "strong-snapshot-isolation"],
+  ],
+  [
+    ["strong-read-committed", "strong-pl-2"],
+    ["read-committed", "strong-snapshot-isolation"],
+  ],
+  [["pram"], ["read-your-writes", "causal"]],
+  [["sequential"], ["strong-session-serializable"]],
+  [["linearizable"], ["strict-serializable"]],
+];
+
+/** Elle writes `:PL-3`. */
+const plain = (name: string): string => name.replace(/^:/, "").toLowerCase();
+
+/** The level with this name of Minos or of Elle. Null if Minos has none: see `whyNoLevel`. */
+export function isolationLevelNamed(name: string): IsolationLevel | null {
+  const wanted = plain(name);
+  return isolationLevels.find((level) => level === wanted || synonyms[level]?.includes(wanted) === true) ?? null;
+}
+
+/** The clause for a name that is no level. It names the nearest levels, or else all. */
+export function whyNoLevel(name: string): string {
+  const [, nearest] = missing.find(([names]) => names.includes(plain(name))) ?? [];
+  if (nearest === undefined) return `unknown isolation level "${name}"; known are ${isolationLevels.join(", ")}`;
+  return `Minos does not have the level "${name}"; the nearest ${nearest.length === 1 ? "is" : "are"} ${nearest.join(" and ")}`;
+}
