@@ -14,7 +14,7 @@ import {
   type TransactionHistory,
   type TransactionModel,
 } from "../history/index.js";
-import { initialOf, operationsIn, type GivenHistory } from "./check.js";
+import { initialOf, operationsIn, requireJson, type GivenHistory } from "./given-history.js";
 import type { BudgetLimits } from "./common/budget.js";
 import { isolationLevels } from "./common/isolation.js";
 import { judgeLevelByLevel, unusableResult } from "./transactions/judge-transactions.js";
@@ -120,8 +120,8 @@ function columnsOf(given: GivenTransactions, { model, initial }: CheckTransactio
   }
   const operations = operationsIn(history);
   const first = initial ?? initialOf(history);
-  demandJson(first, "the initial value");
-  for (const { index, input, output } of operations) demandJson([input, output], `operation ${index}`);
+  requireJson(first, "the initial value");
+  if ("doubt" in given) throw new MalformedHistory(given.doubt.problem);
   return transactionsOf(operations, { time, initial: first, model });
 }
 
@@ -133,18 +133,4 @@ function isRecorded(given: GivenTransactions): given is readonly RecordedTransac
 function operationOf({ steps, ...fields }: RecordedTransaction, position: number | null): object {
   const times = position === null ? {} : { callNs: position, returnNs: fields.returnNs === null ? null : position };
   return { ...fields, ...times, function: transactionFunction, input: steps, output: steps };
-}
-
-/** Values are compared as JSON, in which all Dates, Maps and Sets are equal, and NaN is null. */
-function demandJson(value: unknown, place: string): void {
-  if (!isJson(value)) throw new MalformedHistory(`${place} must hold only JSON values; turn others into strings`);
-}
-
-function isJson(value: unknown): boolean {
-  if (value === null || typeof value === "string" || typeof value === "boolean") return true;
-  if (typeof value !== "object") return Number.isFinite(value);
-  if (Array.isArray(value)) return value.every(isJson);
-  // An instance of a class may hide its state. A test runner may have its own Object.prototype.
-  const prototype: unknown = Object.getPrototypeOf(value);
-  return (prototype === null || Object.getPrototypeOf(prototype) === null) && Object.values(value).every(isJson);
 }

@@ -31,13 +31,11 @@ export { checkMonotonic } from "./checkers/monotonic.js";
 export { checkSet } from "./checkers/set.js";
 export {
   check,
-  initialOf,
-  operationsIn,
   type CheckOptions,
   type CheckProgress,
-  type GivenHistory,
   type RecordedOperation,
 } from "./check.js";
+export { initialOf, operationsIn, type GivenHistory } from "./given-history.js";
 export {
   defineModel,
   replay,

@@ -5,12 +5,15 @@ import { exitCodeOf, exitCodes, type ExitCode } from "../run/index.js";
 import {
   InputTooLarge,
   InputTooSlow,
+  isPackedFile,
+  MalformedHistory,
   maxBytesOf,
   messageOf,
   readBounded,
   readHistory,
   readTransactions,
   readWithin,
+  unpacked,
 } from "../history/index.js";
 import type { JudgeSettings } from "./judge-options.js";
 
@@ -47,6 +50,7 @@ export function checkFile(file: string, settings: JudgeSettings, onStatus: (doin
   } catch (error) {
     if (error instanceof InputTooSlow)
       return failed(`${error.message}; allow more with --time-budget`, exitCodes.unknown);
+    if (error instanceof MalformedHistory) return failed(error.message, exitCodes.unknown);
     const isOfFile = error instanceof InputTooLarge || (error instanceof Error && "syscall" in error);
     if (isOfFile) return failed(`cannot be read: ${error.message}`, exitCodes.usage);
     return failed(`Minos failed: ${messageOf(error)}`, exitCodes.crash);
@@ -55,8 +59,9 @@ export function checkFile(file: string, settings: JudgeSettings, onStatus: (doin
 
 function read(file: string, { reading, budget }: JudgeSettings, onRead: (share: number) => void) {
   const found = statSync(file, { throwIfNoEntry: false });
-  // A pipe can be read only once.
-  const piped = found?.isFile() === true || found?.isDirectory() === true ? null : readPipe(file, budget.memoryMb);
+  // A pipe can be read only once, and a packed file is unpacked only once.
+  const isStored = found?.isDirectory() === true || (found?.isFile() === true && !isPackedFile(file));
+  const piped = isStored ? null : readPipe(file, budget.memoryMb);
   return (
     readTransactions(piped ?? file, reading, onRead) ??
     readHistory(piped ?? readBounded(file, maxBytesOf.text), reading)
@@ -65,6 +70,10 @@ function read(file: string, { reading, budget }: JudgeSettings, onRead: (share: 
 
 function readPipe(file: string, memoryMb: number): Buffer {
   const maxBytes = Math.min(memoryMb * 2 ** 20, maxBytesOf.buffer);
+  return unpacked(readStream(file, maxBytes), maxBytes, "unpack it yourself, or allow more with --memory-budget");
+}
+
+function readStream(file: string, maxBytes: number): Buffer {
   try {
     return readBounded(file, maxBytes);
   } catch (error) {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { UsageError } from "../run/index.js";
 import { holdsCobraLogs } from "../history/index.js";
 
-/** These files of a run hold the same history. The first one that exists is used. */
+/** These files of a run hold the same history. The first one that exists is used, packed or not. */
 const records = ["history.jsonl", "history.edn", "history.txt", "jepsen.log"] as const;
 const endings = [".jsonl", ".edn", ".log", ".txt", ".bincode"] as const;
 const maxDepth = 8;
@@ -41,12 +41,12 @@ function identity(path: string): string {
 
 function filesIn(folder: string, depth: number): readonly string[] {
   const names = readdirSync(folder).sort();
-  const record = records.find((name) => names.includes(name));
+  const record = records.flatMap((name) => [name, `${name}.gz`]).find((name) => names.includes(name));
   if (record !== undefined) return [join(folder, record)];
   if (holdsCobraLogs(folder)) return [folder];
   return names.flatMap((name) => {
     const path = join(folder, name);
     if (isDirectory(path)) return depth < maxDepth ? filesIn(path, depth + 1) : [];
-    return endings.some((ending) => name.endsWith(ending)) ? [path] : [];
+    return endings.some((ending) => name.replace(/\.gz$/, "").endsWith(ending)) ? [path] : [];
   });
 }

@@ -12,10 +12,12 @@ import {
   type EngineName,
   type IsolationLevel,
 } from "../checker/index.js";
-import { historyFormats, sessionFormats, transactionModels, type JsonValue } from "../history/index.js";
+import { emptyReads, eventOrders, fieldMeanings, knownFunction, writeAnswers, historyFormats, sessionFormats, transactionModels, type JsonValue } from "../history/index.js";
 import { durationOption, jsonOption, numberOption } from "./options.js";
 
-export interface JudgeWords extends Omit<Asked, "initial"> {
+export interface JudgeWords extends Omit<Asked, "initial" | "fields" | "functions"> {
+  readonly field?: NonNullable<Asked["fields"]>;
+  readonly function?: NonNullable<Asked["functions"]>;
   readonly initial?: { readonly value: JsonValue };
   readonly engine?: EngineName;
   readonly timeBudget: number;
@@ -60,6 +62,25 @@ export function withJudgeOptions(command: Command): Command {
     .option("--no-keyed", "Jepsen: values are plain pairs, not [key value]")
     .addOption(new Option("--failed-cas <meaning>", "Jepsen: what a failed cas means").choices(failedCasMeanings))
     .addOption(
+      new Option("--write-answer <meaning>", "what it means if a write answers another value than it was given").choices(
+        writeAnswers,
+      ),
+    )
+    .addOption(new Option("--order <by>", "Jepsen: what counts if lines and times disagree").choices(eventOrders))
+    .addOption(
+      new Option("--empty-read <meaning>", "Porcupine: what a read without a value means").choices(emptyReads),
+    )
+    .option(
+      "--field <name=meaning>",
+      `what a field of the file means: ${fieldMeanings.join(", ")}; repeatable`,
+      pairs((meaning) => fieldMeanings.some((known) => known === meaning), `Data=value, with one of ${fieldMeanings.join(", ")}`),
+    )
+    .option(
+      "--function <name=meaning>",
+      "what a function of the file, or its number, means: read, write, delete, add, …; repeatable",
+      pairs((meaning) => knownFunction(meaning) !== null, "2=delete, with a function of a model"),
+    )
+    .addOption(
       new Option("--engine <name>", "the engine to judge with (default: chosen for each key)").choices(engineNames),
     )
     .addOption(durationOption("--time-budget <duration>", `time limit for each file; ${beyond}`, "60s"))
@@ -69,6 +90,15 @@ export function withJudgeOptions(command: Command): Command {
     );
 }
 
+/** Collects the values `name=meaning` of a repeated option. */
+function pairs(isKnown: (meaning: string) => boolean, example: string) {
+  return (text: string, earlier: Readonly<Record<string, string>> = {}): Readonly<Record<string, string>> => {
+    const [, name, meaning = ""] = /^:?(.+)=(.+)$/.exec(text) ?? [];
+    if (name === undefined || !isKnown(meaning)) throw new InvalidArgumentError(`Write it like ${example}.`);
+    return { ...earlier, [name]: meaning };
+  };
+}
+
 export interface JudgeSettings {
   readonly reading: Asked;
   readonly budget: Required<BudgetLimits>;
@@ -76,7 +106,9 @@ export interface JudgeSettings {
 }
 
 export function judgeSettings(words: JudgeWords): JudgeSettings {
-  const { initial, engine = null, timeBudget: timeMs, memoryBudget: memoryMb, configurations, ...asked } = words;
+  const { initial, engine = null, timeBudget: timeMs, memoryBudget: memoryMb, configurations, ...rest } = words;
+  const { field: fields, function: functions, ...plain } = rest;
+  const asked = { ...plain, ...(fields === undefined ? {} : { fields }), ...(functions === undefined ? {} : { functions }) };
   return {
     reading: initial === undefined ? asked : { ...asked, initial: initial.value },
     budget: { timeMs, memoryMb, configurations },

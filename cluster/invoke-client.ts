@@ -1,6 +1,6 @@
 // Runs one operation through a client. A client is user code: if it throws, hangs or gives an
 // invalid answer, the operation still gets an honest outcome.
-import { brokenContract, outcomes } from "../history/index.js";
+import { brokenContract, notJsonIn, outcomes } from "../history/index.js";
 import { errorText } from "./ask-status.js";
 import type { Client, ClientAnswer, ClientHooks, ClientInvocation, ClientReply } from "./client.js";
 
@@ -83,5 +83,8 @@ function checked(answer: Partial<ClientAnswer> | undefined): ClientReply {
       "info",
       `${brokenContract.answered} \`outcome: ${JSON.stringify(outcome)}\`, which is not ok, fail or info`,
     );
+  const found = notJsonIn(output);
+  if (found !== null)
+    return reply("info", `${brokenContract.answered} with ${found} in its output, which must hold only JSON values`);
   return { outcome, output, error: error === null ? null : errorText(error), attempts, systemIndex };
 }

@@ -1,5 +1,7 @@
 // The result of reading a recorded history in any format.
 import type { HeaderEvent, HistoryEvent } from "./event.js";
+import type { FieldMeaning } from "./meaning/fields.js";
+import type { MalformedHistory } from "./malformed.js";
 import type { JsonValue, Operation } from "./operation.js";
 import type { TransactionHistory } from "./transactions/transaction-history.js";
 
@@ -25,6 +27,11 @@ export type HistoryFormat = (typeof historyFormats)[number];
 export const sessionFormats = ["plume", "awdit", "dbcop", "cobra"] as const;
 export type SessionFormat = (typeof sessionFormats)[number];
 
+/** The choices of a user for a file that can mean several things. `ReadOptions` explains them. */
+export const writeAnswers = ["written", "result", "ignored"] as const;
+export const eventOrders = ["lines", "times"] as const;
+export const emptyReads = ["absent", "failed"] as const;
+
 export interface ReadOptions {
   /** Default `auto`: detected from the text. */
   readonly format?: HistoryFormat | SessionFormat | "auto";
@@ -38,6 +45,21 @@ export interface ReadOptions {
    * Default: `mismatch` in logs whose other failures have reasons, otherwise `unknown-reason`.
    */
   readonly failedCas?: "unknown-reason" | "mismatch";
+  /**
+   * The meaning of a write's answer that differs from its call. Default: such a file is refused.
+   * - `written`: the value that it wrote.
+   * - `result`: the old value of a register, the new one of a counter, or whether a set changed.
+   * - `ignored`: nothing that is judged, such as a revision.
+   */
+  readonly writeAnswer?: (typeof writeAnswers)[number];
+  /** What gives the order of Jepsen's events, if their lines and their times disagree. */
+  readonly order?: (typeof eventOrders)[number];
+  /** The meaning of a read of Porcupine that has no value, or `Ok: false`. */
+  readonly emptyRead?: (typeof emptyReads)[number];
+  /** The meanings of fields that Minos does not know, by name: `{Data: "value"}`. */
+  readonly fields?: Readonly<Record<string, FieldMeaning>>;
+  /** Minos' names for the functions of a file, by name or number: `{2: "delete"}`. */
+  readonly functions?: Readonly<Record<string, string>>;
   /** Overrides the model from the header or the format's default. */
   readonly model?: string;
   readonly initial?: JsonValue;
@@ -95,6 +117,16 @@ export interface TransactionDocument extends TransactionsRead {
   readonly format: HistoryFormat | SessionFormat;
 }
 
+/** A second meaning of a file. A verdict holds only if both meanings give it. */
+export interface Doubt {
+  /** What is unclear, and the options that settle it. A sentence without a full stop. */
+  readonly problem: string;
+  /** Each `when` is a condition that follows the word "if". */
+  readonly choices: readonly { readonly when: string; readonly options: ReadOptions }[];
+  /** Reads the file in its other meaning. */
+  readonly other: () => HistoryDocument | MalformedHistory;
+}
+
 export interface HistoryDocument {
   readonly kind: "history";
   readonly format: HistoryFormat;
@@ -108,6 +140,7 @@ export interface HistoryDocument {
   readonly torn: TornLine | null;
   /** Locates an event of `events` in the text. */
   readonly placeOf: (event: number) => TextPlace;
+  readonly doubt?: Doubt;
   /** What a reader guessed or left out, for people. */
   readonly warnings: readonly string[];
 }

@@ -3,8 +3,8 @@
 import type { HeaderEvent, HistoryEvent } from "./event.js";
 import { offsetOfField } from "./json-exact.js";
 import { MalformedHistory } from "./malformed.js";
+import { contradictionIn, type Fields } from "./meaning/records.js";
 
-type Fields = Readonly<Record<string, unknown>>;
 type Timed = Exclude<HistoryEvent, HeaderEvent>;
 type Check = (value: unknown) => string | null;
 
@@ -147,5 +147,7 @@ export function checkEvent(value: unknown, place: ShapePlace): Timed {
     throw malformed(`expected "type" to be one of ${known}, found ${JSON.stringify(type)}`, place, "type");
   }
   checkFields(fields, shapes[type as Timed["type"]], `an event of type "${type}"`, place);
+  const problem = contradictionIn(fields);
+  if (problem !== null) throw malformed(`an event of type "${type}": ${problem}`, place);
   return value as Timed;
 }

@@ -1,11 +1,12 @@
-// Our own format: one JSON object per line, starting with a header. Unknown fields are kept. A torn
-// last line is reported and dropped. Any other problem is an error with line and column.
+// Our own format: one JSON object per line, starting with a header. Unknown fields are kept,
+// unless they contradict the event. A torn last line is reported and dropped. Any other problem is an error with line and column.
 import type { HistoryDocument, Reading, ReadOptions, TornLine } from "./document.js";
 import type { HeaderEvent, HistoryEvent } from "./event.js";
 import { checkEvent, checkHeader } from "./event-shape.js";
 import { inexactJson, offsetOfField } from "./json-exact.js";
 import { jsonErrorOffset } from "./json-offset.js";
 import { MalformedHistory } from "./malformed.js";
+import { foundQueueEmpty } from "./meaning/records.js";
 import { pairOperations } from "./operations.js";
 import { guardLimits, InputTooLarge, maxBytesOf } from "./read-file.js";
 
@@ -28,12 +29,12 @@ export function readJsonLines(text: string, options: ReadOptions = {}): HistoryD
     const end = newline === -1 ? text.length : newline;
     const line = text.slice(start, end);
     start = end + 1;
-    if (newline === -1) {
-      // Every line is written with its newline. A line without one was cut, even if it parses.
+    if (line.length > maxBytesOf.line) throw new InputTooLarge(maxBytesOf.line, `line ${lineNumber}`);
+    // No beginning of an object is JSON, so a line that parses lacks only its newline.
+    if (newline === -1 && !isJsonText(line)) {
       torn = { line: lineNumber, text: line };
       break;
     }
-    if (line.length > maxBytesOf.line) throw new InputTooLarge(maxBytesOf.line, `line ${lineNumber}`);
     if (line.trim() === "") {
       throw new MalformedHistory("an empty line; expected one JSON object a line", { line: lineNumber, column: 1 });
     }
@@ -51,7 +52,8 @@ export function readJsonLines(text: string, options: ReadOptions = {}): HistoryD
         event: events.length,
       });
     last = event.time;
-    events.push(event);
+    const isEmpty = event.type === "fail" && foundQueueEmpty(options.model ?? header.model, event.type, event);
+    events.push(isEmpty ? { ...event, type: "ok", output: null } : event);
   }
   if (header === null)
     throw new MalformedHistory(
@@ -78,6 +80,15 @@ export function readJsonLines(text: string, options: ReadOptions = {}): HistoryD
     placeOf,
     warnings: torn === null ? [] : [`line ${torn.line} was cut short (${torn.text.length} characters) and is left out`],
   };
+}
+
+function isJsonText(line: string): boolean {
+  try {
+    JSON.parse(line);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 function parseLine(line: string, lineNumber: number): unknown {

@@ -29,6 +29,16 @@ export class MalformedHistory extends Error implements HistoryPlace {
   }
 }
 
+/** The result of `read`, or the MalformedHistory that it throws. */
+export function orMalformed<Result>(read: () => Result): Result | MalformedHistory {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof MalformedHistory) return error;
+    throw error;
+  }
+}
+
 /** A problem may quote a token, which can be as long as the file. */
 function shortened(problem: string): string {
   return problem.length <= 1000 ? problem : `${problem.slice(0, 200)}…${problem.slice(-200)}`;

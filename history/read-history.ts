@@ -4,11 +4,13 @@ import { historyFormats, type HistoryDocument, type HistoryFormat, type ReadOpti
 import { isHistoryText, isJepsenLog } from "./jepsen/columns.js";
 import { readJepsen } from "./jepsen/read-jepsen.js";
 import { readJsonLines } from "./jsonl.js";
-import { MalformedHistory } from "./malformed.js";
-import { isPorcupine, readPorcupine } from "./porcupine.js";
+import { MalformedHistory, orMalformed } from "./malformed.js";
+import { unpacked } from "./packed.js";
+import { isPorcupine, readPorcupine } from "./porcupine/read-porcupine.js";
+import { maxBytesOf } from "./read-file.js";
 
 /**
- * Reads a recorded history in any known format, from bytes or text.
+ * Reads a recorded history in any known format, from text or from bytes, which gzip may have packed.
  * Returns MalformedHistory for bad content, and does not throw it.
  * Throws InputTooLarge if the history does not fit in memory.
  */
@@ -16,8 +18,8 @@ export function readHistory(
   source: string | Uint8Array,
   options: ReadOptions = {},
 ): HistoryDocument | MalformedHistory {
-  try {
-    const text = typeof source === "string" ? source : decodeHistory(source);
+  return orMalformed(() => {
+    const text = typeof source === "string" ? source : decodeHistory(unpacked(source, maxBytesOf.text));
     limitLines(text);
     const plain = text.replace(/^\uFEFF/, "");
     const { format = "auto" } = options;
@@ -25,10 +27,7 @@ export function readHistory(
     if (known === undefined) throw new MalformedHistory(`only readTransactions reads the format ${format}`);
     if (known === "jsonl") return readJsonLines(plain, options);
     return known === "porcupine" ? readPorcupine(plain, options) : readJepsen(plain, known, options);
-  } catch (error) {
-    if (error instanceof MalformedHistory) return error;
-    throw error;
-  }
+  });
 }
 
 /** Readers keep an array entry for each line, and arrays cannot grow without end. */

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import type { ReadOptions, TransactionDocument, TransactionsRead } from "./document.js";
 import { parseEdn } from "./edn/parse.js";
 import { MalformedHistory } from "./malformed.js";
+import { isPackedFile, unpacked } from "./packed.js";
 import { InputTooLarge, maxBytesOf, readBounded } from "./read-file.js";
 import { detectFormat } from "./read-history.js";
 import { isCobraLog, isDbcop, readCobra, readDbcop } from "./transaction-files/binary.js";
@@ -34,10 +35,10 @@ export function readTransactions(
   onRead?: (share: number) => void,
 ): TransactionDocument | MalformedHistory | null {
   try {
-    if (typeof from !== "string") return readSource(memorySource(from), options);
+    if (typeof from !== "string") return readSource(memorySource(unpacked(from, maxBytesOf.buffer)), options);
     if (!statSync(from).isDirectory()) return withFile(from, (source) => readSource(source, options), onRead);
     if (!holdsCobraLogs(from)) return null;
-    const logs = logsIn(from).map((name) => [name, readBounded(join(from, name), maxBytesOf.text)] as const);
+    const logs = logsIn(from).map((name) => [name, readUnpacked(join(from, name), maxBytesOf.text)] as const);
     return { format: "cobra", ...readSessions(options, null, (sessions) => readCobra(logs, sessions)) };
   } catch (error) {
     if (error instanceof MalformedHistory) return error;
@@ -59,11 +60,14 @@ export function holdsCobraLogs(folder: string): boolean {
 }
 
 function logsIn(folder: string): readonly string[] {
-  const names = readdirSync(folder).filter((name) => name.endsWith(".log"));
+  const names = readdirSync(folder).filter((name) => /\.log(?:\.gz)?$/.test(name));
   return names.sort().sort((left, right) => left.length - right.length);
 }
 
+const readUnpacked = (path: string, maxBytes: number): Buffer => unpacked(readBounded(path, maxBytes), maxBytes);
+
 function withFile<Result>(path: string, use: (source: Source) => Result, onRead?: (share: number) => void): Result {
+  if (isPackedFile(path)) return use(memorySource(readUnpacked(path, maxBytesOf.buffer)));
   const descriptor = openSync(path, "r");
   try {
     return use(fileSource(descriptor, fstatSync(descriptor).size, onRead));
@@ -84,11 +88,13 @@ function readSource(source: Source, options: ReadOptions): TransactionDocument |
     return { format, ...readSessions(options, initial, (sessions) => read(bytesOf(source), sessions)) };
   }
   if (format !== "edn" && format !== "json") return null;
+  // Only the general reader sorts events and renames fields.
+  if (options.order === "times" || options.fields !== undefined || options.functions !== undefined) return null;
   const model = transactionModels.find((name) => name === options.model);
   const hasSteps = /value"?[\s:,]*[[(]\s*[[(]\s*[":]+(?:r|w|append)[\s",]/.test(text.replaceAll(/^;.*/gm, ""));
   if (model === undefined && (options.model !== undefined || !hasSteps)) return null;
   const ranks = options.transactionOrder === undefined ? null : ranksIn(options.transactionOrder);
-  return { format, ...new JepsenReader(source, format, { model, initial: options.initial }, ranks).read() };
+  return { format, ...new JepsenReader(source, format, { model, initial: options.initial }, ranks, options.order).read() };
 }
 
 function formatOf(head: Buffer, text: string): ReadOptions["format"] | null {
@@ -122,7 +128,7 @@ function readSessions(
 /** Reads a map like `{3 100, 5 101}` or `{"3": 100, "5": 101}`. */
 function ranksIn(path: string): ReadonlyMap<number, number> {
   try {
-    const { forms, torn } = parseEdn(readBounded(path, maxBytesOf.document).toString(), "json");
+    const { forms, torn } = parseEdn(readUnpacked(path, maxBytesOf.document).toString(), "json");
     const [map] = forms;
     const bad = new MalformedHistory("expected one map from the :index of a completion to a number");
     if (map?.kind !== "map" || forms.length > 1 || torn !== null) throw bad;

@@ -16,6 +16,7 @@ import type {
 } from "./event.js";
 import type { TimeNs } from "./operation.js";
 import { formatEvent } from "./jsonl.js";
+import { notJsonIn, onlyJson } from "./meaning/json.js";
 import type { AppendSink } from "./sink.js";
 
 /** Returns nanoseconds since the run began. It may repeat a value, but must never go back. */
@@ -53,6 +54,12 @@ export class RecorderMisuse extends Error {
   override readonly name = "RecorderMisuse";
 }
 
+/** A line would hold `{}` for every Map and null for NaN, and different values would look equal. */
+function requireJson(name: string, key: unknown, value: unknown): void {
+  const found = notJsonIn(key) ?? notJsonIn(value);
+  if (found !== null) throw new RecorderMisuse(onlyJson(`the operation ${name}`, found));
+}
+
 export class Recorder {
   readonly #clock: MonotonicClock;
   readonly #sink: AppendSink | null;
@@ -88,6 +95,7 @@ export class Recorder {
       throw new RecorderMisuse(
         `process ${record.process} ended with an operation of unknown outcome and must not call again`,
       );
+    requireJson(record.function, record.key, record.input);
     const clockNs = this.#now();
     const event: InvokeEvent = { type: "invoke", time: this.#stamp(clockNs), ...record };
     this.#append(event);
@@ -110,6 +118,7 @@ export class Recorder {
       throw new RecorderMisuse(`process ${record.process} completes an operation that it never called`);
     if (open.function !== record.function)
       throw new RecorderMisuse(`process ${record.process} called ${open.function} and completes ${record.function}`);
+    requireJson(record.function, record.key, record.output);
     const now = this.#now();
     const returned = ticket === null ? now : ticket.timeNs;
     if (returned > now) throw new RecorderMisuse("a ticket from the future");

@@ -37,7 +37,7 @@ export interface DocumentSettings {
 export interface Advice {
   /** A condition that follows the word "if". */
   readonly when: string;
-  readonly options: Pick<Asked, "isolation" | "model" | "initial" | "keyed">;
+  readonly options: Asked;
 }
 
 export interface JudgedDocument {
@@ -58,7 +58,25 @@ interface NotJudged {
   readonly advice: readonly Advice[];
 }
 
+/** A file with two meanings gets a verdict only if both give the same. */
 export function judgeDocument(given: HistoryDocument, settings: DocumentSettings): JudgedDocument {
+  const beganMs = performance.now();
+  const judged = judgeReading(given, settings);
+  const { doubt } = given;
+  if (doubt === undefined || judged.verdict.valid === "unknown") return judged;
+  const other = doubt.other();
+  const timeMs = Math.max(1, (settings.budget.timeMs ?? Infinity) - (performance.now() - beganMs));
+  const second = other instanceof Error ? null : judgeReading(other, { ...settings, budget: { ...settings.budget, timeMs } });
+  if (second?.verdict.valid === judged.verdict.valid) return judged;
+  return {
+    document: given,
+    verdict: notJudged({ code: "not-applicable", sentence: doubt.problem }, given),
+    assumed: assumedOf(given, null),
+    advice: doubt.choices,
+  };
+}
+
+function judgeReading(given: HistoryDocument, settings: DocumentSettings): JudgedDocument {
   const kind = objectKind(given.operations, given.initial);
   const isSet = given.model === "set" && kind.choices.some((choice) => choice.model === "set");
   const document = isSet ? withAdds(given) : given;

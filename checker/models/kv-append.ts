@@ -1,11 +1,12 @@
 // Strings with get, put and append: the model of the shared kv histories.
-import type { Operation } from "../../history/index.js";
+import { refusedAnswer, type Operation } from "../../history/index.js";
 import { anyModel } from "../common/model.js";
 
-function refuses({ function: name, input, output, outcome }: Operation): string | null {
+function refuses(operation: Operation): string | null {
+  const { function: name, input, output, outcome } = operation;
   if (name === "get") return outcome !== "ok" || typeof output === "string" ? null : "a get answers a text";
   if (name !== "put" && name !== "append") return `function "${name}" is not one of get, put, append`;
-  return typeof input === "string" ? null : `${name} needs a text as input`;
+  return typeof input === "string" ? refusedAnswer(operation) : `${name} needs a text as input`;
 }
 
 /** get, put and append on each key; "" before any. */

@@ -1,12 +1,13 @@
 // Queues with enqueue and dequeue. An empty queue returns null. `queue` is first in, first out.
 // `unordered-queue` is nondeterministic, because an unknown dequeue may have taken any element.
-import type { JsonValue, Operation } from "../../history/index.js";
+import { refusedAnswer, type JsonValue, type Operation } from "../../history/index.js";
 import { defineModel } from "./define-model.js";
 import { anyModel } from "../common/model.js";
 import { canonical, listOf } from "../common/values.js";
 
-export function refusedByQueue({ function: name, input }: Operation): string | null {
-  if (name === "enqueue") return input === null ? "enqueue needs an element other than null" : null;
+export function refusedByQueue(operation: Operation): string | null {
+  const { function: name, input } = operation;
+  if (name === "enqueue") return input === null ? "enqueue needs an element other than null" : refusedAnswer(operation);
   if (name !== "dequeue") return `function "${name}" is not one of enqueue, dequeue`;
   return input === null ? null : "a dequeue takes no input";
 }

@@ -4,7 +4,7 @@
 // - `ok`: it found the expected value and wrote.
 // - `mismatch`: it found another value, which it may report as `observed`.
 // - `not-found`: it found null.
-import type { JsonValue, Operation } from "../../history/index.js";
+import { refusedAnswer, type JsonValue, type Operation } from "../../history/index.js";
 import { anyModel, type Model } from "../common/model.js";
 import { expectedIn, newIn, previousIn, statusIn } from "../engines/register/fields.js";
 import { canonical, fieldOf } from "../common/values.js";
@@ -14,7 +14,7 @@ function refusesRegister(operation: Operation, withCas: boolean): string | null 
   if (name === "get") return input === null ? null : "a get takes no input";
   if (name === "put") {
     if (outcome !== "ok" || output === null) return null;
-    return previousIn(output) === undefined ? "a put answers null or {previous}" : null;
+    return previousIn(output) === undefined ? "a put answers null or {previous}" : refusedAnswer(operation);
   }
   if (name !== "cas" || !withCas) return `function "${name}" is not one of ${withCas ? "get, put, cas" : "get, put"}`;
   if (expectedIn(input) === undefined || newIn(input) === undefined) return "a cas needs {expected, new} as input";
@@ -22,7 +22,7 @@ function refusesRegister(operation: Operation, withCas: boolean): string | null 
   const status = statusIn(output);
   if (status !== "ok" && status !== "mismatch" && status !== "not-found")
     return 'an answered cas needs {status: "ok" | "mismatch" | "not-found"} as output';
-  return null;
+  return refusedAnswer(operation);
 }
 
 type Step = { readonly state: JsonValue } | "illegal";

@@ -1,8 +1,7 @@
 // Assigns times to entries. In Jepsen's files, the order of lines is the order of events: a call is
 // written before its request, and a completion after its answer. Threads may record their times
-// slightly out of order.
+// slightly out of order. If the times disagree with the lines by more, either may be right.
 import type { Reading } from "../document.js";
-import { MalformedHistory } from "../malformed.js";
 import type { TimeNs } from "../operation.js";
 import type { Entry } from "./entry.js";
 import { stepsOfCall } from "./steps.js";
@@ -12,10 +11,15 @@ export interface Clock {
   /** One time per entry, ascending. */
   readonly times: readonly TimeNs[];
   readonly warnings: readonly string[];
+  /** The first event that is behind an earlier line, if no race explains the times. */
+  readonly contradiction: Entry["place"] | null;
 }
 
 /** A time that is further out of order is unreliable. Races and garbage collection are shorter. */
 const raceNs = 100_000_000;
+
+export const linesOrTimes =
+  "say --order lines if the lines are in the order of events, or --order times if the times are right";
 
 /** Makes the clients' times follow the order of lines. Both readers of Jepsen's files use it. */
 export class AscendingClock {
@@ -23,8 +27,10 @@ export class AscendingClock {
   nowNs = -1;
   /** The number of events whose recorded time is before that of an earlier line. */
   lateCount = 0;
-  /** False once a time is further behind than a race explains. Then only the order counts. */
-  isReliable = true;
+  /** False if some time has a fraction or is a date. Then only the order of the times counts. */
+  hasUnit = true;
+  #mostLateNs = 0;
+  #leastNs = Infinity;
   #recordedNs = NaN;
   #greatestNs = -Infinity;
 
@@ -35,46 +41,94 @@ export class AscendingClock {
   advance(recordedNs: TimeNs): boolean {
     if (!this.keepsTies || recordedNs !== this.#recordedNs) this.nowNs = Math.max(recordedNs, this.nowNs + 1);
     this.#recordedNs = recordedNs;
+    if (recordedNs < this.#leastNs) this.#leastNs = recordedNs;
     if (recordedNs >= this.#greatestNs) {
       this.#greatestNs = recordedNs;
       return false;
     }
     this.lateCount++;
-    if (this.#greatestNs - recordedNs > raceNs) this.isReliable = false;
+    this.#mostLateNs = Math.max(this.#mostLateNs, this.#greatestNs - recordedNs);
     return true;
+  }
+
+  /** False once a time is further behind than a race explains. */
+  get isReliable(): boolean {
+    return this.hasUnit && this.#mostLateNs <= raceNs;
+  }
+
+  /**
+   * Whether races of threads explain all late times. They are short beside the whole run too, which
+   * matters if the unit is not nanoseconds. Lines without overlap may be grouped by operation.
+   */
+  isRace(hasOverlap: boolean): boolean {
+    return hasOverlap && this.isReliable && this.#mostLateNs <= (this.#greatestNs - this.#leastNs) / 1000;
   }
 }
 
-/** Assigns the times. Throws MalformedHistory if the lines are clearly not in event order. */
+/** Assigns the times. */
 export function clockOf(entries: readonly Entry[]): Clock {
   const recorded = recordedTimes(entries);
-  if (recorded === null) return { ...lineTimes(entries), warnings: [] };
   const clock = new AscendingClock(keepsTies(entries));
   const times: TimeNs[] = [];
   let firstLate: Entry["place"] | null = null;
-  for (const [at, { process, place }] of entries.entries()) {
-    if (process !== null && clock.advance(recorded[at] ?? 0)) firstLate ??= place;
+  let isWhole = true;
+  for (const [at, { process, place, time }] of entries.entries()) {
+    const recordedNs = recorded[at] ?? null;
+    if (process !== null && typeof time === "number") clock.hasUnit = false;
+    if (process !== null && recordedNs === null) isWhole = false;
+    else if (process !== null && clock.advance(recordedNs ?? 0)) firstLate ??= place;
     times.push(clock.nowNs);
   }
-  fitNemesis(entries, recorded, times);
-  if (firstLate === null) return { clock: "times", times, warnings: [] };
-  if (clock.lateCount >= 3 && isJoined(entries, recorded))
-    throw new MalformedHistory(
-      "no two operations overlap by their lines, and by their times the processes take turns: sort the lines by time, or take the times out",
-      firstLate,
-    );
+  const hasTimes = isWhole && clock.isReliable && clock.nowNs <= mostNs + entries.length;
+  if (hasTimes) fitNemesis(entries, recorded, times);
+  const assigned = hasTimes ? ({ clock: "times", times } as const) : lineTimes(entries);
+  if (firstLate === null) return { ...assigned, warnings: [], contradiction: null };
   const where = `line ${firstLate.line}: :time runs backwards${clock.lateCount > 1 ? `, as ${clock.lateCount - 1} more do` : ""}`;
-  if (!clock.isReliable)
-    return { ...lineTimes(entries), warnings: [`${where}; the order of lines holds, and times are ignored`] };
-  return { clock: "times", times, warnings: [`${where}; the order of lines holds`] };
+  if (!clock.isRace(hasOverlap(entries))) return { ...assigned, warnings: [where], contradiction: firstLate };
+  return { ...assigned, warnings: [`${where}; the order of lines holds`], contradiction: null };
 }
 
-/** Null where a client's event has no time. */
-function recordedTimes(entries: readonly Entry[]): readonly (TimeNs | null)[] | null {
-  const clients = entries.flatMap(({ process, time }) => (process === null ? [] : [time]));
-  const known = clients.filter((time) => time !== null);
-  const timeOf = known.length < clients.length ? null : fromFirst(known);
-  return timeOf === null ? null : entries.map(({ time }) => (time === null ? null : timeOf(time)));
+const mostNs = Math.floor(Number.MAX_SAFE_INTEGER / 2);
+
+/** The times as numbers. They count from the least of a client if they are negative or too large. */
+function recordedTimes(entries: readonly Entry[]): readonly (TimeNs | null)[] {
+  const whole = entries.flatMap(({ process, time }) => (process === null || typeof time !== "bigint" ? [] : [time]));
+  const hasFractions = entries.some(({ process, time }) => process !== null && typeof time === "number");
+  const timeOf = (hasFractions ? null : fromFirst(whole)) ?? Number;
+  return entries.map(({ time }) => (typeof time === "bigint" ? timeOf(time) : time));
+}
+
+/**
+ * The entries in the order of their times. Null if that is no order of events: a client's event has
+ * no time, or an operation ends before it begins or while its process is busy.
+ */
+export function inOrderOfTime(entries: readonly Entry[]): readonly Entry[] | null {
+  const recorded = recordedTimes(entries);
+  const items = entries.map((entry, at) => ({ entry, time: recorded[at] ?? null, rank: 0 }));
+  const operations = new Map<number, (typeof items)[]>();
+  for (const [at, item] of items.entries()) {
+    const { process, type } = item.entry;
+    if (process === null) item.time ??= items[at - 1]?.time ?? 0;
+    else if (item.time === null) return null;
+    else {
+      const own = operations.get(process) ?? [];
+      operations.set(process, own);
+      if (type !== "invoke" && own.at(-1)?.length === 1) own.at(-1)?.push(item);
+      else own.push([item]);
+    }
+  }
+  for (const own of operations.values()) {
+    const events = own.sort(([left], [right]) => (left?.time ?? 0) - (right?.time ?? 0)).flat();
+    for (const [at, item] of events.entries()) {
+      const [before, after] = [events[at - 1], events[at + 1]];
+      if ((item.time ?? 0) < (before?.time ?? -Infinity)) return null;
+      // Operations that touch are concurrent, so at one time completions come as late as they can.
+      const isLast = item.entry.type !== "invoke" && after?.time !== item.time;
+      item.rank = isLast ? entries.length : before?.time === item.time ? before.rank + 1 : 0;
+    }
+  }
+  items.sort((left, right) => (left.time ?? 0) - (right.time ?? 0) || left.rank - right.rank);
+  return items.map(({ entry }) => entry);
 }
 
 /**
@@ -82,7 +136,7 @@ function recordedTimes(entries: readonly Entry[]): readonly (TimeNs | null)[] | 
  * Returns null if their range is too large even then.
  */
 export function fromFirst(times: readonly bigint[]): ((time: bigint) => TimeNs) | null {
-  const limit = BigInt(Number.MAX_SAFE_INTEGER) / 2n;
+  const limit = BigInt(mostNs);
   let least = times[0] ?? 0n;
   let greatest = least;
   for (const time of times) {
@@ -93,29 +147,21 @@ export function fromFirst(times: readonly bigint[]): ((time: bigint) => TimeNs) 
   return greatest - from > limit ? null : (time) => Number(time - from);
 }
 
-function lineTimes(entries: readonly Entry[]): Omit<Clock, "warnings"> {
+function lineTimes(entries: readonly Entry[]): Pick<Clock, "clock" | "times"> {
   const lines = entries.map(({ place }) => place.line);
   const isOneEach = lines.every((line, at) => at === 0 || line > (lines[at - 1] ?? 0));
   return isOneEach ? { clock: "lines", times: lines } : { clock: "events", times: lines.map((_, at) => at + 1) };
 }
 
-/**
- * Whether the lines are grouped by operation or process, and so are not in event order.
- * Then each process's times ascend, and processes alternate more often by time than by line.
- */
-function isJoined(entries: readonly Entry[], recorded: readonly (TimeNs | null)[]): boolean {
-  const clients = entries.flatMap(({ process, type }, at) =>
-    process === null ? [] : [{ process, isCall: type === "invoke", time: recorded[at] ?? 0 }],
-  );
-  const last = new Map<number, number>();
-  for (const [at, { process, isCall, time }] of clients.entries()) {
-    if (isCall && (clients[at + 1]?.process ?? process) !== process) return false;
-    if (time < (last.get(process) ?? -Infinity)) return false;
-    last.set(process, time);
+/** Whether some operation ends after a later one has begun, by their lines. */
+function hasOverlap(entries: readonly Entry[]): boolean {
+  let latestCaller: number | null = null;
+  for (const { process, type } of entries) {
+    if (process === null) continue;
+    if (type === "invoke") latestCaller = process;
+    else if (process !== latestCaller) return true;
   }
-  const turns = (events: readonly { readonly process: number }[]): number =>
-    events.filter(({ process }, at) => at > 0 && process !== events[at - 1]?.process).length;
-  return turns(clients.toSorted((left, right) => left.time - right.time)) > turns(clients);
+  return false;
 }
 
 /** Transactions keep equal times, unless the clock never moves. */

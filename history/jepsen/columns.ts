@@ -10,6 +10,7 @@
 import type { LeftOut, TornLine } from "../document.js";
 import { parseFirst } from "../edn/parse.js";
 import { MalformedHistory } from "../malformed.js";
+import { knownFunction } from "../meaning/functions.js";
 import { Counted } from "./counted.js";
 import { entryTypes, functionNamed, isEntryType, type Entry } from "./entry.js";
 import { guardLimits, InputTooLarge, maxBytesOf } from "../read-file.js";
@@ -18,6 +19,7 @@ const columns = /(?<=^|[\s[])(-?\d+|:nemesis)\s+(:[\w-]+)\s+(:\S+)([^]*)$/;
 /** A process and a type with nothing after them were cut. */
 const cutColumns = /(?<=^|[\s[])(?:-?\d+|:nemesis)\s+:[\w-]*\s*$/;
 const logger = /\bjepsen\.(?:util|print)\b/;
+const afterLogger = /\bjepsen\.(?:util|print)\b[\s:-]*(?:\[ *\d+ *\]\s*)?([^]*)/;
 /** Each of these lines appears once per run. */
 const runBegins = /\bjepsen\.\w+\b[\s:-]*(Running test|Relative time begins now|Worker \d+ starting)/;
 /** For some days of 2014 the log ended with the whole history once more. */
@@ -51,11 +53,25 @@ export function readColumns(text: string, isLog: boolean): Columns {
     try {
       reader.read(line, at + 1);
     } catch (error) {
-      if (!(error instanceof MalformedHistory) || at < lines.length - 1 || reader.entries.length === 0) throw error;
+      const isCut = at === lines.length - 1 && reader.entries.length > 0 && !(error instanceof MisspeltEvent);
+      if (!(error instanceof MalformedHistory) || !isCut) throw error;
       torn = { line: at + 1, text: raw };
     }
   }
   return { entries: reader.entries, leftOut: reader.leftOut(), torn };
+}
+
+/** A line that is wrong in a way that no cut explains. */
+class MisspeltEvent extends MalformedHistory {}
+
+/** Whether a line that is no event has two of an event's first three columns: process, type and function. */
+function resemblesEvent(message: string): boolean {
+  const words = message.split(/\s+/, 4).map((word) => word.replace(/^\[?"?:?|"$/g, ""));
+  const hasProcess = /^-?\d+$/.test(words[0] ?? "");
+  const type = words.slice(0, 3).find((word) => isEntryType(word.toLowerCase()));
+  const hasFunction = words.slice(0, 3).some((word) => knownFunction(word) !== null);
+  if (!hasProcess) return hasFunction && type !== undefined && words[0] !== "nemesis" && /(?:^|\s):\w/.test(message);
+  return hasFunction || type !== undefined;
 }
 
 class ColumnsReader {
@@ -84,6 +100,13 @@ class ColumnsReader {
     if (match === null) {
       if (cutColumns.test(line) && (!this.isLog || logger.test(line)))
         throw bad(`expected process, :type, :function and value, found ${JSON.stringify(line.slice(0, 60))}`);
+      const message = this.isLog ? afterLogger.exec(line)?.[1] : line.trim();
+      if (message !== undefined && !this.#isRepeating && resemblesEvent(message)) {
+        const problem = `expected process, :type, :function and value, found ${JSON.stringify(message.slice(0, 60))}`;
+        // A cut leaves no fourth column.
+        const Refusal = message.split(/\s+/, 4).length < 4 ? MalformedHistory : MisspeltEvent;
+        throw new Refusal(problem, { line: number, column: 1 });
+      }
       this.#other(line, number, bad);
     } else if (this.isLog && this.#isRepeating) this.#repeated.add(number);
     else if (this.isLog && before === "") this.#printed.add(number);
@@ -123,7 +146,10 @@ function entryOf(match: RegExpExecArray, line: string, number: number, isBracket
   const bad = (problem: string, text: string) =>
     new MalformedHistory(problem, { line: number, column: line.indexOf(text, match.index) + 1 });
   const type = typeText.slice(1);
-  if (!isEntryType(type)) throw bad(`expected one of :${entryTypes.join(", :")}, found ${typeText}`, typeText);
+  if (!isEntryType(type)) {
+    const wrong = bad(`expected one of :${entryTypes.join(", :")}, found ${typeText}`, typeText);
+    throw new MisspeltEvent(wrong.problem, wrong);
+  }
   const text = isBracketed ? tail.replace(/\]\s*$/, "") : tail;
   const rest = valueAndError(text);
   if (rest === null) throw bad(`expected a value, found ${JSON.stringify(text.trim().slice(0, 60))}`, tail);

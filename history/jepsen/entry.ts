@@ -2,6 +2,7 @@
 import type { TextPlace } from "../document.js";
 import type { Edn } from "../edn/parse.js";
 import { printEdn } from "../edn/values.js";
+import { knownFunction } from "../meaning/functions.js";
 import type { Outcome } from "../operation.js";
 
 export interface Entry {
@@ -15,20 +16,15 @@ export interface Entry {
   /** The value of a separate `:key` field. */
   readonly key: Edn | null;
   readonly error: string | null;
-  /** The recorded time in nanoseconds, from any origin. */
-  readonly time: bigint | null;
+  /** The recorded time, from any origin. A bigint counts nanoseconds. A number has no known unit. */
+  readonly time: bigint | number | null;
   /** Anything else that a map holds, by name. */
   readonly fields: ReadonlyMap<string, Edn>;
   readonly place: TextPlace;
 }
 
-const functions: ReadonlyMap<string, string> = new Map([
-  ["read", "get"],
-  ["write", "put"],
-]);
-
 export function functionNamed(name: string): string {
-  return functions.get(name) ?? name;
+  return knownFunction(name) ?? name;
 }
 
 export const entryTypes = ["invoke", "ok", "fail", "info"] as const satisfies readonly Entry["type"][];

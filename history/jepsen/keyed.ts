@@ -33,7 +33,7 @@ const judgedByKey = /^(?:get|put|cas|append|delete|add|remove|contains|enqueue|d
 function keyedBy(clients: readonly Entry[]): Reading["keyed"] {
   const calls = clients.filter(({ type, function: name }) => type === "invoke" && judgedByKey.test(name));
   const signs = new Set(calls.map(signOf));
-  if (signs.size === 0) return "no";
+  if (signs.size === 0 || (!signs.has("keyed") && calls.every(({ value }) => value === null))) return "no";
   if (signs.has("plain")) return signs.has("keyed") ? "unclear" : "no";
   return signs.has("keyed") ? "yes" : "unclear";
 }
@@ -70,8 +70,8 @@ function signOf({ function: name, value }: Entry): "keyed" | "plain" | "either" 
     if (isTriple(value)) return "keyed";
     return pair !== null && pairOf(pair[1]) !== null ? "keyed" : "plain";
   }
-  // A read's argument can only be its key.
-  if (pair === null) return name === "get" && value !== null && value.kind !== "nil" ? "either" : "plain";
+  // A read's argument can only be its key. A read without any :value may have lost it.
+  if (pair === null) return name === "get" && value?.kind !== "nil" ? "either" : "plain";
   const isEmpty = pair[1].kind === "nil" || pairOf(pair[1])?.every(({ kind }) => kind === "nil") === true;
   return name !== "put" && isEmpty ? "keyed" : "either";
 }

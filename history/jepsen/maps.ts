@@ -3,18 +3,24 @@ import type { TextPlace } from "../document.js";
 import type { Edn } from "../edn/parse.js";
 import { printEdn } from "../edn/values.js";
 import { MalformedHistory } from "../malformed.js";
+import { plainName, type FieldMeaning } from "../meaning/fields.js";
 import { functionNamed, isEntryType, short, untag, type Entry } from "./entry.js";
 import { isTransaction } from "./keyed.js";
 import { guardLimits } from "../read-file.js";
 
-/** `defaults` stand in for missing fields. Throws MalformedHistory. */
-export function entryOfMap(form: Edn, placeOf: (form: Edn) => TextPlace, defaults?: ReadonlyMap<string, Edn>): Entry {
+/** `defaults` stand in for missing fields, and `meanings` rename others. Throws MalformedHistory. */
+export function entryOfMap(
+  form: Edn,
+  placeOf: (form: Edn) => TextPlace,
+  defaults?: ReadonlyMap<string, Edn>,
+  meanings?: ReadonlyMap<string, FieldMeaning>,
+): Entry {
   guardLimits();
   const map = untag(form);
   const bad = (problem: string, at: Edn = form) => new MalformedHistory(problem, placeOf(at));
   if (map.kind !== "map")
     throw bad(`expected a map like {:type :invoke, :process 0, :f :read, …}, found ${short(form)}`);
-  const fields = fieldsOf(map.entries);
+  const fields = renamed(fieldsOf(map.entries), meanings);
   const typeForm = fields.get("type") ?? null;
   const type = nameIn(typeForm);
   if (!isEntryType(type))
@@ -29,6 +35,8 @@ export function entryOfMap(form: Edn, placeOf: (form: Edn) => TextPlace, default
   // Elle's short form omits :f, because every operation is a transaction.
   const name = f === null && isTransaction(fields.get("value") ?? null) ? "txn" : nameIn(f);
   if (process !== null && name === null) throw bad(`:f must be a keyword, found ${short(f)}`, f ?? form);
+  if (process === null && type === "ok" && ["get", "put", "cas"].includes(functionNamed(name ?? "")))
+    throw bad(`the :process of a ${name} must be an integer, found ${short(who)}`, who);
   const error = fields.get("error");
   return {
     type,
@@ -37,7 +45,7 @@ export function entryOfMap(form: Edn, placeOf: (form: Edn) => TextPlace, default
     value: fields.get("value") ?? null,
     key: fields.get("key") ?? null,
     error: error === undefined || error.kind === "nil" ? null : error.kind === "string" ? error.value : printEdn(error),
-    time: timeIn(fields.get("time")),
+    time: fields.has("time") ? timeIn(fields.get("time")) : otherTimeIn(fields),
     fields,
     place: placeOf(form),
   };
@@ -56,13 +64,40 @@ function fieldsOf(entries: readonly (readonly [Edn, Edn])[]): ReadonlyMap<string
   return new Map([...fields].map(([name, value]) => [name.slice(prefix.length), value]));
 }
 
+function renamed(fields: ReadonlyMap<string, Edn>, meanings?: ReadonlyMap<string, FieldMeaning>) {
+  if (meanings === undefined || meanings.size === 0) return fields;
+  const kept = new Map([...fields].filter(([name]) => !meanings.has(plainName(name))));
+  for (const [name, value] of fields) {
+    const meaning = meanings.get(plainName(name));
+    if (meaning !== undefined && meaning !== "ignored") kept.set(meaning, value);
+  }
+  return kept;
+}
+
 export function nameIn(form: Edn | null): string | null {
   if (form?.kind === "keyword") return form.name;
   return form?.kind === "string" ? form.value.replace(/^:/, "") : null;
 }
 
 /** Jepsen writes -1 for no time. Other negative times are real: System.nanoTime has any origin. */
-function timeIn(form: Edn | undefined): bigint | null {
-  if (form?.kind !== "number" || form.value === -1 || !/^-?\d+N?$/.test(form.text)) return null;
-  return BigInt(form.text.replace("N", ""));
+function timeIn(form: Edn | undefined): Entry["time"] {
+  if (form?.kind === "number" && /^-?\d+N?$/.test(form.text))
+    return form.value === -1 ? null : BigInt(form.text.replace("N", ""));
+  const plain = form === undefined ? null : untag(form);
+  const text = plain?.kind === "number" ? plain.text : plain?.kind === "string" ? plain.value : "";
+  if (/^-?\d+$/.test(text)) return BigInt(text);
+  // A date may have more digits than `Date` keeps.
+  const [date, micros = ""] = /^\d{4}-\d\d-\d\d[T ][\d:]+(?:\.\d{3}(\d+))?/.exec(text) ?? [];
+  const [over = NaN, under = 1] = text.split("/").map((part) => (part === "" ? NaN : Number(part.replace(/M$/, ""))));
+  const time = date === undefined ? over / under : Date.parse(text) + Number(`0.${micros}`);
+  return Number.isFinite(time) && time !== -1 ? time : null;
+}
+
+/** Times under other names have any unit, but they too may contradict the lines. */
+function otherTimeIn(fields: ReadonlyMap<string, Edn>): number | null {
+  for (const name of fields.keys()) {
+    const time = name.startsWith("t") && /^(?:ts|timestamp|time)(?:[-_]?[nmuNMU]?s)?$/.test(name) ? timeIn(fields.get(name)) : null;
+    if (time !== null) return Number(time);
+  }
+  return null;
 }

@@ -1,17 +1,20 @@
 // Reads Jepsen's histories and similar files: history.edn, history.txt, jepsen.log and JSON.
-import type { HistoryDocument, ReadOptions, TextPlace } from "../document.js";
+import type { Doubt, HistoryDocument, ReadOptions, TextPlace } from "../document.js";
 import { readForms } from "../edn/forms.js";
 import { ednToJson } from "../edn/values.js";
-import { MalformedHistory } from "../malformed.js";
+import { MalformedHistory, orMalformed } from "../malformed.js";
+import { meaningsByName } from "../meaning/fields.js";
+import type { Understanding } from "../meaning/understand.js";
 import { pairOperations } from "../operations.js";
 import { transactionModelOf } from "../transactions/operations.js";
 import { callsOf } from "./calls.js";
-import { clockOf } from "./clock.js";
+import { clockOf, inOrderOfTime, linesOrTimes } from "./clock.js";
 import { readColumns, type Columns } from "./columns.js";
-import type { Entry } from "./entry.js";
-import { eventsOf, type Understanding } from "./events.js";
+import { functionNamed, type Entry } from "./entry.js";
+import { eventsOf } from "./events.js";
 import { keysApart } from "./keyed.js";
 import { entryOfMap } from "./maps.js";
+import { withElements } from "./stated.js";
 
 export type JepsenFormat = "edn" | "json" | "jepsen-txt" | "jepsen-log";
 
@@ -24,25 +27,29 @@ const casSaysNothing =
 
 /** Throws MalformedHistory. */
 export function readJepsen(text: string, format: JepsenFormat, options: ReadOptions): HistoryDocument {
-  const {
-    entries: all,
-    torn,
-    ...read
-  } = format === "edn" || format === "json"
-    ? readMaps(text, format)
-    : { ...readColumns(text, format === "jepsen-log"), warnings: [] };
+  const read =
+    format === "edn" || format === "json"
+      ? readMaps(text, format, options)
+      : { ...readColumns(text, format === "jepsen-log"), warnings: [] };
+  return documentOf({ ...read, entries: withFunctions(read.entries, options) }, format, options);
+}
+
+function documentOf(read: Entries, format: JepsenFormat, options: ReadOptions): HistoryDocument {
+  const { entries: all, torn } = read;
   // Our own history.edn starts with writes of the initial value: see write-edn.ts.
   const recorded = all.filter(({ fields }) => !fields.has("minos/initial"));
   const before = all[0]?.fields.get("minos/initial");
-  const { keyed, entries, ...keys } = keysApart(recorded, options.keyed);
-  const { clock, times, warnings } = clockOf(entries);
+  const { keyed, ...keys } = keysApart(options.order === "times" ? sorted(recorded) : recorded, options.keyed);
+  const entries = keys.entries.map(withElements);
+  const { clock, times, warnings, contradiction } = clockOf(entries);
+  const doubt = contradiction === null || options.order !== undefined ? null : doubtOf(read, format, options, contradiction);
   const calls = callsOf(entries);
   const hasAppends = entries.some(({ process, function: name }) => process !== null && name === "append");
   const model = options.model ?? (hasAppends ? "kv-append" : "cas-register");
   const failedCas = options.failedCas ?? defaultOfFailedCas(format, entries);
   const isCasSilent = format === "jepsen-log" && options.failedCas === undefined && failedCas === "unknown-reason";
   const silent = isCasSilent && entries.some(({ type, function: name }) => type === "fail" && name === "cas");
-  const { events, places, leftOut } = eventsOf(calls, times, { model, failedCas });
+  const { events, places, leftOut } = eventsOf(calls, times, { ...options, model, failedCas }, keyed);
   const placeOf = (event: number): TextPlace => places[event] ?? { line: 1, column: 1 };
   const operations = pairOperations(events, placeOf);
   const cut = torn === null ? [] : [{ count: 1, why: "line that was cut short", line: torn.line }];
@@ -63,15 +70,50 @@ export function readJepsen(text: string, format: JepsenFormat, options: ReadOpti
     events,
     operations,
     placeOf,
+    ...(doubt === null ? {} : { doubt }),
     torn,
     warnings: [...read.warnings, ...keys.warnings, ...warnings, ...calls.warnings, ...(silent ? [casSaysNothing] : [])],
   };
 }
 
-function readMaps(text: string, syntax: "edn" | "json"): Entries {
+/** Throws MalformedHistory if the times give no order. */
+function sorted(entries: readonly Entry[]): readonly Entry[] {
+  const inOrder = inOrderOfTime(entries);
+  if (inOrder !== null) return inOrder;
+  throw new MalformedHistory(`${noOrder}: say --order lines`, entries[0]?.place);
+}
+
+const noOrder = "the times give no order of events, because some are missing, or those of one process run backwards";
+
+/** Throws MalformedHistory if only the lines can be judged. */
+function doubtOf(read: Entries, format: JepsenFormat, options: ReadOptions, place: TextPlace): Doubt {
+  if (inOrderOfTime(read.entries) === null)
+    throw new MalformedHistory(
+      `:time runs backwards, and ${noOrder}: say --order lines if the lines are in the order of events`,
+      place,
+    );
+  return {
+    problem: `line ${place.line}: :time runs backwards, and the verdict depends on the order: ${linesOrTimes}`,
+    choices: [
+      { when: "the lines are in the order of events", options: { order: "lines" } },
+      { when: "the times are right", options: { order: "times" } },
+    ],
+    other: () => orMalformed(() => documentOf(read, format, { ...options, order: "times" })),
+  };
+}
+
+/** Gives functions the names that the user has asked for. */
+function withFunctions(entries: readonly Entry[], { functions }: ReadOptions): readonly Entry[] {
+  if (functions === undefined) return entries;
+  const names = new Map(Object.entries(functions).map(([from, to]) => [functionNamed(from), functionNamed(to)]));
+  return entries.map((entry) => ({ ...entry, function: names.get(entry.function) ?? entry.function }));
+}
+
+function readMaps(text: string, syntax: "edn" | "json", { fields, order }: ReadOptions): Entries {
   const { forms, placeOf, torn, warnings } = readForms(text, syntax);
-  const entries = forms.map((form) => entryOfMap(form, placeOf));
-  const gap = gapIn(entries);
+  const meanings = meaningsByName(fields);
+  const entries = forms.map((form) => entryOfMap(form, placeOf, undefined, meanings));
+  const gap = order === "times" ? null : gapIn(entries);
   return { entries, leftOut: [], torn, warnings: gap === null ? warnings : [...warnings, gap] };
 }
 

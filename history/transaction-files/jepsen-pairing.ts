@@ -1,6 +1,6 @@
 // Builds transactions from Jepsen's calls and completions as they arrive.
 import { jsonToEdn } from "../edn/values.js";
-import { AscendingClock } from "../jepsen/clock.js";
+import { AscendingClock, linesOrTimes } from "../jepsen/clock.js";
 import { noProcess, Pairing, type Client } from "../jepsen/pairing.js";
 import { MalformedHistory } from "../malformed.js";
 import type { Outcome } from "../operation.js";
@@ -31,16 +31,21 @@ export class JepsenPairing {
   /** A client that chooses its writes from its reads names them only in the completion. */
   #callsLackWrites = false;
 
-  readonly #clock = new AscendingClock(true);
+  readonly clock = new AscendingClock(true);
   #originSeconds: number | null = null;
   #firstNs = NaN;
   #lacksTime = false;
+  /** By client: the recorded time of its latest event. */
+  readonly #latestNs: number[] = [];
+  /** Whether the times contradict even the order of some client's own events. */
+  #hasLateClient = false;
 
   /** `warn` is told about the current event. `ranks` has versions by the index of a completion. */
   constructor(
     private readonly builder: TransactionHistoryBuilder,
     private readonly warn: (sentence: string) => void,
     private readonly ranks: ReadonlyMap<number, number> | null,
+    private readonly order?: "lines",
   ) {}
 
   isWaiting(process: number): boolean {
@@ -56,7 +61,7 @@ export class JepsenPairing {
       if (!steps.areRecorded && !this.#hasCalls) this.#unrecorded = position;
       return;
     }
-    this.#advanceClock(event);
+    this.#advanceClock(event, client);
     if (type === "invoke" || client.open < 0) this.#call(client, event, position);
     if (type === "invoke") {
       event.steps = called;
@@ -83,7 +88,7 @@ export class JepsenPairing {
     if (!isNamed) this.warn("a transaction without :process counts as a client of its own");
     steps.tellModel(this.builder);
     this.#pairing.call(client, ++this.#latestCall);
-    this.builder.call(client.session, this.#clock.nowNs);
+    this.builder.call(client.session, this.clock.nowNs);
     if (2 * client.open === this.#positions.length) this.#positions = grown(this.#positions);
     this.#positions[2 * client.open] = position;
   }
@@ -95,7 +100,7 @@ export class JepsenPairing {
     if (steps.count >= called.count && !steps.repeatsWritesOf(called))
       throw new MalformedHistory("this completion has other writes than its call");
     if (steps.count + called.count === 0) this.warn("an operation without steps counts as an empty transaction");
-    this.builder.complete(open, outcome, this.#clock.nowNs);
+    this.builder.complete(open, outcome, this.clock.nowNs);
     const known = steps.count < called.count ? called : steps;
     known.addTo(this.builder, this.ranks?.get(index));
     this.#positions[2 * open + 1] = position;
@@ -107,15 +112,18 @@ export class JepsenPairing {
     this.#pairing.complete(client, false);
   }
 
-  #advanceClock({ hasTime, seconds, nanoseconds }: JepsenEvent): void {
+  #advanceClock({ hasTime, seconds, nanoseconds }: JepsenEvent, { id }: Client): void {
     if (!hasTime) {
       this.#lacksTime = true;
       return;
     }
     this.#originSeconds ??= seconds + nanoseconds < 0 ? seconds - 1 : seconds > mostSeconds ? seconds : 0;
     if (seconds - this.#originSeconds > 2 * mostSeconds) this.#lacksTime = true;
-    if (this.#clock.advance((seconds - this.#originSeconds) * 1e9 + nanoseconds)) this.warn(":time runs backwards");
-    if (Number.isNaN(this.#firstNs)) this.#firstNs = this.#clock.nowNs;
+    const recordedNs = (seconds - this.#originSeconds) * 1e9 + nanoseconds;
+    if (recordedNs < (this.#latestNs[id] ?? -Infinity)) this.#hasLateClient = true;
+    this.#latestNs[id] = recordedNs;
+    if (this.clock.advance(recordedNs)) this.warn(":time runs backwards");
+    if (Number.isNaN(this.#firstNs)) this.#firstNs = this.clock.nowNs;
   }
 
   finish(): { readonly history: TransactionHistory; readonly warnings: readonly string[] } {
@@ -146,15 +154,13 @@ export class JepsenPairing {
 
   #kindOfTime(): [TransactionHistory["time"], ...warnings: string[]] {
     if (!this.#hasCalls) return ["none", "there are no calls (:type :invoke), so real time is unknown"];
-    const hasTimes = !this.#lacksTime && this.#clock.nowNs > this.#firstNs;
-    if (this.#clock.lateCount === 0) return [hasTimes ? "nanoseconds" : "order"];
-    // Such lines may be grouped by transaction or by process.
-    if (!this.#hasOverlap)
-      return [
-        "none",
-        "real time is unknown, because lines and times disagree: sort the lines by time, or take the times out",
-      ];
-    return [hasTimes && this.#clock.isReliable ? "nanoseconds" : "order", "the order of lines holds"];
+    const hasTimes = !this.#lacksTime && this.clock.hasUnit && this.clock.nowNs > this.#firstNs;
+    if (this.clock.lateCount === 0) return [hasTimes ? "nanoseconds" : "order"];
+    if (this.order === undefined && !this.clock.isRace(this.#hasOverlap)) {
+      if (this.#hasLateClient) throw new MalformedHistory(`the times of a process run backwards: ${linesOrTimes}`);
+      return ["none", `real time is unknown, because lines and times disagree: ${linesOrTimes}`];
+    }
+    return [hasTimes && this.clock.isReliable ? "nanoseconds" : "order", "the order of lines holds"];
   }
 }
 

@@ -47,11 +47,12 @@ export class JepsenReader {
     private readonly syntax: "edn" | "json",
     options: BuildOptions,
     ranks: ReadonlyMap<number, number> | null,
+    order?: "lines",
   ) {
     this.#window = Buffer.alloc(Math.min(windowBytes, source.size) + 1);
     this.#builder = new TransactionHistoryBuilder(options);
     this.#scanner = new JepsenScanner(this.#window, syntax, this.#builder.atoms);
-    this.#pairing = new JepsenPairing(this.#builder, (sentence) => this.#warn(sentence), ranks);
+    this.#pairing = new JepsenPairing(this.#builder, (sentence) => this.#warn(sentence), ranks, order);
   }
 
   /** Throws MalformedHistory. */
@@ -186,8 +187,10 @@ export class JepsenReader {
     event.type = type;
     event.process = process;
     event.hasTime = time !== null;
-    event.seconds = time === null ? 0 : Number(time / 1_000_000_000n);
-    event.nanoseconds = time === null ? 0 : Number(time % 1_000_000_000n);
+    const whole = typeof time === "number" ? null : (time ?? 0n);
+    event.seconds = whole === null ? Math.trunc(Number(time) / 1e9) : Number(whole / 1_000_000_000n);
+    event.nanoseconds = whole === null ? Number(time) % 1e9 : Number(whole % 1_000_000_000n);
+    if (whole === null) this.#pairing.clock.hasUnit = false;
     event.steps.set(steps, this.#builder.atoms);
     this.#pairing.add(event, this.#events);
   }

@@ -1,0 +1,198 @@
+// The histories that a caller of the library hands over. JavaScript has no type check, so each field
+// that bears on the meaning is used or refused.
+import {
+  againstSuccess,
+  contradictionIn,
+  extrasOf,
+  foundQueueEmpty,
+  KeySuspects,
+  MalformedHistory,
+  misplaced,
+  notJsonIn,
+  onlyJson,
+  operationsOf,
+  outcomes,
+  takesValue,
+  type Fields,
+  type HistoryDocument,
+  type HistoryEvent,
+  type JsonValue,
+  type Operation,
+} from "../history/index.js";
+import type { AnyModel } from "./common/model.js";
+import type { AnyFunctions, FunctionTable } from "./models/define-model.js";
+import { modelNamed } from "./models/index.js";
+
+/**
+ * One operation, as your test or tool records it.
+ * Times are safe integers from one clock. Use nanoseconds, so that messages show correct seconds.
+ * `returnNs` is null if the operation got no answer and its outcome is unknown.
+ */
+export type RecordedOperation<Functions extends FunctionTable<Functions> = AnyFunctions> = {
+  [Name in keyof Functions & string]: {
+    /** The sequential client. It must not call again after an operation of unknown outcome. */
+    readonly process: number;
+    readonly function: Name;
+    /** Default null: one object only. */
+    readonly key?: JsonValue;
+    readonly input: Functions[Name]["input"];
+    readonly callNs: number;
+  } & (
+    | { readonly outcome?: "ok"; readonly output: Functions[Name]["output"]; readonly returnNs: number }
+    /** It certainly did not happen. */
+    | { readonly outcome: "fail"; readonly returnNs: number }
+    | { readonly outcome?: "info"; readonly returnNs: null }
+  );
+}[keyof Functions & string];
+
+/** The accepted forms of a history. Operations read from a file count as recorded operations. */
+export type GivenHistory = HistoryDocument | readonly HistoryEvent[] | readonly RecordedOperation[];
+
+export function isDocument(history: GivenHistory): history is HistoryDocument {
+  return !Array.isArray(history);
+}
+
+/** The initial value in a history's header, or null without a header. */
+export function initialOf(history: GivenHistory): JsonValue {
+  if (isDocument(history)) return history.initial;
+  const [first] = history;
+  return first !== undefined && "type" in first && first.type === "header" ? first.initial : null;
+}
+
+/** Throws MalformedHistory. */
+export function requireJson(value: unknown, place: string): void {
+  const found = notJsonIn(value);
+  if (found !== null) throw new MalformedHistory(onlyJson(place, found));
+}
+
+/** The operations of a history in any accepted form. Throws MalformedHistory. */
+export function operationsIn(history: GivenHistory, model?: AnyModel): readonly Operation[] {
+  if (isDocument(history)) return history.operations;
+  const events: HistoryEvent[] = [];
+  const recorded: RecordedOperation[] = [];
+  for (const item of history) {
+    if (Object(item) !== item)
+      throw new MalformedHistory(`item ${events.length + recorded.length} of the history is no object`);
+    if ("type" in item && !("callNs" in item)) events.push(item);
+    else recorded.push(item as RecordedOperation);
+  }
+  if (events.length > 0 && recorded.length > 0) {
+    if (recorded.some((item) => "callNs" in item)) throw new Error("a history holds events or operations, not both");
+    throw new MalformedHistory(`event ${history.findIndex((item) => !("type" in item))}: \`type\` is missing`);
+  }
+  // Only the functions of a built-in model are known to need a value.
+  const isBuiltIn = model !== undefined && modelNamed(model.name) === model;
+  const given = new Given(isBuiltIn);
+  const operations =
+    events.length > 0
+      ? operationsOf(events.map((event, index) => given.event(event, index)))
+      : recorded.map((one, index) => given.operation(one, index));
+  if (model !== undefined && model.partition === undefined) given.requireKeys();
+  if (!isBuiltIn) return operations;
+  return operations.map((one) =>
+    foundQueueEmpty(model.name, one.outcome, one) ? { ...one, outcome: "ok", output: null } : one,
+  );
+}
+
+const needed = ["process", "function", "callNs", "returnNs"] as const;
+const optional = ["index", "key", "input", "output", "outcome", "error", "node", "callEvent", "returnEvent"];
+const known: ReadonlySet<string> = new Set([...needed, ...optional]);
+const otherEvents: readonly unknown[] = ["header", "phase", "fault", "node", "runner"];
+const reads: readonly unknown[] = ["get", "dequeue", "contains"];
+const isOutcome = (word: unknown): boolean => outcomes.some((outcome) => outcome === word);
+const list = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(", ");
+
+/** Methods throw MalformedHistory. */
+class Given {
+  #hasKeys = false;
+  #withoutKey: number | null = null;
+  #noun = "operation";
+  #keyLike: string | null = null;
+  readonly #suspects = new KeySuspects();
+
+  constructor(private readonly isBuiltIn: boolean) {}
+
+  event(event: HistoryEvent, index: number): HistoryEvent {
+    this.#noun = "event";
+    const fields: Fields = { ...event };
+    const { type } = fields;
+    if (otherEvents.includes(type)) return event;
+    if (type !== "invoke" && !isOutcome(type))
+      throw this.#bad(index, `\`type\` must be "invoke", "ok", "fail" or "info", found ${String(type)}`);
+    if (typeof fields["function"] !== "string") throw this.#bad(index, "`function` is missing");
+    const problem = contradictionIn(fields);
+    if (problem !== null) throw this.#bad(index, problem);
+    this.#values(fields, index, type === "invoke", type === "ok");
+    const input = type === "invoke" ? { input: fields["input"] ?? null } : {};
+    return { ...event, key: fields["key"] ?? null, ...input } as HistoryEvent;
+  }
+
+  /** Fills in the fields that a user's history may omit. */
+  operation(recorded: RecordedOperation, index: number): Operation {
+    const fields: Fields = recorded;
+    const { process, function: name, key = null, callNs, returnNs } = recorded;
+    const outcome = recorded.outcome ?? (returnNs === null ? "info" : "ok");
+    const extras = extrasOf(fields, known);
+    const missing = needed.filter((field) => fields[field] === undefined && !(field === "returnNs" && outcome === "info"));
+    if (missing.length > 0) {
+      const all = extras.length > 0 && fields["input"] === undefined ? [...missing, "input"] : missing;
+      const found = extras.length === 0 ? "" : `; found ${list(extras.map(([field]) => field))}`;
+      throw this.#bad(index, `${list(all)} ${all.length === 1 ? "is" : "are"} missing${found}`);
+    }
+    if (!isOutcome(outcome)) throw this.#bad(index, `\`outcome\` must be "ok", "fail" or "info", found ${outcome}`);
+    const isRead = reads.includes(name);
+    const problem =
+      (outcome === "ok" ? againstSuccess(fields, extras) : null) ??
+      (outcome === "fail" || name === "get" || name === "dequeue" ? null : this.#misplaced("input", fields, extras)) ??
+      (outcome === "ok" && (isRead || !("output" in fields)) ? misplaced("output", fields["output"], extras) : null);
+    if (problem !== null) throw this.#bad(index, problem);
+    for (const extra of extras) if (notJsonIn(extra[1]) === null && this.#suspects.take(extra, process)) this.#keyLike ??= extra[0];
+    this.#values(fields, index, outcome !== "fail", outcome === "ok");
+    return {
+      index,
+      node: null,
+      error: null,
+      callEvent: index,
+      returnEvent: null,
+      ...recorded,
+      process,
+      function: name,
+      key,
+      input: (recorded.input as JsonValue | undefined) ?? null,
+      output: outcome === "ok" && "output" in recorded ? (recorded.output ?? null) : null,
+      outcome,
+      callNs,
+      returnNs: outcome === "info" ? null : returnNs,
+    };
+  }
+
+  /** An operation without a key would be judged apart from all others. */
+  requireKeys(): void {
+    if (this.#hasKeys && this.#withoutKey !== null)
+      throw this.#bad(this.#withoutKey, "`key` is missing, while others have one; null is a key of its own");
+    if (!this.#hasKeys && this.#keyLike !== null)
+      throw new MalformedHistory(`the field \`${this.#keyLike}\` may be the key: call it \`key\`, or remove it`);
+  }
+
+  #misplaced(name: string, fields: Fields, extras: Parameters<typeof misplaced>[2]): string | null {
+    return fields[name] === undefined || takesValue.has(String(fields["function"]))
+      ? misplaced(name, fields[name], extras)
+      : null;
+  }
+
+  #values(fields: Fields, index: number, hasInput: boolean, hasOutput: boolean): void {
+    const { function: name, key, input, output } = fields;
+    if (key === undefined) this.#withoutKey ??= index;
+    else if (key !== null) this.#hasKeys = true;
+    if (this.isBuiltIn && hasInput && input === undefined && takesValue.has(String(name)))
+      throw this.#bad(index, `\`input\` of a ${String(name)} is undefined; write null if that is the value`);
+    if (this.isBuiltIn && hasOutput && !("output" in fields) && reads.includes(name))
+      throw this.#bad(index, `\`output\` of a ${String(name)} is missing; write null if there was no value`);
+    const found = notJsonIn(key ?? null) ?? notJsonIn(input ?? null) ?? (hasOutput ? notJsonIn(output ?? null) : null);
+    if (found !== null) throw new MalformedHistory(onlyJson(`${this.#noun} ${index}`, found));
+  }
+
+  #bad(index: number, problem: string): MalformedHistory {
+    return new MalformedHistory(`${this.#noun} ${index}: ${problem}`);
+  }
+}

@@ -1,0 +1,100 @@
+// Collects what a file states about each operation, for `understand`.
+import type { Edn } from "../edn/parse.js";
+import { ednToJson } from "../edn/values.js";
+import { MalformedHistory } from "../malformed.js";
+import { askAbout, KeySuspects, type Extra } from "../meaning/fields.js";
+import { isSet, knownFunction, writing } from "../meaning/functions.js";
+import type { Stated } from "../meaning/understand.js";
+import { reasonIn } from "../meaning/words.js";
+import type { JsonValue, Outcome } from "../operation.js";
+import type { Call } from "./calls.js";
+import { itemsIn, leavesUnknown, pairOf, short, type Entry } from "./entry.js";
+
+const usual: ReadonlySet<string> = new Set(["type", "process", "f", "value", "key", "error", "time", "index", "node"]);
+const none: readonly Extra[] = [];
+
+function extrasOf(entry: Entry | null): readonly Extra[] {
+  let extras = none;
+  for (const name of entry?.fields.keys() ?? []) {
+    const form = usual.has(name) ? undefined : entry?.fields.get(name);
+    if (form !== undefined) extras = [...extras, [name, ednToJson(form)]];
+  }
+  return extras;
+}
+
+/** Throws MalformedHistory. */
+export function statedBy({ call, completion }: Call, model: string): Stated {
+  const { function: name, value } = call;
+  const outcome = outcomeOf(completion);
+  const error = completion === null ? null : errorOf(completion, call);
+  const form = completion === null || reasonInValue(completion, call) !== null ? null : completion.value;
+  const input = value === null ? undefined : name === "cas" ? comparisonIn(value) : ednToJson(value);
+  if (name === "cas" && input === undefined)
+    throw new MalformedHistory(`a cas needs [from to] as its value, found ${short(value)}`, call.place);
+  const called = extrasOf(call);
+  const answered = extrasOf(completion);
+  const { place } = completion ?? call;
+  // A dequeue without a value has an unknown outcome, unless the value is in another field.
+  const isSilent = completion?.type === "ok" && name === "dequeue" && form === null;
+  const answer = form === null ? undefined : answerIn(form, name, model);
+  return { function: name, input, outcome: isSilent ? "ok" : outcome, answer, error, called, answered, place };
+}
+
+function answerIn(form: Edn, name: string, model: string): JsonValue {
+  // The elements of a set are read as a list, in whatever order.
+  if (name === "get" && form.kind === "set" && isSet(model)) return form.items.map(ednToJson);
+  return (name === "cas" ? comparisonIn(form) : undefined) ?? ednToJson(form);
+}
+
+function comparisonIn(form: Edn): JsonValue | undefined {
+  const pair = pairOf(form);
+  return pair === null ? undefined : { expected: ednToJson(pair[0]), new: ednToJson(pair[1]) };
+}
+
+export function outcomeOf(completion: Entry | null): Outcome {
+  return completion === null || leavesUnknown(completion) || completion.type === "invoke" ? "info" : completion.type;
+}
+
+export function errorOf(completion: Entry, call: Entry | null): string | null {
+  return completion.error ?? reasonInValue(completion, call);
+}
+
+/** Some tools write the reason in place of the value: `:info :write :timed-out`. */
+function reasonInValue({ type, value }: Entry, call: Entry | null): string | null {
+  if ((type !== "fail" && type !== "info") || (value?.kind !== "keyword" && value?.kind !== "string")) return null;
+  if (short(value) === short(call?.value ?? null)) return null;
+  return value.kind === "string" ? value.value : short(value);
+}
+
+/** Refuses a history whose keys are missing, or may be in another field. Throws MalformedHistory. */
+export function requireKeys(calls: readonly Call[], isKeyed: boolean): void {
+  const suspects = new KeySuspects();
+  for (const { call, completion } of calls) {
+    if (isKeyed && call.key === null && (completion?.key ?? null) === null && knownFunction(call.function) !== null)
+      throw new MalformedHistory("this operation has no :key, while others have one", call.place);
+    const [name] = (isKeyed ? none : extrasOf(call)).find((extra) => suspects.take(extra, call.process)) ?? [];
+    if (name !== undefined)
+      throw new MalformedHistory(`the field "${name}" may be the key: ${askAbout(name, "key")}`, call.place);
+  }
+}
+
+/** An :info that ends no call is a note, unless it tells of a write. Throws MalformedHistory. */
+export function requireNote({ function: name, process, place }: Entry): void {
+  if (writing.has(name) || name === "dequeue" || name === "drain")
+    throw new MalformedHistory(`process ${process} ends a ${name} of unknown outcome that it never called`, place);
+}
+
+/** The completion of a drain, with a list for each way to say that it took nothing. Throws MalformedHistory. */
+export function withElements(entry: Entry): Entry {
+  const { type, value, place } = entry;
+  if (entry.function !== "drain" || (type !== "ok" && type !== "fail")) return entry;
+  const items = itemsIn(value, "vector", "list", "set");
+  const word = value?.kind === "keyword" || value?.kind === "string" ? short(value) : null;
+  if (type === "fail" && (items?.length ?? 0) > 0)
+    throw new MalformedHistory("this drain failed, and yet it has elements: record it as :ok or :info", place);
+  const isEmpty = reasonIn((type === "fail" ? entry.error : null) ?? word ?? "") === "empty";
+  if (isEmpty) return { ...entry, type: "ok", error: null, value: { at: 0, kind: "vector", items: [] } };
+  if (type === "ok" && items === null && value !== null && value.kind !== "nil")
+    throw new MalformedHistory(`a drain answers the list of its elements, found ${short(value)}`, place);
+  return entry;
+}

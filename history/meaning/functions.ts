@@ -1,0 +1,37 @@
+// The names under which tests record the functions of Minos' models.
+import { plainName } from "./fields.js";
+
+const names: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    get: "get read strongread",
+    put: "put write set",
+    cas: "cas compareandswap compareandset",
+    append: "append",
+    delete: "delete del",
+    add: "add",
+    remove: "remove",
+    contains: "contains",
+    enqueue: "enqueue",
+    dequeue: "dequeue",
+    drain: "drain",
+    acquire: "acquire",
+    release: "release",
+  }).flatMap(([name, spellings]) => spellings.split(" ").map((spelling) => [spelling, name] as const)),
+);
+
+/** Minos' name of a function, or null if it knows none. A `:final-read` is a read. */
+export function knownFunction(name: string): string | null {
+  return names.get(name) ?? names.get(plainName(name).replace(/^(?:final|last)|final$/, "")) ?? null;
+}
+
+/** Functions whose call must say what they write or ask for. */
+export const takesValue: ReadonlySet<string> = new Set(["put", "append", "add", "remove", "contains", "enqueue"]);
+
+/** Functions that change their object, and need no answer beside the outcome. */
+export const writing: ReadonlySet<string> = new Set(
+  "put cas append delete add remove enqueue acquire release".split(" "),
+);
+
+/** Whether a history is judged as one of counters, or as one of sets. */
+export const isCounter = (model: string): boolean => model.endsWith("counter");
+export const isSet = (model: string): boolean => /(?:^|-)set(?:-|$)/.test(model);

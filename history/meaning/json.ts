@@ -1,0 +1,27 @@
+// Values are stored and compared as JSON. There all Maps and Sets are equal, and NaN is null.
+
+const maxDepth = 200;
+
+/** Names the first part of a value that JSON cannot carry, such as "a Date". Null if there is none. */
+export function notJsonIn(value: unknown, depth = 0): string | null {
+  if (value === null || typeof value === "string" || typeof value === "boolean") return null;
+  if (typeof value === "number") return Number.isFinite(value) ? null : String(value);
+  if (typeof value !== "object") return value === undefined ? "undefined" : `a ${typeof value}`;
+  if (depth > maxDepth) return `a cycle, or more than ${maxDepth} levels`;
+  const isList = Array.isArray(value);
+  // An instance of a class may hide its state. A test runner may have its own Object.prototype.
+  const prototype: unknown = Object.getPrototypeOf(value);
+  if (!isList && prototype !== null && Object.getPrototypeOf(prototype) !== null)
+    return `an instance of ${value.constructor.name}`;
+  for (const part of isList ? (value as readonly unknown[]) : Object.values(value)) {
+    // An undefined field is a field that is left out.
+    const found = part === undefined && !isList ? null : notJsonIn(part, depth + 1);
+    if (found !== null) return found;
+  }
+  return null;
+}
+
+/** The sentence for what `notJsonIn` has found at `place`. */
+export function onlyJson(place: string, found: string): string {
+  return `${place} must hold only JSON values, and holds ${found}; turn others into strings, lists or plain objects`;
+}

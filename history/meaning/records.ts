@@ -1,0 +1,86 @@
+// The rule for records in Minos' own shape, from JSON Lines or from a caller of `check`: a field
+// that bears on the meaning is used or refused.
+import { answering } from "../edn/values.js";
+import type { CompleteEvent } from "../event.js";
+import { fieldOf } from "../field-of.js";
+import { outcomes, type JsonValue, type Operation } from "../operation.js";
+import { carrierIn, deniesSuccess, roleOf, type Extra } from "./fields.js";
+import { takesValue } from "./functions.js";
+import { reasonIn } from "./words.js";
+
+export type Fields = Readonly<Record<string, unknown>>;
+
+const none: readonly Extra[] = [];
+
+/** The fields of a record beside the `known` ones. */
+export function extrasOf(record: Fields, known: ReadonlySet<string>): readonly Extra[] {
+  let extras = none;
+  for (const name in record)
+    if (!known.has(name) && record[name] !== undefined) extras = [...extras, [name, record[name] as JsonValue]];
+  return extras;
+}
+
+/** What speaks against an operation that is recorded as ok, or null. */
+export function againstSuccess({ error, attempts }: Fields, extras: readonly Extra[]): string | null {
+  // After several attempts, the error may be that of an earlier one.
+  const reason = error === undefined || error === null || attempts !== undefined ? "success" : reasonIn(textOf(error));
+  const isAnswer = ["success", "absent", "empty", "mismatch"].includes(reason);
+  const [name] = isAnswer ? (extras.find((extra) => deniesSuccess(extra) || namesOutcome(extra)) ?? []) : ["error"];
+  return name === undefined
+    ? null
+    : `it counts as ok, but its field \`${name}\` says otherwise; record the outcome "fail" or "info", or remove the field`;
+}
+
+const textOf = (error: unknown): string => (typeof error === "string" ? error : "an object");
+
+/** An outcome under a misspelt name. */
+function namesOutcome([name, value]: Extra): boolean {
+  return value !== "ok" && outcomes.some((outcome) => outcome === value) && roleOf(name) === null && name !== "level";
+}
+
+/** The problem of a null in the field `name` whose value may be in another field, or null. */
+export function misplaced(name: string, value: unknown, extras: readonly Extra[]): string | null {
+  const carrier = extras.length === 0 || (value ?? null) !== null ? null : carrierIn(extras, value === undefined);
+  return carrier === null ? null : `\`${name}\` has no value, and \`${carrier}\` has one; move it, or remove the field`;
+}
+
+const ofEvents: ReadonlySet<string> = new Set(
+  "type time process thread node function key input output error intended phase attempts systemIndex".split(" "),
+);
+
+/** What the other fields of a call or a completion say against it, or null. */
+export function contradictionIn(event: Fields): string | null {
+  const { type } = event;
+  if (type === "invoke")
+    return takesValue.has(String(event["function"])) ? misplaced("input", event["input"], extrasOf(event, ofEvents)) : null;
+  if (type !== "ok") return null;
+  const extras = extrasOf(event, ofEvents);
+  const isRead = answering.includes(String(event["function"]));
+  return againstSuccess(event, extras) ?? (isRead ? misplaced("output", event["output"], extras) : null);
+}
+
+/** Whether a dequeue failed because the queue was empty. To the models of queues, that is an answer. */
+export function foundQueueEmpty(
+  model: string,
+  outcome: string,
+  { function: name, error }: Pick<CompleteEvent, "function"> & { readonly error?: string | null },
+): boolean {
+  if (outcome !== "fail" || name !== "dequeue" || typeof error !== "string") return false;
+  return (model === "queue" || model === "unordered-queue") && reasonIn(error) === "empty";
+}
+
+/** What is wrong with the answer of a write, if its model would pass over a part that matters. */
+export function refusedAnswer({ outcome, output }: Operation): string | null {
+  if (outcome !== "ok" || output === null) return null;
+  if (typeof output !== "object")
+    return output === false || (typeof output === "string" && deniesSuccess(["status", output]))
+      ? `it counts as ok, but answers ${JSON.stringify(output)}; record the outcome "fail" or "info"`
+      : null;
+  for (const name in output) {
+    if (name === "status" || name === "observed" || name === "previous") continue;
+    const value = fieldOf(output, name) ?? null;
+    if (deniesSuccess([name, value]) || roleOf(name) === "observed" || /^(?:obs|prev(?!.*(?:rev|vers|ind)))/i.test(name))
+      return `no model judges the field "${name}" of its answer; use "status", "observed" or "previous", or remove it`;
+  }
+  return null;
+}

@@ -1,0 +1,72 @@
+// Reads what an operation answers. Each program defines its own outputs, with flags, errors and
+// statuses beside the value.
+import type { TextPlace } from "../document.js";
+import { ednToJson } from "../edn/values.js";
+import { MalformedHistory } from "../malformed.js";
+import { askAbout, plainName, roleOf } from "../meaning/fields.js";
+import { flagOf, reasonOf, type Reason } from "../meaning/words.js";
+import type { JsonValue } from "../operation.js";
+import { jsonOf, take, type Field, type Fields, type Names, type Recorded } from "./record.js";
+
+export interface Answered {
+  /** Undefined if the output has no value. */
+  readonly value: JsonValue | undefined;
+  readonly version: JsonValue | undefined;
+  /** What its errors and statuses say. */
+  readonly reason: Reason;
+  readonly error: string | null;
+  /** A flag such as `Ok`, which may mean "it succeeded", "it was found" or "it swapped". `isTold`: the user says the first. */
+  readonly success: { readonly name: string; readonly isSet: boolean; readonly isTold: boolean } | null;
+  readonly found: boolean | null;
+  readonly others: Fields;
+}
+
+/** Throws MalformedHistory. */
+export function answeredBy({ output, others: beside, place }: Recorded, names: Names): Answered {
+  const others = names.fieldsOf(output);
+  const value = output?.kind === "map" ? jsonOf(take(others, "value", "val", "v")) : jsonOf(output);
+  const version = jsonOf(take(others, "version"));
+  let reason: Reason = "success";
+  let error: string | null = null;
+  let success: Answered["success"] = null;
+  let found: boolean | null = null;
+  for (const fields of [others, beside])
+    for (const [name, field] of fields) {
+      const role = roleOf(name);
+      let said: Reason = "success";
+      if (role === "error" || role === "status") said = reasonIn(field, role, place);
+      else if (role === "unknown" || role === "failure" || role === "missing")
+        said = field.form.kind !== "number" && isSet(field, place) === true ? flagged[role] : "success";
+      else if (role === "found") found = isSet(field, place) ?? found;
+      else if (role === "success") {
+        const flag = isSet(field, place);
+        // Of `Ok` and `Swapped`, the one that is false tells more.
+        if (flag !== null && success?.isSet !== false) success = { name: field.name, isSet: flag, isTold: plainName(field.name) !== name };
+      } else continue;
+      fields.delete(name);
+      if (said === "success" || reason === "unknown") continue;
+      reason = said;
+      error = field.form.kind === "string" ? field.form.value : `${field.name}: ${JSON.stringify(ednToJson(field.form))}`;
+    }
+  return { value, version, reason, error, success, found, others };
+}
+
+const flagged = { unknown: "unknown", failure: "refused", missing: "absent" } as const;
+
+/** An error that Minos does not know leaves the outcome unknown. Such a status may also be a success. */
+function reasonIn({ name, form }: Field, role: "error" | "status", place: TextPlace): Reason {
+  const value = ednToJson(form);
+  const reason = role === "status" && typeof value === "boolean" ? "other" : reasonOf(value);
+  if (reason !== "other") return reason;
+  if (role === "error") return "unknown";
+  throw new MalformedHistory(
+    `the "${name}" ${JSON.stringify(value).slice(0, 60)} is not known: ${askAbout(name, "error", "success")}`,
+    place,
+  );
+}
+
+function isSet({ name, form }: Field, place: TextPlace): boolean | null {
+  const flag = flagOf(ednToJson(form));
+  if (flag !== null || form.kind === "nil") return flag;
+  throw new MalformedHistory(`"${name}" must be true or false: correct it, or ${askAbout(name)}`, place);
+}

@@ -1,0 +1,152 @@
+// Reads Porcupine's operations as Go writes them in JSON, in a list or one per line:
+// {"ClientId":0,"Input":{"Op":1,"Key":"x","Value":"a"},"Call":10,"Output":{"Value":""},"Return":20}
+// It also reads ordered events, which are paired by Id:
+//   {"ClientId":0,"Kind":false,"Value":{"Op":1,"Key":"x","Value":"a"},"Id":0}
+// Each program defines its own inputs and outputs. This reader knows the shapes of Porcupine's
+// examples, ignores the case of names, and asks about everything else.
+import type { Doubt, HistoryDocument, ReadOptions, TextPlace } from "../document.js";
+import { readForms } from "../edn/forms.js";
+import type { HistoryEvent } from "../event.js";
+import { fromFirst } from "../jepsen/clock.js";
+import { numbersAbove } from "../jepsen/pairing.js";
+import { MalformedHistory, orMalformed } from "../malformed.js";
+import { meaningsByName } from "../meaning/fields.js";
+import { understand, type Meaning } from "../meaning/understand.js";
+import type { JsonValue } from "../operation.js";
+import { pairOperations } from "../operations.js";
+import { guardLimits } from "../read-file.js";
+import { askedBy } from "./input.js";
+import { answeredBy } from "./output.js";
+import { Names, recordOf, recordsOfEvents, type Recorded } from "./record.js";
+import { Statements, type Parsed } from "./stated.js";
+
+interface Understood {
+  readonly record: Recorded;
+  readonly function: string;
+  readonly key: JsonValue;
+  readonly error: string | null;
+  readonly meaning: Meaning;
+}
+
+export function isPorcupine(text: string): boolean {
+  const begin = text.slice(0, 2000);
+  const has = (name: string) => new RegExp(`"${name}"\\s*:`, "i").test(begin);
+  return /^(?:\[\s*)?\{/.test(begin) && ((has("call") && has("return")) || (has("kind") && has("value") && has("id")));
+}
+
+/** Throws MalformedHistory. */
+export function readPorcupine(text: string, options: ReadOptions): HistoryDocument {
+  const { forms, placeOf: placeIn, torn, warnings } = readForms(text, "json");
+  const names = new Names(meaningsByName(options.fields));
+  const functions = new Map(Object.entries(options.functions ?? {}));
+  const first = names.fieldsOf(forms[0] ?? null);
+  const isEvents = first.has("kind") && !first.has("call");
+  const records = isEvents ? recordsOfEvents(forms, placeIn, names) : forms.map((form) => recordOf(form, placeIn(form), names));
+  const all = records.map((record): Parsed => {
+    guardLimits();
+    return { record, asked: askedBy(record, names, functions), answered: answeredBy(record, names) };
+  });
+  const hasAppends = all.some(({ asked }) => asked.function === "append");
+  const model = options.model ?? (hasAppends ? "kv-append" : "cas-register");
+  const statements = new Statements(all, options.writeAnswer === "result");
+  const understood = (emptyRead: "absent" | "failed"): readonly Understood[] => {
+    const stated = all.map((one) => statements.of(one, emptyRead));
+    const meanings = understand(stated, { ...options, model, failedCas: "unknown-reason" });
+    return all.flatMap(({ record, asked, answered: { error } }, at) => {
+      const meaning = meanings[at] ?? null;
+      return meaning === null ? [] : [{ record, function: asked.function, key: asked.key ?? null, error, meaning }];
+    });
+  };
+  const documentOf = (operations: readonly Understood[]): HistoryDocument => {
+    const { events, places } = eventsOf(operations);
+    const placeOf = (event: number): TextPlace => places[event] ?? { line: 1, column: 1 };
+    return {
+      kind: "history",
+      format: "porcupine",
+      header: null,
+      model,
+      initial: options.initial !== undefined ? options.initial : hasAppends ? "" : null,
+      reading: {
+        keyed: operations.some(({ key }) => key !== null) ? "yes" : "no",
+        clock: isEvents ? "events" : "times",
+        leftOut: torn === null ? [] : [{ count: 1, why: "line that was cut short", line: torn.line }],
+      },
+      events,
+      operations: pairOperations(events, placeOf),
+      placeOf,
+      torn,
+      warnings,
+    };
+  };
+  const strict = understood(options.emptyRead ?? "absent");
+  const emptyRead = options.emptyRead === undefined ? statements.firstEmptyRead : null;
+  const versions = versionsIn(all, strict);
+  if (emptyRead === null && versions.length === 0) return documentOf(strict);
+  // One reading demands the least, and the other the most. If they agree, so do all between them.
+  const other = () => orMalformed(() => documentOf([...strict, ...versions]));
+  const doubt = { ...doubtOf(emptyRead, versions.length > 0), other };
+  return { ...documentOf(emptyRead === null ? strict : understood("failed")), doubt };
+}
+
+function doubtOf(emptyRead: Parsed | null, hasVersions: boolean): Omit<Doubt, "other"> {
+  const versions = 'a put may need its "Version" to match, and by that rule the history is not valid';
+  const ignoring = { when: "versions do not matter", options: { fields: { Version: "ignored" } } } as const;
+  if (emptyRead === null) return { problem: `${versions}: say --field Version=ignored to judge the values alone`, choices: [ignoring] };
+  return {
+    problem: `line ${emptyRead.record.place.line}: a read has no value, and the verdict depends on why: say --empty-read absent if there was none, or --empty-read failed if the read failed`,
+    choices: [
+      { when: "there was no value", options: { emptyRead: "absent" } },
+      { when: "the read failed", options: { emptyRead: "failed" } },
+      ...(hasVersions ? [ignoring] : []),
+    ],
+  };
+}
+
+/** If puts name the version that they replace, the versions of each key are a register of their own. */
+function versionsIn(all: readonly Parsed[], operations: readonly Understood[]): readonly Understood[] {
+  if (!all.some(({ asked }) => asked.function === "put" && typeof asked.version === "number")) return [];
+  const parsed = new Map(all.map((one) => [one.record, one]));
+  // A key without a value has the version 0.
+  const held = (version: number): number | null => (version === 0 ? null : version);
+  return operations.flatMap((one): readonly Understood[] => {
+    const { asked, answered } = parsed.get(one.record) ?? {};
+    const { outcome } = one.meaning;
+    const key = ["version of", one.key];
+    if (one.function === "get" && outcome === "ok" && typeof answered?.version === "number")
+      return [{ ...one, key, meaning: { input: null, outcome, output: held(answered.version) } }];
+    if (one.function !== "put" || typeof asked?.version !== "number" || outcome === "fail") return [];
+    const input = { expected: held(asked.version), new: asked.version + 1 };
+    return [{ ...one, key, function: "cas", meaning: { input, outcome, output: outcome === "ok" ? { status: "ok" } : null } }];
+  });
+}
+
+/** Builds events in time order. Calls come first on ties, so touching intervals are concurrent. */
+function eventsOf(operations: readonly Understood[]) {
+  const timeOf = fromFirst(operations.flatMap(({ record: { call, returned } }) => (returned === null ? [call] : [call, returned])));
+  if (timeOf === null)
+    throw new MalformedHistory("the times lie more than 52 days of nanoseconds apart", operations[0]?.record.place ?? {});
+  const nextProcess = numbersAbove(operations.map(({ record }) => record.client));
+  const last = new Map<number, number>();
+  const timed: { readonly event: HistoryEvent; readonly time: number; readonly place: TextPlace }[] = [];
+  const inOrder = operations.map((one) => ({ one, from: timeOf(one.record.call) })).sort((left, right) => left.from - right.from);
+  for (const { one, from } of inOrder) {
+    guardLimits();
+    const { record, function: name, key, error } = one;
+    const { client, place, returned } = record;
+    const { input, outcome, output } = one.meaning;
+    const to = returned === null || outcome === "info" ? Infinity : timeOf(returned);
+    // Porcupine allows the operations of one client to overlap.
+    const process = from > (last.get(client) ?? -Infinity) ? client : nextProcess(client);
+    if (process === client) last.set(client, to);
+    const call = { type: "invoke", time: from, process, thread: client, node: null, function: name, key, input } as const;
+    timed.push({ time: from, place, event: call });
+    if (returned === null) continue;
+    const end = { type: outcome, time: timeOf(returned), process, function: name, key, output };
+    timed.push({ time: end.time, place, event: error === null ? end : { ...end, error } });
+  }
+  timed.sort(
+    (left, right) =>
+      left.time - right.time || Number(right.event.type === "invoke") - Number(left.event.type === "invoke"),
+  );
+  return { events: timed.map(({ event }) => event), places: timed.map(({ place }) => place) };
+}

@@ -1,0 +1,134 @@
+// One operation as Go writes it, with its fields by name. Each field must be taken by the reader,
+// or be harmless.
+import type { TextPlace } from "../document.js";
+import type { Edn } from "../edn/parse.js";
+import { ednToJson } from "../edn/values.js";
+import { short } from "../jepsen/entry.js";
+import { MalformedHistory } from "../malformed.js";
+import { plainName, type FieldMeaning } from "../meaning/fields.js";
+import type { JsonValue } from "../operation.js";
+import { guardLimits } from "../read-file.js";
+
+export interface Field {
+  /** As the file spells it. */
+  readonly name: string;
+  readonly form: Edn;
+}
+
+/** By plain name, or by the meaning that the user gave. */
+export type Fields = Map<string, Field>;
+
+export interface Recorded {
+  readonly place: TextPlace;
+  readonly client: number;
+  readonly call: bigint;
+  /** Null: it never returned. */
+  readonly returned: bigint | null;
+  readonly input: Edn;
+  /** Null: the record has no output, which differs from a null one. */
+  readonly output: Edn | null;
+  /** The fields beside these. */
+  readonly others: Fields;
+}
+
+export class Names {
+  readonly #plain = new Map<string, string>();
+  constructor(private readonly meanings: ReadonlyMap<string, FieldMeaning>) {}
+
+  /** An object's fields. Other forms have none. */
+  fieldsOf(form: Edn | null): Fields {
+    const fields: Fields = new Map();
+    if (form?.kind !== "map") return fields;
+    for (const [key, value] of form.entries) {
+      const name = key.kind === "string" ? key.value : "";
+      const plain = this.#plainOf(name);
+      const meaning = this.meanings.get(plain);
+      if (meaning === undefined ? !fields.has(plain) : meaning !== "ignored") fields.set(meaning ?? plain, { name, form: value });
+      // Go reads "Value" and "value" as one field.
+      else if (meaning === undefined && !this.meanings.has(plainName(fields.get(plain)?.name ?? "")))
+        fields.set(`${plain} again`, { name, form: value });
+    }
+    return fields;
+  }
+
+  #plainOf(name: string): string {
+    const plain = this.#plain.get(name) ?? plainName(name);
+    if (this.#plain.size < 1000) this.#plain.set(name, plain);
+    return plain;
+  }
+}
+
+/** Removes the first of these fields, and returns its form. */
+export function take(fields: Fields, ...names: readonly string[]): Edn | null {
+  for (const name of names) {
+    const found = fields.get(name);
+    if (found !== undefined && fields.delete(name)) return found.form;
+  }
+  return null;
+}
+
+/** Go writes every field of a struct, and these values in those that a program has not set. */
+export function isZero(value: JsonValue | undefined): boolean {
+  return value === undefined || value === null || value === "" || value === 0 || value === false;
+}
+
+export const jsonOf = (form: Edn | null): JsonValue | undefined => (form === null ? undefined : ednToJson(form));
+
+/** Throws MalformedHistory. */
+export function recordOf(form: Edn, place: TextPlace, names: Names): Recorded {
+  guardLimits();
+  const others = names.fieldsOf(form);
+  const input = take(others, "input");
+  const output = take(others, "output");
+  const call = integerIn(take(others, "call"));
+  const end = take(others, "return");
+  const returned = integerIn(end);
+  const isOpen = end === null ? output === null || output.kind === "nil" : end.kind === "nil";
+  if (input === null || call === null || (returned === null && !isOpen))
+    throw new MalformedHistory(
+      `expected {"ClientId":…,"Input":…,"Call":…,"Output":…,"Return":…} with integers as times, found ${short(form)}`,
+      place,
+    );
+  if (returned !== null && returned < call)
+    throw new MalformedHistory(`it returns at ${returned}, before its call at ${call}`, place);
+  const client = clientIn(others);
+  const [stray] = end === null ? [...others.values()].filter((field) => field.form.kind === "number") : [];
+  if (stray !== undefined)
+    throw new MalformedHistory(`this operation has no "Return", but "${stray.name}": write "Return": null if it never returned`, place);
+  // Programs write the end of time for an operation that got no answer.
+  return { place, client, call, returned: returned !== null && returned < 2n ** 62n ? returned : null, input, output, others };
+}
+
+/** Pairs events into operations. Their times are the positions of the events, from 1. Throws MalformedHistory. */
+export function recordsOfEvents(forms: readonly Edn[], placeOf: (form: Edn) => TextPlace, names: Names): readonly Recorded[] {
+  const records = new Map<string, Recorded>();
+  for (const [at, form] of forms.entries()) {
+    guardLimits();
+    const place = placeOf(form);
+    const others = names.fieldsOf(form);
+    const id = take(others, "id");
+    const kind = short(take(others, "kind"));
+    const value = take(others, "value");
+    const client = clientIn(others);
+    const isReturn = /^(?:true|1|"return.*)$/i.test(kind);
+    if (id === null || (!isReturn && (value === null || !/^(?:false|0|"(?:call|invoke).*)$/i.test(kind))))
+      throw new MalformedHistory(`expected {"ClientId":…,"Kind":…,"Value":…,"Id":…}, found ${short(form)}`, place);
+    const known = records.get(short(id));
+    const time = BigInt(at + 1);
+    if (isReturn && known?.returned === null)
+      records.set(short(id), { ...known, returned: time, output: value, others: new Map([...known.others, ...others]) });
+    else if (!isReturn && known === undefined && value !== null)
+      records.set(short(id), { place, client, call: time, returned: null, input: value, output: null, others });
+    else throw new MalformedHistory(`the "Id" ${short(id)} must belong to one call, and to at most one later return`, place);
+  }
+  return [...records.values()];
+}
+
+function clientIn(fields: Fields): number {
+  const client = take(fields, "clientid");
+  return client?.kind === "number" && Number.isSafeInteger(client.value) ? (client.value ?? 0) : 0;
+}
+
+function integerIn(form: Edn | null): bigint | null {
+  return form?.kind === "number" && /^-?\d+$/.test(form.text) ? BigInt(form.text) : null;
+}

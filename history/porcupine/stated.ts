@@ -1,0 +1,196 @@
+// Turns inputs and outputs into what `understand` takes. A field of a struct means the same in all
+// operations, so the whole file shows whether `Ok: false` is an answer or a field that was not set.
+import { ednToJson } from "../edn/values.js";
+import { MalformedHistory } from "../malformed.js";
+import { askAbout, KeySuspects, roleOf, type Extra } from "../meaning/fields.js";
+import { takesValue } from "../meaning/functions.js";
+import type { Stated } from "../meaning/understand.js";
+import { reasonOf } from "../meaning/words.js";
+import type { JsonValue, Outcome } from "../operation.js";
+import { guardLimits } from "../read-file.js";
+import { againstGuess, type Asked } from "./input.js";
+import type { Answered } from "./output.js";
+import { isZero, type Fields, type Recorded } from "./record.js";
+
+export interface Parsed {
+  readonly record: Recorded;
+  readonly asked: Asked;
+  readonly answered: Answered;
+}
+
+const isRead = (name: string): boolean => name === "get" || name === "dequeue";
+const bad = ({ record }: Parsed, problem: string) => new MalformedHistory(problem, record.place);
+const none: readonly Extra[] = [];
+
+/** Methods and the constructor throw MalformedHistory. */
+export class Statements {
+  /** The first read that may have failed, or have found nothing. */
+  firstEmptyRead: Parsed | null = null;
+  readonly #flagCounts: { readonly reads: boolean; readonly writes: boolean };
+  /** Whether "" is how a read says that there is no value. */
+  readonly #isBlankAbsent: boolean;
+
+  constructor(
+    all: readonly Parsed[],
+    private readonly keepsZeroAnswers: boolean,
+  ) {
+    requireGuesses(all);
+    requireFields(all);
+    this.#flagCounts = flagCounts(all);
+    const has = (...names: readonly string[]) => all.some(({ asked }) => names.includes(asked.function));
+    const writesBlank = all.some(({ asked }) => takesValue.has(asked.function) && asked.input === "");
+    const hasNoText = has("delete", "dequeue") || all.some((one) => one.asked.version !== undefined || (isRead(one.asked.function) && this.#saysNo(one)));
+    this.#isBlankAbsent = hasNoText && !writesBlank && !has("append");
+  }
+
+  of(one: Parsed, emptyRead: "absent" | "failed"): Stated {
+    guardLimits();
+    const { record, asked, answered } = one;
+    const { function: name } = asked;
+    const [outcome, answer] =
+      record.returned === null || answered.reason === "unknown"
+        ? (["info", undefined] as const)
+        : isRead(name)
+          ? this.#read(one, emptyRead)
+          : this.#write(one);
+    const input = takesValue.has(name) || name === "cas" || !isZero(asked.input) ? asked.input : null;
+    return {
+      function: name,
+      input: isRead(name) ? null : input,
+      outcome,
+      answer,
+      error: outcome === "ok" ? null : answered.error,
+      called: extrasOf(asked.others),
+      answered: outcome === "ok" ? this.#extras(one, answer) : none,
+      place: record.place,
+    };
+  }
+
+  #saysNo({ answered: { reason, found, success } }: Parsed): boolean {
+    return reason !== "success" || found === false || (success?.isSet === false && this.#flagCounts.reads);
+  }
+
+  #read(one: Parsed, emptyRead: "absent" | "failed"): readonly [Outcome, JsonValue | undefined] {
+    const { record, asked, answered } = one;
+    const { value, reason, found, success } = answered;
+    const isDenied = success?.isSet === false && this.#flagCounts.reads;
+    if (reason === "absent" || reason === "empty" || (found === false && !isDenied && reason === "success"))
+      return ["ok", null];
+    if (reason !== "success") return ["fail", undefined];
+    if (!isDenied && value !== undefined) return ["ok", value === "" && this.#isBlankAbsent ? null : value];
+    if (!isDenied && (record.output === null || found === true || !isZero(asked.input)))
+      throw bad(one, `expected the "Output" of a ${asked.function} to have its value`);
+    this.firstEmptyRead ??= one;
+    // A dequeue that failed in an unknown way may have taken an element.
+    return emptyRead === "absent" ? ["ok", null] : [asked.function === "get" ? "fail" : "info", undefined];
+  }
+
+  #write(one: Parsed): readonly [Outcome, JsonValue | undefined] {
+    const { value, reason, success } = one.answered;
+    const { function: name } = one.asked;
+    if (name === "cas") {
+      if (reason === "mismatch" || reason === "absent") return ["ok", false];
+      if (reason !== "success") return ["fail", undefined];
+      const swapped = typeof value === "boolean" && success?.isSet !== false ? value : success?.isSet;
+      if (swapped === undefined && one.record.output?.kind !== "string")
+        throw bad(one, `expected the "Output" of a cas to say whether it wrote`);
+      return ["ok", swapped ?? (reasonOf(value ?? null) === "mismatch" ? false : value === "" ? {} : value)];
+    }
+    if (reason === "absent" && (name === "delete" || name === "remove")) return ["ok", undefined];
+    if (reason !== "success") return ["fail", undefined];
+    // `contains`, and an operation that may change nothing, can answer in the flag.
+    const isDenied = success?.isSet === false && this.#flagCounts.writes;
+    if (name === "contains") return ["ok", one.answered.found ?? (typeof value === "boolean" ? value : success?.isSet)];
+    if (isDenied) return ["add", "remove", "delete"].includes(name) ? ["ok", false] : ["fail", undefined];
+    const isBare = value === false && one.record.output?.kind === "boolean";
+    return ["ok", isZero(value) && !isBare && !this.keepsZeroAnswers ? undefined : value];
+  }
+
+  #extras({ asked: { function: name }, answered: { others, value, reason, found } }: Parsed, answer: JsonValue | undefined) {
+    const extras = extrasOf(others).filter(([, extra]) => !isZero(extra));
+    if (name === "cas" && answer === false && typeof value !== "boolean" && !isZero(value))
+      return [...extras, ["current", value ?? null] as const];
+    if (name !== "delete" && name !== "remove") return extras;
+    if (reason !== "absent" && found !== true) return extras;
+    const changed = reason !== "absent";
+    return [...extras, ["minos/output", name === "remove" ? changed : { status: changed ? "ok" : "not-found" }] as const];
+  }
+}
+
+function extrasOf(fields: Fields): readonly Extra[] {
+  if (fields.size === 0) return none;
+  return [...fields].map(([plain, { name, form }]) => [plain === "previous" ? plain : name, ednToJson(form)]);
+}
+
+/** Whether a flag such as `Ok` says something about reads, and about writes other than a cas. */
+function flagCounts(all: readonly Parsed[]): { readonly reads: boolean; readonly writes: boolean } {
+  const flagged = all.filter(({ record, answered }) => answered.success !== null && answered.reason === "success" && record.returned !== null);
+  const reads = flagged.filter(({ asked }) => isRead(asked.function) || asked.function === "contains");
+  const writes = flagged.filter(({ asked }) => asked.function !== "cas" && asked.function !== "contains" && !isRead(asked.function));
+  const isSet = ({ answered }: Parsed): boolean => answered.success?.isSet === true;
+  if (writes.some(isSet) || flagged.some(({ answered }) => answered.success?.isTold === true)) return { reads: true, writes: true };
+  // In Porcupine's model of etcd, only a cas sets `Ok`.
+  const isOfCas = all.some(({ asked, answered }) => asked.function === "cas" || answered.found !== null);
+  const showsValue = reads.some(({ answered }) => !isZero(answered.value));
+  if (!reads.some(isSet) && isOfCas && (showsValue || writes.length > 0 || reads.every(({ answered }) => answered.found !== null)))
+    return { reads: false, writes: false };
+  // If only reads set the flag, it says "found". A few writes may all have failed, though.
+  const [write] = writes;
+  if (write === undefined || (writes.length >= 5 && reads.some(isSet))) return { reads: true, writes: false };
+  const name = write.answered.success?.name ?? "";
+  // Only Go's `ok` often means "found".
+  if (name.toLowerCase() !== "ok") return { reads: true, writes: true };
+  throw bad(write, `"${name}" is false in every write, so it may be meant for reads only: ${askAbout(name, "found", "success")}`);
+}
+
+function requireGuesses(all: readonly Parsed[]): void {
+  const puts = all.filter(({ asked }) => asked.guessedFrom !== null && asked.function === "put");
+  const isPutBlank = puts.every(({ asked, answered }) => asked.input === "" && answered.others.size + asked.others.size === 0);
+  for (const one of all) {
+    const { guessedFrom, function: name } = one.asked;
+    if (guessedFrom === null) continue;
+    const against = againstGuess(one.asked, one.answered.value) ?? (name === "put" && isPutBlank ? "it never has a value" : null);
+    if (against !== null)
+      throw bad(
+        one,
+        `in Porcupine's examples the "Op" ${guessedFrom} is a ${name}, but here ${against}: say what each means, as in --function ${guessedFrom}=delete`,
+      );
+  }
+}
+
+/** Refuses the fields that the reader has not taken, unless they are harmless. */
+function requireFields(all: readonly Parsed[]): void {
+  const isKeyed = all.some(({ asked }) => (asked.key ?? null) !== null);
+  const suspects = new KeySuspects();
+  /** By name: the first value of a field of an input. */
+  const firstValues = new Map<string, string>();
+  for (const one of all) {
+    guardLimits();
+    const { record, asked, answered } = one;
+    if (isKeyed && asked.key === undefined) throw bad(one, 'this operation has no "Key", while others have one');
+    for (const fields of [asked.others, answered.others, record.others])
+      for (const [plain, { name, form }] of fields) {
+        const role = roleOf(name);
+        if (role === "harmless" || plain === "previous") {
+          if (!isKeyed && fields === asked.others && suspects.take([name, ednToJson(form)], record.client)) throw unknown(one, name);
+          continue;
+        }
+        const value = ednToJson(form);
+        const text = JSON.stringify(value);
+        if (fields === asked.others && !firstValues.has(name)) firstValues.set(name, text);
+        const mayBeKey = !isKeyed && (fields === asked.others ? firstValues.get(name) !== text : suspects.take([name, value], record.client));
+        const isFlag = typeof value === "boolean" && (fields !== record.others || !value);
+        const isReason = typeof value === "string" && !["success", "other"].includes(reasonOf(value));
+        const isUsed = fields === answered.others && role === "observed" && asked.function === "cas";
+        const isNamed = (role !== null || plain.endsWith(" again")) && !isZero(value) && !isUsed;
+        const replaces = fields === record.others ? record.output === null : fields === answered.others && isRead(asked.function) && answered.value === undefined;
+        if (mayBeKey || isFlag || isReason || isNamed || (replaces && record.returned !== null)) throw unknown(one, name);
+      }
+  }
+}
+
+function unknown(one: Parsed, name: string): MalformedHistory {
+  const role = roleOf(name);
+  const likely = role === "value" || role === "key" || role === "previous" ? [role] : (["key", "value", "success", "error"] as const);
+  return bad(one, `Minos does not know the field "${name}": ${askAbout(name, ...likely)}`);
+}
