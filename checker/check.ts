@@ -9,7 +9,14 @@ import {
 import type { BudgetLimits } from "./common/budget.js";
 import type { DefinedModel, FunctionTable } from "./models/define-model.js";
 import type { EngineName } from "./engines/engine.js";
-import { initialOf, isDocument, operationsIn, requireJson, type GivenHistory, type RecordedOperation } from "./given-history.js";
+import {
+  initialOf,
+  isDocument,
+  operationsIn,
+  requireJson,
+  type GivenHistory,
+  type RecordedOperation,
+} from "./given-history.js";
 import { byClock } from "./explain/in-words.js";
 import { judgeKeyByKey, malformedResult, type LinearizabilityResult } from "./linearizability/linearizability.js";
 import { resolveModel } from "./models/index.js";

@@ -133,7 +133,9 @@ class Given {
     const { process, function: name, key = null, callNs, returnNs } = recorded;
     const outcome = recorded.outcome ?? (returnNs === null ? "info" : "ok");
     const extras = extrasOf(fields, known);
-    const missing = needed.filter((field) => fields[field] === undefined && !(field === "returnNs" && outcome === "info"));
+    const missing = needed.filter(
+      (field) => fields[field] === undefined && !(field === "returnNs" && outcome === "info"),
+    );
     if (missing.length > 0) {
       const all = extras.length > 0 && fields["input"] === undefined ? [...missing, "input"] : missing;
       const found = extras.length === 0 ? "" : `; found ${list(extras.map(([field]) => field))}`;
@@ -146,7 +148,8 @@ class Given {
       (outcome === "fail" || name === "get" || name === "dequeue" ? null : this.#misplaced("input", fields, extras)) ??
       (outcome === "ok" && (isRead || !("output" in fields)) ? misplaced("output", fields["output"], extras) : null);
     if (problem !== null) throw this.#bad(index, problem);
-    for (const extra of extras) if (notJsonIn(extra[1]) === null && this.#suspects.take(extra, process)) this.#keyLike ??= extra[0];
+    for (const extra of extras)
+      if (notJsonIn(extra[1]) === null && this.#suspects.take(extra, process)) this.#keyLike ??= extra[0];
     this.#values(fields, index, outcome !== "fail", outcome === "ok");
     return {
       index,

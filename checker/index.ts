@@ -29,12 +29,7 @@ export { Agreement } from "./checkers/agreement.js";
 export { checkCounter } from "./checkers/counter.js";
 export { checkMonotonic } from "./checkers/monotonic.js";
 export { checkSet } from "./checkers/set.js";
-export {
-  check,
-  type CheckOptions,
-  type CheckProgress,
-  type RecordedOperation,
-} from "./check.js";
+export { check, type CheckOptions, type CheckProgress, type RecordedOperation } from "./check.js";
 export { initialOf, operationsIn, type GivenHistory } from "./given-history.js";
 export {
   defineModel,

@@ -12,7 +12,17 @@ import {
   type EngineName,
   type IsolationLevel,
 } from "../checker/index.js";
-import { emptyReads, eventOrders, fieldMeanings, knownFunction, writeAnswers, historyFormats, sessionFormats, transactionModels, type JsonValue } from "../history/index.js";
+import {
+  emptyReads,
+  eventOrders,
+  fieldMeanings,
+  knownFunction,
+  writeAnswers,
+  historyFormats,
+  sessionFormats,
+  transactionModels,
+  type JsonValue,
+} from "../history/index.js";
 import { durationOption, jsonOption, numberOption } from "./options.js";
 
 export interface JudgeWords extends Omit<Asked, "initial" | "fields" | "functions"> {
@@ -62,18 +72,20 @@ export function withJudgeOptions(command: Command): Command {
     .option("--no-keyed", "Jepsen: values are plain pairs, not [key value]")
     .addOption(new Option("--failed-cas <meaning>", "Jepsen: what a failed cas means").choices(failedCasMeanings))
     .addOption(
-      new Option("--write-answer <meaning>", "what it means if a write answers another value than it was given").choices(
-        writeAnswers,
-      ),
+      new Option(
+        "--write-answer <meaning>",
+        "what it means if a write answers another value than it was given",
+      ).choices(writeAnswers),
     )
     .addOption(new Option("--order <by>", "Jepsen: what counts if lines and times disagree").choices(eventOrders))
-    .addOption(
-      new Option("--empty-read <meaning>", "Porcupine: what a read without a value means").choices(emptyReads),
-    )
+    .addOption(new Option("--empty-read <meaning>", "Porcupine: what a read without a value means").choices(emptyReads))
     .option(
       "--field <name=meaning>",
       `what a field of the file means: ${fieldMeanings.join(", ")}; repeatable`,
-      pairs((meaning) => fieldMeanings.some((known) => known === meaning), `Data=value, with one of ${fieldMeanings.join(", ")}`),
+      pairs(
+        (meaning) => fieldMeanings.some((known) => known === meaning),
+        `Data=value, with one of ${fieldMeanings.join(", ")}`,
+      ),
     )
     .option(
       "--function <name=meaning>",
@@ -108,7 +120,11 @@ export interface JudgeSettings {
 export function judgeSettings(words: JudgeWords): JudgeSettings {
   const { initial, engine = null, timeBudget: timeMs, memoryBudget: memoryMb, configurations, ...rest } = words;
   const { field: fields, function: functions, ...plain } = rest;
-  const asked = { ...plain, ...(fields === undefined ? {} : { fields }), ...(functions === undefined ? {} : { functions }) };
+  const asked = {
+    ...plain,
+    ...(fields === undefined ? {} : { fields }),
+    ...(functions === undefined ? {} : { functions }),
+  };
   return {
     reading: initial === undefined ? asked : { ...asked, initial: initial.value },
     budget: { timeMs, memoryMb, configurations },

@@ -50,15 +50,17 @@ describe("history.jsonl", () => {
   });
 
   test("a torn last line is dropped and reported, wherever it was cut", () => {
-    for (let length = 1; length <= answer.length; length++) {
+    for (let length = 1; length < answer.length; length++) {
       const document = readHistory(`${header}\n${call}\n${answer.slice(0, length)}`);
       if (document instanceof MalformedHistory) throw document;
       expect(document.torn).toEqual({ line: 3, text: answer.slice(0, length) });
       expect(document.warnings).toHaveLength(1);
-      // Even a line that parses is not taken without its newline: the answer may have been cut
-      // ("output":1 of 12).
       expect(document.operations[0]?.outcome).toBe("info");
     }
+  });
+
+  test("a last line that lacks only its newline counts", () => {
+    expect(readHistory(`${header}\n${call}\n${answer}`)).toMatchObject({ torn: null, operations: [{ outcome: "ok" }] });
   });
 
   test("an empty file and a torn header say so", () => {

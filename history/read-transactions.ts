@@ -94,7 +94,10 @@ function readSource(source: Source, options: ReadOptions): TransactionDocument |
   const hasSteps = /value"?[\s:,]*[[(]\s*[[(]\s*[":]+(?:r|w|append)[\s",]/.test(text.replaceAll(/^;.*/gm, ""));
   if (model === undefined && (options.model !== undefined || !hasSteps)) return null;
   const ranks = options.transactionOrder === undefined ? null : ranksIn(options.transactionOrder);
-  return { format, ...new JepsenReader(source, format, { model, initial: options.initial }, ranks, options.order).read() };
+  return {
+    format,
+    ...new JepsenReader(source, format, { model, initial: options.initial }, ranks, options.order).read(),
+  };
 }
 
 function formatOf(head: Buffer, text: string): ReadOptions["format"] | null {

@@ -91,12 +91,7 @@ describe("without a model, only registers are judged as registers", () => {
     ["a read of many keys", ["0 write 12 -> 12", '1 read 12 -> [12 ["12_1" nil]]'], /but numbers are written/, []],
     ["a versioned register", ["0 write 1 -> 1", "1 read nil -> {:value 1, :version 3}"], /maps, but numbers/, []],
     ["a register whose client forgets to parse", ["0 write 1 -> 1", '1 read nil -> "1"'], /texts, but numbers/, []],
-    [
-      "timestamps of rows",
-      ["0 add nil -> {:val 0, :sts 17}", "1 read nil -> [{:val 0, :sts 17}]"],
-      /something else/,
-      [],
-    ],
+    ["timestamps of rows", ["0 add nil -> {:val 0, :sts 17}", "1 read nil -> [[0 17]]"], /something else/, []],
     ["a counter", ["0 add 1 -> 1", "1 read nil -> 1"], /of a counter/, ["--model counter"]],
     [
       "a counter of steps",

@@ -66,7 +66,8 @@ export function judgeDocument(given: HistoryDocument, settings: DocumentSettings
   if (doubt === undefined || judged.verdict.valid === "unknown") return judged;
   const other = doubt.other();
   const timeMs = Math.max(1, (settings.budget.timeMs ?? Infinity) - (performance.now() - beganMs));
-  const second = other instanceof Error ? null : judgeReading(other, { ...settings, budget: { ...settings.budget, timeMs } });
+  const second =
+    other instanceof Error ? null : judgeReading(other, { ...settings, budget: { ...settings.budget, timeMs } });
   if (second?.verdict.valid === judged.verdict.valid) return judged;
   return {
     document: given,

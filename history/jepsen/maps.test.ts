@@ -81,20 +81,23 @@ describe("when things happened", () => {
     expect([onOneLine.reading.clock, rows(onOneLine)]).toEqual(["events", rows(document)]);
   });
 
-  test("a time behind another is a warning, and the order of lines holds", () => {
-    const late = read(register.replace(":time 30", ":time 15"));
-    expect(late.warnings).toEqual(["line 4: :time runs backwards; the order of lines holds"]);
+  test("a time that a race of threads explains is a warning, and the order of lines holds", () => {
+    const late = read(register.replace(":time 30", ":time 15").replace(":time 60", ":time 60000"));
+    expect([late.warnings, late.doubt]).toEqual([
+      ["line 4: :time runs backwards; the order of lines holds"],
+      undefined,
+    ]);
     expect(rows(late).map((row) => row.slice(5))).toEqual([
       [10, 21],
       [20, 40],
       [50, null],
     ]);
-    // This time is too far behind to be reliable.
-    const far = read(register.replace(":time 30", ":time 900000000000"));
-    expect(far.reading.clock).toBe("lines");
-    expect(far.warnings).toEqual([
-      "line 5: :time runs backwards, as 2 more do; the order of lines holds, and times are ignored",
-    ]);
+  });
+
+  test("times that no order of events can have are refused, unless the user trusts the lines", () => {
+    const text = register.replace(":time 30", ":time 900000000000");
+    expect(refusal(text)).toMatch(/^line 5, column 1: :time runs backwards.*--order lines/);
+    expect(read(text, { order: "lines" }).reading.clock).toBe("lines");
   });
 
   test("events at one time are in the order of their lines", () => {
@@ -120,21 +123,23 @@ describe("when things happened", () => {
     );
   });
 
-  test("lines that are sorted by process or by operation are refused", () => {
+  test("lines that are sorted by process or by operation have a second reading, in the order of their times", () => {
     const pair = (process: number, ...times: readonly number[]) =>
       times
         .map(
           (time, at) => `{:type ${[":invoke", ":ok"][at]}, :process ${process}, :f :write, :value 1, :time ${time}}\n`,
         )
         .join("");
-    const joined =
-      /line 3, column 1: no two operations overlap by their lines, and by their times the processes take turns/;
-    expect(refusal([4, 3, 2, 1].map((process) => pair(process, process, process + 10)).join(""))).toMatch(joined);
-    const one = pair(0, 10, 20) + pair(0, 50, 60);
-    expect(refusal(one + pair(1, 12, 22) + pair(1, 52, 58))).toMatch(/line 5, column 1: no two operations overlap/);
-    // A clock that was set back is another matter.
-    const setBack = read(`${pair(0, 1_000_000_000_000, 1_000_000_000_010)}${pair(1, 10, 20)}${pair(1, 30, 40)}`);
-    expect(setBack.reading.clock).toBe("lines");
+    const text = pair(0, 10, 20) + pair(0, 50, 60) + pair(1, 12, 22) + pair(1, 60, 68);
+    const byTimes = read(text, { order: "times" });
+    expect(read(text).doubt?.other()).toMatchObject({ operations: byTimes.operations });
+    // Operations that touch overlap.
+    expect(rows(byTimes).map((row) => row.slice(5))).toEqual([
+      [10, 20],
+      [12, 22],
+      [50, 61],
+      [60, 68],
+    ]);
   });
 
   test("an index that does not ascend is malformed, one that leaves some out a warning", () => {

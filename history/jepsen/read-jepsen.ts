@@ -42,7 +42,8 @@ function documentOf(read: Entries, format: JepsenFormat, options: ReadOptions): 
   const { keyed, ...keys } = keysApart(options.order === "times" ? sorted(recorded) : recorded, options.keyed);
   const entries = keys.entries.map(withElements);
   const { clock, times, warnings, contradiction } = clockOf(entries);
-  const doubt = contradiction === null || options.order !== undefined ? null : doubtOf(read, format, options, contradiction);
+  const doubt =
+    contradiction === null || options.order !== undefined ? null : doubtOf(read, format, options, contradiction);
   const calls = callsOf(entries);
   const hasAppends = entries.some(({ process, function: name }) => process !== null && name === "append");
   const model = options.model ?? (hasAppends ? "kv-append" : "cas-register");

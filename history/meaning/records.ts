@@ -52,7 +52,9 @@ const ofEvents: ReadonlySet<string> = new Set(
 export function contradictionIn(event: Fields): string | null {
   const { type } = event;
   if (type === "invoke")
-    return takesValue.has(String(event["function"])) ? misplaced("input", event["input"], extrasOf(event, ofEvents)) : null;
+    return takesValue.has(String(event["function"]))
+      ? misplaced("input", event["input"], extrasOf(event, ofEvents))
+      : null;
   if (type !== "ok") return null;
   const extras = extrasOf(event, ofEvents);
   const isRead = answering.includes(String(event["function"]));
@@ -79,7 +81,11 @@ export function refusedAnswer({ outcome, output }: Operation): string | null {
   for (const name in output) {
     if (name === "status" || name === "observed" || name === "previous") continue;
     const value = fieldOf(output, name) ?? null;
-    if (deniesSuccess([name, value]) || roleOf(name) === "observed" || /^(?:obs|prev(?!.*(?:rev|vers|ind)))/i.test(name))
+    if (
+      deniesSuccess([name, value]) ||
+      roleOf(name) === "observed" ||
+      /^(?:obs|prev(?!.*(?:rev|vers|ind)))/i.test(name)
+    )
       return `no model judges the field "${name}" of its answer; use "status", "observed" or "previous", or remove it`;
   }
   return null;

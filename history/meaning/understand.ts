@@ -101,7 +101,8 @@ class Reader {
     const { function: name, input = null, error, answered } = stated;
     if (name === "cas") return this.#failedCas(stated);
     if (name !== "get" && name !== "dequeue") return { input, outcome: "fail", output: null };
-    const reason = error ?? answered.flatMap(([field, value]) => (roleOf(field) === "harmless" ? [] : (wordOf(value) ?? [])))[0];
+    const reason =
+      error ?? answered.flatMap(([field, value]) => (roleOf(field) === "harmless" ? [] : (wordOf(value) ?? [])))[0];
     const found = reason === undefined ? null : reasonIn(reason);
     // If the keys start with a value, a test may read before it has created them.
     const isNothing = name === "dequeue" ? found === "empty" : found === "absent" && !this.#startsWithValue();
@@ -166,7 +167,8 @@ class Reader {
 
   #write(stated: Stated): Meaning {
     const { function: name, outcome, answered } = stated;
-    const input = takesValue.has(name) && (stated.input ?? null) === null ? this.#chosen(stated) : (stated.input ?? null);
+    const input =
+      takesValue.has(name) && (stated.input ?? null) === null ? this.#chosen(stated) : (stated.input ?? null);
     const { answer = null } = stated;
     const { writeAnswer } = this.how;
     const repeats = answer === null || same(answer, input);
@@ -176,7 +178,8 @@ class Reader {
       if (writeAnswer === "written") return { input: answer, outcome, output: null };
       throw this.#unclear(stated);
     }
-    const isDenied = name === "cas" && answered.some(([field, value]) => roleOf(field) === "success" && value === false);
+    const isDenied =
+      name === "cas" && answered.some(([field, value]) => roleOf(field) === "success" && value === false);
     if (isDenied || (name === "cas" && reasonIn(stated.error ?? "") === "mismatch")) return mismatch(input, answered);
     this.#requireSuccess(stated);
     const done: Meaning = { input, outcome, output: this.#outputIn(stated) };
@@ -189,7 +192,8 @@ class Reader {
     if (isReceipt(answer)) return done;
     if (answer === false && name === "cas") return mismatch(input, answered);
     // An add, a remove or a delete that changes nothing answers false too.
-    if (answer === false && !["add", "remove", "delete"].includes(name)) return { input, outcome: "fail", output: null };
+    if (answer === false && !["add", "remove", "delete"].includes(name))
+      return { input, outcome: "fail", output: null };
     // A lock may answer its owner or a fencing token, which its model does not judge.
     const isLock = name === "acquire" || name === "release";
     if (isLock && !(wordOf(answer)?.startsWith(":") ?? false)) return done;
@@ -285,7 +289,8 @@ class Reader {
 
 function lacksValue(stated: Stated): MalformedHistory {
   const carrier = carrierIn([...stated.called, ...stated.answered], true);
-  const way = carrier === null ? "record one in its call" : `it has the field "${carrier}": ${askAbout(carrier, "value")}`;
+  const way =
+    carrier === null ? "record one in its call" : `it has the field "${carrier}": ${askAbout(carrier, "value")}`;
   return refusal(stated, `this ${stated.function} has no value; ${way}`);
 }
 

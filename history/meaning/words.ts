@@ -22,9 +22,15 @@ const reasons: readonly (readonly [Reason, RegExp])[] = [
     /^(?:(?:the)?queue(?:is|was)?)?(?:empty|exhausted|drained)(?:queue)?$|^no(?:more|such)?(?:message|element|item|job)s?(?:available|left)?$/,
   ],
   ["absent", /^(?:key)?(?:notfound|(?:does)?notexists?|absent)$|^no(?:such)?key$|^404$/],
-  ["unknown", /time[ds]?out|deadline|maybe|unknown|indeterminate|ambiguous|uncertain|^(?:info|pending|failed|failure|error|5\d\d)$/],
+  [
+    "unknown",
+    /time[ds]?out|deadline|maybe|unknown|indeterminate|ambiguous|uncertain|^(?:info|pending|failed|failure|error|5\d\d)$/,
+  ],
   ["mismatch", /mismatch|notmatch|precondition|notequal|^(?:bad|wrong)?version$|^(?:cas|compare)fail|^412$/],
-  ["refused", /^(?:con(?:nection|n)?|permission|access)?(?:refused|rejected|denied|aborted|notapplied|notstored|fail)$/],
+  [
+    "refused",
+    /^(?:con(?:nection|n)?|permission|access)?(?:refused|rejected|denied|aborted|notapplied|notstored|fail)$/,
+  ],
 ];
 
 /** Classifies an error or a status. Of `[:not-found "no key 7"]`, the first keyword counts. */

@@ -24,7 +24,8 @@ const toNames = ["to", "new", "newvalue", "swap", "arg2"];
 /** `functions` has the user's names for the file's. Throws MalformedHistory. */
 export function askedBy({ input: form, place }: Recorded, names: Names, functions: ReadonlyMap<string, string>): Asked {
   const others = names.fieldsOf(form);
-  const op = jsonOf(take(others, "op", "operation", "optype", "type", "kind", "f", "function", "method", "name")) ?? null;
+  const op =
+    jsonOf(take(others, "op", "operation", "optype", "type", "kind", "f", "function", "method", "name")) ?? null;
   const word = typeof op === "object" ? "" : String(op);
   const told = functions.get(word) ?? (typeof op === "string" ? op : null);
   // registerInput: false puts, true gets. etcdInput: read, write, cas. kvInput: get, put, append.

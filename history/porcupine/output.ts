@@ -41,12 +41,14 @@ export function answeredBy({ output, others: beside, place }: Recorded, names: N
       else if (role === "success") {
         const flag = isSet(field, place);
         // Of `Ok` and `Swapped`, the one that is false tells more.
-        if (flag !== null && success?.isSet !== false) success = { name: field.name, isSet: flag, isTold: plainName(field.name) !== name };
+        if (flag !== null && success?.isSet !== false)
+          success = { name: field.name, isSet: flag, isTold: plainName(field.name) !== name };
       } else continue;
       fields.delete(name);
       if (said === "success" || reason === "unknown") continue;
       reason = said;
-      error = field.form.kind === "string" ? field.form.value : `${field.name}: ${JSON.stringify(ednToJson(field.form))}`;
+      error =
+        field.form.kind === "string" ? field.form.value : `${field.name}: ${JSON.stringify(ednToJson(field.form))}`;
     }
   return { value, version, reason, error, success, found, others };
 }

@@ -41,7 +41,9 @@ export function readPorcupine(text: string, options: ReadOptions): HistoryDocume
   const functions = new Map(Object.entries(options.functions ?? {}));
   const first = names.fieldsOf(forms[0] ?? null);
   const isEvents = first.has("kind") && !first.has("call");
-  const records = isEvents ? recordsOfEvents(forms, placeIn, names) : forms.map((form) => recordOf(form, placeIn(form), names));
+  const records = isEvents
+    ? recordsOfEvents(forms, placeIn, names)
+    : forms.map((form) => recordOf(form, placeIn(form), names));
   const all = records.map((record): Parsed => {
     guardLimits();
     return { record, asked: askedBy(record, names, functions), answered: answeredBy(record, names) };
@@ -91,7 +93,8 @@ export function readPorcupine(text: string, options: ReadOptions): HistoryDocume
 function doubtOf(emptyRead: Parsed | null, hasVersions: boolean): Omit<Doubt, "other"> {
   const versions = 'a put may need its "Version" to match, and by that rule the history is not valid';
   const ignoring = { when: "versions do not matter", options: { fields: { Version: "ignored" } } } as const;
-  if (emptyRead === null) return { problem: `${versions}: say --field Version=ignored to judge the values alone`, choices: [ignoring] };
+  if (emptyRead === null)
+    return { problem: `${versions}: say --field Version=ignored to judge the values alone`, choices: [ignoring] };
   return {
     problem: `line ${emptyRead.record.place.line}: a read has no value, and the verdict depends on why: say --empty-read absent if there was none, or --empty-read failed if the read failed`,
     choices: [
@@ -116,19 +119,28 @@ function versionsIn(all: readonly Parsed[], operations: readonly Understood[]): 
       return [{ ...one, key, meaning: { input: null, outcome, output: held(answered.version) } }];
     if (one.function !== "put" || typeof asked?.version !== "number" || outcome === "fail") return [];
     const input = { expected: held(asked.version), new: asked.version + 1 };
-    return [{ ...one, key, function: "cas", meaning: { input, outcome, output: outcome === "ok" ? { status: "ok" } : null } }];
+    return [
+      { ...one, key, function: "cas", meaning: { input, outcome, output: outcome === "ok" ? { status: "ok" } : null } },
+    ];
   });
 }
 
 /** Builds events in time order. Calls come first on ties, so touching intervals are concurrent. */
 function eventsOf(operations: readonly Understood[]) {
-  const timeOf = fromFirst(operations.flatMap(({ record: { call, returned } }) => (returned === null ? [call] : [call, returned])));
+  const timeOf = fromFirst(
+    operations.flatMap(({ record: { call, returned } }) => (returned === null ? [call] : [call, returned])),
+  );
   if (timeOf === null)
-    throw new MalformedHistory("the times lie more than 52 days of nanoseconds apart", operations[0]?.record.place ?? {});
+    throw new MalformedHistory(
+      "the times lie more than 52 days of nanoseconds apart",
+      operations[0]?.record.place ?? {},
+    );
   const nextProcess = numbersAbove(operations.map(({ record }) => record.client));
   const last = new Map<number, number>();
   const timed: { readonly event: HistoryEvent; readonly time: number; readonly place: TextPlace }[] = [];
-  const inOrder = operations.map((one) => ({ one, from: timeOf(one.record.call) })).sort((left, right) => left.from - right.from);
+  const inOrder = operations
+    .map((one) => ({ one, from: timeOf(one.record.call) }))
+    .sort((left, right) => left.from - right.from);
   for (const { one, from } of inOrder) {
     guardLimits();
     const { record, function: name, key, error } = one;
@@ -138,7 +150,16 @@ function eventsOf(operations: readonly Understood[]) {
     // Porcupine allows the operations of one client to overlap.
     const process = from > (last.get(client) ?? -Infinity) ? client : nextProcess(client);
     if (process === client) last.set(client, to);
-    const call = { type: "invoke", time: from, process, thread: client, node: null, function: name, key, input } as const;
+    const call = {
+      type: "invoke",
+      time: from,
+      process,
+      thread: client,
+      node: null,
+      function: name,
+      key,
+      input,
+    } as const;
     timed.push({ time: from, place, event: call });
     if (returned === null) continue;
     const end = { type: outcome, time: timeOf(returned), process, function: name, key, output };

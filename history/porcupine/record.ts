@@ -43,7 +43,8 @@ export class Names {
       const name = key.kind === "string" ? key.value : "";
       const plain = this.#plainOf(name);
       const meaning = this.meanings.get(plain);
-      if (meaning === undefined ? !fields.has(plain) : meaning !== "ignored") fields.set(meaning ?? plain, { name, form: value });
+      if (meaning === undefined ? !fields.has(plain) : meaning !== "ignored")
+        fields.set(meaning ?? plain, { name, form: value });
       // Go reads "Value" and "value" as one field.
       else if (meaning === undefined && !this.meanings.has(plainName(fields.get(plain)?.name ?? "")))
         fields.set(`${plain} again`, { name, form: value });
@@ -94,13 +95,28 @@ export function recordOf(form: Edn, place: TextPlace, names: Names): Recorded {
   const client = clientIn(others);
   const [stray] = end === null ? [...others.values()].filter((field) => field.form.kind === "number") : [];
   if (stray !== undefined)
-    throw new MalformedHistory(`this operation has no "Return", but "${stray.name}": write "Return": null if it never returned`, place);
+    throw new MalformedHistory(
+      `this operation has no "Return", but "${stray.name}": write "Return": null if it never returned`,
+      place,
+    );
   // Programs write the end of time for an operation that got no answer.
-  return { place, client, call, returned: returned !== null && returned < 2n ** 62n ? returned : null, input, output, others };
+  return {
+    place,
+    client,
+    call,
+    returned: returned !== null && returned < 2n ** 62n ? returned : null,
+    input,
+    output,
+    others,
+  };
 }
 
 /** Pairs events into operations. Their times are the positions of the events, from 1. Throws MalformedHistory. */
-export function recordsOfEvents(forms: readonly Edn[], placeOf: (form: Edn) => TextPlace, names: Names): readonly Recorded[] {
+export function recordsOfEvents(
+  forms: readonly Edn[],
+  placeOf: (form: Edn) => TextPlace,
+  names: Names,
+): readonly Recorded[] {
   const records = new Map<string, Recorded>();
   for (const [at, form] of forms.entries()) {
     guardLimits();
@@ -116,10 +132,19 @@ export function recordsOfEvents(forms: readonly Edn[], placeOf: (form: Edn) => T
     const known = records.get(short(id));
     const time = BigInt(at + 1);
     if (isReturn && known?.returned === null)
-      records.set(short(id), { ...known, returned: time, output: value, others: new Map([...known.others, ...others]) });
+      records.set(short(id), {
+        ...known,
+        returned: time,
+        output: value,
+        others: new Map([...known.others, ...others]),
+      });
     else if (!isReturn && known === undefined && value !== null)
       records.set(short(id), { place, client, call: time, returned: null, input: value, output: null, others });
-    else throw new MalformedHistory(`the "Id" ${short(id)} must belong to one call, and to at most one later return`, place);
+    else
+      throw new MalformedHistory(
+        `the "Id" ${short(id)} must belong to one call, and to at most one later return`,
+        place,
+      );
   }
   return [...records.values()];
 }

@@ -39,7 +39,9 @@ export class Statements {
     this.#flagCounts = flagCounts(all);
     const has = (...names: readonly string[]) => all.some(({ asked }) => names.includes(asked.function));
     const writesBlank = all.some(({ asked }) => takesValue.has(asked.function) && asked.input === "");
-    const hasNoText = has("delete", "dequeue") || all.some((one) => one.asked.version !== undefined || (isRead(one.asked.function) && this.#saysNo(one)));
+    const hasNoText =
+      has("delete", "dequeue") ||
+      all.some((one) => one.asked.version !== undefined || (isRead(one.asked.function) && this.#saysNo(one)));
     this.#isBlankAbsent = hasNoText && !writesBlank && !has("append");
   }
 
@@ -106,14 +108,20 @@ export class Statements {
     return ["ok", isZero(value) && !isBare && !this.keepsZeroAnswers ? undefined : value];
   }
 
-  #extras({ asked: { function: name }, answered: { others, value, reason, found } }: Parsed, answer: JsonValue | undefined) {
+  #extras(
+    { asked: { function: name }, answered: { others, value, reason, found } }: Parsed,
+    answer: JsonValue | undefined,
+  ) {
     const extras = extrasOf(others).filter(([, extra]) => !isZero(extra));
     if (name === "cas" && answer === false && typeof value !== "boolean" && !isZero(value))
       return [...extras, ["current", value ?? null] as const];
     if (name !== "delete" && name !== "remove") return extras;
     if (reason !== "absent" && found !== true) return extras;
     const changed = reason !== "absent";
-    return [...extras, ["minos/output", name === "remove" ? changed : { status: changed ? "ok" : "not-found" }] as const];
+    return [
+      ...extras,
+      ["minos/output", name === "remove" ? changed : { status: changed ? "ok" : "not-found" }] as const,
+    ];
   }
 }
 
@@ -124,15 +132,24 @@ function extrasOf(fields: Fields): readonly Extra[] {
 
 /** Whether a flag such as `Ok` says something about reads, and about writes other than a cas. */
 function flagCounts(all: readonly Parsed[]): { readonly reads: boolean; readonly writes: boolean } {
-  const flagged = all.filter(({ record, answered }) => answered.success !== null && answered.reason === "success" && record.returned !== null);
+  const flagged = all.filter(
+    ({ record, answered }) => answered.success !== null && answered.reason === "success" && record.returned !== null,
+  );
   const reads = flagged.filter(({ asked }) => isRead(asked.function) || asked.function === "contains");
-  const writes = flagged.filter(({ asked }) => asked.function !== "cas" && asked.function !== "contains" && !isRead(asked.function));
+  const writes = flagged.filter(
+    ({ asked }) => asked.function !== "cas" && asked.function !== "contains" && !isRead(asked.function),
+  );
   const isSet = ({ answered }: Parsed): boolean => answered.success?.isSet === true;
-  if (writes.some(isSet) || flagged.some(({ answered }) => answered.success?.isTold === true)) return { reads: true, writes: true };
+  if (writes.some(isSet) || flagged.some(({ answered }) => answered.success?.isTold === true))
+    return { reads: true, writes: true };
   // In Porcupine's model of etcd, only a cas sets `Ok`.
   const isOfCas = all.some(({ asked, answered }) => asked.function === "cas" || answered.found !== null);
   const showsValue = reads.some(({ answered }) => !isZero(answered.value));
-  if (!reads.some(isSet) && isOfCas && (showsValue || writes.length > 0 || reads.every(({ answered }) => answered.found !== null)))
+  if (
+    !reads.some(isSet) &&
+    isOfCas &&
+    (showsValue || writes.length > 0 || reads.every(({ answered }) => answered.found !== null))
+  )
     return { reads: false, writes: false };
   // If only reads set the flag, it says "found". A few writes may all have failed, though.
   const [write] = writes;
@@ -140,16 +157,22 @@ function flagCounts(all: readonly Parsed[]): { readonly reads: boolean; readonly
   const name = write.answered.success?.name ?? "";
   // Only Go's `ok` often means "found".
   if (name.toLowerCase() !== "ok") return { reads: true, writes: true };
-  throw bad(write, `"${name}" is false in every write, so it may be meant for reads only: ${askAbout(name, "found", "success")}`);
+  throw bad(
+    write,
+    `"${name}" is false in every write, so it may be meant for reads only: ${askAbout(name, "found", "success")}`,
+  );
 }
 
 function requireGuesses(all: readonly Parsed[]): void {
   const puts = all.filter(({ asked }) => asked.guessedFrom !== null && asked.function === "put");
-  const isPutBlank = puts.every(({ asked, answered }) => asked.input === "" && answered.others.size + asked.others.size === 0);
+  const isPutBlank = puts.every(
+    ({ asked, answered }) => asked.input === "" && answered.others.size + asked.others.size === 0,
+  );
   for (const one of all) {
     const { guessedFrom, function: name } = one.asked;
     if (guessedFrom === null) continue;
-    const against = againstGuess(one.asked, one.answered.value) ?? (name === "put" && isPutBlank ? "it never has a value" : null);
+    const against =
+      againstGuess(one.asked, one.answered.value) ?? (name === "put" && isPutBlank ? "it never has a value" : null);
     if (against !== null)
       throw bad(
         one,
@@ -172,25 +195,35 @@ function requireFields(all: readonly Parsed[]): void {
       for (const [plain, { name, form }] of fields) {
         const role = roleOf(name);
         if (role === "harmless" || plain === "previous") {
-          if (!isKeyed && fields === asked.others && suspects.take([name, ednToJson(form)], record.client)) throw unknown(one, name);
+          if (!isKeyed && fields === asked.others && suspects.take([name, ednToJson(form)], record.client))
+            throw unknown(one, name);
           continue;
         }
         const value = ednToJson(form);
         const text = JSON.stringify(value);
         if (fields === asked.others && !firstValues.has(name)) firstValues.set(name, text);
-        const mayBeKey = !isKeyed && (fields === asked.others ? firstValues.get(name) !== text : suspects.take([name, value], record.client));
+        const mayBeKey =
+          !isKeyed &&
+          (fields === asked.others ? firstValues.get(name) !== text : suspects.take([name, value], record.client));
         const isFlag = typeof value === "boolean" && (fields !== record.others || !value);
         const isReason = typeof value === "string" && !["success", "other"].includes(reasonOf(value));
         const isUsed = fields === answered.others && role === "observed" && asked.function === "cas";
         const isNamed = (role !== null || plain.endsWith(" again")) && !isZero(value) && !isUsed;
-        const replaces = fields === record.others ? record.output === null : fields === answered.others && isRead(asked.function) && answered.value === undefined;
-        if (mayBeKey || isFlag || isReason || isNamed || (replaces && record.returned !== null)) throw unknown(one, name);
+        const replaces =
+          fields === record.others
+            ? record.output === null
+            : fields === answered.others && isRead(asked.function) && answered.value === undefined;
+        if (mayBeKey || isFlag || isReason || isNamed || (replaces && record.returned !== null))
+          throw unknown(one, name);
       }
   }
 }
 
 function unknown(one: Parsed, name: string): MalformedHistory {
   const role = roleOf(name);
-  const likely = role === "value" || role === "key" || role === "previous" ? [role] : (["key", "value", "success", "error"] as const);
+  const likely =
+    role === "value" || role === "key" || role === "previous"
+      ? [role]
+      : (["key", "value", "success", "error"] as const);
   return bad(one, `Minos does not know the field "${name}": ${askAbout(name, ...likely)}`);
 }
