@@ -14,6 +14,8 @@ function projectOf(kind: Kind, place: number) {
       sequence: { groupOrder: place },
       // Loading the sources again for each file costs more than most files' tests.
       isolate: false,
+      // Simulated runs make many short-lived objects, which a larger young generation never copies.
+      execArgv: isReal ? [] : ["--max-semi-space-size=64"],
       globalSetup: isReal ? ["test/testing/build.ts"] : [],
       setupFiles: ["test/testing/environment.ts", ...(isReal ? [] : ["test/testing/still-world.ts"])],
       // These limits only end a test that hangs.

@@ -9,6 +9,7 @@ import { builtInKinds, type Fault } from "./faults/index.js";
 import { checkFaults } from "./parse.js";
 import { allCapabilities } from "./testing/fake-cluster.js";
 import { parseBuiltIn } from "./testing/schedule-limits.js";
+import { cases } from "../test/testing/cases.js";
 
 function limitsOf(groups: number, members: number, timeLimitMs = 30_000): ScheduleLimits {
   const nodes = nodeNames(groups * members);
@@ -61,7 +62,7 @@ describe("a drawn composition", () => {
     ["one group of five for a minute", limitsOf(1, 5, 60_000)],
     ["three groups of three", limitsOf(3, 3, 20_000)],
   ])("on %s obeys the rules for schedules and stays in its time", (_, limits) => {
-    for (const seed of seeds)
+    for (const seed of seeds.slice(0, cases(200)))
       for (const at_once of [1, 3]) {
         const until_ms = limits.timeLimitMs - 1_000;
         const faults = draw({ composition: "mix", of: everyWay, at_ms: 1_000, until_ms, at_once }, seed, limits);

@@ -9,7 +9,7 @@ import { unseatsLeader } from "./preset-floors.js";
 import { drawn, limitsOf, parseBuiltIn, unable, type Asked } from "./testing/schedule-limits.js";
 import { cases } from "../test/testing/cases.js";
 
-const seeds = Array.from({ length: 200 }, (_, seed) => seed);
+const seeds = Array.from({ length: cases(800) }, (_, seed) => seed);
 const draw = (seed: number, more: Partial<Asked> = {}): readonly BuiltInFault[] =>
   drawn({ ...limitsOf(), seed, nemesis: "standard", ...more });
 

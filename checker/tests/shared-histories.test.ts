@@ -7,6 +7,7 @@ import { describe, expect, test } from "vitest";
 import { MalformedHistory, readHistory } from "../../history/index.js";
 import { checkLinearizability } from "../linearizability/linearizability.js";
 import type { EngineName } from "../engines/engine.js";
+import { cases, isNightly } from "../../test/testing/cases.js";
 
 const folder = join(import.meta.dirname, "../../../shared/histories");
 const linearizable = new Set([2, 5, 7, 18, 25, 31, 38, 45, 48, 49, 51]);
@@ -34,14 +35,15 @@ describe.skipIf(!present)("recorded histories", () => {
       expect(violation.certificate).toMatchObject({ minimal: true, verified: true });
       expect(violation.operations.length).toBeLessThanOrEqual(8);
     }
-    expect(judge(name, "wing-gong").valid).toBe(linearizable.has(number));
+    if (number < cases(numbers.length)) expect(judge(name, "wing-gong").valid).toBe(linearizable.has(number));
   });
 
   test.each([
     ["c01-ok", true],
     ["c01-bad", false],
     ["c10-ok", true],
-    ["c10-bad", false],
+    // Its explanation takes seconds.
+    ...(isNightly ? [["c10-bad", false] as const] : []),
   ] as const)("kv history %s is judged as its project judges it", (name, valid) => {
     const result = judge(`kv/${name}.txt`);
     expect(result.valid).toBe(valid);

@@ -12,6 +12,7 @@ import { drawDamage } from "../../campaign/hunt/draw-swarm.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
 import { withBug } from "../../system/index.js";
 import { jsonLines } from "../stored-runs/store.js";
+import { cases } from "../../test/testing/cases.js";
 
 const kinds = ["bit-flip", "latent-error", "wipe-disk"] as const;
 type Kind = (typeof kinds)[number];
@@ -155,13 +156,16 @@ describe("stores that trust their disks", () => {
   });
   afterAll(() => rmSync(folder, { recursive: true }));
 
-  test.each(careless)("$title: found by the swarm as it is", async ({ title, seed, shows, file, find, replace }) => {
-    const patch = join(folder, `${title.replaceAll(/\W/g, "-")}.json`);
-    writeFileSync(patch, JSON.stringify({ file, find, replace }));
-    const base = await store(patch);
-    const plan = huntPlan(seed, { ...base, timeLimitMs: 10_000, ratePerS: 50 });
-    expect(plan.nemesis.faults.some(({ kind }) => names.includes(kind))).toBe(true);
-    const { verdict } = await simulateAndJudge(plan, base.system, base.deterministic);
-    expect(verdict.violations[0]?.class).toBe(shows);
-  });
+  test.each(careless.slice(0, cases(careless.length)))(
+    "$title: found by the swarm as it is",
+    async ({ title, seed, shows, file, find, replace }) => {
+      const patch = join(folder, `${title.replaceAll(/\W/g, "-")}.json`);
+      writeFileSync(patch, JSON.stringify({ file, find, replace }));
+      const base = await store(patch);
+      const plan = huntPlan(seed, { ...base, timeLimitMs: 10_000, ratePerS: 50 });
+      expect(plan.nemesis.faults.some(({ kind }) => names.includes(kind))).toBe(true);
+      const { verdict } = await simulateAndJudge(plan, base.system, base.deterministic);
+      expect(verdict.violations[0]?.class).toBe(shows);
+    },
+  );
 });

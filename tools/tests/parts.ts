@@ -27,11 +27,13 @@ export const build = (isWhole: boolean): Promise<Tally> =>
 
 /** Checks the sources. They go on after a failure, so that one run shows everything. */
 export async function checkSources(): Promise<Tally> {
+  // The compiler is a Go program. It ends soon, so collecting its garbage often is wasted work.
+  const rareCollections = { GOGC: "400" };
   return sumOf([
     await check("format", "oxfmt --check"),
     // Several checkers repeat much of each other's work.
-    await check("types", "tsc --checkers 1 && tsc --checkers 1 -p reports/viewer"),
-    await check("lint", "oxlint --type-aware"),
+    await check("types", "tsc --checkers 1 && tsc --checkers 1 -p reports/viewer", rareCollections),
+    await check("lint", "oxlint --type-aware", rareCollections),
     await check("import rules", "tsx tools/check-imports.ts"),
   ]);
 }

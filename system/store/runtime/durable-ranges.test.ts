@@ -12,6 +12,7 @@ import { openDataDirectory } from "./data-directory.js";
 import { emptyLog } from "./replay.js";
 import { CorruptLogError } from "./wal.js";
 import { ballot } from "../testing/lone-core.js";
+import { isNightly } from "../../../test/testing/cases.js";
 
 const owner = { cluster: "c", configuration: "one", node: "n1" };
 let directory = "";
@@ -60,7 +61,8 @@ test("each bit of every range is noticed when it changes", async () => {
   expect(ranges).toHaveLength(2);
   for (const { path, from, to } of ranges) {
     expect(path).toBe(file?.path);
-    for (let bit = 8 * from; bit < 8 * to; bit += 1) {
+    // By day, a step of 9 tries nearly every byte, each at another bit.
+    for (let bit = 8 * from; bit < 8 * to; bit += isNightly ? 1 : 9) {
       const changed = Buffer.from(file?.bytes ?? expect.fail("no log"));
       const at = Math.floor(bit / 8);
       changed.writeUInt8(changed.readUInt8(at) ^ (1 << (bit % 8)), at);
