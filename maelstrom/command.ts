@@ -6,6 +6,7 @@ import { hasTransactions } from "../workloads/index.js";
 import { commandText } from "./cluster/command.js";
 import { latencyDistributions } from "./cluster/settings.js";
 import { topologies } from "./cluster/topologies.js";
+import { kindsIn, needsLinks } from "./nemesis.js";
 import { programWorkloads } from "./workloads/registry.js";
 
 const largestSeed = ranges.seed.maximum;
@@ -26,6 +27,7 @@ interface MaelstromWords extends Readonly<
   Partial<Record<Texts | MoreTexts | "consistencyModels" | "keyCount", string>>
 > {
   readonly recoveryBound?: string;
+  readonly serviceMemory?: string;
   readonly maxTxnLength?: number;
   readonly maxWritesPerKey?: number;
   readonly logStderr?: boolean;
@@ -54,7 +56,7 @@ export function register(minos: Command, { numberOption, run }: CommandHost): vo
     .option("--nemesis <faults>", "faults, separated by commas: partition, latency, packet-loss, pause, kill")
     .option(
       "--nemesis-interval <seconds>",
-      "mean length of a fault, and of the time between two (default: by the time limit, at most 10)",
+      "mean length of a fault, and of the time between two (default: 10, and less where a run is short)",
     )
     .option("--latency <ms>", "mean delay of messages between nodes (default: 0)")
     .addOption(
@@ -73,8 +75,13 @@ export function register(minos: Command, { numberOption, run }: CommandHost): vo
     .option("--key-count <n>", "number of keys in use at a time (default: 4)")
     .addOption(numberOption("--max-txn-length <n>", "most steps in a transaction (default: 4)", [1]))
     .addOption(
-      numberOption("--max-writes-per-key <n>", "writes after which a new key replaces a key (default: 32)", [1]),
+      numberOption(
+        "--max-writes-per-key <n>",
+        "writes after which a new key replaces a key (default: 32; of a list at most 1000)",
+        [1],
+      ),
     )
+    .option("--service-memory <MiB>", "what the services, such as lin-kv, may store together (default: 256)")
     .option("--log-stderr", "show the nodes' standard error at once; it is always kept")
     .option("--log-net-send", "show each message when it is sent")
     .option("--log-net-recv", "show each message when it arrives")
@@ -138,11 +145,15 @@ function requestOf(
   parameters: readonly string[],
   seed?: number,
 ) {
-  const { workload, nemesis, nemesisInterval, availability, maxTxnLength, maxWritesPerKey } = words;
+  const { workload, nemesisInterval, availability, maxTxnLength, maxWritesPerKey } = words;
   const program = words.program ?? words.bin;
   if (program === undefined)
     throw new UsageError("name your node with --program", "minos maelstrom -w echo --program ./node.js");
   const nodes = words.nodeCount ?? words.nodes?.split(",").length.toString();
+  // Public commands ask for partitions of a single node, and Maelstrom runs them.
+  const asked = words.nemesis === undefined ? [] : kindsIn(words.nemesis);
+  const possible = asked.filter((kind) => Number(nodes) !== 1 || !needsLinks(kind));
+  const leavesOut = possible.length < asked.length;
   const settings = Object.entries({
     "latency-ms": words.latency,
     "latency-dist": words.latencyDist,
@@ -150,6 +161,8 @@ function requestOf(
     topology: words.topology,
     availability: availability === "total" ? 1 : availability,
     "fault-interval-ms": nemesisInterval === undefined ? undefined : Number(nemesisInterval) * 1000,
+    "service-memory-mb": words.serviceMemory,
+    "link-faults-left-out": leavesOut || undefined,
     "log-stderr": words.logStderr,
     "log-net-send": words.logNetSend,
     "log-net-recv": words.logNetRecv,
@@ -163,7 +176,7 @@ function requestOf(
         : `${/\s/.test(program) && words.bin === undefined ? program : commandText([program])} ${commandText(parameters)}`,
     workload,
     nodes,
-    nemesis,
+    nemesis: leavesOut ? possible.join(",") || "none" : words.nemesis,
     seed,
     // The final reads need a client at each node.
     concurrency: Number(words.concurrency) < Number(nodes ?? 5) ? "1n" : words.concurrency,

@@ -1,18 +1,19 @@
 // The faults of a program's run.
-import { createRandom, type JsonValue, type Random } from "../history/index.js";
+import { createRandom, type Random } from "../history/index.js";
 import { schedule, type Nemesis } from "../nemesis/index.js";
 import { unknownWord, UsageError } from "../run/index.js";
 
 const oneNode = { by: "random", count: 1 };
 
+/** These leave the greater side whole. In a ring, a correct consensus protocol may stand still. */
+const splits = ["isolate-one", "minority-third", "halves"];
+const partition = (shape: string) => ({ shape, mode: "drop", group: 0, scope: "group" });
+
 /** The fields of each kind of fault, and the nodes that it needs. */
 const kinds: Readonly<Record<string, { readonly leastNodes: number; draw(random: Random, nodes: number): object }>> = {
   partition: {
     leastNodes: 2,
-    draw: (random, nodes) => {
-      const shape = random.pick(["isolate-one", "halves", ...(nodes < 3 ? [] : ["majorities-ring"])]);
-      return { shape, mode: "drop", group: 0, scope: "group" };
-    },
+    draw: (random, nodes) => partition(random.pick([...splits, ...(nodes < 3 ? [] : ["majorities-ring"])])),
   },
   latency: { leastNodes: 2, draw: () => ({ target: oneNode, latency_ms: 300, jitter_ms: 200 }) },
   "packet-loss": { leastNodes: 2, draw: () => ({ target: oneNode, percent: 50 }) },
@@ -23,45 +24,81 @@ const kinds: Readonly<Record<string, { readonly leastNodes: number; draw(random:
 /** Maelstrom's mean time between the start and the end of a partition, and until the next. */
 const usualIntervalMs = 10_000;
 const shortestIntervalMs = 400;
+/** A run must also show what the nodes do without a fault. */
+const longestShare = 0.8;
+
+/** The kinds that `--nemesis` names. Most programs keep their state in memory, so kills must be asked for. */
+export const kindsIn = (words: string): readonly string[] =>
+  words === "standard" ? ["partition", "latency", "packet-loss"] : [...new Set(words.trim().split(/\s*,\s*/))];
+
+export const needsLinks = (kind: string): boolean => (kinds[kind]?.leastNodes ?? 1) > 1;
+
+export interface FaultTiming {
+  /** The mean length of a fault, and of the time between two; 0 lets the time limit decide. */
+  readonly intervalMs: number;
+  /** The longest partition ends with the load, so no later request helps the nodes to converge. */
+  readonly endsInPartition: boolean;
+}
 
 /**
  * Draws faults and calm times in turn, as Maelstrom does. A program's clients wait seconds for an
  * answer, so the presets would fit no fault into a short run. Throws UsageError.
  */
-export function nemesisOf(name: string, intervalMs: number): Nemesis {
-  const draw: Nemesis["draw"] = (seed, limits) =>
-    schedule(name === "none" ? [] : faultsOf(name, intervalMs, seed, limits.nodes.length, limits.timeLimitMs)).draw(
-      seed,
-      limits,
-    );
+export function nemesisOf(name: string, timing: FaultTiming): Nemesis {
+  const draw: Nemesis["draw"] = (seed, limits) => {
+    const asked = name === "none" ? [] : kindsIn(name);
+    for (const kind of asked) demand(kind, limits.nodes.length);
+    const drawing = { ...timing, random: createRandom(seed, "faults of a program"), nodes: limits.nodes.length };
+    const { timeLimitMs } = limits;
+    const faults =
+      asked.join() === "partition" ? partitions(drawing, timeLimitMs) : inTurn(asked, drawing, timeLimitMs);
+    return schedule(faults.map((fault) => ({ ...fault, glitch: true }))).draw(seed, limits);
+  };
   return { name, draw };
 }
 
-function faultsOf(nemesis: string, intervalMs: number, seed: number, nodes: number, timeLimitMs: number) {
-  // Most programs keep their state in memory, so kills must be asked for.
-  const asked = nemesis === "standard" ? ["partition", "latency", "packet-loss"] : nemesis.split(",");
-  for (const kind of asked) {
-    if (!(kind in kinds))
-      throw unknownWord("fault", kind, ["none", "standard", ...Object.keys(kinds)], "for a program: ");
-    if (kind === "pause" && process.platform === "win32")
-      throw new UsageError(
-        "--nemesis pause needs Linux or macOS: Windows has no signal that stops a process",
-        "leave it out, or use WSL",
-      );
-    if (nodes < (kinds[kind]?.leastNodes ?? 1)) throw new UsageError(`--nemesis ${kind} needs two nodes or more`);
-  }
-  const random = createRandom(seed, "faults of a program");
+function demand(kind: string, nodes: number): void {
+  if (!Object.hasOwn(kinds, kind))
+    throw unknownWord("fault", kind, ["none", "standard", ...Object.keys(kinds)], "for a program: ");
+  if (kind === "pause" && process.platform === "win32")
+    throw new UsageError(
+      "--nemesis pause needs Linux or macOS: Windows has no signal that stops a process",
+      "leave it out, or use WSL",
+    );
+  if (nodes < 2 && needsLinks(kind)) throw new UsageError(`--nemesis ${kind} needs two nodes or more`);
+}
+
+interface Drawing extends FaultTiming {
+  readonly random: Random;
+  readonly nodes: number;
+}
+
+function inTurn(asked: readonly string[], { random, nodes, intervalMs }: Drawing, timeLimitMs: number) {
   const wantedMs = intervalMs || Math.min(usualIntervalMs, timeLimitMs / (2 * asked.length + 2));
   // Even a short run gets a fault.
   const meanMs = Math.max(shortestIntervalMs, Math.min(wantedMs, timeLimitMs / 2.5));
   const drawMs = (): number => Math.round(meanMs * (0.5 + random.unit()));
   const order = random.shuffle(asked);
-  const faults: JsonValue[] = [];
-  for (let atMs = drawMs(); atMs + meanMs / 2 <= timeLimitMs; atMs += drawMs()) {
+  const faults: { readonly kind: string; readonly at_ms: number; readonly for_ms: number }[] = [];
+  for (let atMs = drawMs(); order.length > 0 && atMs + meanMs / 2 <= timeLimitMs; atMs += drawMs()) {
     const kind = order[faults.length % order.length] ?? "";
     const forMs = Math.min(drawMs(), timeLimitMs - atMs);
-    faults.push({ kind, at_ms: atMs, for_ms: forMs, glitch: true, ...kinds[kind]?.draw(random, nodes) });
+    faults.push({ kind, at_ms: atMs, for_ms: forMs, ...kinds[kind]?.draw(random, nodes) });
     atMs += forMs;
   }
   return faults;
+}
+
+/** A partition of Maelstrom lasts up to twice the interval. Each run gets one from the upper half of that range. */
+function partitions(drawing: Drawing, timeLimitMs: number) {
+  const { random, intervalMs, endsInPartition } = drawing;
+  const wantedMs = Math.max(shortestIntervalMs, intervalMs || usualIntervalMs) * (1 + random.unit());
+  const longMs = Math.round(Math.min(wantedMs, longestShare * timeLimitMs));
+  const faults = [
+    { kind: "partition", at_ms: 0, for_ms: longMs, ...partition(random.pick(splits)) },
+    ...inTurn(["partition"], drawing, timeLimitMs - longMs).map((one) => ({ ...one, at_ms: longMs + one.at_ms })),
+  ];
+  return endsInPartition
+    ? faults.map((one) => ({ ...one, at_ms: timeLimitMs - one.at_ms - one.for_ms })).toReversed()
+    : faults;
 }

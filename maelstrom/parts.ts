@@ -47,7 +47,8 @@ export function systemOf(text: string, knobs: ProgramKnobs): SystemWithParts {
       isClosed: true,
       workloads: [workload],
       backends: [stdio(program)],
-      nemesis: (words) => nemesisOf(words, settings["fault-interval-ms"]),
+      nemesis: (words) =>
+        nemesisOf(words, { intervalMs: settings["fault-interval-ms"], endsInPartition: workload.converges }),
     },
     name: basename(files[0] ?? command[0]),
     version: "",

@@ -19,8 +19,8 @@ export interface Task {
 }
 
 export interface TaskSource {
-  /** A read-only task. A given `key` was just written through another node. */
-  read(key: JsonValue | null): Task;
+  /** A read-only task for `thread`. A given `key` was just written through another node. */
+  read(key: JsonValue | null, thread: number): Task;
   write(): Task;
 }
 
@@ -102,7 +102,7 @@ export class TaskLoad implements Generator {
     const followUp = random.chance(followUpShare) ? this.#followUps.pop() : undefined;
     const nodeOf = (thread: number): number => thread % this.#options.nodes.length;
     const thread = readerAmong(threads, followUp?.node, nodeOf, random, this.#options);
-    return this.#start(thread, this.#source.read(followUp?.key ?? null), intendedMs);
+    return this.#start(thread, this.#source.read(followUp?.key ?? null, thread), intendedMs);
   }
 
   #start(thread: number, task: Task, intendedMs: number): PlannedOperation {

@@ -97,6 +97,19 @@ export class Transactions {
     write: () => this.#draw(random, false),
   });
 
+  /** A transaction of these steps. Each names its key by its place among the first group's keys in use. */
+  scripted(steps: readonly (readonly [action: "read" | "write", place: number])[]): Task {
+    const [group = { inUse: [], retired: [] }] = this.#groups;
+    const written: KeyState[] = [];
+    const input = steps.flatMap(([action, place]): readonly MicroOperation[] => {
+      const state = group.inUse[place % group.inUse.length];
+      if (state === undefined) return [];
+      if (action === "write") written.push(state);
+      return [this.#step(state, action === "read")];
+    });
+    return this.#task(group, input, written);
+  }
+
   #draw(random: Random, isReadOnly: boolean): Task {
     const { own, options } = this.beginning;
     const pick = pickerOf(options);
@@ -110,8 +123,16 @@ export class Transactions {
       const isUpdate = !isRead && read.length > 0 && random.chance(updateShare);
       const state = isUpdate ? random.pick(read) : pick(random, group.inUse);
       (isRead ? read : written).push(state);
-      return isRead ? ["r", this.keyOf(state.key), null] : [this.action, this.keyOf(state.key), (state.lastValue += 1)];
+      return this.#step(state, isRead);
     });
+    return this.#task(group, steps, written);
+  }
+
+  #step(state: KeyState, isRead: boolean): MicroOperation {
+    return isRead ? ["r", this.keyOf(state.key), null] : [this.action, this.keyOf(state.key), (state.lastValue += 1)];
+  }
+
+  #task(group: GroupKeys, steps: readonly MicroOperation[], written: readonly KeyState[]): Task {
     return {
       first: transactionOf(steps),
       after: ({ outcome }) => {

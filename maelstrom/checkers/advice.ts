@@ -1,48 +1,103 @@
 // The general checkers name an anomaly. A learner also needs the mistake in the code that typically causes it.
-import type { AnomalyClass, CheckerResult, Violation } from "../../checker/index.js";
+// Many mistakes cause the same anomaly, so each cause has a condition on the history.
+import { fieldOf, type JsonValue, type Operation } from "../../history/index.js";
+import { isRefusedCas, listOf, stepsIn, type Violation } from "../../checker/index.js";
+import { faultBetween, operationsOf, type ProgramRun } from "./common.js";
 
 const oldCopy = "a node answers from its own copy, such as a cache, although another node has accepted a newer write";
+const twoSteps = "a cas compares and writes in two steps, or on a copy that the other nodes do not share";
 const overwritten =
   "a transaction does not exclude the others between its read and its write. Write with a cas, and start again if it fails";
-const interleaved = "a transaction does not exclude the others between its steps. Apply all steps at once";
+const interleaved = "a transaction does not exclude the others between its steps, on its node or on another";
 const definiteError =
   "a node answers with a definite error although the write may have happened. The codes 0 (timeout) and 13 (crash) leave that open";
 
-const ofLinearizability: Readonly<Partial<Record<Violation["class"], string>>> = {
-  "stale read": oldCopy,
-  "lost write": "a node acknowledges a write before the others are sure to keep it",
-  "forked CAS": "a cas compares and writes in two steps, or on a copy that the other nodes do not share",
-  "read of a failed write": definiteError,
-};
+const endNsOf = ({ returnNs }: Operation): number => returnNs ?? Infinity;
 
-const ofIsolation: Readonly<Partial<Record<Violation["class"], string>>> = {
-  "incompatible orders": overwritten,
-  "lost update": overwritten,
-  "G-single": interleaved,
-  "G-single-process": oldCopy,
-  "G-single-realtime": oldCopy,
-  "G-nonadjacent": interleaved,
-  "G2-item": interleaved,
-  internal: interleaved,
-  G0: interleaved,
-  G1a: `an aborted transaction leaves some of its writes, or ${definiteError}`,
-  G1b: interleaved,
-  G1c: interleaved,
-} satisfies Partial<Record<AnomalyClass, string>>;
-
-const causesByChecker: Readonly<Partial<Record<string, typeof ofIsolation>>> = {
-  linearizability: ofLinearizability,
-  "failed-but-seen": ofLinearizability,
-  isolation: ofIsolation,
-};
-
-/** Ends each sentence with the typical cause of its class, if there is one. That is advice, and no finding. */
-export function withTypicalCauses(result: CheckerResult): CheckerResult {
-  const violations = result.violations.map((violation) => {
-    const cause = causesByChecker[result.checker]?.[violation.class];
-    return cause === undefined
-      ? violation
-      : { ...violation, sentence: `${violation.sentence} Typical cause: ${cause}.` };
-  });
-  return { ...result, violations };
+/** The values that an operation leaves in a key, and those that it finds there. */
+function valuesOf(operation: Operation, key: JsonValue) {
+  const { function: name, input, output, outcome } = operation;
+  const steps = stepsIn(outcome === "ok" ? output : input).filter((step) => step.key === key);
+  const ofSteps = (isWrite: boolean): readonly JsonValue[] =>
+    steps.flatMap((step) =>
+      step.isWrite !== isWrite ? [] : Array.isArray(step.value) ? listOf(step.value) : [step.value],
+    );
+  if (operation.key !== key) return { written: ofSteps(true), found: outcome === "ok" ? ofSteps(false) : [] };
+  const swaps = name === "cas" && !isRefusedCas(operation);
+  const written = name === "put" ? [input] : swaps ? [fieldOf(input, "new") ?? null] : [];
+  const found = name === "get" ? [output] : swaps ? [fieldOf(input, "expected") ?? null] : [];
+  return { written, found: outcome === "ok" ? found : [] };
 }
+
+/**
+ * Whether `read` missed `write` only because its node lags. A lost write looks the same at first. So a later
+ * request must find the value. And in a fault, a node that still accepts writes has a quorum of its own.
+ */
+function isOldCopy({ operations, faults }: ProgramRun, read: Operation, write: Operation, key: JsonValue): boolean {
+  if (read.node === write.node || endNsOf(write) >= read.callNs) return false;
+  const value = valuesOf(write, key).written.at(-1) ?? null;
+  const writes = (one: Operation): boolean => valuesOf(one, key).written.includes(value);
+  const again = operations.find((one) => one !== write && endNsOf(one) > write.callNs && writes(one));
+  const isKept = operations.some(
+    (one) =>
+      one.callNs > read.callNs &&
+      endNsOf(one) < (again?.callNs ?? Infinity) &&
+      valuesOf(one, key).found.includes(value),
+  );
+  if (value === null || !isKept) return false;
+  if (faultBetween(faults, -Infinity, endNsOf(read)) === undefined) return true;
+  const fault = faultBetween(faults, read.callNs, read.callNs);
+  const [fromNs, toNs] = [fault?.confirmedOn ?? Infinity, fault?.healRequested ?? Infinity];
+  const own = operations.filter(
+    ({ node, function: name, callNs }) => node === read.node && name !== "get" && callNs > fromNs && callNs < toNs,
+  );
+  return own.length > 0 && own.every((one) => one.outcome !== "ok" || endNsOf(one) > toNs);
+}
+
+function ofRegisters(violation: Violation, run: ProgramRun): string | false {
+  const { class: name, claims = [], culprit = -1, key, timeNs } = violation;
+  if (name === "read of a failed write")
+    return operationsOf(violation, run).some(({ outcome }) => outcome === "fail") && definiteError;
+  // After a fault, two leaders or a repeated request fork a cas, too.
+  if (name === "forked CAS") return faultBetween(run.faults, -Infinity, timeNs ?? Infinity) === undefined && twoSteps;
+  const [by = -1] = claims.flatMap((claim) =>
+    claim.says === "replaced" || claim.says === "left behind" ? claim.by : [],
+  );
+  const [read, write] = [run.operations[culprit], run.operations[by]];
+  if (name !== "stale read" || read?.function !== "get" || write === undefined) return false;
+  return isOldCopy(run, read, write, key) && oldCopy;
+}
+
+function ofTransactions({ class: name, counterexample, timeNs }: Violation, run: ProgramRun): string | false {
+  if (name === "G1a") return `an aborted transaction leaves some of its writes, or ${definiteError}`;
+  const { transactions = [], edges = [] } = counterexample ?? {};
+  const shown = transactions.flatMap(({ index }) => run.operations[index] ?? []);
+  if (/-(?:process|realtime)$/.test(name))
+    return (
+      edges.some(({ kind, from, to, key }) => {
+        const [read, write] = [shown[from], shown[to]];
+        return kind === "rw" && read !== undefined && write !== undefined && isOldCopy(run, read, write, key);
+      }) && oldCopy
+    );
+  // Transactions that follow each other cannot interleave, and across a fault they need not.
+  const overlap = (one: Operation, other: Operation): boolean =>
+    one !== other && one.callNs <= endNsOf(other) && other.callNs <= endNsOf(one);
+  const keysOf = (at: number, isWrite: boolean): readonly JsonValue[] =>
+    stepsIn(transactions[at]?.steps ?? []).flatMap((step) => (step.isWrite || !isWrite ? [step.key] : []));
+  const conflict = (one: number, other: number): boolean =>
+    keysOf(one, true).some((key) => keysOf(other, name === "incompatible orders").includes(key));
+  const meet = shown.some((one, at) => shown.some((other, place) => overlap(one, other) && conflict(at, place)));
+  if (!meet || name === "garbage" || name === "duplicate") return false;
+  if (faultBetween(run.faults, -Infinity, timeNs ?? Infinity) !== undefined) return false;
+  return name === "lost update" || name === "incompatible orders" ? overwritten : interleaved;
+}
+
+const finders: Readonly<Partial<Record<string, typeof ofRegisters>>> = {
+  linearizability: ofRegisters,
+  "failed-but-seen": ofRegisters,
+  isolation: ofTransactions,
+};
+
+/** The typical cause of a violation, if the history supports one. That is advice, and no finding. */
+export const typicalCause = (violation: Violation, run: ProgramRun): string | false =>
+  finders[violation.checker]?.(violation, run) ?? false;

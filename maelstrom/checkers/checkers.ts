@@ -1,10 +1,12 @@
 // The checkers of Maelstrom's workloads and of its protocol, as values.
-import { all, composed, resultsOf, type Checker } from "../../checker/index.js";
-import { withTypicalCauses } from "./advice.js";
+import { all, composed, resultsOf, type Checker, type Recorded, type Violation } from "../../checker/index.js";
+import { typicalCause } from "./advice.js";
 import { checkEventualCounter, checkEventualSet } from "./convergence.js";
 import { checkOffsetLog } from "./offset-log.js";
-import { checkProtocol, checkReplies, measureMessages } from "./replies.js";
+import { checkProtocol, checkReplies, measureMessages, messageCountsIn } from "./replies.js";
 import { checkEcho, checkUniqueIds } from "./single-answers.js";
+import { whyStricter, type Judged } from "./stricter.js";
+import { checkWriteCycles } from "./write-cycles.js";
 
 const boundByTime =
   (check: Checker["check"]): Checker["check"] =>
@@ -18,25 +20,65 @@ export const programCheckers = {
   offsetLog: { name: "offset-log", model: "offset-log", check: checkOffsetLog },
 } satisfies Record<string, Checker>;
 
-/** Ends the sentence of each violation with its typical cause. */
-export const withCauses = (checker: Checker): Checker => ({
+/** Ends the sentence of a violation with its typical cause, and says if Maelstrom would be more lenient. */
+export const explained = (checker: Checker): Checker => ({
   ...checker,
   model: checker.model,
-  check: (run) => composed(resultsOf(checker, run).map(withTypicalCauses)),
+  check: (run) =>
+    composed(
+      resultsOf(checker, run).map((result) => ({
+        ...result,
+        violations: result.violations.map((violation, at) =>
+          at < explainedAtMost ? withWords(violation, judged(checker, run, violation, result.level)) : violation,
+        ),
+      })),
+    ),
 });
 
-const protocol: Checker = { name: "protocol", check: checkProtocol };
+/** Each may need another check of its key. */
+const explainedAtMost = 10;
 
-/** What a cluster of programs checks. `share` of all requests must succeed. */
-export const programChecker = (model: string, share: number): Checker =>
+function withWords(violation: Violation, run: Judged): Violation {
+  const cause = typicalCause(violation, run);
+  const words = [violation.sentence, cause && `Typical cause: ${cause}.`, whyStricter(violation, run)];
+  return { ...violation, sentence: words.filter(Boolean).join(" ") };
+}
+
+const judged = (checker: Checker, run: Recorded, { key }: Violation, level: string | undefined): Judged => ({
+  ...run,
+  level,
+  remainsWith(outcomeOf) {
+    const operations = run.operations.map((one) => {
+      const outcome = one.key === key ? outcomeOf(one) : "fail";
+      return outcome === one.outcome
+        ? one
+        : { ...one, outcome, output: null, returnNs: outcome === "info" ? null : (one.returnNs ?? one.callNs) };
+    });
+    return resultsOf(checker, { ...run, operations, corruptions: { count: 0 } }).some(({ valid }) => valid === false);
+  },
+});
+
+const protocol: Checker = explained({ name: "protocol", check: checkProtocol });
+const writeCycles: Checker = { name: "write-cycles", check: checkWriteCycles };
+
+/** What a cluster of programs checks. The share `availability` of all requests must succeed. */
+export const programChecker = (
+  model: string,
+  settings: { readonly availability: number; readonly "link-faults-left-out": boolean },
+): Checker =>
   all(
     protocol,
-    { name: "replies", check: boundByTime((run) => checkReplies({ ...run, model }, share)) },
-    { name: "messages", check: (run) => measureMessages({ ...run, model }) },
+    ...(model === "rw-register" ? [writeCycles] : []),
+    { name: "replies", check: boundByTime((run) => checkReplies({ ...run, model }, settings.availability)) },
+    { name: "messages", check: (run) => measureMessages({ ...run, model }, settings["link-faults-left-out"]) },
   );
 
 /** For a stored history. A program's mistake ended its run, so the operations before it must not pass as valid. */
 export const recordedMistakes: Checker = {
   name: protocol.name,
-  check: (run) => composed(resultsOf(protocol, run).filter(({ valid }) => valid !== true)),
+  check(run) {
+    const isOfProgram = messageCountsIn(run.events) !== null;
+    const results = resultsOf(isOfProgram ? all(protocol, writeCycles) : protocol, run);
+    return composed(results.filter(({ valid }) => valid !== true));
+  },
 };

@@ -1,8 +1,10 @@
 // What the checkers of Maelstrom's workloads share.
-import type { Operation, Phase } from "../../history/index.js";
+import type { Operation } from "../../history/index.js";
 import {
+  grouped,
   isCalledIn,
   seconds,
+  startOfPhase,
   violationAt,
   type FaultSpan,
   type Figure,
@@ -31,6 +33,10 @@ export const mistake = (
   sentence: string,
 ): Violation => ({ ...violationAt(name, kind, operations, sentence), key: null });
 
+/** The operations that a violation names. */
+export const operationsOf = ({ operations, related = [] }: Violation, run: ProgramRun): readonly Operation[] =>
+  [...operations, ...related].flatMap((index) => run.operations[index] ?? []);
+
 /** The first fault that may have been in force between two times. */
 export function faultBetween(faults: readonly FaultSpan[], fromNs: number, toNs: number): FaultSpan | undefined {
   return faults.find(
@@ -38,13 +44,23 @@ export function faultBetween(faults: readonly FaultSpan[], fromNs: number, toNs:
   );
 }
 
-export const readsIn = ({ events, operations }: ProgramRun, phase: Phase): readonly Operation[] =>
-  answered(operations, "get").filter((read) => isCalledIn(events, read, phase));
+/** How long Maelstrom lets the nodes converge after the load. */
+export const recoveryNs = 10e9;
+
+/** How long after the end of the load and of all faults an operation began. Null if it is no final read. */
+export function pauseBefore({ events }: Pick<ProgramRun, "events">, operation: Operation): number | null {
+  const beganNs = isCalledIn(events, operation, "final-read") ? startOfPhase(events, "final-read") : null;
+  return beganNs === null ? null : operation.callNs - beganNs;
+}
+
+/** The first operation of each node. */
+export const firstOfEachNode = (operations: readonly Operation[]): readonly Operation[] =>
+  [...grouped(operations, nodeOf).values()].flatMap((own) => own.slice(0, 1));
 
 /** The answered reads at the end of a run, and a doubt if some node has none. */
 export function finalReadsOf(run: ProgramRun) {
-  const { operations, nodes } = run;
-  const reads = readsIn(run, "final-read");
+  const { events, operations, nodes } = run;
+  const reads = answered(operations, "get").filter((read) => isCalledIn(events, read, "final-read"));
   const all = nodes ?? [...new Set(operations.map(nodeOf))];
   const unread = all.filter((node) => !reads.some((read) => nodeOf(read) === node));
   const doubts: readonly UnknownReason[] =

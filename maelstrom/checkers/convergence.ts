@@ -4,6 +4,7 @@ import type { JsonValue, Operation } from "../../history/index.js";
 import {
   canonical,
   checkCounter,
+  getOrCreate,
   listOf,
   resultOf,
   seconds,
@@ -16,9 +17,9 @@ import {
   endOf,
   faultBetween,
   finalReadsOf,
+  firstOfEachNode,
   mistake,
   nodeOf,
-  readsIn,
   shownAtMost,
   latencyOf,
   type ProgramRun,
@@ -27,9 +28,13 @@ import {
 const checker = "convergence";
 /** An element is still spreading for about this long, so a fault can catch it. */
 const spreadingNs = 1e9;
+const firstReadCounts = "But already the first read after the wait must be right.";
 
 interface Element {
+  /** Its first addition that was not refused, if there is one. */
   readonly add: Operation;
+  /** How often it was added and not refused. */
+  times: number;
   /** The first answer that proves it was added: its acknowledgement, or a read. */
   known: Operation | null;
   /** The call of the last read that lacks it. */
@@ -42,10 +47,7 @@ const nameOf = (value: JsonValue): string | number => (typeof value === "number"
 /** Judges `add` or `broadcast`, and `get`. A stable latency is defined as in Jepsen's set-full. */
 export function checkEventualSet(run: ProgramRun): CheckerResult {
   const { operations } = run;
-  const adds = operations.filter((one) => one.function !== "get");
-  const elements = new Map<string | number, Element>(
-    adds.map((add) => [nameOf(add.input), { add, known: add.outcome === "ok" ? add : null, lackedNs: -Infinity }]),
-  );
+  const elements = elementsOf(operations.filter((one) => one.function !== "get"));
   const strangers: Violation[] = [];
   for (const read of answered(operations, "get")) {
     const shown = new Set(listOf(read.output).map(nameOf));
@@ -64,15 +66,14 @@ export function checkEventualSet(run: ProgramRun): CheckerResult {
   }
   const owed = [...elements.values()].filter(({ add, known }) => known !== null && add.outcome !== "fail");
   const { reads, doubts } = finalReadsOf(run);
-  const losses = reads.flatMap((read) => lossIn(read, owed, run) ?? []);
+  const lacks = ({ output }: Operation): boolean => {
+    const shown = new Set(listOf(output).map(nameOf));
+    return owed.some(({ add }) => !shown.has(nameOf(add.input)));
+  };
+  const losses = firstOfEachNode(reads.filter(lacks)).flatMap((read) => lossIn(read, owed, run) ?? []);
   // If a node drops what it had, the losses of the others only follow from that.
   const causes = losses.filter(({ fingerprint }) => /\/(?:forgotten|not kept)$/.test(fingerprint));
   const lost = (causes.length > 0 ? causes : losses).slice(0, shownAtMost);
-  const gainer = lost.some(({ fingerprint }) => fingerprint.endsWith("/forgotten")) ? undefined : lateGainerOf(run);
-  if (lost.length > 0 && gainer !== undefined) {
-    const sentence = `the values were still spreading: ${nodeOf(gainer)} got some in the second half of the wait, and not all nodes had all at ${endOf(gainer)}`;
-    return resultOf(checker, strangers, {}, [{ code: "not-settled", sentence }, ...doubts]);
-  }
   const latencies = owed.map(({ known, lackedNs }) => Math.max(0, lackedNs - (known?.returnNs ?? 0)));
   const isWhole = lost.length === 0 && doubts.length === 0;
   const figures = isWhole ? latencyOf("stable latency", latencies) : [];
@@ -80,11 +81,17 @@ export function checkEventualSet(run: ProgramRun): CheckerResult {
   return { ...resultOf(checker, [...strangers, ...lost], {}, doubts), sentence, figures };
 }
 
-/** A final read that shows more than its node had halfway through the wait. Slow gossip is no loss. */
-function lateGainerOf(run: ProgramRun): Operation | undefined {
-  const sizeOf = ({ output }: Operation): number => new Set(listOf(output).map(nameOf)).size;
-  const halfway = new Map(readsIn(run, "quiet").map((read) => [read.node, sizeOf(read)]));
-  return readsIn(run, "final-read").find((read) => sizeOf(read) > (halfway.get(read.node) ?? Infinity));
+/** In the order of their additions. */
+function elementsOf(adds: readonly Operation[]): ReadonlyMap<string | number, Element> {
+  const elements = new Map<string | number, Element>();
+  for (const add of adds) {
+    const name = nameOf(add.input);
+    if (elements.get(name)?.times === 0) elements.delete(name);
+    const element = getOrCreate(elements, name, () => ({ add, times: 0, known: null, lackedNs: -Infinity }));
+    element.times += Number(add.outcome !== "fail");
+    if (add.outcome === "ok") element.known ??= add;
+  }
+  return elements;
 }
 
 function strangerIn(read: Operation, value: JsonValue, add: Operation | undefined): Violation {
@@ -103,7 +110,7 @@ function lossIn(read: Operation, owed: readonly Element[], run: ProgramRun): Vio
   const own = answered(run.operations, "get").filter(({ node }) => node === read.node);
   const lacked = new Map(missing.map((element) => [nameOf(element.add.input), element]));
   const lackedIn = ({ output }: Operation) => listOf(output).find((value) => lacked.has(nameOf(value)));
-  const before = missing.length === 0 ? undefined : own.find((one) => lackedIn(one) !== undefined);
+  const before = own.find((one) => (one.returnNs ?? Infinity) < read.callNs && lackedIn(one) !== undefined);
   // An element that the node has forgotten says most about the mistake.
   const acknowledged = missing.find(({ add }) => add.node === read.node && add.outcome === "ok");
   const first = before === undefined ? (acknowledged ?? missing[0]) : lacked.get(nameOf(lackedIn(before) ?? null));
@@ -113,7 +120,7 @@ function lossIn(read: Operation, owed: readonly Element[], run: ProgramRun): Vio
   const proof =
     add.outcome === "ok"
       ? `${nodeOf(add)} acknowledged at ${endOf(add)}`
-      : `${nodeOf(known)} showed at ${endOf(known)}`;
+      : `${nodeOf(known)} ${known.function === "get" ? "showed" : "acknowledged"} at ${endOf(known)}`;
   const others = missing.length === 1 ? "" : ` It lacks ${missing.length} of ${owed.length} ${noun}s.`;
   const [shape, why] = whyLost(read, first, { owed, missing, noun, before }, run);
   const sentence = `${nodeOf(read)} still lacks the ${noun} ${show(add.input)} at ${endOf(read)}, which ${proof}.${others} ${why}`;
@@ -133,9 +140,14 @@ function whyLost(
   read: Operation,
   first: Element,
   { owed, missing, noun, before }: Loss,
-  { faults }: ProgramRun,
+  { faults, operations }: ProgramRun,
 ): readonly [shape: string, sentence: string] {
   const node = nodeOf(read);
+  if (missing.every(({ times }) => times > 1) && (missing.length > 1 || faults.length === 0))
+    return ["added twice", `It lacks only what was added twice. A second addition must change nothing.`];
+  const later = answered(operations, "get").findLast((one) => one.node === read.node && one.callNs > read.callNs);
+  if (before === undefined && listOf(later?.output ?? []).some((value) => nameOf(value) === nameOf(first.add.input)))
+    return ["late", `${node} shows it in a later read. ${firstReadCounts}`];
   if (before !== undefined) {
     const kill = faults.some(({ kind, targets }) => kind === "kill" && targets.includes(node));
     const why = kill
@@ -159,7 +171,7 @@ function whyLost(
     ];
   return [
     "not passed on",
-    `Each ${noun} must reach every node, also one that is not a neighbour, and also if a message is lost.`,
+    `Each ${noun} must reach every node within the wait (--recovery-time), also one that is not a neighbour, and also if a message is lost.`,
   ];
 }
 
@@ -171,25 +183,26 @@ export function checkEventualCounter(run: ProgramRun): CheckerResult {
   const adds = operations.filter((one) => one.function === "add");
   const acknowledged = answered(adds, "add");
   const total = sumOf(acknowledged);
-  const unsure = adds.filter(({ outcome }) => outcome === "info").length;
+  const open = adds.filter(({ outcome }) => outcome === "info");
+  const unsure = open.length;
   const { reads, doubts } = finalReadsOf(run);
-  const wrong = checkCounter([...adds, ...reads], 0).violations.flatMap(
-    ({ operations: [at = -1] }) => operations[at] ?? [],
-  );
-  const gainer = wrong.length === 0 ? undefined : lateCounterOf(run, adds);
-  if (gainer !== undefined) {
-    const sentence = `the additions were still spreading: the total of ${nodeOf(gainer)} changed in the second half of the wait, and not all nodes had the right one at ${endOf(gainer)}`;
-    return resultOf(checker, [], {}, [{ code: "not-settled", sentence }, ...doubts]);
-  }
+  const lastAddNs = adds.reduce((last, { callNs, returnNs }) => Math.max(last, returnNs ?? callNs), -Infinity);
+  const sums = subsetSums(open.map(({ input }) => Number(input)));
+  const isPossible = (read: Operation): boolean =>
+    read.callNs > lastAddNs
+      ? sums.some(([least, most]) => least <= Number(read.output) - total && Number(read.output) - total <= most)
+      : checkCounter([...adds, read], 0).valid !== false;
+  const wrong = firstOfEachNode(reads.filter((read) => !isPossible(read)));
   const violations = wrong.map((read) => {
     const value = Number(read.output);
-    const [shape, why] = whyMiscounted(read, reads, acknowledged);
-    const allowance = unsure === 0 ? "" : ` The ${unsure} additions of unknown outcome cannot explain that.`;
+    const [shape, why] = whyMiscounted(read, reads, acknowledged, open, isPossible);
+    const allowance =
+      unsure === 0 ? "" : ` No choice among the additions of unknown outcome (${unsure}) explains that.`;
     const sentence = `${nodeOf(read)} reads ${value} at ${endOf(read)}, but the ${acknowledged.length} acknowledged additions make ${total}.${allowance} ${why}`;
     const foreign = acknowledged.filter(({ node, input }) => node !== read.node && input !== 0).slice(0, 1);
     return mistake(
       [checker, shape],
-      shape === "twice" ? "resurrected write" : "lost write",
+      shape === "in part" ? "wrong answer" : shape === "twice" ? "resurrected write" : "lost write",
       [...foreign, read],
       sentence,
     );
@@ -198,42 +211,57 @@ export function checkEventualCounter(run: ProgramRun): CheckerResult {
   return { ...resultOf(checker, violations, {}, doubts), sentence };
 }
 
-/** A final read that differs from its node's read halfway through the wait, if slow gossip explains all. */
-function lateCounterOf(run: ProgramRun, adds: readonly Operation[]): Operation | undefined {
-  const possible = adds.filter(({ outcome }) => outcome !== "fail");
-  const least = sumOf(possible.filter(({ input }) => Number(input) < 0));
-  const most = sumOf(possible) - least;
-  const halfway = new Map(readsIn(run, "quiet").map(({ node, output }) => [node, Number(output)]));
-  const reads = readsIn(run, "final-read");
-  // No part of the additions gives such a total, and without subtractions none shrinks.
-  const isImpossible = ({ node, output }: Operation): boolean =>
-    Number(output) > most || Number(output) < (least === 0 ? (halfway.get(node) ?? 0) : least);
-  return reads.some(isImpossible)
-    ? undefined
-    : reads.find(({ node, output }) => output !== (halfway.get(node) ?? output));
+/** Amounts such as the powers of three have more sums than fit in memory. Then only the bounds count. */
+const rangesAtMost = 100_000;
+
+/** The sums of all subsets, as ascending closed ranges. */
+function subsetSums(amounts: readonly number[]): readonly (readonly [least: number, most: number])[] {
+  let ranges: [number, number][] = [[0, 0]];
+  for (const amount of amounts) {
+    const moved = ranges.map(([least, most]): [number, number] => [least + amount, most + amount]);
+    const both = [...ranges, ...moved].sort(([one], [other]) => one - other);
+    const gap = both.length > rangesAtMost ? Infinity : 1;
+    ranges = [];
+    for (const range of both) {
+      const last = ranges.at(-1);
+      if (last !== undefined && range[0] <= last[1] + gap) last[1] = Math.max(last[1], range[1]);
+      else ranges.push(range);
+    }
+  }
+  return ranges;
 }
 
 function whyMiscounted(
   read: Operation,
   reads: readonly Operation[],
   adds: readonly Operation[],
+  open: readonly Operation[],
+  isPossible: (read: Operation) => boolean,
 ): readonly [string, string] {
   const [value, total] = [Number(read.output), sumOf(adds)];
   const own = (one: Operation): number => sumOf(adds.filter(({ node }) => node === one.node));
-  if (reads.length > 1 && reads.every((one) => one.output === own(one)))
+  if (firstOfEachNode(reads).length > 1 && reads.every((one) => one.output === own(one)))
     return ["not merged", "Each node shows only the additions of its own clients: the counts are not merged."];
+  if (reads.some((one) => one.node === read.node && one.callNs > read.callNs && isPossible(one)))
+    return [
+      "late",
+      `A later read through ${nodeOf(read)} is right. ${firstReadCounts} If it asks seq-kv: that may show old values until the node writes.`,
+    ];
   if (reads.some(({ output }) => output === total))
     return [
       "behind",
-      "Another node has the right total, so this one missed an update, read an old value, or needs more time.",
+      "Another read has the right total, so this one missed an update, read an old value, or needs more time (--recovery-time).",
     ];
-  const gains = sumOf(adds.filter(({ input }) => Number(input) > 0));
+  const openGains = sumOf(open.filter(({ input }) => Number(input) > 0));
+  if (value <= total + openGains && value >= total + sumOf(open) - openGains)
+    return ["in part", "An addition must count in full or not at all."];
+  const gains = sumOf(adds.filter(({ input }) => Number(input) > 0)) + openGains;
   if (value > gains)
     return ["twice", "Some additions count twice. A merge must give the same result when it is repeated."];
-  if (gains > total && value > total)
+  if (gains > total + openGains && value > total)
     return [
       "subtractions",
       "The total is too high. A merge that keeps the greater count forgets subtractions: count them apart.",
     ];
-  return ["lost", "Some additions are lost or count twice. Can one node's update overwrite that of another?"];
+  return ["lost", "Some additions are lost, late or count twice. Can one node's update overwrite that of another?"];
 }

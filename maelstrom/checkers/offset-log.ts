@@ -14,7 +14,7 @@ import {
   type Violation,
   type ViolationClass,
 } from "../../checker/index.js";
-import { answered, endOf, mistake, nodeOf, type ProgramRun } from "./common.js";
+import { answered, endOf, mistake, nodeOf, pauseBefore, recoveryNs, type ProgramRun } from "./common.js";
 
 type Pair = readonly [offset: number, message: JsonValue];
 
@@ -41,11 +41,13 @@ class Log {
 }
 
 const entriesOf = (value: JsonValue) => Object.entries((value ?? {}) as Readonly<Record<string, JsonValue>>);
+const askedOf = (poll: Operation, key: JsonValue) => entriesOf(poll.input).find(([asked]) => asked === key)?.[1];
 const pollsOf = (poll: Operation) => Object.entries((poll.output ?? {}) as Readonly<Record<string, readonly Pair[]>>);
 const said = ({ offset, message, by }: Sighting): string =>
   `${nodeOf(by)} ${by.function === "send" ? "stored" : "showed"} ${show(message)} at offset ${offset} (${endOf(by)})`;
 
-export function checkOffsetLog({ operations }: ProgramRun): CheckerResult {
+export function checkOffsetLog(run: ProgramRun): CheckerResult {
+  const { operations } = run;
   const logs = new Map<string, Log>();
   const logOf = (key: JsonValue): Log => getOrCreate(logs, canonical(key), () => new Log());
   /** The first example of each mistake. */
@@ -80,6 +82,7 @@ export function checkOffsetLog({ operations }: ProgramRun): CheckerResult {
   for (const poll of polls) for (const [key, pairs] of pollsOf(poll)) judgePoll(logOf(key), key, poll, pairs, report);
   judgeCommits(operations, logOf, report);
   const unseen = sends.filter(({ key, output }) => !logOf(key).polled.has(Number(output)));
+  for (const send of unseen.slice(0, 1)) judgeUnseen(send, `${unseen.length} of ${sends.length}`, run, report);
   const doubts = unseen.slice(0, 1).map((send) => ({
     code: "not-settled" as const,
     sentence: `no poll shows ${unseen.length} of ${sends.length} acknowledged messages, such as ${show(send.input)} at offset ${show(send.output)} of key ${show(send.key)}: they are lost, or very late`,
@@ -140,8 +143,9 @@ function see(log: Log, key: JsonValue, sighting: Sighting, report: Report): void
 
 function judgePoll(log: Log, key: string, poll: Operation, pairs: readonly Pair[], report: Report): void {
   const offsets = pairs.map(([offset]) => offset);
-  const from = entriesOf(poll.input).find(([asked]) => asked === key)?.[1];
   const [first, last] = [offsets[0], offsets.at(-1)];
+  // A key that the client did not ask for may begin anywhere.
+  const from = askedOf(poll, key) ?? first;
   if (first === undefined || last === undefined || typeof from !== "number") return;
   const listed = offsets.length <= 8 ? offsets.join(", ") : `${offsets.slice(0, 7).join(", ")}, … ${last}`;
   const what = `${nodeOf(poll)} answered a poll from offset ${from} with the offsets ${listed} (${endOf(poll)})`;
@@ -159,6 +163,25 @@ function judgePoll(log: Log, key: string, poll: Operation, pairs: readonly Pair[
       [skipped.by, poll],
       `${what}, but ${said(skipped)}. The client goes on behind ${last}, and never gets that message.`,
     );
+}
+
+/** A message that no poll shows is lost, if its own node still answers without it after Maelstrom's wait. */
+function judgeUnseen(send: Operation, count: string, run: ProgramRun, report: Report): void {
+  const { key, input: message, output } = send;
+  const poll = answered(run.operations, "poll").findLast(
+    (one) => one.node === send.node && Number(askedOf(one, key)) <= Number(output),
+  );
+  const pauseNs = poll === undefined ? null : pauseBefore(run, poll);
+  // A poll that returns something may only be slow.
+  if (
+    poll === undefined ||
+    (pauseNs ?? 0) < recoveryNs ||
+    pollsOf(poll).some(([one, pairs]) => one === key && pairs.length > 0)
+  )
+    return;
+  const stored = said({ offset: Number(output), message, by: send });
+  const sentence = `${stored}, but still does not show it at ${endOf(poll)}, long after the load. No poll shows ${count} acknowledged messages.`;
+  report("unseen", "lost write", key, [send, poll], sentence);
 }
 
 /** A committed offset may be old. It must not let a new consumer skip a message. */

@@ -1,48 +1,14 @@
 // The checkers of Maelstrom's workloads accept what its rules allow, and name each mistake.
 import { describe, expect, test } from "vitest";
-import type { HistoryEvent, JsonValue, Operation, Outcome } from "../../history/index.js";
-import type { CheckerResult, FaultSpan } from "../../checker/index.js";
+import type { HistoryEvent, JsonValue } from "../../history/index.js";
+import type { FaultSpan } from "../../checker/index.js";
+import { last, runOf, shapeOf, type Row } from "../testing/rows.js";
 import type { ProgramRun } from "./common.js";
 import { checkEventualCounter, checkEventualSet } from "./convergence.js";
 import { checkOffsetLog } from "./offset-log.js";
 import { checkReplies, measureMessages } from "./replies.js";
 import { checkUniqueIds } from "./single-answers.js";
 
-/** Node, function, input, output and outcome. `last` is a final read. */
-type Row = readonly [node: number, name: string, input: JsonValue, output?: JsonValue, outcome?: Outcome];
-
-const phases: Readonly<Record<string, string>> = { halfway: "quiet", last: "final-read" };
-
-/** Operations one after another, a second each. */
-function runOf(rows: readonly Row[]): ProgramRun {
-  const operations = rows.map(([node, name, input, output = null, outcome = "ok"], index): Operation => ({
-    index,
-    process: node,
-    node: `n${node}`,
-    function: name in phases ? "get" : name,
-    key: name === "send" ? "k" : null,
-    input,
-    output,
-    outcome,
-    error: outcome === "info" ? "no reply" : null,
-    callNs: index * 1e9,
-    returnNs: outcome === "info" ? null : index * 1e9 + 1e6,
-    callEvent: index,
-    returnEvent: null,
-  }));
-  const events = rows.map(([node, name]) => ({
-    type: "invoke",
-    thread: node,
-    phase: phases[name] ?? "load",
-  }));
-  return { operations, events: events as HistoryEvent[], faults: [], nodes: ["n0", "n1"] };
-}
-
-const shapeOf = ({ valid, violations }: CheckerResult) => violations[0]?.fingerprint.split("/")[2] ?? valid;
-const last = (first: JsonValue, second: JsonValue): readonly Row[] => [
-  [0, "last", null, first],
-  [1, "last", null, second],
-];
 type Case = readonly [claim: string, rows: readonly Row[], expected: string | boolean];
 
 describe("an eventual set", () => {
@@ -55,8 +21,16 @@ describe("an eventual set", () => {
     ["may drop an unanswered addition everywhere", [[0, "add", 1, null, "info"], ...last([], [])], true],
     ["must spread it once it is seen", [[0, "add", 1, null, "info"], ...last([1], [])], "alone"],
     ["must be complete at each node", [add, addToo, ...last([1, 2], [2])], "not passed on"],
-    ["is unknown while it still spreads", [add, addToo, [1, "halfway", null, []], ...last([1, 2], [2])], "unknown"],
-    ["but not if it has stopped", [add, addToo, [1, "halfway", null, [2]], ...last([1, 2], [2])], "not passed on"],
+    ["already in its first final read", [add, addToo, ...last([1, 2], [2]), [1, "last", null, [1, 2]]], "late"],
+    ["and in each later one", [add, ...last([1], [1]), [1, "last", null, []]], "forgotten"],
+    ["may get an element twice", [add, add, ...last([1], [1])], true],
+    ["and must keep it then", [add, add, addToo, ...last([2], [2])], "added twice"],
+    [
+      "may show one that it refused only once",
+      [[0, "add", 1, null, "fail"], addToo, add, ...last([1, 2], [1, 2])],
+      true,
+    ],
+    ["and must keep that too", [add, [0, "add", 1, null, "fail"], ...last([], [])], "not kept"],
     ["must keep what it acknowledged", [add, ...last([], [])], "not kept"],
     ["and that explains the other losses", [add, [1, "add", 2], ...last([1], [1])], "not kept"],
     ["must not forget", [add, addToo, [1, "get", null, [2]], ...last([1, 2], [])], "forgotten"],
@@ -77,17 +51,18 @@ describe("an eventual counter", () => {
     [1, "add", 4],
     [1, "get", null, 0],
   ];
+  const open = (delta: number): Row => [0, "add", delta, null, "info"];
   test.each<Case>([
     ["may be stale during the load", [...adds, ...last(7, 7)], true],
     ["may count an unanswered addition or not", [...adds, [0, "add", -2, null, "info"], ...last(5, 7)], true],
     ["must merge", [...adds, ...last(3, 4)], "not merged"],
     ["must be right at each node", [...adds, ...last(7, 4)], "behind"],
     ["must count nothing twice", [...adds, ...last(11, 11)], "twice"],
-    ["is unknown while it still grows", [...adds, [1, "halfway", null, 0], ...last(7, 4)], "unknown"],
-    ["but not if it has stopped", [...adds, [1, "halfway", null, 4], ...last(7, 4)], "behind"],
-    ["nor if it shrinks", [...adds, [1, "halfway", null, 7], ...last(7, 4)], "behind"],
-    ["nor if it outgrows all additions", [...adds, [1, "halfway", null, 7], ...last(11, 11)], "twice"],
-    ["may shrink by a late subtraction", [...adds, [0, "add", -2], [1, "halfway", null, 4], ...last(5, 2)], "unknown"],
+    ["must be right in its first final read", [...adds, ...last(7, 4), [1, "last", null, 7]], "late"],
+    ["must not count a part of an addition", [...adds, open(4), ...last(9, 9)], "in part"],
+    ["nor of a subtraction", [...adds, open(-5), open(1), ...last(5, 5)], "in part"],
+    ["may count any choice of them", [...adds, open(4), open(-3), open(4), ...last(12, 8)], true],
+    ["may be read while an addition is open", [...adds, ...last(7, 7), [0, "add", 1]], true],
     ["is unknown without final reads", adds, "unknown"],
   ])("%s", (_, rows, expected) => expect(shapeOf(checkEventualCounter(runOf(rows)))).toBe(expected));
 });
@@ -120,6 +95,25 @@ describe("a log with offsets", () => {
     ["must not invent a message", [poll(0, [1, "z"])], "stranger"],
     ["must not show what it refused", [[0, "send", "a", null, "fail"], poll(0, [1, "a"])], "refused"],
     ["is unknown if no poll shows a message", [...sends, poll(0, [10, "a"])], "unknown"],
+    ["must show it in the end", [...sends, poll(0, [10, "a"]), [1, "last poll", { k: 11 }, {}]], "unseen"],
+    [
+      "must ascend in a key that was not asked for",
+      [
+        ...sends,
+        [
+          0,
+          "poll",
+          {},
+          {
+            k: [
+              [20, "b"],
+              [10, "a"],
+            ],
+          },
+        ],
+      ],
+      "poll order",
+    ],
   ])("%s", (_, rows, expected) => expect(shapeOf(checkOffsetLog(runOf(rows)))).toBe(expected));
 });
 
@@ -154,14 +148,19 @@ describe("replies", () => {
     expect(shapeOf(checkReplies({ ...run, events: [...run.events, complaint], model }, share))).toBe(expected);
   });
 
-  test("a fault that excuses the first missing echo does not excuse a later one", () => {
+  test("no echo may be refused", () => {
+    const run = runOf([[0, "add", 1, null, "fail"], fine]);
+    expect(shapeOf(checkReplies({ ...run, model: "echo" }, 0))).toBe("share");
+  });
+
+  test("no partition excuses a missing echo, and one without a fault is shown first", () => {
     const faults = [{ kind: "partition", targets: [], requested: 0, confirmedOff: 6e9 } as unknown as FaultSpan];
     const run = runOf([silent, fine]);
     const operations = run.operations.map((one) => (one.outcome === "ok" ? { ...one, callNs: 7e9 } : one));
     const later = { ...complaint, time: 12e9, detail: { ...detail, thread: 1 } };
     const shapeAfter = (...events: readonly ProgramRun["events"][number][]) =>
       shapeOf(checkReplies({ ...run, operations, faults, events: [...run.events, ...events], model: "echo" }, 0));
-    expect([shapeAfter(complaint), shapeAfter(complaint, later)]).toEqual([true, "no-reply"]);
+    expect([shapeAfter(complaint), shapeAfter(complaint, later)]).toEqual(["share", "no-reply"]);
   });
 
   test.each([
@@ -191,6 +190,12 @@ test.each([
 ] as const)("nodes of %s that send %i messages get %i warnings", (model, sent, count) => {
   const events = [{ type: "runner", detail: { messages: { sent } } }] as unknown as HistoryEvent[];
   expect(measureMessages({ ...runOf([]), events, model })).toHaveProperty("warnings.length", count);
+});
+
+test("the verdict warns of faults that were asked for and left out", () => {
+  expect(measureMessages({ ...runOf([]), model: "echo" }, true).warnings).toEqual([
+    expect.stringContaining("No fault"),
+  ]);
 });
 
 test.each([

@@ -85,9 +85,11 @@ function readsForeignWrite({ outcome, output }: Operation): boolean {
  */
 export function checkReplies(
   run: ProgramRun & Pick<Recorded, "endedByViolation"> & { readonly model: string },
-  share: number,
+  askedShare: number,
 ): CheckerResult {
   const { operations, faults, model, endedByViolation = false } = run;
+  // Maelstrom fails a run in which one echo does not come back.
+  const share = model === "echo" ? 1 : askedShare;
   const violations: Violation[] = [];
   const doubts: UnknownReason[] = [];
   const warnings: string[] = [];
@@ -146,16 +148,16 @@ function unsentWarnings(events: ProgramRun["events"], sent: number): readonly st
 const floodPerOperation = 1_000;
 const floodWarning = "The nodes flood each other, which delays everything. Do they pass on what they already know?";
 
+/** What the cluster counted. Null unless the history is that of a program. */
+export const messageCountsIn = (events: ProgramRun["events"]): JsonValue =>
+  events.flatMap((event) => (event.type === "runner" ? (fieldOf(event.detail, "messages") ?? []) : []))[0] ?? null;
+
 /** The figures that learners compare. Messages to and from services count, as in Maelstrom. */
-export function measureMessages({
-  events,
-  operations,
-  nodes = [],
-  model,
-}: ProgramRun & { readonly model: string }): CheckerResult {
-  const [counts = null] = events.flatMap((event) =>
-    event.type === "runner" ? (fieldOf(event.detail, "messages") ?? []) : [],
-  );
+export function measureMessages(
+  { events, operations, nodes = [], model }: ProgramRun & { readonly model: string },
+  leftOutLinkFaults = false,
+): CheckerResult {
+  const counts = messageCountsIn(events);
   const [sent, dropped] = [numberIn(counts, "sent"), numberIn(counts, "dropped")];
   const waits = operations.flatMap(({ outcome, callNs, returnNs }) =>
     outcome === "ok" ? [(returnNs ?? callNs) - callNs] : [],
@@ -164,6 +166,9 @@ export function measureMessages({
   // Other workloads have a check that such nodes fail.
   const isAlone = sent === 0 && nodes.length > 1 && transactionModels.some((one) => one === model);
   const warnings = [
+    ...(leftOutLinkFaults
+      ? ["No fault of the network ran, although --nemesis asks for one: a single node has no link."]
+      : []),
     ...(each >= floodPerOperation ? [floodWarning] : []),
     ...(isAlone
       ? ["The nodes sent no message, so none knows the writes of another. A weak isolation level allows that."]

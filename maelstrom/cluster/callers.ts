@@ -7,8 +7,11 @@ import {
   errorCodes,
   errorNameOf,
   exactBody,
+  floatIn,
   isDefinite,
   shortened,
+  surplusIn,
+  type Body,
   type Message,
   type ProtocolMistake,
 } from "./protocol.js";
@@ -45,6 +48,14 @@ const silenceHint = (isSetup: boolean): string =>
   isSetup
     ? " Does it read one line at a time, and flush standard output after each line?"
     : " It has stopped writing. Does it forget to reply or to flush, or wait for a reply inside its read loop?";
+
+/** Names what Maelstrom refuses in a reply whose type and value are right. It checks only the type of `init_ok`. */
+function flawOf({ request, expects, takesFloats }: Call, body: Body, exact: Body): string | undefined {
+  const allowed = ["type", "in_reply_to", ...(expects === null ? [] : [expects.field])];
+  const float = floatIn(takesFloats === true || request.type === "init" ? exact["in_reply_to"] : exact);
+  if (float !== undefined) return `It must write ${float} as an integer.`;
+  return request.type === "init" ? undefined : surplusIn(body, allowed, "msg_id");
+}
 
 export class Caller {
   #lastId = 0;
@@ -94,9 +105,12 @@ export class Caller {
       );
     }
     const isOk = type === `${open.call.request.type}_ok`;
-    const output = isOk ? open.call.output(body, () => exactBody(line, message)) : undefined;
-    if (output !== undefined) return this.#end({ outcome: "ok", output });
-    const lacks = type === "error" && open.operation !== null ? ' An error needs a number as its "code".' : "";
+    const exact = exactBody(line, message);
+    const output = isOk ? open.call.output(body, exact) : undefined;
+    const flaw = output === undefined ? undefined : flawOf(open.call, body, exact);
+    if (output !== undefined && flaw === undefined) return this.#end({ outcome: "ok", output });
+    const why = type === "error" && open.operation !== null ? 'An error needs a number as its "code".' : flaw;
+    const lacks = why === undefined ? "" : ` ${why}`;
     this.#complain(open, from, "wrong-reply", `answered ${shortened(open.line)} with ${shortened(line)}.${lacks}`);
     this.#end({ outcome: "info", error: "a malformed reply" });
   }
@@ -141,7 +155,8 @@ export class Caller {
   }
 
   #complain({ call, id, operation }: Open, node: NodeName, mistake: ProtocolMistake["mistake"], what: string): void {
-    const fields = [`"type":"${call.request.type}_ok"`, `"in_reply_to":${id}`, call.expects].filter(Boolean).join(",");
+    const value = call.expects === null ? "" : `,"${call.expects.field}":${call.expects.shown}`;
+    const fields = `"type":"${call.request.type}_ok","in_reply_to":${id}${value}`;
     const expected = `{"src":"${node}","dest":"${this.name}","body":{${fields}}}`;
     const sentence = `${node} ${what} Expected: ${expected}`;
     this.options.complain({ node, mistake, sentence, thread: operation?.thread ?? null, request: call.request.type });

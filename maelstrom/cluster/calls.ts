@@ -1,23 +1,25 @@
 // The requests of Maelstrom's workloads, and what their replies mean for a history. Source:
-// doc/workloads.md of Maelstrom. Replies may have further fields.
+// doc/workloads.md of Maelstrom. A reply must have exactly the fields that it names.
 import * as v from "valibot";
 import type { ClientRequest } from "../../cluster/index.js";
 import { fieldOf, transactionFunction, type JsonValue } from "../../history/index.js";
-import { errorCodes, identityOf, type Body } from "./protocol.js";
+import { errorCodes, identityOf, isFields, type Body } from "./protocol.js";
 
 export interface Call {
   readonly request: Body & { readonly type: string };
-  /** The fields of a right reply besides its type, as the user is shown them. */
-  readonly expects: string;
+  /** The one field that a right reply has besides its type and ids, and its value as the user is shown it. */
+  readonly expects: { readonly field: string; readonly shown: string } | null;
+  /** Its reply may hold any numbers. Otherwise they are integers. */
+  readonly takesFloats?: true;
   /** The operation's output; undefined if the reply is malformed. `exact` keeps all digits. */
-  output(reply: Body, exact: () => Body): JsonValue | undefined;
+  output(reply: Body, exact: Body): JsonValue | undefined;
   /** The outputs for error codes that are answers, such as "the key does not exist". */
   readonly answers?: Readonly<Record<number, JsonValue>>;
 }
 
 export const acknowledged = (request: Call["request"], output: JsonValue = null): Call => ({
   request,
-  expects: "",
+  expects: null,
   output: () => output,
 });
 
@@ -25,7 +27,7 @@ export const acknowledged = (request: Call["request"], output: JsonValue = null)
 function asking(request: Call["request"], field: string, shown: string, schema: v.GenericSchema): Call {
   return {
     request,
-    expects: `"${field}":${shown}`,
+    expects: { field, shown },
     output(reply) {
       const read = v.safeParse(schema, reply[field]);
       return read.success && field in reply ? (read.output as JsonValue) : undefined;
@@ -34,9 +36,9 @@ function asking(request: Call["request"], field: string, shown: string, schema: 
 }
 
 const integer = v.pipe(v.number(), v.safeInteger());
-/** Go writes an empty list or map as null, and Maelstrom accepts that for lists. */
+/** Go writes an empty list or map as null, and Maelstrom accepts that only for lists. */
 const list = (item: v.GenericSchema = v.unknown()) => v.nullable(v.array(item), []);
-const map = (item: v.GenericSchema) => v.nullable(v.record(v.string(), item), {});
+const map = (item: v.GenericSchema) => v.pipe(v.unknown(), v.check(isFields), v.record(v.string(), item));
 
 /** The call of each function of a workload. */
 export type Calls = Readonly<Record<string, (request: ClientRequest) => Call>>;
@@ -61,9 +63,10 @@ export const calls = {
   uniqueIds: {
     generate: () => ({
       request: { type: "generate" },
-      expects: '"id":<any value>',
+      expects: { field: "id", shown: "<any value>" },
+      takesFloats: true,
       // As text, because a history's numbers have only 53 bits.
-      output: (reply, exact) => ("id" in reply ? identityOf(exact()["id"]) : undefined),
+      output: (reply, exact) => ("id" in reply ? identityOf(exact["id"]) : undefined),
     }),
   },
   broadcast: {
@@ -89,7 +92,7 @@ export const calls = {
       ),
     commit: ({ input }) => acknowledged({ type: "commit_offsets", offsets: input }),
     "list-committed": ({ input }) =>
-      asking({ type: "list_committed_offsets", keys: input }, "offsets", "{<key>:<offset>}", map(v.nullable(integer))),
+      asking({ type: "list_committed_offsets", keys: input }, "offsets", "{<key>:<offset>}", map(integer)),
   },
   registers: {
     get: ({ key }) => ({

@@ -64,7 +64,7 @@ export class StdioCluster implements Cluster {
     private readonly program: Program,
   ) {
     this.nodes = options.nodes;
-    this.checker = programChecker(program.workload.checker.model ?? "", program.settings.availability);
+    this.checker = programChecker(program.workload.checker.model ?? "", program.settings);
     this.#router = new Router({
       nodes: this.nodes,
       inboxes: this.#programs,

@@ -62,10 +62,33 @@ const mayLoseDigits = /\d{16}|\d[.eE]/;
 const exactNumber = (text: string): unknown =>
   String(Number(text)) === text ? Number(text) : new LosslessNumber(text);
 
-/** The body of a parsed line, with numbers that `exactText` writes back digit for digit. */
-export function exactBody(line: string, { body }: Message): Body {
-  if (!mayLoseDigits.test(line)) return body;
-  return (parse(line, null, { parseNumber: exactNumber, onDuplicateKey: ({ newValue }) => newValue }) as Message).body;
+/** Parses JSON, with numbers that `exactText` writes back digit for digit. */
+export const exactValue = (text: string): unknown =>
+  mayLoseDigits.test(text)
+    ? parse(text, null, { parseNumber: exactNumber, onDuplicateKey: ({ newValue }) => newValue })
+    : JSON.parse(text);
+
+/** The body of a parsed line, with exact numbers. */
+export const exactBody = (line: string, { body }: Message): Body =>
+  mayLoseDigits.test(line) ? (exactValue(line) as Message).body : body;
+
+/** A whole number that an exact value spells as a float, such as 5.0. For Maelstrom it is no integer, and differs from 5. */
+export function floatIn(value: unknown): string | undefined {
+  if (value instanceof LosslessNumber)
+    return /[.eE]/.test(value.value) && Number.isInteger(Number(value.value)) ? value.value : undefined;
+  if (typeof value !== "object" || value === null) return undefined;
+  return Object.values(value).reduce<string | undefined>((found, inner) => found ?? floatIn(inner), undefined);
+}
+
+/** Names a field that Maelstrom refuses: one that is not `allowed`, or an optional `id` that is no integer. */
+export function surplusIn(fields: object, allowed: readonly string[], id: string): string | undefined {
+  const [name] =
+    Object.entries(fields).find(([one, value]) => (one === id ? !Number.isInteger(value) : !allowed.includes(one))) ??
+    [];
+  if (name === undefined) return undefined;
+  return name === id
+    ? `Its "${id}" must be an integer, or be left out.`
+    : `It must not have the field ${shortened(JSON.stringify(name))}.`;
 }
 
 export const exactText = (value: unknown): string => stringify(value) ?? "null";

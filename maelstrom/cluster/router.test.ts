@@ -95,7 +95,20 @@ test("a node that does not read its input ends the run before the memory does", 
   expect([lines, floods]).toEqual([[], [expect.stringContaining("wait in n1")]]);
 });
 
+test("a node that writes new keys without end ends the run before the memory does", () => {
+  const { floods, write } = routerWith("service-memory-mb=0.01");
+  for (let key = 0; key < 200 && floods.length === 0; key += 1)
+    write("lin-kv", `{"type":"write","key":${key},"value":1}`);
+  expect(floods).toEqual([
+    expect.stringContaining("the services hold more than 0.01 MiB after a write of n0 to lin-kv"),
+  ]);
+});
+
 test.each([
+  ["", "not-json", "no empty line"],
+  ['\ufeff{"src":"n0","dest":"n1","body":{}}', "not-json", "byte order mark"],
+  ['{"src":"n0","dest":"n1","body":{},"type":"a"}', "not-a-message", '"body"'],
+  ['{"id":null,"src":"n0","dest":"n1","body":{}}', "not-a-message", '"body"'],
   ["starting up", "not-json", "standard error"],
   ["{", "not-json", "without indentation"],
   ["{'src': 'n0'}", "not-json", "into JSON"],
@@ -116,6 +129,10 @@ test.each([
   [['{"type":"read_ok","in_reply_to":"1","messages":[]}'], "wrong-id", 'a wrong "in_reply_to"'],
   [['{"type":"read","in_reply_to":1,"messages":[]}'], "wrong-reply", '"type":"read","in_reply_to"'],
   [['{"type":"read_ok","in_reply_to":1}'], "wrong-reply", "answered"],
+  [['{"type":"read_ok","in_reply_to":1,"messages":[],"message":7}'], "wrong-reply", 'not have the field "message"'],
+  [['{"type":"read_ok","in_reply_to":1,"messages":[],"msg_id":null}'], "wrong-reply", '"msg_id" must be an integer'],
+  [['{"type":"read_ok","in_reply_to":1,"messages":[7.0]}'], "wrong-reply", "write 7.0 as an integer"],
+  [['{"type":"read_ok","in_reply_to":1.0,"messages":[]}'], "wrong-reply", "write 1.0 as an integer"],
 ])("the replies %j are a mistake of the kind %s", async (bodies, mistake, words) => {
   const { ask, mistakes } = routerWith();
   expect((await ask("broadcast", "get", ...bodies)).outcome).toBe("info");
@@ -126,7 +143,10 @@ test.each([
 });
 
 test.each([
-  ["broadcast", "get", '"type":"read_ok","messages":null,"more":1', { outcome: "ok", output: [] }],
+  ["broadcast", "get", '"type":"read_ok","messages":null,"msg_id":9007199254740993', { outcome: "ok", output: [] }],
+  ["unique-ids", "generate", '"type":"generate_ok","id":1.0', { outcome: "ok", output: "1.0" }],
+  ["kafka", "poll", '"type":"poll_ok","msgs":{"1":null}', { outcome: "ok", output: { 1: [] } }],
+  ["lin-kv", "put", '"type":"error","code":14,"more":1.0', { outcome: "fail" }],
   ["lin-kv", "get", '"type":"error","code":20', { outcome: "ok", output: null }],
   ["lin-kv", "cas", '"type":"error","code":22', { outcome: "ok", output: { status: "mismatch" } }],
   ["lin-kv", "put", '"type":"error","code":11', { outcome: "fail" }],
@@ -144,10 +164,29 @@ test.each([
   },
 );
 
-test("a reply with another transaction is malformed", async () => {
+test.each([
+  ["txn-rw-register", "transaction", '"type":"txn_ok","txn":[["w",1,3]]'],
+  ["broadcast", "broadcast", '"type":"broadcast_ok","message":7'],
+  ["lin-kv", "put", '"type":"write_ok","value":null'],
+  ["g-counter", "get", '"type":"read_ok","value":7.0'],
+  ["kafka", "poll", '"type":"poll_ok","msgs":null'],
+  ["kafka", "poll", '"type":"poll_ok","msgs":[]'],
+  ["kafka", "list-committed", '"type":"list_committed_offsets_ok","offsets":{"1":null}'],
+])("%s: %s with the reply %s is malformed", async (workload, name, fields) => {
   const { ask, mistakes } = routerWith();
-  await ask("txn-rw-register", "transaction", '{"type":"txn_ok","in_reply_to":1,"txn":[["w",1,3]]}');
+  await ask(workload, name, `{${fields},"in_reply_to":1}`);
   expect(mistakes).toMatchObject([{ mistake: "wrong-reply" }]);
+});
+
+test.each([
+  ["init", 0],
+  ["topology", 1],
+])("a further field in the reply to %s makes %i mistakes", (type, count) => {
+  const { router, write, mistakes } = routerWith();
+  const caller = router.newCaller();
+  void caller.ask({ node: n0, call: acknowledged({ type }), timeoutMs: 100, operation: null });
+  write(caller.name, `{"type":"${type}_ok","in_reply_to":1,"node_id":"n0"}`);
+  expect(mistakes).toHaveLength(count);
 });
 
 test("a reply with the addresses of its request is named at once, but a request may be put off", () => {

@@ -11,6 +11,7 @@ import {
   levelsAtMost,
   parseMessage,
   shortened,
+  surplusIn,
   type Message,
   type ProtocolMistake,
 } from "./protocol.js";
@@ -32,7 +33,7 @@ export interface RouterOptions {
   readonly settings: ProgramSettings;
   readonly random: Random;
   complain(mistake: ProtocolMistake): void;
-  /** The nodes send more than they or the network can take. */
+  /** The nodes send more than they, the network or the services can take. */
   onFlood(sentence: string): void;
   /** Shows a line to the user at once. */
   show(line: string): void;
@@ -41,9 +42,12 @@ export interface RouterOptions {
 const threadsAtMost = 1_000;
 const waitingBytesAtMost = 64 * 2 ** 20;
 const firstLineMs = 5_000;
+const envelope = ["src", "dest", "body"];
 const example = (node: string): string => `{"src":"${node}","dest":"c1","body":{"type":"…"}}`;
 
 function adviceFor(line: string): string {
+  if (line === "") return "Write no empty line: does a message get two line breaks?";
+  if (line.startsWith("\ufeff")) return "Write UTF-8 without a byte order mark.";
   if (line === "{") return "Write JSON without indentation.";
   if (/^\{\s*'?\w+'?:/.test(line)) return "Turn the value into JSON before you print it.";
   return /^\{".*\}\s*\{"/.test(line.slice(0, 10_000))
@@ -64,6 +68,7 @@ export class Router {
   /** For each node that has written nothing yet: the arrivals that wait for it. */
   readonly #early = new Map<string, (() => void)[]>();
   readonly #services: ReadonlyMap<string, Service>;
+  readonly #memory = { bytes: 0 };
   readonly #callers = new Map<string, Caller>();
   readonly #lastLineMs = new Map<NodeName, number>();
   #lastId = 0;
@@ -71,7 +76,7 @@ export class Router {
   constructor(private readonly options: RouterOptions) {
     const { nodes, settings, random } = options;
     this.network = new Network(nodes, settings, random.fork("network"));
-    this.#services = createServices(random.fork("services"));
+    this.#services = createServices(random.fork("services"), this.#memory);
   }
 
   /** The first client of thread 3 is `c3`, so that a node's log and the report agree. */
@@ -117,8 +122,8 @@ export class Router {
 
   /** Takes a line of a node's standard output. */
   route(from: NodeName, text: string): void {
-    const line = text.trim();
-    if (line === "") return;
+    // Maelstrom stops reading a node at an empty line or a byte order mark, which `trim` would hide.
+    const line = text.startsWith("\ufeff") ? text : text.trim();
     if (this.#early.size > 0) this.#release(from);
     this.#lastLineMs.set(from, performance.now());
     const message = parseMessage(line);
@@ -127,13 +132,16 @@ export class Router {
     if (message === "not-json")
       return complain(
         message,
-        `wrote a line to standard output that is not JSON: ${shortened(line)} Expected: one message on each line, such as ${example(from)}. ${adviceFor(line)}`,
+        `wrote a line to standard output that is not JSON: ${shortened(line) || "(empty)"} Expected: one message on each line, such as ${example(from)}. ${adviceFor(line)}`,
       );
     if (message === "not-a-message")
       return complain(
         message,
         `wrote ${shortened(line)}, which lacks "src", "dest" or "body". Expected: ${example(from)}`,
       );
+    const surplus = surplusIn(message, envelope, "id");
+    if (surplus !== undefined)
+      return complain("not-a-message", `wrote ${shortened(line)}. ${surplus} Expected: ${example(from)}`);
     // A node may pass a client's request on as it is, so `src` need not be its own name.
     const stranger = (["src", "dest"] as const).find((field) => !this.#isKnown(message[field]));
     if (stranger !== undefined) {
@@ -195,6 +203,11 @@ export class Router {
     const { src, dest } = message;
     const request = exactBody(line, message);
     const reply = { src: dest, dest: src, body: { ...service(src, request), in_reply_to: request["msg_id"] ?? null } };
+    const { "service-memory-mb": limitMb } = this.options.settings;
+    if (this.#memory.bytes > limitMb * 2 ** 20)
+      return this.options.onFlood(
+        `the services hold more than ${limitMb} MiB after a write of ${src} to ${dest}; does a node write new keys without end? If not, raise --service-memory, or --set service-memory-mb`,
+      );
     const text = exactText(reply);
     this.#show("log-net-recv", "recv", line);
     this.#show("log-net-send", "send", text);

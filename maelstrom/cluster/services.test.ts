@@ -4,8 +4,8 @@ import { createRandom } from "../../history/index.js";
 import type { Body } from "./protocol.js";
 import { createServices } from "./services.js";
 
-function service(name: string) {
-  const serve = createServices(createRandom(1)).get(name);
+function service(name: string, memory = { bytes: 0 }) {
+  const serve = createServices(createRandom(1), memory).get(name);
   return (body: Body, from = "n0"): Body => serve?.(from, { key: "k", ...body }) ?? {};
 }
 
@@ -56,6 +56,23 @@ test("a cas compares values and not the order of their fields, and creates a key
   ];
   expect(replies.map(({ type, code }) => code ?? type)).toEqual([20, "cas_ok", 22, "cas_ok"]);
 });
+
+test("lww-kv creates no key in a cas", () => {
+  expect(service("lww-kv")({ type: "cas", from: 0, to: 1, create_if_not_exists: true })["code"]).toBe(20);
+});
+
+test.each(["lin-kv", "seq-kv", "lww-kv"])(
+  "%s counts new keys as memory, and not the values that it has replaced",
+  (name) => {
+    const bytesAfter = (keyOf: (value: number) => number): number => {
+      const memory = { bytes: 0 };
+      const ask = service(name, memory);
+      for (let value = 0; value < 500; value += 1) ask({ type: "write", key: keyOf(value), value });
+      return memory.bytes;
+    };
+    expect([bytesAfter((value) => value) > 50_000, bytesAfter(() => 0) < 5_000]).toEqual([true, true]);
+  },
+);
 
 test("lin-tso counts up", () => {
   const ask = service("lin-tso");

@@ -29,6 +29,10 @@ const entries = {
   availability: number(1, "0"),
   /** The mean length of a fault, and of the time between two; 0 lets the time limit decide. */
   "fault-interval-ms": number(3_600_000, "0"),
+  /** What all services may store together, in MiB. */
+  "service-memory-mb": number(1_000_000, "256"),
+  /** The command asked for faults of links, but has only one node. The verdict warns of that. */
+  "link-faults-left-out": flag,
   "log-stderr": flag,
   "log-net-send": flag,
   "log-net-recv": flag,

@@ -1,10 +1,11 @@
 // Logs with offsets: clients send messages, poll them, and commit how far they have come.
+import { getOrCreate } from "../../checker/index.js";
 import type { ClientRequest } from "../../cluster/index.js";
 import type { JsonValue, Random } from "../../history/index.js";
-import { wholeNumber, type Generator, type Task, type TaskSource } from "../../workloads/index.js";
+import type { Generator, Task, TaskSource } from "../../workloads/index.js";
 import { programCheckers } from "../checkers/checkers.js";
 import { calls } from "../cluster/calls.js";
-import { programWorkload } from "./load.js";
+import { programWorkload, retireAfter } from "./load.js";
 
 type Offsets = Record<string, number>;
 
@@ -20,29 +21,35 @@ function highestIn(output: JsonValue): Offsets {
 
 /** The share of polls by a new consumer, which starts at the committed offsets. */
 const newConsumerShare = 0.25;
+/** A client of Maelstrom polls no key until it is assigned some. */
+const unassignedShare = 0.02;
 
 class Logs {
   readonly #inUse: { readonly key: string; sent: number }[];
   /** The highest acknowledged offset of each key. */
   readonly acknowledged = new Map<string, number>();
-  readonly #next: Offsets = {};
+  /** By thread: the offsets behind those that its node has shown it. Another node may be further. */
+  readonly #next = new Map<number, Offsets>();
   #keys: number;
 
   constructor(
     keys: number,
-    private readonly retireAfter: number,
+    private readonly sendsPerKey: number,
   ) {
     this.#inUse = Array.from({ length: keys }, (_, at) => ({ key: String(at), sent: 0 }));
     this.#keys = keys;
   }
 
-  source = (random: Random): TaskSource => ({ write: () => this.#send(random), read: () => this.#consume(random) });
+  source = (random: Random): TaskSource => ({
+    write: () => this.#send(random),
+    read: (_, thread) => this.#consume(random, thread),
+  });
 
   #send(random: Random): Task {
     const log = random.pick(this.#inUse);
     const { key } = log;
     log.sent += 1;
-    if (log.sent >= this.retireAfter) this.#inUse[this.#inUse.indexOf(log)] = { key: String(this.#keys++), sent: 0 };
+    if (log.sent >= this.sendsPerKey) this.#inUse[this.#inUse.indexOf(log)] = { key: String(this.#keys++), sent: 0 };
     return {
       // No message equals its offset, so a program that confuses the two is caught.
       first: step("send", 100 + 3 * log.sent, key),
@@ -53,17 +60,21 @@ class Logs {
     };
   }
 
-  #consume(random: Random): Task {
-    const keys = random.shuffle(this.#inUse.map(({ key }) => key)).slice(0, random.integer(1, 3));
+  #consume(random: Random, thread: number): Task {
+    const next = getOrCreate(this.#next, thread, (): Offsets => ({}));
+    const count = random.chance(unassignedShare) ? 0 : random.integer(1, 3);
+    const keys = random.shuffle(this.#inUse.map(({ key }) => key)).slice(0, count);
     const poll = (from: Offsets): ClientRequest =>
-      step("poll", Object.fromEntries(keys.map((key) => [key, Math.max(0, from[key] ?? 0)])));
+      step("poll", Object.fromEntries(keys.map((key) => [key, Math.max(0, Math.min(from[key] ?? 0, next[key] ?? 0))])));
     return {
-      first: random.chance(newConsumerShare) ? step("list-committed", keys) : poll(this.#next),
+      first: count > 0 && random.chance(newConsumerShare) ? step("list-committed", keys) : poll(next),
       after: ({ outcome, output }, { function: name }) => {
+        // A new client takes its place, and has seen nothing.
+        if (outcome === "info") this.#next.delete(thread);
         if (outcome !== "ok" || name === "commit") return null;
         if (name === "list-committed") return poll(output as Offsets);
         const highest = Object.entries(highestIn(output)).filter(([key]) => keys.includes(key));
-        for (const [key, offset] of highest) this.#next[key] = Math.max(offset + 1, this.#next[key] ?? 0);
+        for (const [key, offset] of highest) next[key] = Math.max(offset + 1, next[key] ?? 0);
         return highest.length === 0 ? null : step("commit", Object.fromEntries(highest));
       },
     };
@@ -114,15 +125,17 @@ export const kafka = programWorkload(
     description: "Clients append to logs, poll them from an offset, and commit offsets.",
     checker: programCheckers.offsetLog,
     calls: calls.kafka,
-    options: [wholeNumber("retire_after", 32, [1, 1000], "number of sends after which a new key replaces a key")],
+    options: [retireAfter],
+    converges: true,
     overlaps: true,
   },
   ({ options, own }) => {
-    const logs = new Logs(options.keys, own("retire_after"));
+    const logs = new Logs(options.keys, own(retireAfter.name));
     return {
       source: logs.source,
       readShare: 0.5,
-      finalReads: (boundMs) => finalPolls(logs.acknowledged, options.nodes.length, boundMs),
+      // Maelstrom waits for this time, and then polls for as long again.
+      finalReads: (boundMs) => finalPolls(logs.acknowledged, options.nodes.length, 2 * boundMs),
     };
   },
 );

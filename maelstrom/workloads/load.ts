@@ -1,4 +1,5 @@
 // What Maelstrom's workloads share. Their keys and values are those that its programs expect.
+import type { ClientRequest } from "../../cluster/index.js";
 import type { Random } from "../../history/index.js";
 import {
   burstOption,
@@ -7,14 +8,16 @@ import {
   getOf,
   shapeOptions,
   TaskLoad,
+  wholeNumber,
   type Beginning,
+  type Generator,
   type OwnOption,
   type TaskSource,
   type Workload,
   type WorkloadOptions,
   type WorkloadRun,
 } from "../../workloads/index.js";
-import { withCauses } from "../checkers/checkers.js";
+import { explained } from "../checkers/checkers.js";
 import type { Calls } from "../cluster/calls.js";
 
 export interface ProgramLoad {
@@ -31,19 +34,29 @@ export interface ProgramWorkload extends Workload {
   readonly timeoutMs: number;
   /** Each node is told its neighbours after `init`. */
   readonly needsTopology: boolean;
+  /** Its nodes get time to converge after the load, and must then show all that they acknowledged. */
+  readonly converges: boolean;
 }
 
 interface About
   extends
     Pick<ProgramWorkload, "name" | "description" | "checker" | "calls">,
-    Partial<Pick<ProgramWorkload, "timeoutMs" | "needsTopology">> {
+    Partial<Pick<ProgramWorkload, "timeoutMs" | "needsTopology" | "converges">> {
   readonly options?: readonly OwnOption[];
   /** Requests start in pairs, because a fast program would never see two at once. */
   readonly overlaps?: boolean;
 }
 
 export function programWorkload(
-  { options = [], overlaps = false, calls, timeoutMs = 5_000, needsTopology = false, ...about }: About,
+  {
+    options = [],
+    overlaps = false,
+    calls,
+    timeoutMs = 5_000,
+    needsTopology = false,
+    converges = false,
+    ...about
+  }: About,
   begin: (beginning: Beginning) => ProgramLoad,
 ): ProgramWorkload {
   // The checkers of these models demand their own evidence, so a few answers are enough.
@@ -52,36 +65,65 @@ export function programWorkload(
     operationsPerNode: 0,
   });
   const table = [...options, ...shapeOptions, { ...burstOption, default: overlaps ? 2 : 1 }];
-  const head = { ...about, functions: Object.keys(calls), checker: withCauses(about.checker), floors };
+  const head = { ...about, functions: Object.keys(calls), checker: explained(about.checker), floors };
   const workload = generatedWorkload(head, table, (beginning) => {
     const { source, readShare, finalReads: last = () => finalReads([], [], 0) } = begin(beginning);
     const allWrite = { ...beginning, options: { ...beginning.options, allThreadsWrite: true } };
     const load = new TaskLoad(source, allWrite, about.name, readShare, beginning.own("burst"));
     return { load, keys: () => [], finalReads: last };
   });
-  return { ...workload, calls, timeoutMs, needsTopology };
+  return { ...workload, calls, timeoutMs, needsTopology, converges };
 }
 
+/** Maelstrom's `--max-writes-per-key`. Public commands give millions, so that no key is ever replaced. */
+export const retireAfter = wholeNumber(
+  "retire_after",
+  32,
+  [1, Number.MAX_SAFE_INTEGER],
+  "number of writes after which a new key replaces a key",
+);
+
+/** Runs generators one after another. Each must be done only when its operations have ended. */
+export function inTurn(...generators: Generator[]): Generator {
+  return {
+    next(context) {
+      const step = generators[0]?.next(context);
+      if (step === undefined) return { type: "done" };
+      if (step.type !== "done") return step;
+      generators.shift();
+      return this.next(context);
+    },
+    update: (update) => generators[0]?.update(update),
+  };
+}
+
+/** Each thread sends the request at its place, once. All start at the same time. */
+export function atOnce(requests: readonly ClientRequest[]): Generator {
+  let [sent, ended] = [0, 0];
+  return {
+    next({ nowMs }) {
+      const request = requests[sent];
+      if (request === undefined) return ended < sent ? { type: "wait", untilMs: null } : { type: "done" };
+      return { type: "operation", operation: { ...request, thread: sent++, intendedMs: nowMs, phase: "quiet" } };
+    },
+    update: () => void (ended += 1),
+  };
+}
+
+const waitUntil = (untilMs: number): Generator => ({
+  next: ({ nowMs }) => (nowMs < untilMs ? { type: "wait", untilMs } : { type: "done" }),
+  update: () => undefined,
+});
+
 /**
- * Gives the nodes `pauseMs` to converge, as Maelstrom does, and then reads through each.
- * One more read through each, halfway, shows whether values were still spreading.
+ * Gives the nodes `pauseMs` to converge, and then lets each client read, as Maelstrom does. A read may
+ * refresh the view of its node. So the pause has none, and each node's first read comes alone.
  */
 export const readsAfterPause =
-  ({ nodes, operationTimeoutMs }: WorkloadOptions): WorkloadRun["finalReads"] =>
+  ({ nodes, concurrency, operationTimeoutMs }: WorkloadOptions): WorkloadRun["finalReads"] =>
   (pauseMs) => {
-    const reads = finalReads([getOf(null)], nodes, pauseMs + operationTimeoutMs);
-    const unread = new Set(nodes.keys());
-    return {
-      ...reads,
-      next(context) {
-        const { nowMs, freeThreads } = context;
-        if (nowMs >= pauseMs) return reads.next(context);
-        if (nowMs < pauseMs / 2) return { type: "wait", untilMs: pauseMs / 2 };
-        const thread = freeThreads.find((one) => unread.has(one));
-        if (thread === undefined) return { type: "wait", untilMs: pauseMs };
-        unread.delete(thread);
-        return { type: "operation", operation: { ...getOf(null), thread, intendedMs: nowMs, phase: "quiet" } };
-      },
-      update: (update) => (update.operation.phase === "final-read" ? reads.update(update) : undefined),
-    };
+    const boundMs = pauseMs + operationTimeoutMs;
+    const threads = Array.from({ length: concurrency }, (_, thread) => String(thread));
+    const others = finalReads([getOf(null)], threads, boundMs, new Set(threads.slice(0, nodes.length)));
+    return inTurn(waitUntil(pauseMs), finalReads([getOf(null)], nodes, boundMs), others);
   };

@@ -1,12 +1,13 @@
 // Maelstrom's workloads, for programs on standard input and output. Source: doc/workloads.md in
 // https://github.com/jepsen-io/maelstrom. `maelstrom/cluster/calls.ts` turns their functions into messages.
-import { isolation, linearizable } from "../../checker/index.js";
-import { fieldOf, type JsonValue, type Random, type TransactionModel } from "../../history/index.js";
-import { once, stepOptions, Transactions, type Task } from "../../workloads/index.js";
+import type { Random } from "../../history/index.js";
+import { once, type Task } from "../../workloads/index.js";
 import { programCheckers } from "../checkers/checkers.js";
 import { calls } from "../cluster/calls.js";
 import { kafka } from "./kafka.js";
+import { linKv } from "./lin-kv.js";
 import { programWorkload, readsAfterPause, type ProgramWorkload } from "./load.js";
+import { listAppend, rwRegister } from "./transactions.js";
 
 /** A load of one kind of request. `count` numbers them. */
 const only = (task: (count: number) => Task) => () => {
@@ -38,6 +39,8 @@ const uniqueIds = programWorkload(
 
 /** Each read returns the whole set. Beyond this size reads become rarer, or the history would not fit. */
 const fullyReadElements = 2_000;
+/** Of the elements of a set. Most are added once, because a second addition can make up for a lost one. */
+const addedTwiceEvery = 8;
 
 const setOf = (name: string, add: "add" | "broadcast", description: string) =>
   programWorkload(
@@ -45,11 +48,16 @@ const setOf = (name: string, add: "add" | "broadcast", description: string) =>
       name,
       description,
       checker: programCheckers.eventualSet,
+      converges: true,
       ...(add === "add" ? { calls: calls.set } : { calls: calls.broadcast, needsTopology: true }),
     },
     ({ options }) => {
-      let elements = 0;
-      const write = (): Task => once(add, elements++);
+      let [elements, repeats] = [0, false];
+      const write = (): Task => {
+        // The challenges promise that the messages of a broadcast differ.
+        repeats = !repeats && add === "add" && elements % addedTwiceEvery === 2;
+        return once(add, repeats ? elements - 1 : elements++);
+      };
       const source = (random: Random) => ({
         write,
         read: () => (random.unit() < (fullyReadElements / elements) ** 2 ? once("get") : write()),
@@ -60,65 +68,12 @@ const setOf = (name: string, add: "add" | "broadcast", description: string) =>
 
 const counterFrom = (least: number, name: string, description: string) =>
   programWorkload(
-    { name, description, checker: programCheckers.eventualCounter, calls: calls.counter },
+    { name, description, checker: programCheckers.eventualCounter, calls: calls.counter, converges: true },
     ({ options }) => ({
       source: (random) => ({ read: () => once("get"), write: () => once("add", random.integer(least, 4)) }),
       readShare: 0.5,
       finalReads: readsAfterPause(options),
     }),
-  );
-
-/** Each value is written once, so a read names its write. A cas mostly expects the latest value seen. */
-function registers(random: Random, keys: number) {
-  const latest = new Map<number, JsonValue>();
-  let values = 0;
-  const task = (name: string, key: number, input: JsonValue, written: JsonValue): Task => ({
-    ...once(name, input, key),
-    after: ({ outcome, output }) => {
-      const value = name === "get" ? output : written;
-      if (outcome === "ok" && typeof value === "number" && fieldOf(output, "status") !== "mismatch")
-        latest.set(key, value);
-      return null;
-    },
-  });
-  return {
-    read: (key: JsonValue) => task("get", typeof key === "number" ? key : random.integer(0, keys - 1), null, null),
-    write() {
-      const [key, value] = [random.integer(0, keys - 1), (values += 1)];
-      if (!latest.has(key) || random.chance(0.5)) return task("put", key, value, value);
-      const expected = random.chance(0.8) ? (latest.get(key) ?? 0) : random.integer(0, value - 1);
-      return task("cas", key, { expected, new: value }, value);
-    },
-  };
-}
-
-const linKv = programWorkload(
-  {
-    name: "lin-kv",
-    description: "Clients read, write and compare-and-set keys, which must be linearizable.",
-    checker: linearizable("cas-register"),
-    calls: calls.registers,
-    // Clients of a consensus protocol must give up soon on a lost leader.
-    timeoutMs: 1_000,
-    overlaps: true,
-  },
-  ({ options }) => ({ source: (random) => registers(random, options.keys), readShare: 0.4 }),
-);
-
-const transactionsOver = (model: TransactionModel, action: "append" | "w", description: string) =>
-  programWorkload(
-    {
-      name: `txn-${model}`,
-      description,
-      checker: isolation("planned", model),
-      calls: calls[model],
-      options: stepOptions,
-      overlaps: true,
-    },
-    (beginning) => {
-      const transactions = new Transactions(action, beginning, (key) => Number(key.slice(1)));
-      return { source: transactions.source, readShare: beginning.own("read_only_share") };
-    },
   );
 
 /** By Maelstrom's names. `unique-ids` differs from the workload of that name for other systems. */
@@ -132,7 +87,7 @@ export const programWorkloads: ReadonlyMap<string, ProgramWorkload> = new Map(
     counterFrom(-5, "pn-counter", "Like `g-counter`, but clients also subtract."),
     kafka,
     linKv,
-    transactionsOver("list-append", "append", "Transactions read lists and append to them."),
-    transactionsOver("rw-register", "w", "Transactions read and write registers."),
+    listAppend,
+    rwRegister,
   ].map((workload) => [workload.name, workload]),
 );

@@ -11,7 +11,7 @@ export const mistakes: readonly (readonly [workload: string, words: RegExp])[] =
   ["g-counter", /the counts are not merged/],
   ["pn-counter", /forgets subtractions/],
   ["kafka", /Two messages have one offset/],
-  ["lin-kv", /stale read.*a node answers from its own copy/],
+  ["lin-kv", /stale read/],
   // Timing decides which anomaly comes first, but all have one cause.
   ["txn-list-append", /does not exclude the others between its read and its write/],
   ["txn-rw-register", /does not exclude the others between its/],

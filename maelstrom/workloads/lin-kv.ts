@@ -1,0 +1,64 @@
+// Registers that clients read, write and compare-and-set.
+import { linearizable } from "../../checker/index.js";
+import { fieldOf, type JsonValue, type Random } from "../../history/index.js";
+import { once, type Task, type TaskSource } from "../../workloads/index.js";
+import { calls } from "../cluster/calls.js";
+import { programWorkload } from "./load.js";
+
+/** Maelstrom writes only the values from 0 to this one. */
+const largestRepeated = 4;
+/** Repeated values need a search, which grows with each write of unknown outcome. So a new key takes over. */
+const retireAfter = { writes: 60, unknown: 10 };
+
+interface Register {
+  readonly key: number;
+  /** Its values repeat, as in Maelstrom. Otherwise each is written once, so a read names its write. */
+  readonly repeats: boolean;
+  /** The value that a client has last seen or written. */
+  latest: number;
+  writes: number;
+  unknown: number;
+}
+
+function registers(random: Random, count: number): TaskSource {
+  let [keys, values] = [0, largestRepeated];
+  const fresh = (repeats: boolean): Register => ({ key: keys++, repeats, latest: 0, writes: 0, unknown: 0 });
+  const inUse = Array.from({ length: count }, (_, place) => fresh(place % 2 === 0));
+  const task = (name: string, register: Register, input: JsonValue, written: number | null): Task => ({
+    ...once(name, input, register.key),
+    after: ({ outcome, output }) => {
+      const value = written ?? output;
+      if (outcome === "ok" && typeof value === "number" && fieldOf(output, "status") !== "mismatch")
+        register.latest = value;
+      if (written === null || !register.repeats) return null;
+      register.writes += 1;
+      register.unknown += Number(outcome === "info");
+      const isSpent = register.writes >= retireAfter.writes || register.unknown >= retireAfter.unknown;
+      if (isSpent && inUse.includes(register)) inUse[inUse.indexOf(register)] = fresh(true);
+      return null;
+    },
+  });
+  return {
+    read: (key) => task("get", inUse.find((one) => one.key === key) ?? random.pick(inUse), null, null),
+    write() {
+      const register = random.pick(inUse);
+      const value = register.repeats ? random.integer(0, largestRepeated) : (values += 1);
+      if (random.chance(0.5)) return task("put", register, value, value);
+      const other = random.integer(0, register.repeats ? largestRepeated : value - 1);
+      return task("cas", register, { expected: random.chance(0.7) ? register.latest : other, new: value }, value);
+    },
+  };
+}
+
+export const linKv = programWorkload(
+  {
+    name: "lin-kv",
+    description: "Clients read, write and compare-and-set keys, which must be linearizable.",
+    checker: linearizable("cas-register"),
+    calls: calls.registers,
+    // Clients of a consensus protocol must give up soon on a lost leader.
+    timeoutMs: 1_000,
+    overlaps: true,
+  },
+  ({ options }) => ({ source: (random) => registers(random, options.keys), readShare: 0.4 }),
+);

@@ -1,0 +1,69 @@
+// The commands of Maelstrom's tutorial and of the Gossip Glomers challenges give plans, with Maelstrom's faults.
+import { Command, Option } from "commander";
+import { expect, test } from "vitest";
+import { knobsFrom } from "../cli/knob-options.js";
+import { register } from "../maelstrom/command.js";
+import { prepareRun } from "../plan/index.js";
+import { exitCodes, type CommandHost, type Plan } from "../run/index.js";
+
+/** The plan of the command's first test. Nothing runs. */
+async function planOf(words: string): Promise<Plan> {
+  const [minos, plans] = [new Command().exitOverride(), [] as Plan[]];
+  const host: CommandHost = {
+    numberOption: (flags, help, _, usual) => new Option(flags, help).argParser(Number).default(usual),
+    async run(flags, workloadOptions) {
+      const file = { knobs: {}, faults: null, floors: {}, workloadOptions };
+      plans.push((await prepareRun({ flags: knobsFrom(flags), file }, { toxiproxy: null, baseImage: null })).plan);
+      return exitCodes.unknown;
+    },
+  };
+  register(minos, host);
+  await minos.parseAsync(`maelstrom test --bin examples/maelstrom/node.js ${words}`.split(" "), { from: "user" });
+  if (plans[0] === undefined) throw new Error("the command made no plan");
+  return plans[0];
+}
+
+const challenge6 = "-w txn-rw-register --concurrency 2n --time-limit 20 --rate 1000 --availability total";
+
+test.each([
+  "-w echo --nodes n1 --time-limit 10 --log-stderr",
+  "-w unique-ids --time-limit 30 --rate 1000 --node-count 3 --availability total --nemesis partition",
+  "-w broadcast --time-limit 20 --rate 100 --node-count 25 --topology grid --latency 100 --latency-dist exponential",
+  "-w broadcast --time-limit 20 --topology tree4 --nemesis partition",
+  "-w g-set --time-limit 30 --rate 10 --nemesis partition",
+  "-w g-counter --node-count 3 --rate 100 --time-limit 20 --nemesis partition",
+  "-w pn-counter --time-limit 1 --nemesis partition",
+  "-w kafka --node-count 1 --concurrency 2n --time-limit 20 --rate 1000 --max-writes-per-key 10000000",
+  "-w lin-kv --time-limit 10 --node-count 3 --concurrency 2n --rate 0 --log-stderr",
+  "-w lin-kv --time-limit 60 --node-count 3 --concurrency 10n --nemesis partition --nemesis-interval 3 --test-count 5",
+  "-w lin-kv --time-limit 2 --node-count 2 --nemesis partition --nemesis-interval 0.1",
+  "-w txn-list-append --time-limit 10 --node-count 2 --consistency-models serializable --max-writes-per-key 10000000",
+  `${challenge6} --node-count 1 --consistency-models read-uncommitted`,
+  `${challenge6} --node-count 2 --consistency-models read-committed --nemesis partition`,
+])("%s is accepted", async (words) => {
+  expect((await planOf(words)).workload.name).toBe(words.split(" ")[1]);
+});
+
+test.each([
+  ["broadcast", "to", 20_000],
+  ["lin-kv", "from", 0],
+] as const)("%s: every seed has a partition of 10 s or more, %s %i ms", async (workload, end, atMs) => {
+  for (let seed = 1; seed <= 8; seed += 1) {
+    const { faults } = (await planOf(`-w ${workload} --time-limit 20 --nemesis partition --seed ${seed}`)).nemesis;
+    const long = faults
+      .filter(({ for_ms }) => for_ms >= 10_000)
+      .map(({ at_ms, for_ms }) => ({ from: at_ms, to: at_ms + for_ms }));
+    expect([long.map((span) => span[end]), faults.length > 1]).toEqual([[atMs], true]);
+  }
+});
+
+test.each([
+  ["partition", []],
+  ["partition,kill", ["kill"]],
+])("a single node takes --nemesis %s, and its plan says what is left out", async (nemesis, kinds) => {
+  const plan = await planOf(`-w unique-ids --node-count 1 --nemesis ${nemesis}`);
+  expect([[...new Set(plan.nemesis.faults.map(({ kind }) => kind))], plan.settings]).toEqual([
+    kinds,
+    "link-faults-left-out=true",
+  ]);
+});
