@@ -3,28 +3,16 @@
 //
 // The monotonic clock and timers are unaffected, as when a real machine's time is set. The
 // machine's own clock never changes.
-import { existsSync } from "node:fs";
-import { chmod, rename, rm, writeFile } from "node:fs/promises";
+import { chmod, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { faketimeEnvironment, harmless } from "./faketime.js";
 import type { ClockTrouble } from "./parts.js";
 
 /** The interval between updates of a drifting clock. */
 const driftStepMs = 50;
 
-const places = ["x86_64-linux-gnu/faketime", "aarch64-linux-gnu/faketime", "faketime"].flatMap((place) =>
-  ["/usr/lib", "/usr/lib64", "/usr/local/lib"].map((root) => `${root}/${place}/libfaketimeMT.so.1`),
-);
-
-/** The library on this machine; null where it is not installed. */
-export function findFaketime(): string | null {
-  if (process.platform !== "linux") return null;
-  return places.find((path) => existsSync(path)) ?? null;
-}
-
-export const installFaketime =
-  process.platform !== "linux"
-    ? "Minos can change the clock of a process only on Linux; use --on simulation"
-    : "libfaketime is not installed (on Debian: apt-get install libfaketime), and the machine's clock is never touched";
+/** The name of the node's copy of the library. */
+export const libraryName = "libfaketime-of-minos.so";
 
 export class NodeClock {
   readonly #path: string;
@@ -32,29 +20,35 @@ export class NodeClock {
   /** Writes are done one after the other, so that an older one never wins. */
   #written: Promise<void> = Promise.resolve();
   #waiting = 0;
+  #hasLibrary = false;
+  /** The offset that was asked for last. */
+  offsetMs = 0;
 
-  /** `inside`: the paths of the library and the directory as the node sees them. */
+  /** `library`: the installed one. `directory` gets its copy and the offset. */
   constructor(
-    readonly library: string,
+    private readonly library: string,
     readonly directory: string,
-    private readonly inside: { readonly library: string; readonly directory: string } = { library, directory },
   ) {
     this.#path = join(directory, "clock");
   }
 
-  /** What the node's process must find in its environment. */
-  get environment(): Readonly<Record<string, string>> {
-    return {
-      LD_PRELOAD: this.inside.library,
-      FAKETIME_TIMESTAMP_FILE: join(this.inside.directory, "clock"),
-      FAKETIME_NO_CACHE: "1",
-      FAKETIME_DONT_FAKE_MONOTONIC: "1",
-    };
+  /** Adds the library to a node's environment. `directory`: as the node sees it. */
+  environment(own: Readonly<Record<string, string>>, directory = this.directory): Readonly<Record<string, string>> {
+    const after = (name: string, value: string): string => [own[name] ?? [], value].flat().join(":");
+    // A space would end a path in LD_PRELOAD.
+    const search = directory.includes(" ") ? { LD_LIBRARY_PATH: after("LD_LIBRARY_PATH", directory) } : null;
+    const preloaded = after("LD_PRELOAD", search === null ? join(directory, libraryName) : libraryName);
+    return { ...own, ...search, ...faketimeEnvironment(preloaded, join(directory, "clock")) };
   }
 
-  /** Creates the offset file. Call this before the node's first start. */
-  prepare(): Promise<void> {
-    return this.#write(0);
+  /** Creates the library and the offset file, once. Call this before the node's start. */
+  async prepare(): Promise<void> {
+    if (this.#hasLibrary) return;
+    const path = join(this.directory, libraryName);
+    await writeFile(path, harmless(await readFile(this.library)));
+    await chmod(path, 0o755);
+    await this.#write(0);
+    this.#hasLibrary = true;
   }
 
   async set(trouble: ClockTrouble | null): Promise<void> {
@@ -80,13 +74,6 @@ export class NodeClock {
     }
   }
 
-  /** Removes the shared memory that the library leaves behind when a process is killed. */
-  async forget(pid: number): Promise<void> {
-    await Promise.all(
-      [`faketime_shm_${pid}`, `sem.faketime_sem_${pid}`].map((name) => rm(join("/dev/shm", name), { force: true })),
-    );
-  }
-
   stop(): void {
     if (this.#timer !== null) clearInterval(this.#timer);
     this.#timer = null;
@@ -102,6 +89,7 @@ export class NodeClock {
 
   #write(offsetMs: number): Promise<void> {
     this.#waiting += 1;
+    this.offsetMs = offsetMs;
     const text = `${offsetMs < 0 ? "-" : "+"}${(Math.abs(offsetMs) / 1000).toFixed(6)}\n`;
     const replace = async (): Promise<void> => {
       try {

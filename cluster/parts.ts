@@ -52,6 +52,14 @@ export interface Packets {
 export interface Clocks {
   /** Changes the node's wall clock, never the machine's. Null restores it. */
   set(node: NodeName, trouble: ClockTrouble | null): Promise<void>;
+  /** Sees the clock inside a node whose status has none. Rejects if it cannot. */
+  observe?(node: NodeName): Promise<ClockReading>;
+}
+
+/** A node's wall clock and its monotonic clock, read together. */
+export interface ClockReading {
+  readonly wallMs: number;
+  readonly monotonicMs: number;
 }
 
 /** The disks of stopped nodes. */

@@ -1,14 +1,16 @@
 // What clusters of processes and of containers share: boot, teardown, links and expected exits.
-import { chmodSync, mkdirSync, realpathSync } from "node:fs";
+import { chmodSync, mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { messageOf } from "../history/index.js";
 import { allOrFirstError } from "./all-or-first-error.js";
 import { askStatus, Readiness } from "./ask-status.js";
 import { demand, neededForShape, type CapabilityName, type Refusals } from "./capabilities.js";
+import { readingInside, tryClocks, type ClockOfNode } from "./clock-trial.js";
 import { BootInterrupted, ClusterError, made } from "./cluster.js";
 import type { BootReport, Cluster, ClusterEvent, ClusterOptions, TeardownReport } from "./cluster.js";
 import { contentsOf } from "./disk-contents.js";
-import { findFaketime, NodeClock } from "./fake-clock.js";
+import { NodeClock } from "./fake-clock.js";
+import { findFaketime } from "./faketime.js";
 import { cutFile, flipBits, excuseDamaged, type DamagedFile } from "./flip-bits.js";
 import { withLimit } from "./limit.js";
 import { LogFollower } from "./log-follower.js";
@@ -21,6 +23,7 @@ import type { LinkObservation, LinkShape, ProcessObservation } from "./parts.js"
 import { refuseUnfit } from "./refuse-unfit.js";
 import type { DiskFile, Launch, NodeContext, NodeStatus } from "./system.js";
 import { nodeContext, type Addresses } from "./topology.js";
+import { UsageError } from "./usage-error.js";
 
 /** The time limit of every method except `boot`. */
 const callLimitMs = 10_000;
@@ -39,6 +42,8 @@ export interface RealNode {
   readonly log: { readonly path: string; tail(): Promise<readonly string[]> };
   /** Null: the node reads the machine's clock, and no fault can change that. */
   readonly clock: NodeClock | null;
+  /** Its processes, as this machine's kernel knows them. Empty if they run on another. */
+  pids(how: "search"): Promise<readonly number[]>;
   start(): Promise<void>;
   /** Sends a signal that asks the node to end. */
   end(signal: "SIGKILL" | "SIGTERM" | "SIGINT"): void | Promise<void>;
@@ -88,7 +93,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   protected readonly readyAnswerMs: number = callLimitMs;
   protected stage: "new" | "booting" | "running" | "torn-down" = "new";
   readonly #listeners: ((event: ClusterEvent) => void)[] = [];
-  #firstContext: NodeContext | null = null;
+  readonly #contexts = new Map<NodeName, NodeContext>();
 
   constructor(
     private readonly shared: RealClusterOptions,
@@ -120,7 +125,12 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       const details = await this.launch(signal);
       await this.#waitUntilReady(signal);
       const clients = new Map(this.nodes.map((node) => [node, this.clientAddress(node)]));
-      if (this.#firstContext !== null) await this.shared.system.setUp?.(clients, signal, this.#firstContext);
+      const [first] = this.#contexts.values();
+      if (first !== undefined) await this.shared.system.setUp?.(clients, signal, first);
+      await tryClocks(
+        this.nodes.flatMap((node) => this.#clockOf(node) ?? []),
+        signal,
+      );
       // A cut shall hit an established cluster. A node without any state just waits for the others.
       await allOrFirstError([...this.loopDisks.values()].map((disk) => disk.flush()));
       this.stage = "running";
@@ -128,7 +138,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     } catch (error) {
       await this.teardown();
       if (signal.aborted) throw new BootInterrupted();
-      if (error instanceof ClusterError) throw error;
+      if (error instanceof ClusterError || error instanceof UsageError) throw error;
       throw new ClusterError(messageOf(error));
     }
   }
@@ -247,12 +257,21 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       this.demand("clock");
       await made(this.member(node).clock, "clocks that can be changed").set(trouble);
     },
+    observe: async (node) => readingInside(made(this.#clockOf(node), "clocks that can be changed")),
   };
+
+  #clockOf(node: NodeName): ClockOfNode | null {
+    const member = this.member(node);
+    if (member.clock === null) return null;
+    const clientPort = made(this.#contexts.get(node), "ports").listen.client.port;
+    const reported = async () => (await this.status(node, AbortSignal.timeout(callLimitMs))).clock;
+    return { node, clock: member.clock, clientPort, reported, pids: () => member.pids("search") };
+  }
 
   protected launchOf(node: NodeName, addresses: Addresses, dataDirectory: string): Launch {
     const { system, nodes, replication, runId: clusterId } = this.shared;
     const context = nodeContext(system, addresses, { node, nodes, dataDirectory, replication, clusterId });
-    this.#firstContext ??= context;
+    this.#contexts.set(node, context);
     return system.launch(context);
   }
 
@@ -275,15 +294,15 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     );
   }
 
-  /** The node's clock; null unless it was prepared. `inside`: the paths as the node sees them. */
-  protected clockFor(node: NodeName, inside?: { readonly library: string; readonly directory: string }) {
+  /** The node's clock; null unless it was prepared. */
+  protected clockFor(node: NodeName): NodeClock | null {
     const { prepare = [], faketime = findFaketime() } = this.shared;
     if (!prepare.includes("clock") || faketime === null || this.refuses("clock") !== null) return null;
     const directory = join(this.directoryOf(node), "clock");
     mkdirSync(directory, { recursive: true });
     // A container runs as another user.
     chmodSync(directory, 0o755);
-    return new NodeClock(realpathSync(faketime), directory, inside);
+    return new NodeClock(faketime, directory);
   }
 
   protected async closeLoopDisks(): Promise<void> {

@@ -1,6 +1,6 @@
 // What no real cluster can do. It depends on the machine, and on what the system declares.
 import { capabilityNames, needsLinks, type Refusals } from "./capabilities.js";
-import { findFaketime, installFaketime } from "./fake-clock.js";
+import { findFaketime, installFaketime } from "./faketime.js";
 import type { RealClusterOptions } from "./real-cluster.js";
 import { mixesTraffic } from "./topology.js";
 
@@ -17,10 +17,9 @@ export function realRefusals({ system, faketime = findFaketime() }: RealClusterO
     `clients and peers of ${name} use one port, and only the built-in proxy counts them apart`,
   );
   const knowsDurable = system.durableRanges !== undefined;
-  const noClock = `${name} does not report its clock (reportsClock), so nothing could confirm that it moved`;
   return {
     ...Object.fromEntries(capabilityNames.filter(needsLinks).map((ability) => [ability, links])),
-    clock: unless(system.reportsClock, noClock) ?? unless(faketime !== null, installFaketime),
+    clock: system.whyNoClockFaults ?? unless(faketime !== null, installFaketime),
     "wipe-disk": unless(
       system.wipedNodeMayRejoin || system.refusesWipedNodes,
       `a node of ${name} may not come back with an empty disk, and nothing says that it is refused then`,

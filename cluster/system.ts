@@ -125,7 +125,7 @@ export interface NodeStatus {
   readonly groups: readonly GroupStatus[];
   /** Peers that the node suspects to be dead. */
   readonly suspected?: readonly NodeName[] | undefined;
-  /** The node's wall clock (Unix ms) and monotonic clock, read together. Clock faults need it. */
+  /** The node's wall clock (Unix ms) and monotonic clock, read together. It confirms clock faults. */
   readonly clock?: { readonly wallMs: number; readonly monotonicMs: number };
   /** Anything else the system wants kept. */
   readonly extra?: JsonValue;
@@ -272,8 +272,10 @@ export interface System {
   readonly membership?: Membership;
   /** Its clients can resend a request byte for byte. Default: false (such faults are refused). */
   readonly repeatsRequests?: boolean;
-  /** Its `status` has `clock`, which confirms faults of clocks. Default: false (refuses them). */
+  /** Its `status` has `clock`. Default: false (the preset `varied` draws no faults of clocks). */
   readonly reportsClock?: boolean;
+  /** Refuses faults of clocks on real nodes at once, with this reason. Default: Minos tries each clock after boot. */
+  readonly whyNoClockFaults?: string | undefined;
   /**
    * True: its `status` names elected leaders, and a run must see a leader change. False: it has no
    * leader, so presets strike random nodes. Absent: faults wait for a leader, which need not change.

@@ -31,7 +31,7 @@ import { PacketRules } from "./packet-rules.js";
 import { createLimitedDisks, type LimitedDisks } from "./limited-disks.js";
 import { defaultNodeLimits, describeLimits, type ContainerLimits } from "./limits.js";
 import { createLoopDisks } from "./loop-disks.js";
-import { clockInside, containerOptions } from "./node-plan.js";
+import { containerOptions } from "./node-plan.js";
 import { refusalsOf, usesBuiltinProxy, type DockerClusterOptions } from "./options.js";
 import { createNetworks } from "./networks.js";
 import { NodeContainer } from "./node-container.js";
@@ -174,7 +174,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
         const chosen = await imageOf(described, false);
         const launch = { ...described, program: chosen.program };
         if (launch.program.kind === "image") this.#attemptsFromProxy = true;
-        const clock = this.clockFor(node, clockInside);
+        const clock = this.clockFor(node);
         const volume = this.#disks === null ? (this.loopDisks.get(node) ?? null) : "limited";
         const disk = volume === null ? null : volumeOf(run.identity, node);
         const plan = { ...run, node, launch, stopSignal, layout, limits, clock, disk };

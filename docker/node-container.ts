@@ -24,7 +24,7 @@ import type { ContainerLimits } from "./limits.js";
 import { ContainerLog } from "./log.js";
 import { diskFiles, NodeDisk } from "./node-disk.js";
 import { NodeLimits } from "./node-limits.js";
-import { cpuTimeOfTree, isFrozen, readCgroups, throttledTime } from "./process.js";
+import { cpuTimeOfTree, isFrozen, readCgroups, throttledTime, treeOf } from "./process.js";
 import { continueProcesses, stopProcesses } from "./signals.js";
 import { NamespaceTools } from "./tools.js";
 
@@ -229,6 +229,11 @@ export class NodeContainer implements RealNode {
       exitCode: never || !ended || signal !== null ? null : State.ExitCode,
       exitSignal: never || !ended ? null : signal,
     };
+  }
+
+  async pids(): Promise<readonly number[]> {
+    const { Id, State } = await this.#inspect();
+    return readCgroups(State.Pid, Id) === null ? [] : treeOf(State.Pid);
   }
 
   /** Asks the engine for CPU times, for hosts whose own kernel does not run the container. */

@@ -22,8 +22,8 @@ export interface NodePlan {
   readonly disk: string | null;
 }
 
-/** The paths of libfaketime and of its offset directory inside a container. */
-export const clockInside = { library: "/clock/lib/libfaketime.so", directory: "/clock/now" };
+/** The directory of libfaketime and its offset inside a container. */
+const clockInside = "/clock";
 
 /** What the engine is asked to create for a node. */
 export function containerOptions(plan: NodePlan, image: string): Docker.ContainerCreateOptions {
@@ -41,15 +41,15 @@ export function containerOptions(plan: NodePlan, image: string): Docker.Containe
     ...(command.length === 0 ? {} : { Entrypoint: [] }),
     ...(program.kind === "image" ? {} : { User: `${containerUser}:${containerUser}`, WorkingDir: dataDirectory }),
     Cmd: [...containerCommand(launch)],
-    Env: Object.entries({ ...environment, ...clock?.environment }).map(([name, value]) => `${name}=${value}`),
+    Env: Object.entries(clock?.environment(environment, clockInside) ?? environment).map(
+      ([name, value]) => `${name}=${value}`,
+    ),
     Labels: labelsOf(identity, "node", node),
     StopSignal: stopSignal,
     HostConfig: {
       ...hostConfig(limits, engine),
       NetworkMode: network,
-      ...(clock === null
-        ? {}
-        : { Binds: [`${clock.library}:${clockInside.library}:ro`, `${clock.directory}:${clockInside.directory}:ro`] }),
+      ...(clock === null ? {} : { Binds: [`${clock.directory}:${clockInside}:ro`] }),
       ...(disk === null ? {} : { Mounts: [{ Type: "volume" as const, Source: disk, Target: dataDirectory }] }),
       // Toxiproxy also has these aliases, but the engine's DNS blocks for seconds once it is gone.
       ExtraHosts: names.filter((other) => other !== node).map((other) => `${other}:${proxyAddress}`),

@@ -44,16 +44,15 @@ export function throttledTime(cgroups: Cgroups): number | null {
 
 /** User and system time of a process and its descendants. The first process is only an init. */
 export function cpuTimeOfTree(pid: number): number | null {
-  const first = readProcess(pid);
-  if (first === null) return null;
-  let cpuTimeMs = first.cpuTimeMs;
-  const open = [...childrenOf(pid)];
-  for (let count = 0; open.length > 0 && count < maxProcesses; count++) {
-    const next = open.pop() ?? pid;
-    cpuTimeMs += readProcess(next)?.cpuTimeMs ?? 0;
-    open.push(...childrenOf(next));
-  }
-  return cpuTimeMs;
+  if (readProcess(pid) === null) return null;
+  return treeOf(pid).reduce((sum, one) => sum + (readProcess(one)?.cpuTimeMs ?? 0), 0);
+}
+
+/** A process and its descendants. */
+export function treeOf(pid: number): readonly number[] {
+  const tree = [pid];
+  for (const one of tree) if (tree.length < maxProcesses) tree.push(...childrenOf(one));
+  return tree;
 }
 
 function childrenOf(pid: number): readonly number[] {

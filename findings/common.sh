@@ -57,6 +57,11 @@ maven() {
   mvn -q -B -f "$work/pom.xml" dependency:copy-dependencies -DoutputDirectory="$work/jars" >"$work/maven.log" 2>&1
 }
 
+# debian PACKAGE=VERSION: unpacks the package to $work/debian, and installs nothing.
+debian() {
+  (cd "$work" && apt-get download "$1" >apt.log 2>&1 && dpkg-deb --extract ./*.deb debian)
+}
+
 # changed TEXT: the behaviour is no longer the one that the header states.
 changed() {
   echo "CHANGED: $*"

@@ -1,10 +1,11 @@
 // Tests that a clock fault changes the time of one real process, and leaves nothing behind.
-import { readdirSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { nodeNames, partOf } from "../cluster/index.js";
+import { findFaketime, harmOf, NodeClock, nodeNames, partOf } from "../cluster/index.js";
+import { temporaryFolder } from "../test/testing/minos.js";
 import { tinySystem } from "../test/tiny-system/description.js";
 import { createLocalCluster } from "./cluster.js";
 import { testWithFaketime } from "./testing/require-faketime.js";
@@ -71,8 +72,19 @@ testWithFaketime("a run that did not ask for it has no clock to change", async (
   });
 });
 
-test("faults of clocks are refused for a system whose status could not confirm them", () => {
-  const system = { ...tinySystem(), reportsClock: false };
+test("faults of clocks are refused for a system that says why it cannot have them", () => {
+  const system = { ...tinySystem(), whyNoClockFaults: "it has a clock of its own" };
   const cluster = createLocalCluster({ system, nodes, replication: 2, runId: "none", directory: tmpdir() });
-  expect(cluster.refuses?.("clock")).toContain("reportsClock");
+  expect(cluster.refuses?.("clock")).toBe("it has a clock of its own");
+});
+
+testWithFaketime("a library that makes timed waits return at once is noticed, and our settings cure that", async () => {
+  const clock = new NodeClock(findFaketime() ?? "", temporaryFolder());
+  await clock.prepare();
+  expect(await harmOf(clock.environment({}))).toBeNull();
+  const spinning = { ...clock.environment({}), FAKETIME_FORCE_MONOTONIC_FIX: "1" };
+  // Later versions wait rightly with either setting.
+  if (!readFileSync(findFaketime() ?? "").includes("FAKETIME_DISABLE_SHM"))
+    expect(await harmOf(spinning)).toContain("a timed wait returns at once");
+  expect(await harmOf({ ...spinning, LD_PRELOAD: "/no/such.so" })).toContain("cannot be loaded");
 });

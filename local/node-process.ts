@@ -97,7 +97,7 @@ export class NodeProcess {
       await mkdir(this.dataDirectory, { recursive: true });
       await writeConfiguration(this.dataDirectory, this.options.launch.files);
       await this.options.disk?.beforeStart();
-      if (this.#current === null) await this.clock?.prepare();
+      await this.clock?.prepare();
       await this.#adopt(await this.#spawn());
     } finally {
       this.#starting = false;
@@ -254,12 +254,12 @@ export class NodeProcess {
     const { launch, node, registration, directory, place } = this.options;
     return spawnNode({
       node,
-      launch,
+      launch: { ...launch, environment: this.clock?.environment(launch.environment) ?? launch.environment },
       directory,
       logPath: this.log.path,
       enter: this.options.disk?.enter ?? [],
       mark: markOf(registration.token, place),
-      environment: { ...registration.environment(place), ...this.clock?.environment },
+      environment: registration.environment(place),
     });
   }
 
@@ -338,7 +338,6 @@ export class NodeProcess {
   }
 
   async #reportExit(incarnation: Incarnation): Promise<void> {
-    await this.clock?.forget(incarnation.record.pid);
     const logTail = await this.log.tail();
     this.options.emit({ type: "exited", node: this.node, ...howItEnded(incarnation), logTail });
     // Do not wait, because a long log takes long to read.

@@ -21,6 +21,8 @@ export interface ScheduleLimits {
   readonly capabilities: Capabilities;
   /** The system says that it has no leader. */
   readonly isLeaderless?: boolean;
+  /** Only the boot will show whether the clocks can be moved, so no preset draws such faults. */
+  readonly areClocksUntried?: boolean;
 }
 
 /** Time that drawn schedules reserve for confirming a fault's start and end. */

@@ -100,7 +100,9 @@ const ofPreset = (name: string, { deck, marks = [], deposes = false, floorsBeyon
   floorsBeyond,
   draw(seed, limits) {
     demand(marks, limits);
-    const able = [...limits.kinds.values()].filter(({ kind }) => whyUnable(kind, limits) === null);
+    const able = [...limits.kinds.values()].filter(
+      ({ kind, layer }) => whyUnable(kind, limits) === null && (layer !== "clocks" || limits.areClocksUntried !== true),
+    );
     // A smaller group cannot lose a member, so it gets only faults that are asked for by name.
     const groups = limits.groups.filter(({ members }) => members.length >= 3);
     // A few cards may all leave the leader in its place, and such a run is too weak to be valid.

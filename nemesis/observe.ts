@@ -26,7 +26,7 @@ export interface Looks {
   readonly links?: boolean;
   /** The statuses of all nodes. */
   readonly statuses?: boolean;
-  /** Nodes that report their own clocks. */
+  /** Nodes whose own clocks are read. */
   readonly clocks?: readonly NodeName[];
   /** Nodes that get a probe write, and its size. */
   readonly writes?: { readonly nodes: readonly NodeName[]; readonly bytes: number };
@@ -55,7 +55,7 @@ export interface Sample {
   readonly attempts: ReadonlyMap<string, "accepted" | "refused">;
   /** Those of the nodes that answered. */
   readonly statuses?: readonly NodeStatus[];
-  /** The clocks as the nodes report them. */
+  /** The clocks as the nodes see them. */
   readonly clocks?: ReadonlyMap<NodeName, NonNullable<NodeStatus["clock"]>>;
   readonly clients?: ReadonlyMap<NodeName, ClientCounts>;
   readonly disks?: ReadonlyMap<NodeName, DiskSpace>;
@@ -148,7 +148,7 @@ export function createObserver(cluster: Cluster, nowMs: () => number, clients: C
         // A node that does not answer is not ready. That is not a failed read.
         Promise.all((looks.ready ?? []).map(async (node) => [node, await whyNotReady(status(node))] as const)),
         read("clock", looks.clocks, async (node) => {
-          const { clock } = await status(node);
+          const clock = (await status(node)).clock ?? (await cluster.clocks?.observe?.(node));
           if (clock === undefined) throw new Error("its status has no clock");
           return clock;
         }),

@@ -144,6 +144,7 @@ export async function scheduleLimits({ system, on, plan }: SizedTest): Promise<S
     electionTimeoutMs: system.timing.electionTimeoutMs,
     capabilities: capabilitiesOf(cluster, system),
     isLeaderless: system.electsLeaders === false,
+    areClocksUntried: on.isVirtual !== true && system.reportsClock !== true,
   };
 }
 

@@ -14,7 +14,7 @@ import { judgeRun } from "./judge-run.js";
 import { watchMachine, type MachineLoad } from "./machine-load.js";
 import { prepare, withKindsLoaded } from "./prepare.js";
 import { noProgress, silentObserver, type RunObserver } from "./progress.js";
-import { explainBootFailure } from "./real/boot-failure.js";
+import { explainBootFailure, refuseHarmfulClocks } from "./real/boot-failure.js";
 import type { FrozenReport } from "./real/freeze.js";
 import { keepInside, speedOf } from "./simulated/keep-inside.js";
 import { isPrepared, type PreparedTest, type Test } from "./test.js";
@@ -87,7 +87,7 @@ export async function run(test: Test | PreparedTest, options: RunOptions = {}): 
   observer.note(`run ${folder.id} in ${directory.path}`);
   const loadSoFar = watchMachine();
   observer.progress(noProgress(plan, "boot"));
-  const cluster = await on.create({
+  const clusterOptions = {
     system,
     nodes: nodesOn(on, plan.nodes),
     replication: plan.replication,
@@ -95,9 +95,11 @@ export async function run(test: Test | PreparedTest, options: RunOptions = {}): 
     directory: directory.path,
     prepare: plan.nemesis.faults.flatMap((fault) => needsOf(fault, kindsWith(system.faults))),
     plan,
-  });
+  };
+  const cluster = await on.create(clusterOptions);
   const cpuBefore = process.cpuUsage();
   const executed = await new Execution(input, cluster, folder).perform().catch(async (error: unknown) => {
+    if (!folder.hasBooted) await refuseHarmfulClocks(on, clusterOptions, input.signal, error);
     throw await explainBootFailure(directory.path, error);
   });
   const inside = cluster.runtime?.inside;
@@ -135,6 +137,7 @@ export class RunFolder {
   readonly directory: RunDirectory;
   readonly id: string;
   environment: Environment;
+  hasBooted = false;
 
   constructor(private readonly input: RunInput) {
     const { plan, store, provenance } = input;
@@ -147,6 +150,7 @@ export class RunFolder {
 
   booted(report: BootReport): void {
     const { plan, observer, provenance } = this.input;
+    this.hasBooted = true;
     this.environment = describeEnvironment(this.input, report, provenance);
     writeJson(this.directory.environmentFile, this.environment);
     observer.note(`${plan.nodes} nodes up in ${(report.bootMs / 1000).toFixed(1)} s`);

@@ -92,5 +92,27 @@ npx minos run --nemesis members --nodes 4 --set spares=1
 
 These faults need libfaketime, which \`bash docker/prepare.sh\` installs. They change only the time of day
 that a node reads. Its monotonic clock and its timers continue, and your machine's clock stays as it is.
+A run without such a fault does not load the library.
+
+After the boot and before the load, Minos moves each node's clock by 50 ms, and back. It refuses the run,
+with exit code 254 and the reason, in these cases:
+
+| case | what to do |
+| --- | --- |
+| the server asks the kernel for the time itself, as Go programs and static binaries do | leave these faults out |
+| a wrapper drops \`LD_PRELOAD\`, or the server's user may not read the run's folder | pass the environment on; choose another \`--store\` |
+| the nodes boot without the library, but not with it | leave these faults out |
+| a timed wait returns at once with this machine's library | install libfaketime 0.9.11 or later |
+| the \`clock\` in the status does not move | let the node read it, not your description |
+| the status has no \`clock\`, and the server reads no time within 3 s, or Minos may not read its memory | add \`clock\` to the status |
+
+- The \`clock\` in a node's status confirms a fault: \`{ wallMs, monotonicMs }\`, as the node reads them.
+- Without it, Minos looks into the process that serves clients. The library keeps there the offset that
+  it has applied last. On docker, only root may read that.
+- Tests cover nodes in JavaScript, Java and Python, also behind a shell script.
+- libfaketime 0.9.10 breaks [Python's sleep](../findings/faketime-python-sleep.sh) and
+  [Java's timed waits](../findings/faketime-java-waits.sh). So nodes get a copy of it that leaves sleeps
+  and timers alone. A deadline of \`clock_nanosleep\` or of a timer that is a time of day therefore
+  follows the machine's clock.
 `;
 }

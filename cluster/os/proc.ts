@@ -118,9 +118,10 @@ export interface TcpSocket {
 
 const tcpTables: readonly string[] = ["/proc/net/tcp", "/proc/net/tcp6"];
 
-/** All TCP sockets in this process's network namespace. */
-export function allTcpSockets(): readonly TcpSocket[] {
-  return tcpTables.flatMap((path) => (readText(path) ?? "").trim().split("\n").slice(1).map(parseTcpSocket));
+/** All TCP sockets in the network namespace of a process. Default: of this one. */
+export function allTcpSockets(pid: number | "self" = "self"): readonly TcpSocket[] {
+  const tables = tcpTables.map((path) => readText(path.replace("/net/", `/${pid}/net/`)) ?? "");
+  return tables.flatMap((table) => table.trim().split("\n").slice(1).map(parseTcpSocket));
 }
 
 /** Reads a row of one of the `tcpTables`. */

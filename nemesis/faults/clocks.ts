@@ -14,7 +14,7 @@ const longestOffsetMs = 315_360_000_000;
 const common = {
   layer: "clocks",
   needs: ["clock"],
-  needsOfSystem: "`reportsClock`",
+  needsOfSystem: "nothing, but `varied` draws it only with `reportsClock`",
   confirmedOff: "the time of day has moved as far as the monotonic clock since before the fault, to within 20 ms",
   unseenWithout: {
     topic: "moved clocks",
@@ -114,7 +114,7 @@ function watchMoves(
 ): Watcher {
   const seeNode = (node: NodeName, sample: Sample): Sight => {
     const [was, is] = [readingOf(before, node), readingOf(sample, node)];
-    if (was === null || is === null) return notYet("the node does not report its clock");
+    if (was === null || is === null) return notYet("the node's clock cannot be seen");
     return see(node, is.aheadMs - was.aheadMs, is, sample);
   };
   return watchNodes(nodes, { clocks: nodes, ready }, once(seeNode));

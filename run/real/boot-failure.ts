@@ -1,6 +1,7 @@
-// On a full disk a node cannot even log why it ends, so Minos looks at the disk itself.
+// Finds the causes of a failed boot that a node cannot log: a full disk, and the library that moves clocks.
 import { statfs } from "node:fs/promises";
-import { ClusterError } from "../../cluster/index.js";
+import { join } from "node:path";
+import { ClusterError, leaveClocksOut, refuseClocks, type Backend, type ClusterOptions } from "../../cluster/index.js";
 
 /** Not zero, because the teardown after a failed boot frees a few blocks. */
 const fullBelowBytes = 1024 * 1024;
@@ -13,4 +14,28 @@ export async function explainBootFailure(directory: string, error: unknown): Pro
   if (!isFull || !(error instanceof ClusterError)) return error;
   const hint = "make room, or name another place with --store";
   return new ClusterError(`the disk is full: ${error.message}`, hint, error.logTail);
+}
+
+/** Boots again without the means to move clocks. Throws UsageError if only they made the boot fail. */
+export async function refuseHarmfulClocks(
+  on: Backend,
+  options: ClusterOptions,
+  signal: AbortSignal,
+  error: unknown,
+): Promise<void> {
+  const { prepare = [], runId, directory } = options;
+  if (!prepare.includes("clock") || on.isVirtual === true || !(error instanceof ClusterError) || signal.aborted) return;
+  const control = await on.create({
+    ...options,
+    prepare: prepare.filter((name) => name !== "clock"),
+    runId: `${runId}-c`,
+    directory: join(directory, "without-libfaketime"),
+  });
+  const boots = await control.boot(signal).then(
+    () => true,
+    () => false,
+  );
+  await control.teardown();
+  if (boots)
+    throw refuseClocks(`the nodes boot without libfaketime, but not with it: ${error.message}`, leaveClocksOut);
 }

@@ -76,6 +76,7 @@ export const usualFields = ({ name }: Pick<CatalogueEntry, "name">, { version }:
     filesToCollect: [],
     wipedNodeMayRejoin: false,
     groupOfKey: () => 0,
+    whyNoClockFaults: `no test shows that ${name} runs with libfaketime`,
   }) satisfies Partial<System>;
 
 /** The classes as which a lost write can show, depending on what clients do next. */

@@ -11,6 +11,7 @@ export function describeEtcd(entry: CatalogueEntry, release: Release, settings: 
   const program = programOf(entry, release, { command: ["/usr/local/bin/etcd"] });
   return {
     ...usualFields(entry, release),
+    whyNoClockFaults: "it is a Go program, which reads the time past libfaketime",
     functions: ["get", "put", "cas"],
     // A member's id is a hash of its address, so all members must know it by the same one.
     peerAddressing: "shared",

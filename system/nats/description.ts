@@ -13,6 +13,7 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
   const { version } = release;
   return {
     ...usualFields(entry, release),
+    whyNoClockFaults: "it is a Go program, which reads the time past libfaketime",
     functions: ["get", "put", "cas"],
     peerAddressing: "per-observer",
     ports: { client: 4222, peer: 6222, admin: 8222 },
