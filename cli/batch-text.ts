@@ -17,7 +17,7 @@ import type { Terminal } from "./terminal.js";
 const shownOfHunt = 10;
 
 /** Whether a hunt names this run on the terminal. Its rough faults leave many runs unknown. */
-export const isNotable = ({ exit_code: code, error }: Pick<SummaryRow, "exit_code" | "error">): boolean =>
+const isNotable = ({ exit_code: code, error }: Pick<SummaryRow, "exit_code" | "error">): boolean =>
   code === exitCodes.violation || error !== undefined;
 
 /** Prints the summary. With a `directory`, it also writes `summary.json` and `summary.html` there. */

@@ -23,7 +23,7 @@ import {
 import { exitCodes, formatDuration, quoted, type ExitCode } from "../run/index.js";
 import { strengthOf } from "../checker/index.js";
 import { BatchLive, draw, loudWordOf, openEvents, type Events } from "./batch-live.js";
-import { isNotable, printSummary } from "./batch-text.js";
+import { printSummary } from "./batch-text.js";
 import { interruptible } from "./interrupt.js";
 import type { Terminal } from "./terminal.js";
 
@@ -44,7 +44,7 @@ function line(title: string, run: RunSummary): string {
   const reasons = (run.unknown ?? []).map(({ code, sentence }) => `${code}: ${sentence}`);
   const more = reasons.splice(mostReasons).length;
   const why = [...reasons, ...(more > 0 ? [`and ${more} more`] : [])].join("; ");
-  const what = [classesOf(run).join(", "), why, run.error?.message].filter(Boolean).join(" | ");
+  const what = [classesOf(run).join(", "), run.error?.message ?? why].filter(Boolean).join(" | ");
   const { ok = 0, info = 0 } = run.counts ?? {};
   const faults = run.sizes?.faults ?? strengthOf(run).find(({ id }) => id === "confirmed_faults")?.value;
   const sizes = [`${ok} ok`, `${info} info`, ...(faults === undefined ? [] : [`${faults} faults`])].join(", ");
@@ -113,7 +113,8 @@ async function performShown(session: Session, signal: AbortSignal, terminal: Ter
       const { valid, exit_code, duration_ms, report } = result;
       live.ended(titleOf(record, run));
       events({ type: "run-ended", ...about(run), valid, exit_code, duration_ms, report });
-      if (header.work.kind === "hunt" && !isNotable(result)) return;
+      // An error ends a hunt, and its summary names it.
+      if (header.work.kind === "hunt" && exit_code !== exitCodes.violation) return;
       const head = isLie(header, run)
         ? "canary   "
         : `${String(tally.runs).padStart(4)}${all === null ? "" : `/${all}`}`;

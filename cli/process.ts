@@ -1,5 +1,13 @@
 // Wraps a command, so that it always ends with a documented exit code and a whole --json document.
-import { catchAll, exitCodes, ModuleError, moduleErrorOf, reportModuleError, type ExitCode } from "../run/index.js";
+import {
+  catchAll,
+  combineExitCodes,
+  exitCodes,
+  ModuleError,
+  moduleErrorOf,
+  reportModuleError,
+  type ExitCode,
+} from "../run/index.js";
 import { runCli, wantsJson, type Register } from "./cli.js";
 import { endOnSignals, interruptAll, Interrupted, LeftAtOnce } from "./interrupt.js";
 import { printError } from "./print-error.js";
@@ -26,7 +34,7 @@ export async function performInProcess(commands: readonly Register[], words: rea
     if (output.failure !== null) terminal.err(`minos: standard output cannot be written: ${output.failure.message}`);
     await new Promise((done) => process.stderr.write("", done));
     // Sockets and timers of a finished command must not keep the process.
-    exit(output.failure === null ? code : exitCodes.crash);
+    exit(output.failure === null ? code : combineExitCodes([code, exitCodes.unknown]));
   };
 
   let failed: ExitCode | null = null;

@@ -27,3 +27,31 @@ test.each(["local", "simulation"])("%s: a roll-back of our store is refused, wit
       "a node that forgets what it promised or accepted may lie, and cannot notice",
   );
 });
+
+const plans = {
+  "empty.yaml": "faults: []",
+  "small.yaml": "{ plan: { on: simulation, nodes: 1, replication: 1 }, matrix: { nemeses: [none, partition] } }",
+};
+
+test.each([
+  ["run --on simulation --nodes 1 --replication 1 --nemesis latency", "a group of 1 is too small"],
+  ["run --on simulation --nodes 2 --replication 2", "a group of 2 is too small"],
+  ["run --on simulation --nodes 1 --replication 1 --nemesis kill,partition", "partition cannot strike"],
+  ["run --on simulation --time-limit 1s", "raise --time-limit to at least"],
+  ["run --on simulation --plan empty.yaml", "its schedule is empty"],
+  ["hunt --time-limit 100ms", "no room for a fault"],
+  ["campaign small.yaml --dry-run", "too small"],
+  ["campaign --on simulation --seeds 1..3 --nemeses kill,power-cut --dry-run", "already loses"],
+  ["jobs kubernetes small.yaml", "too small"],
+  ["jobs swarm hunt -- --seed 1 --runs 9 --workload scenario-3", "has its own"],
+])("minos %s would lack its faults, and is refused with the words %j", async (line, reason) => {
+  const { code, err } = await folderWith(plans).minos(...line.split(" "));
+  expect([code, err]).toEqual([254, expect.stringContaining(reason)]);
+});
+
+test("the time limit that a refusal names has room for a fault", async () => {
+  const { minos } = folderWith({});
+  const dry = (limit: string) => minos("campaign", "--on", "simulation", "--time-limit", limit, "--dry-run");
+  const [, limit = ""] = /at least (\d+s)/.exec((await dry("1s")).err) ?? [];
+  expect((await dry(limit)).code).toBe(0);
+});

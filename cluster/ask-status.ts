@@ -1,7 +1,7 @@
 // Asks a node for its status. A system's description is user code, so this catches its errors,
 // validates its answer and limits the wait.
 import { ReasonTally } from "../history/index.js";
-import { ClusterError, DescriptionError } from "./cluster.js";
+import { DescriptionError, SystemFailed } from "./cluster.js";
 import { unlessAborted } from "./limit.js";
 import type { Address, NodeName } from "./names.js";
 import type { NodeStatus, System } from "./system.js";
@@ -67,8 +67,8 @@ export class Readiness {
   }
 
   /** The error for a boot that timed out. */
-  error(node: NodeName, withinMs: number, hint: string, logTail: readonly string[]): ClusterError {
-    const Kind = this.#blamesDescription ? DescriptionError : ClusterError;
+  error(node: NodeName, withinMs: number, hint: string, logTail: readonly string[]): SystemFailed {
+    const Kind = this.#blamesDescription ? DescriptionError : SystemFailed;
     return new Kind(this.sentence(node, withinMs), hint, logTail);
   }
 

@@ -111,7 +111,7 @@ export interface TeardownReport {
   readonly leftBehind: readonly string[];
 }
 
-/** A problem of the machine: no engine, a taken port, a node that died at boot. Exit code 255. */
+/** A problem of the machine: no engine, a taken port, a full disk. The run is unknown: exit code 2. */
 export class ClusterError extends Error {
   constructor(
     message: string,
@@ -130,8 +130,11 @@ export function made<T>(thing: T | null | undefined, what: string): T {
   return thing;
 }
 
+/** The system under test cannot be tested: a node did not boot, or a client broke its contract. */
+export class SystemFailed extends ClusterError {}
+
 /** The boot failed because the system's description gave an invalid status. */
-export class DescriptionError extends ClusterError {}
+export class DescriptionError extends SystemFailed {}
 
 /** The options that all clusters take. */
 export interface ClusterOptions {

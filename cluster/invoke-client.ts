@@ -86,5 +86,7 @@ function checked(answer: Partial<ClientAnswer> | undefined): ClientReply {
   const found = notJsonIn(output);
   if (found !== null)
     return reply("info", `${brokenContract.answered} with ${found} in its output, which must hold only JSON values`);
+  if (!Number.isSafeInteger(attempts) || attempts < 0 || (systemIndex !== null && !Number.isFinite(systemIndex)))
+    return reply("info", `${brokenContract.answered} with \`attempts\` or a \`systemIndex\` that is not a number`);
   return { outcome, output, error: error === null ? null : errorText(error), attempts, systemIndex };
 }

@@ -6,7 +6,7 @@ import { allOrFirstError } from "./all-or-first-error.js";
 import { askStatus, Readiness } from "./ask-status.js";
 import { demand, neededForShape, type CapabilityName, type Refusals } from "./capabilities.js";
 import { readingInside, tryClocks, type ClockOfNode } from "./clock-trial.js";
-import { BootInterrupted, ClusterError, made } from "./cluster.js";
+import { BootInterrupted, ClusterError, made, SystemFailed } from "./cluster.js";
 import type { BootReport, Cluster, ClusterEvent, ClusterOptions, TeardownReport } from "./cluster.js";
 import { contentsOf } from "./disk-contents.js";
 import { NodeClock } from "./fake-clock.js";
@@ -126,7 +126,13 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       await this.#waitUntilReady(signal);
       const clients = new Map(this.nodes.map((node) => [node, this.clientAddress(node)]));
       const [first] = this.#contexts.values();
-      if (first !== undefined) await this.shared.system.setUp?.(clients, signal, first);
+      try {
+        if (first !== undefined) await this.shared.system.setUp?.(clients, signal, first);
+      } catch (error) {
+        throw error instanceof ClusterError
+          ? error
+          : new SystemFailed(`the set-up of the system failed: ${messageOf(error)}`);
+      }
       await tryClocks(
         this.nodes.flatMap((node) => this.#clockOf(node) ?? []),
         signal,
@@ -358,7 +364,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       const { state } = await member.observe();
       if (state === "exited") {
         const how = await member.ending();
-        throw new ClusterError(`${node} ended while it booted (${how})`, hint, await member.log.tail());
+        throw new SystemFailed(`${node} ended while it booted (${how})`, hint, await member.log.tail());
       }
       if (until.aborted)
         throw readiness.error(node, this.shared.system.timing.bootTimeoutMs, hint, await member.log.tail());

@@ -3,8 +3,7 @@ import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { basename, isAbsolute } from "node:path";
 import { nodeNames, type Backend, type PlanDefaults } from "../cluster/index.js";
-import { messageOf } from "../history/index.js";
-import { unknownWord, UsageError, type ProgramKnobs, type SystemWithParts } from "../run/index.js";
+import { orRefusal, unknownWord, UsageError, type ProgramKnobs, type SystemWithParts } from "../run/index.js";
 import type { Program } from "./cluster/cluster.js";
 import { commandOf } from "./cluster/command.js";
 import { parseProgramSettings } from "./cluster/settings.js";
@@ -21,14 +20,6 @@ const stdio = (program: Program): Backend => ({
   abandonedRuns: async () => (await import("../local/index.js")).abandonedRuns(),
 });
 
-function orUsage<T>(flag: string, read: () => T): T {
-  try {
-    return read();
-  } catch (error) {
-    throw new UsageError(`${flag}: ${messageOf(error)}`, "see docs/maelstrom.md");
-  }
-}
-
 /** Throws UsageError. */
 export function systemOf(text: string, knobs: ProgramKnobs): SystemWithParts {
   const { workload: name = "lin-kv", canary, on_violation: onViolation } = knobs;
@@ -36,8 +27,8 @@ export function systemOf(text: string, knobs: ProgramKnobs): SystemWithParts {
     throw new UsageError("--program does not go with --canary or --on-violation freeze");
   const workload = programWorkloads.get(name);
   if (workload === undefined) throw unknownWord("workload", name, programWorkloads.keys(), "for a program: ");
-  const command = orUsage("--program", () => commandOf(text));
-  const settings = orUsage("--set", () => parseProgramSettings(knobs.settings));
+  const command = orRefusal(() => commandOf(text), "maelstrom", "--program: ");
+  const settings = orRefusal(() => parseProgramSettings(knobs.settings), "maelstrom", "--set: ");
   const program = { command, workload, settings };
   const files = command.filter((word) => isAbsolute(word) && word !== process.execPath);
   const hash = createHash("sha256");

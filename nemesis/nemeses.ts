@@ -1,5 +1,6 @@
 // A nemesis decides which faults a run gets, and when. The executor carries its schedule out.
 import { createRandom, messageOf, type JsonValue, type Random } from "../history/index.js";
+import { nodeNames } from "../cluster/index.js";
 import { kindsOn, type Card } from "./cards.js";
 import { checkSchedule, type ScheduleLimits } from "./check-schedule.js";
 import { builtInKinds, definitionOf, type Fault, type FaultDefinition } from "./faults/index.js";
@@ -32,6 +33,24 @@ export function drawSchedule(nemesis: Nemesis, seed: number, limits: ScheduleLim
   if (problems.length > 0) throw new Error(`the schedule of faults cannot run: ${problems.join("; ")}`);
   return drawn;
 }
+
+/** Why a nemesis drew no fault, and what gives it room for one. */
+export function whyNoFaults(nemesis: Nemesis, seed: number, limits: ScheduleLimits): string {
+  const { timeLimitMs, groups } = limits;
+  const draws = (other: Partial<ScheduleLimits>): boolean => nemesis.draw(seed, { ...limits, ...other }).length > 0;
+  for (let longerMs = 1000 * (Math.floor(timeLimitMs / 1000) + 1); longerMs <= amplyMs(limits); longerMs += 1000)
+    if (draws({ timeLimitMs: longerMs }))
+      return `a load of ${timeLimitMs} ms has no room for one: raise --time-limit to at least ${longerMs / 1000}s`;
+  const size = Math.max(0, ...groups.map(({ members }) => members.length));
+  const nodes = nodeNames(3);
+  return size < 3 && draws({ nodes, groups: [{ group: 0, members: nodes }], timeLimitMs: amplyMs(limits) })
+    ? `a group of ${size} is too small for them: use --nodes 3 --replication 3`
+    : "its schedule is empty on this cluster: name faults that the cluster can do (docs/faults.md)";
+}
+
+/** A time limit with room for any fault. */
+const amplyMs = (limits: ScheduleLimits): number =>
+  20_000 + 4 * (limits.operationTimeoutMs + 2 * limits.electionTimeoutMs);
 
 function parsed(list: readonly JsonValue[], seed: number, limits: ScheduleLimits): Schedule {
   try {
@@ -77,11 +96,32 @@ export function faults(...asked: readonly (string | FaultDefinition)[]): Nemesis
       const own = names.filter((kind) => !builtInKinds.has(kind));
       const hasOwn = (drawn: Schedule): boolean => own.every((kind) => drawn.some((fault) => fault.kind === kind));
       const deck = playable(deckOfKinds(names), limits);
-      const drawn = drawUntil(hasOwn, seed, (random) => dealSchedule(deck, limits, random));
+      const isGood = (drawn: Schedule): boolean => drawn.length > 0 && hasOwn(drawn);
+      const drawn = drawUntil(isGood, seed, (random) => dealSchedule(deck, limits, random));
+      // The other kinds must not cover for one that no seed and no time limit would give this cluster.
+      const unfit =
+        drawn.length === 0
+          ? []
+          : names.filter((kind) => !drawn.some((one) => one.kind === kind) && !canDraw(kind, limits));
+      if (unfit.length > 0)
+        throw new Error(
+          `--nemesis: ${unfit.join(", ")} cannot strike groups of this size: use more nodes, or leave it out`,
+        );
       if (hasOwn(drawn)) return drawn;
       throw new Error(`a load of ${limits.timeLimitMs} ms has no room for ${own.join(", ")}: raise the time limit`);
     },
   };
+}
+
+function canDraw(kind: string, limits: ScheduleLimits): boolean {
+  const [deck, ample] = [playable(deckOfKinds([kind]), limits), { ...limits, timeLimitMs: amplyMs(limits) }];
+  return (
+    drawUntil(
+      (drawn) => drawn.length > 0,
+      0,
+      (random) => dealSchedule(deck, ample, random),
+    ).length > 0
+  );
 }
 
 const mostDraws = 200;
@@ -107,7 +147,9 @@ const ofPreset = (name: string, { deck, marks = [], deposes = false, floorsBeyon
     const groups = limits.groups.filter(({ members }) => members.length >= 3);
     // A few cards may all leave the leader in its place, and such a run is too weak to be valid.
     const isStrong = (drawn: Schedule): boolean =>
-      !deposes || !fitsFewElections(limits) || drawn.some((fault) => unseatsLeader(fault, limits.kinds));
+      deposes && fitsFewElections(limits)
+        ? drawn.some((fault) => unseatsLeader(fault, limits.kinds))
+        : drawn.length > 0 || name === "none";
     return drawUntil(isStrong, seed, (random) => {
       const cards = typeof deck === "function" ? deck(random.fork("features"), able) : deck;
       return dealSchedule(playable(cards, limits), { ...limits, groups }, random);

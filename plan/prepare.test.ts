@@ -17,8 +17,8 @@ const lineFor = async (flags: object, file: string | null): Promise<string> => {
 };
 
 test("the command has only the flags that differ from their defaults", async () => {
-  expect(await lineFor({ nodes: 3, time_limit_ms: 1_500 }, null)).toBe(
-    "minos run --on simulation --nodes 3 --time-limit 1500ms --seed 7",
+  expect(await lineFor({ nodes: 3, time_limit_ms: 5_500 }, null)).toBe(
+    "minos run --on simulation --nodes 3 --time-limit 5500ms --seed 7",
   );
 });
 

@@ -1,7 +1,8 @@
 // Turns flags and plan files into a test, and a stored plan into a test that runs as it is.
 import type { System } from "../cluster/index.js";
 import { lying, onViolationOf, whyNotApplicable } from "../lies/index.js";
-import { schedule, type Nemesis } from "../nemesis/index.js";
+import { faults, schedule, type Nemesis } from "../nemesis/index.js";
+import { swarmName } from "../simulation/index.js";
 import {
   nodeCountOf,
   prepare,
@@ -91,6 +92,8 @@ export async function testOf(request: PlanRequest, cluster: ClusterSettings = {}
 
 /** Undefined if the user chose none, so that a workload's own schedule applies. */
 function nemesisOf(words: string | undefined, { file }: PlanRequest, system: SystemWithParts): Nemesis | undefined {
+  // A hunt may have shrunk all faults of a run away.
+  if (file?.faults?.length === 0 && words === swarmName) return faults("none");
   if (file?.faults != null) return { ...schedule(file.faults), name: words ?? system.defaults?.nemesis ?? "standard" };
   return words === undefined ? undefined : (system.parts?.nemesis?.(words) ?? nemesisNamed(words, system));
 }

@@ -31,7 +31,15 @@ export {
 } from "./module-errors.js";
 export { packageInfo } from "../cluster/index.js";
 export { floorNames, noFloors, type Floors, type Plan } from "./plan.js";
-export { demandFunctions, isolationOf, nodeCountOf, prepare, scheduleLimits, withKindsLoaded } from "./prepare.js";
+export {
+  demandFunctions,
+  isolationOf,
+  nodeCountOf,
+  orRefusal,
+  prepare,
+  scheduleLimits,
+  withKindsLoaded,
+} from "./prepare.js";
 export { progressLine, silentObserver, type RunObserver } from "./progress.js";
 export { frozenNote } from "./real/freeze.js";
 export type { RunAddresses } from "./real/runtime.js";
@@ -69,3 +77,4 @@ export {
 export { ranges, type Load, type PreparedTest, type Test } from "./test.js";
 export { replicasUnseen, verdictOf } from "./verdict.js";
 export { watchPrefix } from "./watch-prefix.js";
+export { failure, failureOf, type Failure } from "./failure.js";

@@ -3,8 +3,8 @@
 // verdict. Errors of Minos are crashes.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { basename, dirname, relative } from "node:path";
-import { fileURLToPath } from "node:url";
-import type { Client, System } from "../cluster/index.js";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { packageInfo, type Client, type System } from "../cluster/index.js";
 import { defineWorkload, type Workload, type WorkloadDefinition, type WorkloadRun } from "../workloads/index.js";
 
 /** A user's module failed. The run that it belongs to is unknown: exit code 2. */
@@ -178,6 +178,16 @@ function filesOf(thrown: unknown): readonly { readonly path: string; readonly li
 function placeOf(module: string, thrown: unknown): string {
   const [first] = filesOf(thrown).filter(({ path }) => isBeside(module, path));
   return first === undefined ? "" : ` (${relative(dirname(module), first.path)}:${first.line})`;
+}
+
+/** The file and line that threw, if they belong neither to Minos nor to a package. */
+export function foreignPlaceOf(thrown: unknown): string | null {
+  const [first] = filesOf(thrown);
+  if (first === undefined || first.path.includes("/node_modules/")) return null;
+  // A stack has the paths of modules as URLs.
+  const { root } = packageInfo();
+  const isOwn = [root, pathToFileURL(root).pathname].some((folder) => first.path.startsWith(`${folder}/`));
+  return isOwn ? null : `${first.path}:${first.line}`;
 }
 
 const ownFolder = fileURLToPath(new URL("..", import.meta.url));

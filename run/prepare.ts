@@ -10,6 +10,7 @@ import {
   kindsWith,
   parseFaults,
   schedule,
+  whyNoFaults,
   type Nemesis,
   type ScheduleLimits,
 } from "../nemesis/index.js";
@@ -46,8 +47,15 @@ export async function prepare(test: Test): Promise<PreparedTest> {
   const options = workloadOptionsOf({ system, on, plan: sized }, limits.groups);
   const problems = workload.problems(options);
   if (problems.length > 0) throw new UsageError(problems.join("; "));
-  const nemesis = test.nemesis ?? usualNemesis(system, workload.ownFaults?.(options));
+  const own = workload.ownFaults?.(options);
+  const nemesis = test.nemesis ?? usualNemesis(system, own);
   const drawn = orRefusal(() => drawSchedule(nemesis, seed, limits));
+  // Otherwise the run would be valid under faults that never were.
+  if (drawn.length === 0 && nemesis.name !== "none" && own?.length !== 0)
+    throw new UsageError(
+      `the plan asks for faults (${nemesis.name}), but ${orRefusal(() => whyNoFaults(nemesis, seed, limits))}`,
+      "--nemesis none runs without faults",
+    );
   const { needsBursts, ...floors } = floorsOf({ ...test, system, nemesis }, options, replication, drawn);
   const onViolation = test.onViolation ?? system.defaults?.on_violation ?? "end";
   const plan: Plan = {
@@ -93,12 +101,12 @@ function usualNemesis({ defaults }: System, own: Parameters<typeof schedule>[0] 
   return own === undefined ? orRefusal(() => faults(...name.split(","))) : { ...schedule(own), name };
 }
 
-/** Turns an error into a UsageError that points to a page in docs/. */
-function orRefusal<T>(read: () => T, page = "faults"): T {
+/** Turns an error into a UsageError that begins with `place` and points to a page in docs/. */
+export function orRefusal<T>(read: () => T, page = "faults", place = ""): T {
   try {
     return read();
   } catch (error) {
-    throw error instanceof UsageError ? error : new UsageError(messageOf(error), `see docs/${page}.md`);
+    throw error instanceof UsageError ? error : new UsageError(`${place}${messageOf(error)}`, `see docs/${page}.md`);
   }
 }
 

@@ -2,7 +2,7 @@
 import { Agreement } from "../checker/index.js";
 import {
   BootInterrupted,
-  ClusterError,
+  SystemFailed,
   LeaderWatch,
   sparesOf,
   type GroupLayout,
@@ -76,7 +76,7 @@ export class StatusWatch {
     }
     const known = this.groups().length;
     if (known < expected)
-      throw new ClusterError(`only ${known} of ${expected} groups were known ${limitMs} ms after boot`, hint);
+      throw new SystemFailed(`only ${known} of ${expected} groups were known ${limitMs} ms after boot`, hint);
     return leaderless();
   }
 

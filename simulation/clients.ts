@@ -1,16 +1,18 @@
 // The simulated clients. Each thread connects to one node. As on a real cluster, only that node's
 // death breaks the connection.
-import type {
-  ClientHooks,
-  ClientReply,
-  ClientRequest,
-  DeterministicClient,
-  DeterministicClientEffect,
-  DeterministicClientEvent,
-  DeterministicSystem,
-  RequestRepeat,
+import {
+  errorText,
+  SystemFailed,
+  type ClientHooks,
+  type ClientReply,
+  type ClientRequest,
+  type DeterministicClient,
+  type DeterministicClientEffect,
+  type DeterministicClientEvent,
+  type DeterministicSystem,
+  type RequestRepeat,
 } from "../cluster/index.js";
-import type { Random } from "../history/index.js";
+import { brokenContract, outcomes, type Random } from "../history/index.js";
 import type { SimulatedNode } from "./node.js";
 import { Machine } from "./machine.js";
 import type { EventQueue } from "./queue.js";
@@ -34,6 +36,8 @@ export class ClientConnections {
   readonly #open = new Map<number, { readonly connection: Connection; readonly node: SimulatedNode }>();
   /** All clients share it, and its clock is right. */
   readonly machine: Machine;
+  /** When each open operation times out. */
+  readonly due = new Map<SimulatedClient, number>();
   #ids = 0;
 
   constructor(
@@ -93,6 +97,12 @@ export class ClientConnections {
     }
   }
 
+  /** Throws SystemFailed if a client has let its time-out pass. */
+  demandAnswers(): void {
+    for (const dueNs of this.due.values())
+      if (this.queue.nowNs > dueNs + graceNs) throw broken(`${brokenContract.late} within its time-out`);
+  }
+
   delayNs(): number {
     return this.settings.clientLatencyNs * (0.5 + this.random.unit());
   }
@@ -108,6 +118,29 @@ interface Copied {
 
 /** The limit of requests whose extra answers are tracked. */
 const mostCopied = 64;
+
+const broken = (sentence: string): SystemFailed =>
+  new SystemFailed(sentence, "this says nothing about the system: correct its client (docs/simulation.md)");
+
+/** Runs a client's code. A simulation cannot go on with a client that is in an unknown state. */
+function asClient<T>(machine: Machine, code: () => T): T {
+  try {
+    return machine.run(code);
+  } catch (error) {
+    throw Object.assign(broken(`${brokenContract.threw} \`${errorText(error)}\``), { cause: error });
+  }
+}
+
+/** What a client may answer to an event. It may be plain JavaScript. */
+function isEffect(effect: DeterministicClientEffect | undefined): boolean {
+  if (effect?.type === "complete")
+    return outcomes.includes((effect.reply as ClientReply | undefined)?.outcome as never);
+  if (effect?.type === "wake") return !Number.isNaN(Number(effect.atMs));
+  return effect?.type === "send" || effect?.type === "connect" || effect?.type === "disconnect";
+}
+
+/** Simulated time beyond its time-out, after which an operation will never end. */
+const graceNs = 10e9;
 
 export class SimulatedClient {
   readonly #core: DeterministicClient;
@@ -130,7 +163,7 @@ export class SimulatedClient {
     private readonly node: SimulatedNode,
     readonly thread = 0,
   ) {
-    this.#core = connections.machine.run(() => system.createClient());
+    this.#core = asClient(connections.machine, () => system.createClient());
   }
 
   invoke(
@@ -142,6 +175,7 @@ export class SimulatedClient {
     if (this.#hooks !== null) throw new Error("an operation is open: a client does one at a time");
     this.#hooks = hooks;
     this.#repeat = repeat;
+    this.connections.due.set(this, this.connections.queue.nowNs + timeoutMs * 1e6);
     this.#handle({ type: "invoke", invocation, timeoutMs });
   }
 
@@ -166,7 +200,11 @@ export class SimulatedClient {
   #handle(event: DeterministicClientEvent): void {
     if (this.#closed) return;
     const { machine } = this.connections;
-    const effects = machine.run(() => this.#core.handle(event, machine.monotonicMs));
+    const effects = asClient(machine, () => this.#core.handle(event, machine.monotonicMs));
+    if (!Array.isArray(effects as unknown) || !effects.every(isEffect))
+      throw broken(
+        `${brokenContract.answered} \`${errorText(effects).slice(0, 200)}\`, which is not a list of effects`,
+      );
     for (const effect of effects) this.#carryOut(effect, event.type === "response");
   }
 
@@ -191,6 +229,7 @@ export class SimulatedClient {
       case "complete": {
         const hooks = this.#hooks;
         this.#hooks = null;
+        this.connections.due.delete(this);
         this.#wakeNs = Number.POSITIVE_INFINITY;
         if (answered) hooks?.returned();
         hooks?.done(hooks === null ? effect.reply : this.#withCopies(effect.reply, hooks));

@@ -1,6 +1,14 @@
 // Implements `Cluster` on a world. Methods act at once in virtual time, and observations read the
 // world's actual state.
-import { ClusterError, demand, linkName, neededForShape, refusalsOfSystem, requestFor } from "../cluster/index.js";
+import {
+  ClusterError,
+  demand,
+  linkName,
+  neededForShape,
+  refusalsOfSystem,
+  requestFor,
+  SystemFailed,
+} from "../cluster/index.js";
 import type {
   Address,
   BootReport,
@@ -68,13 +76,14 @@ export class SimulatedCluster implements Cluster {
     if (refusal !== null) throw new ClusterError(refusal);
     const beganNs = world.queue.nowNs;
     for (const name of this.nodes) world.start(name);
-    while (!world.nodes.every((node) => node.node?.status().ready === true)) {
+    const late = (): NodeName | undefined => world.nodes.find(({ node }) => node?.status().ready !== true)?.name;
+    while (late() !== undefined) {
       const dead = world.nodes.find((node) => !node.alive);
-      if (dead !== undefined) throw new ClusterError(`${dead.name} ended while it booted`, null, world.log(dead.name));
+      if (dead !== undefined) throw new SystemFailed(`${dead.name} ended while it booted`, null, world.log(dead.name));
       if (world.queue.nowNs - beganNs > bootLimitNs)
-        throw new ClusterError(`not every node was ready after ${bootLimitNs / 1e9} simulated seconds`);
+        throw new SystemFailed(`${late()} was not ready after ${bootLimitNs / 1e9} simulated seconds`);
       world.runUntil(world.queue.nowNs + 1e6);
-      if (!world.queue.step()) throw new ClusterError("the nodes wait for nothing and are not ready");
+      if (!world.queue.step()) throw new SystemFailed("the nodes wait for nothing and are not ready");
     }
     const details = { simulation: `seed ${world.options.seed}`, settings: describeSettings(world.settings) };
     return { bootMs: (world.queue.nowNs - beganNs) / 1e6, details };

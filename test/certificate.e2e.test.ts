@@ -23,7 +23,7 @@ function withBrokenVerifier(): { readonly cwd: string; readonly environment: Rea
   return { cwd, environment: { NODE_OPTIONS: `--import ${hook}` } };
 }
 
-const small = ["--nodes", "3", "--keys", "4", "--time-limit", "2s", "--seed", "1"];
+const small = ["--nodes", "3", "--keys", "4", "--time-limit", "2s", "--nemesis", "none", "--seed", "1"];
 
 test.each(isNightly ? ["run --on local", "campaign --on local"] : ["run --on simulation"])(
   "minos %s ends as a crash, without a verdict, and names the history that it keeps",

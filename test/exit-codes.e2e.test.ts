@@ -30,12 +30,16 @@ function shell(
   return { code: status, out: stdout, err: stderr };
 }
 
-test("a full device as standard output: 255, whatever the verdict, and the reason on standard error", () => {
+test("a full device as standard output: never 0, a violation stays 1, and the reason on standard error", () => {
   const cwd = temporaryFolder();
   contradiction(cwd);
   for (const words of ["check history.edn", "check history.edn --json", "--help"]) {
     const { code, err } = shell(`${program} ${words} > /dev/full`, cwd);
-    expect([words, code, err]).toEqual([words, 255, expect.stringContaining("standard output cannot be written")]);
+    expect([words, code, err]).toEqual([
+      words,
+      words === "--help" ? 2 : 1,
+      expect.stringContaining("standard output cannot be written"),
+    ]);
   }
 });
 

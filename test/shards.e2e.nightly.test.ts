@@ -57,7 +57,7 @@ test.each([
   ["the last step, if there is no other machine", "last"],
 ])("a starved run is repeated once by %s", async (_, repeater) => {
   const cwd = temporaryFolder();
-  const matrix = [{ plan: starving }, { plan: { on: "simulation", nodes: 3, time_limit_ms: "2s" } }];
+  const matrix = [{ plan: starving }, { plan: { on: "simulation", nodes: 3, nemesis: "none", time_limit_ms: "2s" } }];
   writeFileSync(join(cwd, "c.json"), JSON.stringify({ matrix }));
   const on = (machine: string, words: string) =>
     minos(words.split(" "), { cwd, environment: { MINOS_MACHINE: machine } });
@@ -95,7 +95,7 @@ test("after a job's deadline its workers start nothing, and the page names their
 
 test("a violation counts although the store does not take the files of its run", async () => {
   const cwd = temporaryFolder();
-  const plan = { on: "simulation", nodes: 3, time_limit_ms: "2s", canary: "dropped-put" };
+  const plan = { on: "simulation", nodes: 3, nemesis: "none", time_limit_ms: "2s", canary: "dropped-put" };
   writeFileSync(join(cwd, "c.json"), JSON.stringify({ matrix: [{ plan, seeds: "2" }] }));
   const folder = join(cwd, "store/campaigns/campaign/night");
   mkdirSync(folder, { recursive: true });

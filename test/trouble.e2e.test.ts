@@ -86,11 +86,11 @@ test("a proxy that dies in mid-run makes the verdict unknown, saying so", async 
   expect(ended.code).toBe(2);
 });
 
-test("no Docker engine with --on docker: 255, the reason and what to do", async () => {
+test("no Docker engine with --on docker: 2, the reason and what to do", async () => {
   const cwd = temporaryFolder();
   const environment = { DOCKER_HOST: "unix:///nowhere/docker.sock" };
   const ended = await minos(["run", "--on", "docker"], { cwd, environment });
-  expect(ended.code).toBe(255);
+  expect(ended.code).toBe(2);
   expect(ended.err).toMatch(/docker/i);
   expect(ended.err).toContain("/nowhere/docker.sock");
 });
@@ -113,11 +113,11 @@ function smallDisk(cwd: string, size: string, context: TestContext): string {
 test("a disk that is too full for the nodes to boot is named as the cause", async (context) => {
   const cwd = temporaryFolder();
   const ended = await minos(["run", ...small, "--on", "local", "--store", smallDisk(cwd, "512k", context)], { cwd });
-  expect(ended).toMatchObject({ code: 255, err: expect.stringContaining("minos: the disk is full") });
+  expect(ended).toMatchObject({ code: 2, err: expect.stringContaining("minos: the disk is full") });
 });
 
 if (isNightly)
-  test("a full disk under the store ends the run with 255 and a sentence that says so", async (context) => {
+  test("a full disk under the store ends the run with 2 and a sentence that says so", async (context) => {
     const cwd = temporaryFolder();
     const store = smallDisk(cwd, "220m", context);
     const started = startMinos(["run", ...small, "--time-limit", "60s", "--seed", "5", "--store", store], { cwd });
@@ -125,7 +125,7 @@ if (isNightly)
     execFileSync("sh", ["-c", `head -c 300m /dev/zero > ${store}/ballast 2>/dev/null || true`]);
     const ended = await started.ended;
     expect(ended.err).toContain("disk is full");
-    expect(ended.code).toBe(255);
+    expect(ended.code).toBe(2);
     expect(processesWith(store)).toEqual([]);
   });
 

@@ -12,7 +12,7 @@ import {
 } from "../../plan/index.js";
 import { exitCodeOf, keepModuleErrors, run, type Plan } from "../../run/index.js";
 import { loadBuild } from "./build.js";
-import { failureOf, type RunSummary } from "./run-summary.js";
+import { summaryOfError, type RunSummary } from "./run-summary.js";
 import { statesOf } from "./states.js";
 import type { ThreadOrder, ToThread } from "./threads.js";
 
@@ -72,7 +72,7 @@ async function summaryOf({ plan, build }: ThreadOrder): Promise<RunSummary> {
     const unknown = verdict.unknown.map(({ code, sentence }) => ({ code, sentence }));
     return { ...about(), exit_code: exitCodeOf(verdict), valid, summary, counts, violations, unknown, ...more };
   } catch (thrown) {
-    return { ...about(), ...failureOf(thrown) };
+    return { ...about(), ...summaryOfError(thrown) };
   }
 }
 

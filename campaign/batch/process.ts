@@ -87,9 +87,11 @@ export function summaryOfAnswer({ code, document, stderrTail }: Answer, duration
     duration_ms: Math.round(durationMs),
     summary,
   });
-  if (valid !== undefined && code === exitCodeOf({ valid })) return { valid, ...ended(code, rest.summary ?? "") };
+  const failed = [rest.error?.message, rest.error?.hint].filter(Boolean).join("; ");
+  if (valid !== undefined && code === exitCodeOf({ valid })) return { valid, ...ended(code, rest.summary ?? failed) };
   const lastLine = stderrTail.trim().split("\n").at(-1) || "it said nothing";
   const error = rest.error ?? { message: `its process ended with ${code ?? "a signal"} and no verdict: ${lastLine}` };
   const isRefused = document !== null && valid === undefined && code === exitCodes.usage;
-  return { ...ended(isRefused ? exitCodes.usage : exitCodes.crash, error.message), error, stderr_tail: stderrTail };
+  const otherwise = rest.error?.code === "interrupted" && code === exitCodes.unknown ? code : exitCodes.crash;
+  return { ...ended(isRefused ? exitCodes.usage : otherwise, error.message), error, stderr_tail: stderrTail };
 }

@@ -1,7 +1,7 @@
 // What a batch knows about one run. A process and a thread give the same fields.
-import type { Validity } from "../../checker/index.js";
-import { messageOf } from "../../history/index.js";
-import { exitCodes, moduleErrorOf, type Coverage, type ExitCode, type MachineLoad } from "../../run/index.js";
+import type { Cause, Validity } from "../../checker/index.js";
+import { ClusterError } from "../../cluster/index.js";
+import { failureOf, moduleErrorOf, type Coverage, type ExitCode, type MachineLoad } from "../../run/index.js";
 
 /** The end of one run. A run in a process also has all other fields of `minos run --json`. */
 export interface RunSummary {
@@ -12,11 +12,11 @@ export interface RunSummary {
   /** Absent: the run came to no verdict. */
   readonly valid?: Validity;
   /** Set if the run itself failed. The code `hung` means that it did not end. */
-  readonly error?: { readonly code?: string; readonly message: string };
+  readonly error?: { readonly code?: string; readonly message: string; readonly hint?: string | null };
   readonly seed?: number;
   readonly counts?: { readonly ok: number; readonly fail: number; readonly info: number };
   readonly violations?: readonly SeenViolation[];
-  readonly unknown?: readonly { readonly code: string; readonly sentence: string }[];
+  readonly unknown?: readonly { readonly code: string; readonly cause?: Cause; readonly sentence: string }[];
   /** Only a run in a process has these. */
   readonly report?: string;
   readonly coverage?: Coverage;
@@ -49,10 +49,11 @@ export const classesOf = ({ violations = [] }: Pick<RunSummary, "violations">): 
   ...new Set(violations.map((violation) => violation.class)),
 ];
 
-/** What an error leaves of a run. The mistake of a user's module is no crash of Minos. */
-export function failureOf(thrown: unknown) {
-  const ofModule = moduleErrorOf(thrown);
-  const message = ofModule?.message ?? (thrown instanceof Error ? thrown.stack : null) ?? messageOf(thrown);
-  const [code, exitCode] = ofModule === null ? ["crash", exitCodes.crash] : ["module", exitCodes.unknown];
+/** What an error leaves of a run. Only a crash of Minos needs its stack. */
+export function summaryOfError(thrown: unknown) {
+  const { code, exitCode, message: said } = failureOf(moduleErrorOf(thrown) ?? thrown);
+  const lastWords = thrown instanceof ClusterError ? thrown.logTail.slice(-1) : [];
+  const message =
+    code === "crash" && thrown instanceof Error ? (thrown.stack ?? said) : [said, ...lastWords].join(": ");
   return { exit_code: exitCode, summary: message, error: { code, message } };
 }

@@ -3,6 +3,7 @@ import { execFile } from "node:child_process";
 import { mkdirSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { messageOf } from "../../history/index.js";
+import { ClusterError } from "../../cluster/index.js";
 import { UsageError } from "../../run/index.js";
 
 export interface Commit {
@@ -109,7 +110,7 @@ export class Repository {
 
 export const short = ({ hash }: Pick<Commit, "hash">): string => hash.slice(0, 10);
 
-class GitFailed extends Error {
+class GitFailed extends ClusterError {
   override readonly name = "GitFailed";
 }
 

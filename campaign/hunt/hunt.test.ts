@@ -74,11 +74,11 @@ test("of many violations it lists the thousand lowest seeds, in whatever order t
   expect(tally.state(4999).last).not.toHaveProperty("sizes");
 });
 
-test("an error while a plan is drawn costs only that seed", async () => {
+test("an error while a plan is drawn ends the hunt, and is counted once", async () => {
   const record = newRecord(newStore(), huntWork(4));
   const runner = { orderOf: () => expect.unreachable("boom"), isFinal: () => true };
   await performSession({ record, runner, workers: 1, untilMs: Infinity }, { signal: new AbortController().signal });
-  expect(summarise(record.tally, null)).toMatchObject({ exit_code: 255, counts: { crash: 4 } });
+  expect(summarise(record.tally, null)).toMatchObject({ exit_code: 255, counts: { crash: 1 } });
 });
 
 test("the command of a seed names only what is not usual", () => {

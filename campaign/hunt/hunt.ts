@@ -1,5 +1,6 @@
 // How a hunt makes its runs: each seed draws a plan, which a thread simulates.
 import { deterministicOf } from "../../plan/index.js";
+import { UsageError } from "../../run/index.js";
 import { loadBuild } from "../batch/build.js";
 import type { HuntWork } from "../record/header.js";
 import type { Runner } from "../record/session.js";
@@ -9,6 +10,13 @@ import { huntPlan, usualLoad, type HuntBase } from "./hunt-plan.js";
 export async function huntBaseOf({ load, first_seed: seed }: Pick<HuntWork, "load" | "first_seed">): Promise<HuntBase> {
   const system = await loadBuild(load, "simulation");
   const base = { ...load, system, deterministic: await deterministicOf(system) };
+  const { electionTimeoutMs } = system.timing;
+  // Faults end one election before the load does.
+  if (load.timeLimitMs <= electionTimeoutMs)
+    throw new UsageError(
+      `a load of ${load.timeLimitMs} ms has no room for a fault`,
+      `raise --time-limit well above the election timeout of ${electionTimeoutMs} ms`,
+    );
   huntPlan(seed, base);
   return base;
 }

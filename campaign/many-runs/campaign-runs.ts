@@ -59,7 +59,8 @@ export function runNameOf(header: Header, run: number): string {
 /** Interrupted or disturbed runs are repeated, except for violations. */
 export function isFinal(result: RunSummary, interrupted: boolean): boolean {
   if (result.exit_code === exitCodes.violation) return true;
-  if (interrupted || isStarved(result) || result.exit_code >= exitCodes.usage) return false;
+  if (interrupted || isStarved(result) || result.exit_code >= exitCodes.usage || result.error !== undefined)
+    return false;
   return !(result.unknown ?? []).some(({ code }) => code === "interrupted" || code === "infrastructure");
 }
 
@@ -97,11 +98,18 @@ async function settle({ record, program, note }: Surroundings): Promise<void> {
   const cleaned = await askMinos(["clean"], { program });
   for (const thing of (cleaned.document?.["removed"] ?? []) as readonly string[]) note(`removed ${thing}`);
   for (const { run, name, attempts, openPid, final, last } of begun) {
-    const crashed = last?.exit_code === exitCodes.crash;
+    const crashed = last?.exit_code === exitCodes.crash || last?.error?.code === "machine";
     // The violation of a lie says nothing about the system.
     if (final || isLie(header, run) || (openPid === null && !crashed && attempts > 0)) continue;
     const left = await violationLeft(join(folder.directory, name), program);
-    const what = openPid !== null ? "was under way" : crashed ? "crashed" : "is missing from the record";
+    const what =
+      openPid !== null
+        ? "was under way"
+        : crashed
+          ? last.exit_code === exitCodes.crash
+            ? "crashed"
+            : "failed"
+          : "is missing from the record";
     note(`run ${run + 1} ${what}: ${left === null ? "it is made again" : "it had recorded a violation, which stands"}`);
     if (left !== null)
       record.ended(run, { summary: "", ...left, exit_code: exitCodes.violation, duration_ms: 0 }, true);

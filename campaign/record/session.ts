@@ -3,10 +3,10 @@ import { join } from "node:path";
 import { exitCodes, UsageError } from "../../run/index.js";
 import { batch, type BatchOptions, type Order } from "../batch/batch.js";
 import { isStarved } from "../batch/parallel.js";
-import { failureOf, type RunSummary } from "../batch/run-summary.js";
+import { summaryOfError, type RunSummary } from "../batch/run-summary.js";
 import { longestTimerMs } from "../batch/threads.js";
 import { BatchFolder } from "./folder.js";
-import { isLie, runsOf, type Header } from "./header.js";
+import { cellOf, isLie, runsOf, type Header } from "./header.js";
 import type { BatchRecord } from "./record.js";
 import { offerStarved } from "./starved-runs.js";
 
@@ -38,6 +38,11 @@ export interface SessionObserver {
 export const timeIsUp = "the time is up";
 /** This many consecutive runs without a verdict point to a broken machine. */
 const failuresInARow = 3;
+
+/** Whether the run failed for a cause that lies outside of Minos and that another seed does not remove. */
+const isHopeless = ({ valid, error, unknown = [] }: RunSummary): boolean =>
+  ["usage", "module", "system", "machine"].includes(error?.code ?? "") ||
+  (valid === "unknown" && unknown[0]?.cause === "client-broke-contract");
 
 /** Opens a folder, or `latest`, for another session. Throws UsageError. */
 export function folderToResume<Kind extends Header["work"]["kind"]>(store: string, word: string, kind: Kind) {
@@ -89,11 +94,19 @@ export async function performRuns(
   const leftMs = Math.ceil(Math.max(0, Math.min(untilMs - performance.now(), longestTimerMs)));
   let stopped: string | null = null;
   let failures = 0;
+  /** Runs that differ only in their seeds are of one kind. Says whether a run of it came to a verdict. */
+  const works = new Map<string, boolean>();
+  const kindOf = (run: number): string => JSON.stringify({ ...cellOf(record.header, run), seed: null });
+  const isGivenUp = (run: number): boolean => works.get(kindOf(run)) === false;
   const take = (run: number, result: RunSummary): void => {
     const final = runner.isFinal(run, result, signal.aborted);
     record.ended(run, result, final);
     onEnd?.(run, result);
-    failures = !final && result.exit_code >= exitCodes.usage ? failures + 1 : 0;
+    const hasFailed = result.error !== undefined || result.exit_code >= exitCodes.usage;
+    // A hunt would meet the same error in thousands of seeds. A real node may fail to boot just once.
+    if (isHunt ? hasFailed : isHopeless(result) && !works.has(kindOf(run))) works.set(kindOf(run), false);
+    else if (!hasFailed && !isHopeless(result)) works.set(kindOf(run), true);
+    failures = !final && (hasFailed || isHopeless(result)) && !isGivenUp(run) ? failures + 1 : 0;
     if (failures >= failuresInARow) stopped ??= `${failures} runs in a row came to no verdict`;
   };
   /** A user's system takes part in drawing a plan. Its error costs only that run. */
@@ -101,7 +114,7 @@ export async function performRuns(
     try {
       return [runner.orderOf(run)];
     } catch (thrown) {
-      take(run, { ...failureOf(thrown), duration_ms: 0 });
+      take(run, { ...summaryOfError(thrown), duration_ms: 0 });
       return [];
     }
   };
@@ -109,7 +122,7 @@ export async function performRuns(
     for (const run of runs) {
       const isLimited = !isLie(record.header, run);
       if (isLimited && performance.now() >= untilMs) stopped ??= timeIsUp;
-      if (stopped === null || !isLimited) yield* orderOf(run).map((order) => ({ ...order, run }));
+      if (!isGivenUp(run) && (stopped === null || !isLimited)) yield* orderOf(run).map((order) => ({ ...order, run }));
       else if (isHunt) return;
     }
   }
@@ -126,9 +139,10 @@ export async function performRuns(
     onFrozen: ({ run }, line) => onFrozen?.(run, line),
   })) {
     take(run, runner.collect?.(run, made) ?? made);
-    if (hasFound(record)) break;
+    if (hasFound(record) || (isHunt && isGivenUp(run))) break;
   }
-  return signal.aborted ? "interrupted" : stopped;
+  if (signal.aborted) return "interrupted";
+  return stopped ?? ([...works.values()].includes(false) ? "a run failed, and other seeds would fail alike" : null);
 }
 
 /** A shard whose runs crash is given up in this attempt, so that the last step need not wait for it. */

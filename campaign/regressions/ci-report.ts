@@ -39,10 +39,13 @@ const codes: Partial<Record<Outcome["kind"], ExitCode>> = {
   ineffective: exitCodes.unknown,
 };
 
+const codeOf = (outcome: Outcome): ExitCode | undefined =>
+  (outcome.kind === "crashed" ? outcome.exitCode : undefined) ?? codes[outcome.kind];
+
 /** The exit code of `minos ci`. `allowed` is the share that may be skipped or undecided. */
 export function exitCodeOfCi(results: readonly TrialResult[], allowed = 0): ExitCode {
   const isDoubtful = doubtOfCi(results, allowed).share > allowed;
-  const own = results.flatMap(({ outcome }) => codes[outcome.kind] ?? []);
+  const own = results.flatMap(({ outcome }) => codeOf(outcome) ?? []);
   return combineExitCodes([...own, isDoubtful ? exitCodes.unknown : exitCodes.valid]);
 }
 
@@ -105,7 +108,7 @@ function linesOf(results: readonly CiResult[], allowed: number): readonly string
   const { name, title, file } = worst.trial;
   if (worst.outcome.kind !== "violated")
     return [
-      `${worst.outcome.kind === "crashed" ? "CRASH" : "UNKNOWN"}  ${name}: ${title}`,
+      `${codeOf(worst.outcome) === exitCodes.crash ? "CRASH" : "UNKNOWN"}  ${name}: ${title}`,
       whyOf(worst.outcome),
       count,
       "meaning  nothing is known to be wrong with the system, and nothing shows that it is right",

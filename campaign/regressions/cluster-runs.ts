@@ -30,7 +30,7 @@ export async function runOnCluster(
   const words = ["--plan", planFile, "--allow-code", ...flagsOfKnownBad(knownBad), "--seed", String(seed)];
   for await (const [, run] of batch([{ words: [...words, "--store", storeRoot] }], { workers: 1, program, signal }))
     return { outcome: outcomeOf(run, `minos run ${words.join(" ")}`), run };
-  return { outcome: { kind: "crashed", why: "interrupted" }, run: {} };
+  return { outcome: { kind: "crashed", why: "interrupted", exitCode: exitCodes.unknown }, run: {} };
 }
 
 function outcomeOf(run: RunSummary, again: string): Outcome {
@@ -38,5 +38,7 @@ function outcomeOf(run: RunSummary, again: string): Outcome {
   if (exitCode === exitCodes.violation && violation !== undefined)
     return { kind: "violated", violation, good: null, again, ...(report === undefined ? {} : { report }) };
   if (exitCode === exitCodes.valid) return { kind: "held", why: "valid" };
-  return { kind: exitCode !== exitCodes.unknown ? "crashed" : isStarved(run) ? "starved" : "undecided", why };
+  if (exitCode !== exitCodes.unknown || run.error !== undefined)
+    return { kind: "crashed", why, exitCode: exitCode === exitCodes.violation ? exitCodes.crash : exitCode };
+  return { kind: isStarved(run) ? "starved" : "undecided", why };
 }

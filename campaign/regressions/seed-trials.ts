@@ -90,7 +90,8 @@ async function runSeeds(base: HuntBase, seeds: Seeds, leftMs: number, signal: Ab
   if (found !== null) return violatedBy({ ...found, limitMs: Math.min(shrinkMs, leftMs - tookMs) }, runs);
   if (signal.aborted) return { kind: "undecided", why: "interrupted", runs };
   const threw = open.find(({ valid }) => valid === undefined);
-  if (threw !== undefined) return { kind: "crashed", why: `seed ${threw.seed}: ${threw.summary}` };
+  if (threw !== undefined)
+    return { kind: "crashed", why: `seed ${threw.seed}: ${threw.summary}`, exitCode: threw.exit_code };
   const [first] = open;
   if (first !== undefined) {
     const why = `${open.length} of ${runs} runs without a verdict; seed ${first.seed}: ${first.summary}`;

@@ -1,5 +1,5 @@
 // Runs the trials of `minos ci` within a budget. A trial is a regression, a lie or a seed batch.
-import { messageOf } from "../../history/index.js";
+import { failureOf, moduleErrorOf, type ExitCode } from "../../run/index.js";
 import type { Violation } from "../../checker/index.js";
 import type { JudgedSimulation } from "../../plan/index.js";
 
@@ -47,7 +47,8 @@ export type Outcome =
   /** The machine had too little time for it. */
   | { readonly kind: "starved"; readonly why: string; readonly share?: number; readonly runs?: number }
   | { readonly kind: "skipped"; readonly why: string }
-  | { readonly kind: "crashed"; readonly why: string };
+  /** It could not be performed. `exitCode` says who is to blame; default: Minos. */
+  | { readonly kind: "crashed"; readonly why: string; readonly exitCode?: ExitCode };
 
 /** The violation's sentence, or the reason for another outcome. */
 export const reasonOf = (outcome: Outcome): string =>
@@ -111,7 +112,8 @@ async function performed(trial: Trial, leftMs: number, onBegin: TrialsInput["onB
   try {
     return await trial.perform(leftMs);
   } catch (error) {
-    return { kind: "crashed", why: messageOf(error) };
+    const { message, exitCode } = failureOf(moduleErrorOf(error) ?? error);
+    return { kind: "crashed", why: message, exitCode };
   }
 }
 

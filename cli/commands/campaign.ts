@@ -33,6 +33,7 @@ import {
   prepareRun,
   readPlanFields,
   settingOfMutant,
+  type PlanRequest,
   type PreparedRun,
 } from "../../plan/index.js";
 import { besideEvents } from "../batch-live.js";
@@ -81,7 +82,7 @@ export function registerCampaign(program: Command, session: Session): void {
     .addOption(jobOption())
     .option("--resume <folder>", "resume an interrupted campaign: its folder, or latest")
     .option("--events <file>", "append each event to this file, one JSON object per line; - is standard output")
-    .option("--dry-run", "only list the runs");
+    .option("--dry-run", "only check and list the runs");
   command.option("--canary", "add seven runs whose clients each tell one kind of lie; every lie must be found");
   addFreezeOptions(addRunOptions(command, ["canary"])).action(
     async (file: string | undefined, words: CampaignWords) => {
@@ -111,10 +112,11 @@ async function performWords(file: string | undefined, words: CampaignWords, term
     seeds: words.seeds === undefined ? [] : parseSeeds(words.seeds),
   });
   if (words.parallel !== undefined) parallelFrom(words.parallel);
-  if (words.dryRun === true) return printRuns({ plans: [], cells }, words, terminal);
+  if (words.dryRun === true) return printRuns({ plans: [planOf(words)], cells }, words, terminal);
   if (cells.length === 1 && words.canary !== true && campaignOnlyOptions.every((word) => words[word] === undefined))
     return oneRun(words, cells[0], terminal);
-  const prepared = await prepareRun(requestFrom(rest), settingsFrom(rest));
+  // This only finds the campaign's name. Each cell may choose its own faults.
+  const prepared = await prepareRun(requestFrom({ ...rest, nemesis: "none" }), settingsFrom(rest));
   return performMany(() => begin(rest, campaignOfWords(words, cells, prepared), terminal), terminal);
 }
 
@@ -147,7 +149,13 @@ export function overridden(asked: Campaign, words: CampaignWords): Campaign {
   return { ...asked, cells: [...cells.values()] };
 }
 
-function printRuns({ plans, cells }: Pick<Campaign, "plans" | "cells">, words: CampaignWords, terminal: Terminal) {
+async function printRuns(
+  { plans, cells }: Pick<Campaign, "plans" | "cells">,
+  words: CampaignWords,
+  terminal: Terminal,
+) {
+  const { canary: _, ...rest } = words;
+  await prepareAll(rest, { plans, cells });
   const places = placesOf({ plans, cells, words: runOptionsOf(words) }, parseShard(words.shard, cells.length));
   const runs = places.flatMap((at) => (cells[at] === undefined ? [] : [[at, cells[at]] as const]));
   for (const [at, cell] of runs) terminal.out(`${String(at + 1).padStart(4)} ${cellTitle(cell)}`);
@@ -178,12 +186,13 @@ async function oneRun(words: CampaignWords, cell: Cell | undefined, terminal: Te
   return runAndPrint({ ...prepared, freezeForMs: freezeForMs(words, plan) }, words, terminal);
 }
 
+const planOf = ({ plan }: CampaignWords) => (plan === undefined ? {} : readPlanFields(plan));
+
 /** Builds a campaign from the options, with `--plan` as its only plan. */
 function campaignOfWords(words: CampaignWords, cells: readonly Cell[], prepared: PreparedRun): Campaign {
-  const plan = words.plan === undefined ? {} : readPlanFields(words.plan);
   return {
     name: prepared.plan.name,
-    plans: [plan],
+    plans: [planOf(words)],
     cells: cells.map((cell) => ({ ...cell, entry: 0 })),
     canary: words.canary === true,
     parallel: null,
@@ -191,22 +200,26 @@ function campaignOfWords(words: CampaignWords, cells: readonly Cell[], prepared:
   };
 }
 
-/** Validates every combination, ignoring seeds, before the first run starts. */
-async function prepareAll(
+/** One request for all runs that differ only in their seeds. */
+export function requestsOf(
   words: CampaignWords,
   { plans, cells }: Pick<Campaign, "plans" | "cells">,
-): Promise<PreparedRun> {
-  const prepare = (cell: Cell): Promise<PreparedRun> => {
+): readonly PlanRequest[] {
+  const kinds = new Map(cells.map((cell) => [JSON.stringify({ ...cell, seed: null }), cell]));
+  return [...kinds.values()].map((cell) => {
     const { entry = 0 } = cell;
     const file = parsePlanFile(JSON.stringify(plans[entry] ?? {}), `plan ${entry}`);
-    return prepareRun({ flags: cellKnobs(cell, knobsFrom(words)), file }, settingsFrom(words));
-  };
-  const kinds = new Map(cells.map((cell) => [JSON.stringify({ ...cell, seed: null }), cell]));
+    return { flags: cellKnobs(cell, knobsFrom(words)), file };
+  });
+}
+
+/** Validates every combination, ignoring seeds, before the first run starts. */
+async function prepareAll(words: CampaignWords, campaign: Pick<Campaign, "plans" | "cells">): Promise<PreparedRun> {
   let first: PreparedRun | null = null;
   let failed: ModuleError | null = null;
-  for (const kind of kinds.values()) {
+  for (const request of requestsOf(words, campaign)) {
     try {
-      const prepared = await prepare(kind);
+      const prepared = await prepareRun(request, settingsFrom(words));
       freezeForMs(words, prepared.plan);
       first ??= prepared;
     } catch (error) {

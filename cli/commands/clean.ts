@@ -36,7 +36,7 @@ export function registerClean(program: Command, session: Session): void {
       for (const thing of report.failed) terminal.err(`failed   ${thing}`);
       if (report.removed.length + report.failed.length === 0) terminal.out("nothing to remove");
       terminal.document(report);
-      session.exitCode = report.failed.length > 0 ? exitCodes.crash : exitCodes.valid;
+      session.exitCode = report.failed.length > 0 ? exitCodes.unknown : exitCodes.valid;
     });
 }
 

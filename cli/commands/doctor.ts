@@ -40,11 +40,12 @@ export function registerDoctor(program: Command, session: Session): void {
       const { colors } = terminal;
       const startedMs = performance.now();
       const system = await systemNamed("store");
+      const ofMinos = selfTest();
       const findings = [
         ...(await localFindings(system)),
         ...(await simulationFindings(system)),
         ...(await dockerFindings(system)),
-        ...selfTest(),
+        ...ofMinos,
       ];
       for (const { what, works, detail, optional } of findings) {
         const mark = works ? colors.green("✓") : optional ? colors.yellow("–") : colors.red("✗");
@@ -53,9 +54,9 @@ export function registerDoctor(program: Command, session: Session): void {
       const tookMs = Math.round(performance.now() - startedMs);
       terminal.out(colors.dim(`looked at in ${formatDuration(tookMs)}`));
       terminal.document({ findings, took_ms: tookMs });
-      session.exitCode = findings.every((finding) => finding.works || finding.optional)
-        ? exitCodes.valid
-        : exitCodes.crash;
+      const lacks = findings.some(({ works, optional }) => !works && !optional);
+      const ofMachine = lacks ? exitCodes.unknown : exitCodes.valid;
+      session.exitCode = ofMinos.every(({ works }) => works) ? ofMachine : exitCodes.crash;
     });
 }
 

@@ -112,15 +112,10 @@ async function performHunt(words: HuntWords, terminal: Terminal): Promise<ExitCo
   return performBatch({ record, runner: huntRunner(work, base), workers: words.threads, untilMs, after }, terminal);
 }
 
-async function begin(words: HuntWords) {
-  const { seed, runs = null, job = null } = words;
-  if (words.shard !== undefined && (seed === undefined || runs === null))
-    throw new UsageError("--shard needs --seed and --runs, so that all shards share the same seeds");
-  if (job !== null && words.shard === undefined)
-    throw new UsageError("--job goes with --shard", "see docs/many-machines.md");
-  const shard = parseShard(words.shard, runs ?? 0);
+/** What the options say about each run of a hunt. */
+export function loadOf(words: HuntWords): HuntWork["load"] {
   const flags = { ...knobsFrom({ mutant: words.mutant, set: words.set }), system: words.system };
-  const load = {
+  return {
     system: words.system,
     timeLimitMs: parseDuration(words.timeLimit ?? "10s", "--time-limit"),
     ratePerS: words.rate,
@@ -128,6 +123,16 @@ async function begin(words: HuntWords) {
     isolation: words.isolation,
     settings: givenKnobs({ flags, file: null }).settings?.toString(),
   };
+}
+
+async function begin(words: HuntWords) {
+  const { seed, runs = null, job = null } = words;
+  if (words.shard !== undefined && (seed === undefined || runs === null))
+    throw new UsageError("--shard needs --seed and --runs, so that all shards share the same seeds");
+  if (job !== null && words.shard === undefined)
+    throw new UsageError("--job goes with --shard", "see docs/many-machines.md");
+  const shard = parseShard(words.shard, runs ?? 0);
+  const load = loadOf(words);
   const firstSeed = seed ?? Math.floor(Math.random() * 2 ** 31);
   const base = await huntBaseOf({ load, first_seed: firstSeed });
   const work: HuntWork = {

@@ -1,11 +1,21 @@
 // minos jobs: prints what Kubernetes, Docker Swarm or GitHub Actions needs to run a campaign or a hunt.
 import { Argument, type Command } from "commander";
-import { engineNames, jobOf, readCampaign, textFor, type EngineName, type JobRequest } from "../../campaign/index.js";
+import {
+  engineNames,
+  huntBaseOf,
+  jobOf,
+  readCampaign,
+  textFor,
+  type EngineName,
+  type JobRequest,
+} from "../../campaign/index.js";
+import { givenKnobs, needsOf, prepareRun, systemOfRequest, type PlanRequest } from "../../plan/index.js";
 import { UsageError } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { knobsFrom } from "../knob-options.js";
 import { durationOption, largestSeed, numberOption } from "../options.js";
-import { overridden } from "./campaign.js";
+import { overridden, requestsOf } from "./campaign.js";
+import { loadOf } from "./hunt.js";
 
 interface JobsWords extends Pick<JobRequest, "workers" | "shards" | "image" | "cpus" | "volume"> {
   readonly deadline?: number;
@@ -35,14 +45,16 @@ export function registerJobs(program: Command, { terminal }: Session): void {
       "the shared store; kubernetes: an existing claim (default: a new one); swarm: a path or a volume (default: /mnt/minos)",
     )
     .action(async (engine: EngineName, file: string, words: string[], { deadline, memory, ...own }: JobsWords) => {
+      const { refuse, ...work } = await workOf(program, file, words);
       const job = jobOf({
         ...own,
-        ...(await workOf(program, file, words)),
+        ...work,
         ...(deadline === undefined ? {} : { deadlineMs: deadline }),
         ...(memory === undefined ? {} : { memoryGb: memory }),
         engine,
         words,
       });
+      await refuse();
       const text = textFor(engine, job);
       // `terminal.out` would rewrite the commands in the text for this machine.
       if (!terminal.json) terminal.output.write(text);
@@ -63,7 +75,11 @@ const reserved: Readonly<Record<string, string>> = {
 };
 
 /** Reads the words for the workers with the options of their own command. */
-async function workOf(program: Command, file: string, words: string[]): Promise<Pick<JobRequest, "work" | "flags">> {
+async function workOf(
+  program: Command,
+  file: string,
+  words: string[],
+): Promise<Pick<JobRequest, "work" | "flags"> & { readonly refuse: () => Promise<void> }> {
   const name = file === "hunt" ? "hunt" : "campaign";
   for (const [flag, hint] of Object.entries(reserved))
     if (words.some((word) => word.split("=")[0] === flag)) throw new UsageError(`${flag} is not for workers`, hint);
@@ -75,11 +91,41 @@ async function workOf(program: Command, file: string, words: string[]): Promise<
     throw new UsageError(`"${wrong}" is no option of a ${name}`, `minos ${name} --help lists them`);
   if (name === "campaign") {
     const campaign = overridden(await readCampaign(file), command.opts());
-    return { work: { path: file, campaign }, flags: knobsFrom(command.opts()) };
+    const refuse = async (): Promise<void> => {
+      for (const request of requestsOf(command.opts(), campaign))
+        await refuseForAll(request, () => prepareRun(request));
+    };
+    return { work: { path: file, campaign }, flags: knobsFrom(command.opts()), refuse };
   }
   const { seed, runs, system, mutant, workload, isolation, set, timeLimit } = command.opts<Record<string, unknown>>();
   if (typeof seed !== "number" || typeof runs !== "number")
     throw new UsageError("the workers of a hunt must agree on their seeds", "add: -- --seed 1 --runs 100000");
   if (seed + runs - 1 > largestSeed) throw new UsageError(`--runs: the last seed would be above ${largestSeed}`);
-  return { work: { seeds: runs }, flags: knobsFrom({ system, mutant, workload, isolation, set, timeLimit }) };
+  const flags = knobsFrom({ system, mutant, workload, isolation, set, timeLimit });
+  const prepare = () => huntBaseOf({ load: loadOf(command.opts()), first_seed: seed });
+  return {
+    work: { seeds: runs },
+    flags,
+    refuse: () => refuseForAll({ flags: { ...flags, on: "simulation" }, file: null }, prepare),
+  };
+}
+
+/** Throws the UsageError that every worker would meet. They may have files and abilities that this machine lacks. */
+async function refuseForAll(request: PlanRequest, prepare: () => Promise<unknown>): Promise<void> {
+  const error = await prepare().then(
+    () => null,
+    (thrown: unknown) => thrown,
+  );
+  if (!(error instanceof UsageError)) return;
+  const given = givenKnobs(request);
+  if (error.message.includes("cannot do") && given.on !== "simulation") return;
+  const mayLack = given.program !== undefined || needsOf(given).files.length > 0;
+  if (
+    !mayLack ||
+    (await systemOfRequest(request).then(
+      () => true,
+      () => false,
+    ))
+  )
+    throw error;
 }

@@ -2,8 +2,8 @@
 import { resolve } from "node:path";
 import { Option, type Command } from "commander";
 import { readReplayFile, unpackPlan } from "../../campaign/index.js";
-import { exitCodeOf, exitCodes, sha256Of, UsageError } from "../../run/index.js";
-import { refuseCode, systemNamed } from "../../plan/index.js";
+import { combineExitCodes, exitCodeOf, exitCodes, sha256Of, UsageError } from "../../run/index.js";
+import { isModule, patchFileOf, refuseCode, systemNamed } from "../../plan/index.js";
 import type { Session } from "../cli.js";
 import { knobsFrom, withEarlier } from "../knob-options.js";
 import { allowCodeOption, numberOption } from "../options.js";
@@ -93,8 +93,13 @@ export function registerReplay(program: Command, session: Session): void {
       violations: verdict.violations,
       unknown: verdict.unknown,
     });
-    // The same build must give the same bytes. Anything else is a bug of Minos.
-    const isSameRun = system.buildHash === plan.build && changed === undefined;
-    session.exitCode = !identical && isSameRun ? exitCodes.crash : exitCodeOf(verdict);
+    session.exitCode = exitCodeOf(verdict);
+    if (identical || system.buildHash !== plan.build || changed !== undefined) return;
+    // The same build must give the same bytes. Without a user's code, anything else is a bug of Minos.
+    if (!isModule(plan.system) && patchFileOf(plan) === null) session.exitCode = exitCodes.crash;
+    else {
+      terminal.err("the system is not deterministic, or a file that it imports has changed");
+      session.exitCode = combineExitCodes([session.exitCode, exitCodes.unknown]);
+    }
   });
 }

@@ -32,10 +32,14 @@ export async function store({ settings, ...rest }: StoreOptions = {}): Promise<S
   const chosen = settings === undefined || settings === "" ? {} : { settings };
   if (name === null) return { ...(await storeSystem(await buildOf(null), ofNodes)), ...chosen };
   const { patch, workload } = plantedBug(name);
-  const built = await buildOf(patch).catch((error: unknown) => {
-    throw error instanceof UsageError ? new UsageError(`the bug ${name}: ${error.message}`) : error;
-  });
-  const patched = await storeSystem(built, ofNodes);
+  const refuse = (error: unknown): never => {
+    // An error of the operating system is not the patch's.
+    if (error instanceof Error && "syscall" in error) throw error;
+    const why = error instanceof UsageError ? "" : `the patch of ${patch.file} does not build or load: `;
+    throw new UsageError(`the bug ${name}: ${why}${messageOf(error)}`);
+  };
+  const built = await buildOf(patch).catch(refuse);
+  const patched = await storeSystem(built, ofNodes).catch(refuse);
   return {
     ...patched,
     ...chosen,
@@ -43,7 +47,8 @@ export async function store({ settings, ...rest }: StoreOptions = {}): Promise<S
     ...(workload === undefined ? {} : { defaults: { workload, replication: 3 } }),
     // A simulation of the unchanged code would call the bug harmless.
     deterministic: async () => {
-      if ((await simulatedCode(built)) !== (await simulatedCode(await buildOf(null)))) return patched.deterministic();
+      if ((await simulatedCode(built)) !== (await simulatedCode(await buildOf(null))))
+        return patched.deterministic().catch(refuse);
       throw new UsageError(
         `the bug ${name}: the patch of ${patch.file} changes nothing in the simulated code`,
         "try it on real nodes, with: minos run --on local",

@@ -25,7 +25,9 @@ test("a process, a temporary file, a record and a draft are leftovers of their o
 test("a list that lacks a run, and a history that cannot be judged, are problems", async () => {
   const cwd = temporaryFolder();
   const store = join(cwd, "store");
-  await minos("run --on simulation --nodes 3 --keys 1 --rate 30 --time-limit 2s --seed 1".split(" "), { cwd });
+  await minos("run --on simulation --nodes 3 --keys 1 --rate 30 --time-limit 2s --nemesis none --seed 1".split(" "), {
+    cwd,
+  });
   const noExcuse = { hasBug: false, damaged: null };
   expect([...(await brokenLists(store)), ...(await unjudged(store, noExcuse))]).toEqual([]);
 

@@ -1,0 +1,59 @@
+// Says who is to blame for an error, and so which exit code it gets. Only a fault of Minos is a crash.
+import { basename } from "node:path";
+import { BootInterrupted, ClusterError, SystemFailed } from "../cluster/index.js";
+import { InputTooLarge, messageOf } from "../history/index.js";
+import { exitCodes, UsageError, type ExitCode } from "./exit-code.js";
+import { foreignPlaceOf, ModuleError } from "./module-errors.js";
+import { isDiskFull } from "./recording.js";
+
+/** The exit code for each one who can be to blame. */
+const blamed = {
+  usage: exitCodes.usage,
+  /** A user's code threw. */
+  module: exitCodes.unknown,
+  /** A node did not boot, or a client broke its contract. */
+  system: exitCodes.unknown,
+  machine: exitCodes.unknown,
+  interrupted: exitCodes.unknown,
+  crash: exitCodes.crash,
+} as const;
+
+/** Why a command or a run came to no verdict. */
+export interface Failure {
+  readonly code: keyof typeof blamed;
+  readonly exitCode: ExitCode;
+  readonly message: string;
+  readonly hint: string | null;
+}
+
+export function failure(code: Failure["code"], message: string, hint: string | null = null): Failure {
+  return { code, exitCode: blamed[code], message, hint };
+}
+
+/** For errors of the operating system that a user can do something about. */
+const hints: Readonly<Record<string, string>> = {
+  EMFILE: "too many open files: raise the limit, e.g. ulimit -n 4096",
+  ENFILE: "this machine has too many files open",
+  ENOMEM: "this machine has too little free memory",
+  ENOSPC: "the disk is full: make room, or name another place with --store",
+  EDQUOT: "your disk quota is used up: make room, or name another place with --store",
+  EACCES: "permission denied: name another place with --store",
+  EROFS: "nothing can be written there: name another place with --store",
+};
+
+export function failureOf(error: unknown): Failure {
+  const message = messageOf(error);
+  if (error instanceof UsageError) return failure("usage", message, error.hint);
+  if (error instanceof InputTooLarge) return failure("usage", message);
+  if (error instanceof ModuleError)
+    return failure("module", message, "this says nothing about the system: fix the module");
+  if (error instanceof BootInterrupted) return failure("interrupted", message);
+  if (error instanceof ClusterError)
+    return failure(error instanceof SystemFailed ? "system" : "machine", message, error.hint);
+  const hint =
+    hints[isDiskFull(error) ? "ENOSPC" : error instanceof Error && "code" in error ? String(error.code) : ""];
+  if (hint !== undefined) return failure("machine", message, hint);
+  // A simulation runs the system's code in this process, also that of a patch or of an old commit.
+  const place = foreignPlaceOf(error);
+  return place === null ? failure("crash", message) : failure("system", `${basename(place)} threw: ${message}`);
+}
