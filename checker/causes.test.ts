@@ -41,7 +41,7 @@ function failing(
 const saying = (result: Result) => ({ name: "own", check: () => result });
 const inLoad = (at: number): boolean => at < quietAt;
 const noting = (
-  what: "proxy-died" | "not-settled" | "dropped-arrivals" | "note",
+  what: "proxy-died" | "not-settled" | "dropped-arrivals" | "lag",
   detail: JsonValue,
   timeNs = endNs + 1,
 ) => ({ type: "runner", time: timeNs, what, detail }) as const;
@@ -70,6 +70,17 @@ const declared = {
   declared: { functions: ["get", "put", "cas"], reads: ["get"], finalReads: [] },
 };
 
+const servingNothing = failing(
+  (_, at) => !inLoad(at),
+  () => "no leader",
+);
+
+/** The run lasts beyond the bound for recovery, and a node waits for a processor in that time. */
+function starving<T extends { events: readonly HistoryEvent[] }>(change: T, waitedMs = 900): T {
+  const waits = [1, 2, 3, 4, 5, 6].map((s) => noting("lag", { node: "n2", waited_ms: waitedMs }, endNs + s * 1e9));
+  return { ...change, events: [...change.events, ...waits] };
+}
+
 const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp]> = {
   "test-failed": [withEvent(noting("proxy-died", "exit 137")), /proxy died/, /doctor shows which part of the test/],
   "cut-short": [{ interrupted: "Ctrl-C" }, /Ctrl-C/, /what cut the run short/],
@@ -91,6 +102,7 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
     /model fits/,
   ],
   "runner-starved": [withFloors({ max_runner_lag_ms: 2 }), /runner lag/, /give Minos a free processor/],
+  "nodes-starved": [starving(servingNothing), /n2 starved.*Group 0 served nothing/, /give the nodes more processor/],
   "operations-time-out": [
     failing(
       (_, at) => inLoad(at) && at % 5 > 0,
@@ -251,4 +263,24 @@ test.each<[string, (at: number) => string, string]>([
   );
   expect(violations[0]?.sentence).toMatch(/^Group 0 served nothing.*\(12 operations tried; 1[12] ended with/);
   expect(violations[0]?.sentence).toContain(`ended with "${shown}"`);
+});
+
+test("starved nodes are the cause of a run that did not settle, and leave a good run valid", () => {
+  const unsettled = withEvent(noting("not-settled", { nodes: ["n2"], groups: [], waited_ms: 5000 }));
+  expect(judged(starving({ events: unsettled.events ?? [] })).unknown[0]?.cause).toBe("nodes-starved");
+  expect(judged(starving({ events: run.events })).valid).toBe(true);
+});
+
+test("starved nodes never hide a wrong answer", () => {
+  const { events } = wholeRun({ operations: 240, bug: "stale-reads" });
+  const endedNs = Math.max(...events.map((event) => ("time" in event ? event.time : 0)));
+  const always = noting("lag", { node: "n2", waited_ms: 1e6 }, endedNs + 6e9);
+  expect(judged({ events: [...events, always] }).violations[0]?.class).toBe("stale read");
+});
+
+test("a short wait, or one under a fault on that node, does not excuse an unavailable group", () => {
+  expect(judged(starving(servingNothing, 300)).violations[0]?.class).toBe("unavailable");
+  const limit = { type: "fault", time: endNs + 1, fault: 2, stage: "requested", kind: "limit-cpu", spec: {} } as const;
+  const events = [...servingNothing.events, { ...limit, targets: ["n2"], evidence: null }];
+  expect(judged(starving({ ...servingNothing, events })).violations[0]?.class).toBe("unavailable");
 });

@@ -18,7 +18,7 @@ import type { Observed, Recorded } from "./common/judge-input.js";
 import { countErrors } from "./common/errors.js";
 import { nothingAnswered } from "./linearizability/observation.js";
 import { notSettled } from "./checkers/not-settled.js";
-import { brokenClient, diagnosed } from "./strength/diagnosis.js";
+import { brokenClient, diagnosed, starvedBefore } from "./strength/diagnosis.js";
 import { isStarved } from "./strength/runner-lag.js";
 import { measureStrength, weaknesses } from "./strength/test-strength.js";
 import { vacuities } from "./strength/vacuity.js";
@@ -93,6 +93,8 @@ export function judge({ checker, others = [], seenLive = null, ...given }: Judge
     .map((result) => {
       if (result.isBoundByTime !== true) return result;
       if (isStarved(strength)) return excused(result, "runner-starved", starved);
+      const waits = result.violations.map(({ timeNs }) => starvedBefore(timeNs, run));
+      if (waits[0] != null && !waits.includes(null)) return excused(result, "nodes-starved", waits[0]);
       return client === null ? result : excused(result, "no-observation", "a broken client shows nothing of a group");
     })
     .map((result) => byClock(result, operations, input.clock));

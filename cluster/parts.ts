@@ -21,6 +21,8 @@ export interface Processes {
   suspendNow?(node: NodeName): Promise<boolean>;
   resume(node: NodeName): Promise<void>;
   observe(node: NodeName): Promise<ProcessObservation>;
+  /** The node's processes on this machine. It is asked every second, to see whether they starve. */
+  readonly pids?: (node: NodeName) => Promise<readonly number[]>;
   /** `observe` is cheap enough to go with every status request. */
   readonly isCheapToObserve?: boolean;
 }

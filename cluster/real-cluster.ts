@@ -43,7 +43,7 @@ export interface RealNode {
   /** Null: the node reads the machine's clock, and no fault can change that. */
   readonly clock: NodeClock | null;
   /** Its processes, as this machine's kernel knows them. Empty if they run on another. */
-  pids(how: "search"): Promise<readonly number[]>;
+  pids(how: "known" | "search"): Promise<readonly number[]>;
   start(): Promise<void>;
   /** Sends a signal that asks the node to end. */
   end(signal: "SIGKILL" | "SIGTERM" | "SIGINT"): void | Promise<void>;
@@ -185,6 +185,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     pause: async (node) => this.member(node).pause(),
     resume: async (node) => this.member(node).resume(),
     observe: async (node) => this.member(node).observe(),
+    pids: async (node) => this.member(node).pids("known"),
   };
 
   readonly links: Links = {

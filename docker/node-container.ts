@@ -25,7 +25,7 @@ import { ContainerLog } from "./log.js";
 import { diskFiles, NodeDisk } from "./node-disk.js";
 import { NodeLimits } from "./node-limits.js";
 import { cpuTimeOfTree, isFrozen, readCgroups, throttledTime, treeOf } from "./process.js";
-import { continueProcesses, stopProcesses } from "./signals.js";
+import { continueProcesses, processesOf, stopProcesses } from "./signals.js";
 import { NamespaceTools } from "./tools.js";
 
 export interface NodeContainerOptions {
@@ -231,7 +231,8 @@ export class NodeContainer implements RealNode {
     };
   }
 
-  async pids(): Promise<readonly number[]> {
+  async pids(how: "known" | "search"): Promise<readonly number[]> {
+    if (how === "known") return (this.#cgroups && processesOf(this.#cgroups)) ?? [];
     const { Id, State } = await this.#inspect();
     return readCgroups(State.Pid, Id) === null ? [] : treeOf(State.Pid);
   }

@@ -51,7 +51,7 @@ function signal(processes: readonly number[], name: "SIGSTOP" | "SIGCONT"): bool
 }
 
 /** The processes of a control group and its subgroups; null if none are visible. */
-function processesOf(cgroups: Cgroups): readonly number[] | null {
+export function processesOf(cgroups: Cgroups): readonly number[] | null {
   for (const root of foldersOf(cgroups, "freezer")) {
     const processes = listProcesses(root);
     // The kernel lists processes of other namespaces as 0, and signalling 0 would hit us.

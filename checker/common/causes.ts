@@ -45,6 +45,12 @@ export const causes = {
     "Minos itself waited too long for a processor",
     "give Minos a free processor: end what else keeps this machine busy, or lower --rate",
   ],
+  "nodes-starved": [
+    "starved",
+    "nodes waited so long for a processor that their delays prove nothing",
+    "give the nodes more processor time: end what else keeps this machine busy, raise their quota or their " +
+      "priority, or run fewer nodes",
+  ],
   "operations-time-out": [
     "weak",
     "most operations timed out",

@@ -2,9 +2,11 @@
 import { brokenContractIn, type Operation } from "../../history/index.js";
 import { adviceOf, causeOf, causesFirst, doubt, type Cause } from "../common/causes.js";
 import { commonestError } from "../common/errors.js";
+import { startOfPhase } from "../common/events.js";
 import type { Recorded } from "../common/judge-input.js";
 import { numberIn } from "../common/values.js";
 import type { UnknownReason } from "../common/verdict.js";
+import { starvedNodes } from "./starved-nodes.js";
 
 /** What a lack of answers can bring about. */
 const symptoms: ReadonlySet<Cause> = new Set([
@@ -19,6 +21,29 @@ const symptoms: ReadonlySet<Cause> = new Set([
   "reads-show-little",
   "too-short",
 ]);
+
+/** What else follows if nodes hardly run. */
+const ofSlowNodes: ReadonlySet<Cause> = new Set([
+  "links-unused",
+  "no-leader-known",
+  "fault-not-ended",
+  "fault-unconfirmed",
+  "fault-not-begun",
+  "leader-kept",
+  "faults-met-no-load",
+]);
+
+const endOf = (events: Recorded["events"]): number => {
+  const last = events.at(-1);
+  return last === undefined || last.type === "header" ? 0 : last.time;
+};
+
+/** Names the nodes that starved while a bound ran out at `timeNs`, or null. Without a bound, the whole run counts. */
+export function starvedBefore(timeNs: number | null, run: Recorded): string | null {
+  const { recoveryBoundMs: boundMs, events } = run;
+  if (boundMs === undefined || timeNs === null) return starvedNodes(run, 0, endOf(events));
+  return starvedNodes(run, timeNs - boundMs * 1e6, timeNs);
+}
 
 const timeOut = /time[ds]?[ _-]?out|deadline|no answer|no reply/i;
 
@@ -36,11 +61,17 @@ export function diagnosed(reasons: readonly UnknownReason[], run: Recorded): rea
 
 /** It adds none to a run that has no reason for doubt. */
 function causesBehind(reasons: readonly UnknownReason[], run: Recorded): readonly UnknownReason[] {
-  if (!reasons.some((reason) => symptoms.has(causeOf(reason)))) return [];
+  const has = (some: (cause: Cause) => boolean): boolean => reasons.some((reason) => some(causeOf(reason)));
   const { operations, events } = run;
+  const found: UnknownReason[] = [];
+  if (has((cause) => symptoms.has(cause) || ofSlowNodes.has(cause)) && !has((cause) => cause === "nodes-starved")) {
+    const [quietNs, endNs] = [startOfPhase(events, "quiet") ?? 0, endOf(events)];
+    const starved = starvedNodes(run, 0, endNs) ?? starvedNodes(run, quietNs, endNs);
+    if (starved !== null) found.push(doubt("nodes-starved", starved));
+  }
+  if (!has((cause) => symptoms.has(cause))) return found;
   const unanswered = operations.filter(({ outcome }) => outcome !== "ok").length;
   const error = commonestError(operations);
-  const found: UnknownReason[] = [];
   if (error !== null && unanswered > operations.length / 2) {
     const sentence = `${unanswered} of ${operations.length} operations did not succeed; ${error.words}`;
     const cause = timeOut.test(error.reason) ? "operations-time-out" : "operations-fail";

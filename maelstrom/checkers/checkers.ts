@@ -8,9 +8,16 @@ import { checkEcho, checkUniqueIds } from "./single-answers.js";
 import { whyStricter, type Judged } from "./stricter.js";
 import { checkWriteCycles } from "./write-cycles.js";
 
+/** No delay explains these, so a starved machine does not excuse them. */
+const wrongAtAnyTime = /\/(?:stranger|refused|forgotten|not kept)$/;
+
 const boundByTime =
   (check: Checker["check"]): Checker["check"] =>
-  (run) => ({ ...check(run), isBoundByTime: true });
+  (run) => {
+    const result = check(run);
+    const isWrong = result.violations?.some(({ fingerprint = "" }) => wrongAtAnyTime.test(fingerprint));
+    return isWrong === true ? result : { ...result, isBoundByTime: true };
+  };
 
 export const programCheckers = {
   echo: { name: "echo", model: "echo", check: checkEcho },

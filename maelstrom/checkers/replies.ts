@@ -11,6 +11,7 @@ import {
   listOf,
   numberIn,
   resultOf,
+  withCommonestError,
   type CheckerResult,
   type Recorded,
   type UnknownReason,
@@ -130,7 +131,7 @@ export function checkReplies(
   if (first !== undefined && !endedByViolation && owed.length - others.length < share * owed.length) {
     const fault = faultBetween(faults, first.callNs, first.returnNs ?? first.callNs);
     const during = fault === undefined ? "" : `, during a ${fault.kind}`;
-    const sentence = `${others.length} of ${owed.length} requests did not succeed, and ${share === 1 ? "all" : `${share * 100} %`} must. The first was the ${first.function} through ${nodeOf(first)} at ${endOf(first)}${during}: ${first.error ?? "no reply"}.`;
+    const sentence = `${others.length} of ${owed.length} requests did not succeed, and ${share === 1 ? "all" : `${share * 100} %`} must${withCommonestError(others)}. The first was the ${first.function} through ${nodeOf(first)} at ${endOf(first)}${during}: ${first.error ?? "no reply"}.`;
     violations.push(mistake(["replies", "share"], "unavailable", [first], sentence));
   }
   return { ...resultOf("replies", violations, undefined, doubts), warnings };

@@ -161,6 +161,7 @@ export class StdioCluster implements Cluster {
       this.#router.journal.note({ what: "resume", node, text: "resumed" });
     },
     observe: (node) => this.#programOf(node).observe(),
+    pids: async (node) => this.#programOf(node).pids,
   };
 
   readonly links: Links = {

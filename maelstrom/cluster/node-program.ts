@@ -70,6 +70,11 @@ export class NodeProgram {
     this.#times = new LogTimes(join(directory, logTimesFile), (detail) => emit({ type: "notice", detail }));
   }
 
+  /** Only its first process. */
+  get pids(): readonly number[] {
+    return this.isRunning ? [this.#life?.child.pid ?? []].flat() : [];
+  }
+
   get isRunning(): boolean {
     return this.#life?.isOver === false && !this.#life.isEndRequested;
   }

@@ -6,6 +6,7 @@ import { systemClock } from "../../history/index.js";
 import { delayWithTimer } from "../../nemesis/index.js";
 import type { Recording } from "../recording.js";
 import { writeJson } from "../stored-runs/store.js";
+import { recordWaits } from "./node-waits.js";
 import { createRealDriver } from "./real-driver.js";
 import { recordLag } from "./runner-lag.js";
 
@@ -57,9 +58,13 @@ export function realRuntime(cluster: Cluster, system: System, directory: string,
       // The cluster now reports what went wrong during its boot, so the history must be open.
       messages?.loadBegins(clock);
       lag = recordLag((record) => recording.record(record));
+      const { pids } = cluster.processes;
+      const stopWaits =
+        pids === undefined ? null : recordWaits(cluster.nodes, pids, (record) => recording.record(record));
       // A real run cannot be repeated, so what it has recorded is judged even after an error.
       await phases().catch((error: unknown) => recording.cutByError(error));
       driver.close();
+      stopWaits?.();
       lag.stop();
       if (messages !== undefined)
         recording.record({ type: "runner", what: "note", detail: { messages: messages.counts() } });

@@ -1,9 +1,9 @@
 // Reads CPU throttling from the cgroup, because a throttled runner looks like a slow system.
 import { parseCgroups, parseThrottling, readText, type Throttling } from "../../cluster/index.js";
 
-/** The cgroup's total throttling; null if the kernel does not report it. */
-export function readThrottling(): Throttling | null {
-  for (const path of statFiles(readText("/proc/self/cgroup") ?? "")) {
+/** The total throttling of a process's cgroup; null if the kernel does not report it. */
+export function readThrottling(pid: number | "self" = "self"): Throttling | null {
+  for (const path of statFiles(readText(`/proc/${pid}/cgroup`) ?? "")) {
     const parsed = parseThrottling(readText(path) ?? "");
     if (parsed !== null) return parsed;
   }
