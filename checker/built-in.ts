@@ -1,13 +1,9 @@
 // The checkers that a workload can choose from.
 import { transactionFunction, transactionModels, type Operation, type TransactionModel } from "../history/index.js";
-import { checkCounter } from "./checkers/counter.js";
 import { checkDelivery } from "./checkers/delivery.js";
 import { checkDurability } from "./checkers/durability.js";
 import { checkFailedButSeen } from "./checkers/failed-but-seen.js";
 import { checkIsolation } from "./checkers/isolation.js";
-import { checkMonotonic } from "./checkers/monotonic.js";
-import { checkQueue } from "./checkers/queue.js";
-import { checkSet } from "./checkers/set.js";
 import { attemptsOf, leaderChanges, startOfPhase } from "./common/events.js";
 import { composed, resultsOf, type Checker } from "./common/checker.js";
 import { isolationLevels, type IsolationLevel } from "./common/isolation.js";
@@ -24,10 +20,6 @@ const failedButSeen: Checker = {
   name: "failed-but-seen",
   check: ({ operations, initial }) => checkFailedButSeen(operations, initial),
 };
-const queue: Checker = { name: "queue", check: ({ operations, initial }) => checkQueue(operations, initial) };
-const set: Checker = { name: "set", check: ({ operations, initial }) => checkSet(operations, initial) };
-const counter: Checker = { name: "counter", check: ({ operations, initial }) => checkCounter(operations, initial) };
-const monotonic: Checker = { name: "monotonic", check: ({ operations }) => checkMonotonic(operations) };
 
 /** The functions of each built-in model, and checkers that need no search and so outlast the search's budget. */
 const ofModel = new Map<AnyModel, readonly [functions: readonly string[], ...further: readonly Checker[]]>([
@@ -35,10 +27,10 @@ const ofModel = new Map<AnyModel, readonly [functions: readonly string[], ...fur
   [models.casRegister, [["get", "put", "cas"], failedButSeen]],
   [models.kv, [["get", "put", "cas", "delete"], failedButSeen]],
   [models.kvAppend, [["get", "put", "append"]]],
-  [models.queue, [["enqueue", "dequeue"], queue]],
-  [models.unorderedQueue, [["enqueue", "dequeue"], queue]],
-  [models.set, [["add", "remove", "contains", "get"], set, monotonic]],
-  [models.counter, [["add", "get"], counter, monotonic]],
+  [models.queue, [["enqueue", "dequeue"]]],
+  [models.unorderedQueue, [["enqueue", "dequeue"]]],
+  [models.set, [["add", "remove", "contains", "get"]]],
+  [models.counter, [["add", "get"]]],
   [models.mutex, [["acquire", "release"]]],
 ]);
 
@@ -77,9 +69,7 @@ export function linearizable(model: string | AnyModel): Checker {
       const proved = searched.flatMap(({ violations }) => violations);
       return composed([
         ...searched,
-        ...further.flatMap((one) =>
-          resultsOf(one, run).map((result) => (one === failedButSeen ? withoutRepeats(result, proved) : result)),
-        ),
+        ...further.flatMap((one) => resultsOf(one, run).map((result) => withoutRepeats(result, proved))),
       ]);
     },
   });

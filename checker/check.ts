@@ -58,7 +58,8 @@ const sliceMs = 20;
 
 /**
  * Checks whether a history is linearizable. The result's `valid` is:
- * - true, with a linearization of each key;
+ * - true, with a linearization of each key. If the search of a set, a counter or a queue does not
+ *   end, `proved` names the weaker property that holds;
  * - false, with an explained core;
  * - "unknown", if a budget ran out, the history is malformed or can mean two things, or no answer
  *   could have contradicted the model.

@@ -287,7 +287,9 @@ function summarise(
   const confirmed = faults.filter(({ confirmedOn }) => confirmedOn !== null).length;
   const under = confirmed === 0 ? "" : ` under ${confirmed} faults`;
   const level = results.find((result) => result.level !== undefined)?.level;
-  const [what, claim] = level === undefined ? ["operations", "are consistent"] : ["transactions", `satisfy ${level}`];
+  const isWhole = results.every(({ proved }) => proved === undefined);
+  const holds = isWhole ? "are consistent" : "pass a check that is weaker than linearizability";
+  const [what, claim] = level === undefined ? ["operations", holds] : ["transactions", `satisfy ${level}`];
   const whole = `Valid: ${operations.length} ${what} on ${keys} ${keys === 1 ? "key" : "keys"}${under} ${claim}.`;
   return [whole, ...results.flatMap(({ sentence }) => sentence ?? [])].join(" ");
 }

@@ -3,6 +3,7 @@
 export { canonical } from "./canonical.js";
 export { countWhile } from "./count-while.js";
 export * from "./document.js";
+export { drainPlaceOf } from "./drain-place.js";
 export { jsonToEdn } from "./edn/values.js";
 export { formatEdn } from "./edn/write-edn.js";
 export * from "./event.js";

@@ -10,7 +10,6 @@ import type { CheckerResult } from "../common/verdict.js";
 import { checkCounter } from "./counter.js";
 import { checkFailedButSeen } from "./failed-but-seen.js";
 import { checkMonotonic } from "./monotonic.js";
-import { checkQueue } from "./queue.js";
 import { checkSet } from "./set.js";
 import { cases } from "../../test/testing/cases.js";
 
@@ -18,9 +17,6 @@ const value = (random: Random) => random.integer(1, 3);
 
 /** [function, input, output] at random. */
 type Draw = (random: Random) => readonly [string, JsonValue, JsonValue];
-
-const drawOfQueue: Draw = (random) =>
-  random.chance(0.5) ? ["enqueue", value(random), null] : ["dequeue", null, random.pick<JsonValue>([null, 1, 2, 3])];
 
 const draws: Readonly<Record<string, Draw>> = {
   set: (random) => {
@@ -41,8 +37,6 @@ const draws: Readonly<Record<string, Draw>> = {
     const status = random.pick(["ok", "mismatch"]);
     return ["cas", { expected: value(random), new: value(random) }, { status }];
   },
-  queue: drawOfQueue,
-  "unordered-queue": drawOfQueue,
 };
 
 /** Three sequential processes; some operations fail, some are never answered. */
@@ -74,8 +68,6 @@ const checkers: readonly (readonly [string, string, (operations: readonly Operat
   ["monotonic", "counter", checkMonotonic, 0.01],
   ["monotonic", "set", checkMonotonic, 0.01],
   ["failed-but-seen", "cas-register", (operations) => checkFailedButSeen(operations, null), 0.01],
-  ["queue", "queue", (operations) => checkQueue(operations, null), 0.5],
-  ["queue", "unordered-queue", (operations) => checkQueue(operations, null), 0.5],
 ];
 
 const count = cases(3_000);

@@ -5,14 +5,17 @@
 // - recovered: delivered after an enqueue of unknown outcome. This is not a violation.
 //
 // A dequeue that finds nothing proves nothing, because a dead consumer may still hold messages.
-// Only `is-empty` counts those too. A dequeue of unknown outcome may have taken one message.
+// Only `is-empty` counts those too, and so does the end of a drain.
+// A dequeue of unknown outcome may have taken one message.
 import { doubt } from "../common/causes.js";
 import type { JsonValue, Operation } from "../../history/index.js";
 import { splitByKey } from "../common/keys.js";
 import { show } from "../common/values.js";
 import { resultOf, type CheckerResult, type KeyResult, type UnknownReason, type Violation } from "../common/verdict.js";
+import { stepsOf, type Found } from "../engines/direct/answer.js";
+import { copiesOf, messagesOf, wronglyTaken, type Message } from "../engines/direct/messages.js";
+import { violationsOf } from "../explain/in-words.js";
 import { refusedByQueue } from "../models/queue.js";
-import { elementsOf, taken, violationOf, type Element, type Found } from "./queue.js";
 
 const shownAtMost = 5;
 
@@ -22,7 +25,7 @@ export function checkDelivery(
   initial: JsonValue,
   nodes?: readonly string[],
 ): CheckerResult {
-  const [problem] = operations.flatMap((operation) => problemOf(operation) ?? []);
+  const [problem] = operations.flatMap((one) => (one.outcome === "fail" ? [] : (problemOf(one) ?? [])));
   if (problem !== undefined) return resultOf("delivery", [], undefined, [{ code: "malformed", sentence: problem }]);
   const violations: Violation[] = [];
   const unknown: UnknownReason[] = [];
@@ -30,10 +33,11 @@ export function checkDelivery(
   const counts = { acknowledged: 0, undelivered: 0, redelivered: 0, recovered: 0, phantom: 0 };
   for (const { key, operations: own } of splitByKey(operations)) {
     const beganMs = performance.now();
-    const messages = elementsOf(own, initial);
-    const phantoms = taken(messages).filter(({ kind }) => kind === "phantom");
+    const messages = messagesOf(stepsOf(own), initial);
+    const phantoms = [...wronglyTaken(messages, own)].filter(({ kind }) => kind === "phantom");
     counts.phantom += phantoms.length;
-    for (const { acknowledged, put, taken: by } of messages) {
+    for (const message of messages) {
+      const [acknowledged, put, by] = [acknowledgementOf(message), copiesOf(message), message.takes];
       if (acknowledged !== null) counts.acknowledged += 1;
       if (acknowledged !== null && by.length === 0) counts.undelivered += 1;
       if (acknowledged === null && put > 0 && by.length > 0) counts.recovered += 1;
@@ -44,7 +48,7 @@ export function checkDelivery(
     const doubts: UnknownReason[] = [];
     if (loss !== null && "code" in loss) doubts.push({ ...loss, sentence: `queue ${show(key)} ${loss.sentence}` });
     else if (loss !== null) found.push(loss);
-    const proved = found.map((one) => violationOf("delivery", one, own));
+    const proved = violationsOf("delivery", found, own);
     violations.push(...proved);
     unknown.push(...doubts);
     const { valid } = resultOf("delivery", proved, undefined, doubts);
@@ -56,6 +60,15 @@ export function checkDelivery(
   return { ...resultOf("delivery", violations, counts, unknown), sentence, keys };
 }
 
+const acknowledgementOf = ({ puts }: Message): Operation | null =>
+  puts.find(({ endNs }) => endNs < Infinity)?.operation ?? null;
+
+const isEndOfDrain = ({ function: name, input, output }: Operation): boolean =>
+  name === "dequeue" && input !== null && output === null;
+
+const isProofOfEmptiness = (one: Operation): boolean =>
+  one.outcome === "ok" && (one.function === "is-empty" ? one.output === true : isEndOfDrain(one));
+
 function problemOf(operation: Operation): string | null {
   if (operation.function !== "is-empty") return refusedByQueue(operation);
   return operation.outcome !== "ok" || typeof operation.output === "boolean" ? null : "is-empty returns true or false";
@@ -63,21 +76,21 @@ function problemOf(operation: Operation): string | null {
 
 /** The loss in one queue, or why it cannot be judged. Null if nothing is lost. */
 function lossOf(
-  messages: readonly Element[],
+  messages: readonly Message[],
   operations: readonly Operation[],
   nodes: readonly string[] | undefined,
 ): Found | UnknownReason | null {
-  const twice = messages.find(({ put }) => put > 1);
+  const twice = messages.find((one) => copiesOf(one) > 1);
   if (twice !== undefined)
     return { code: "not-applicable", sentence: `got ${show(twice.value)} twice, so a redelivery could hide a loss` };
-  const lastNs = messages.reduce((last, one) => Math.max(last, one.acknowledged?.returnNs ?? last), -Infinity);
+  const lastNs = messages.reduce((last, one) => Math.max(last, acknowledgementOf(one)?.returnNs ?? last), -Infinity);
   if (lastNs === -Infinity) return doubt("no-observation", "acknowledged no message", "vacuous");
-  const missing = messages.flatMap(({ acknowledged, taken: by }) => (by.length === 0 ? (acknowledged ?? []) : []));
+  const missing = messages.flatMap((one) => (one.takes.length === 0 ? (acknowledgementOf(one) ?? []) : []));
   const undelivered = `acknowledged messages that were never delivered: ${missing.length}`;
 
   const later = operations.filter(({ callNs }) => callNs > lastNs);
-  const proofs = later.filter((one) => one.function === "is-empty" && one.outcome === "ok" && one.output === true);
-  const asked = new Set(nodes ?? later.flatMap(({ node }) => node ?? []));
+  const proofs = later.filter(isProofOfEmptiness);
+  const asked = new Set(nodes ?? (proofs.some(isEndOfDrain) ? [] : later.flatMap(({ node }) => node ?? [])));
   const silent = [...asked].filter((node) => !proofs.some((proof) => proof.node === node));
   const empty = proofs.at(-1);
   if (empty === undefined || silent.length > 0) {

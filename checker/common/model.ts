@@ -35,6 +35,9 @@ export interface Model<State> {
   describe?(state: State): string;
 }
 
+/** The built-in models that have a check without a search. */
+export type Collection = "set" | "counter" | "queue" | "unordered-queue";
+
 /** A model with a hidden state type. */
 export interface AnyModel {
   readonly name: string;
@@ -44,6 +47,7 @@ export interface AnyModel {
   readonly register: boolean;
   /** For models whose keys hold strings, with get, put and append. */
   readonly appends?: boolean;
+  readonly collection?: Collection;
   /** Maps an operation to its part. Parts are judged separately. Default: the key. */
   readonly partition?: (operation: Operation) => JsonValue;
   /**
@@ -56,7 +60,7 @@ export interface AnyModel {
 /** Makes an engine's view of a model ready for `checkLinearizability` and `judge`. */
 export function anyModel<State>(
   model: Model<State>,
-  options: Partial<Pick<AnyModel, "register" | "appends" | "partition" | "asRegister">> = {},
+  options: Partial<Pick<AnyModel, "register" | "appends" | "collection" | "partition" | "asRegister">> = {},
 ): AnyModel {
   return { name: model.name, open: (use) => use(model), register: false, ...options };
 }

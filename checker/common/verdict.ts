@@ -176,6 +176,7 @@ export interface KeyResult {
   readonly durationMs: number;
   /** If valid: Operation.index in an order that explains every answer. Omits unused unknowns. */
   readonly linearization: readonly number[] | null;
+  /** Why it has no linearization. For a valid key, what was proved in its place. */
   readonly reason: string | null;
 }
 
@@ -217,6 +218,8 @@ export interface CheckerResult extends Omit<Result, "parts"> {
   readonly unknown: readonly UnknownReason[];
   /** How much the checker could have seen. These join the verdict's `strength`. */
   readonly measures?: readonly Measure[];
+  /** linearizability only: what a valid result has proved, if that is less than linearizability. */
+  readonly proved?: string;
   /** linearizability and delivery only. */
   readonly keys?: readonly KeyResult[];
   /** isolation only: the level that `valid` is about, and the answer for every level. */

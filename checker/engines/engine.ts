@@ -1,7 +1,10 @@
 // Chooses the engine for a key, and defines the answer of all engines.
 import type { JsonValue, Operation } from "../../history/index.js";
-import type { Budget } from "../common/budget.js";
-import type { AnyModel } from "../common/model.js";
+import { BudgetExhausted, withinBudget, type Budget } from "../common/budget.js";
+import type { AnyModel, Collection } from "../common/model.js";
+import type { DirectAnswer, Found } from "./direct/answer.js";
+import { judgeDirectly } from "./direct/index.js";
+import type { JudgeRegister } from "./direct/set.js";
 import { judgeWithoutSearch, type Conflict } from "./no-search/index.js";
 import { judgeAppendedStrings } from "./no-search/appended-strings.js";
 import { bytesPerOperation, columnsOf, type Contradiction, type RegisterColumns } from "./register/columns.js";
@@ -15,7 +18,8 @@ import { searchWingGong } from "./general-search/wing-gong.js";
 
 /**
  * The engines that judge a key:
- * - `no-search`: registers with distinct written values, and strings that split uniquely;
+ * - `no-search`: registers with distinct written values, strings that split uniquely, and most
+ *   sets, counters and queues;
  * - `configuration-sets`: every register;
  * - `wing-gong`: every model.
  *
@@ -31,12 +35,28 @@ export type EngineAnswer =
   /**
    * `stuck` is the position of the operation whose return no configuration survives.
    * `conflict` lists operations that contradict each other. An engine may know neither.
+   * `found` says what is wrong with a set, a counter or a queue.
    */
-  | { readonly valid: false; readonly stuck: number | null; readonly conflict?: Conflict };
+  | {
+      readonly valid: false;
+      readonly stuck: number | null;
+      readonly conflict?: Conflict;
+      readonly found?: readonly Found[];
+    };
 
 /** Thrown when the engine that was asked for cannot judge this history. */
 export class EngineDoesNotApply extends Error {
   override readonly name = "EngineDoesNotApply";
+}
+
+/** The search gave up, but a direct check has proved a weaker property. `proved` states it. */
+export class PartlyProved extends BudgetExhausted {
+  constructor(
+    readonly proved: string,
+    { budget, message }: BudgetExhausted,
+  ) {
+    super(budget, message);
+  }
 }
 
 export interface Judgement {
@@ -52,8 +72,8 @@ export interface Prepared {
 }
 
 /** The engine to try first if none is requested. */
-export function firstEngine({ register, appends }: AnyModel): EngineName {
-  return register || appends === true ? "no-search" : "wing-gong";
+export function firstEngine({ register, appends, collection }: AnyModel): EngineName {
+  return register || appends === true || collection !== undefined ? "no-search" : "wing-gong";
 }
 
 /**
@@ -70,7 +90,11 @@ export function judgeOperations(
   prepared: Prepared | null = null,
 ): Judgement {
   const engine = asked ?? firstEngine(model);
+  const { collection } = model;
   onEngine(engine);
+  // A direct check needs no budget, so it also judges the keys after one that used up the time.
+  if (engine === "no-search" && collection !== undefined)
+    return judgeCollection(operations, model, collection, initial, budget, asked, onEngine);
   budget.look();
   if (engine === "no-search" && model.appends === true) {
     const answer = answerForStrings(operations, initial, budget, asked);
@@ -78,7 +102,14 @@ export function judgeOperations(
     onEngine("wing-gong");
     return { engine: "wing-gong", answer: judgeGenerally(operations, model, initial, budget) };
   }
-  if (engine === "wing-gong") return { engine, answer: judgeGenerally(operations, model, initial, budget) };
+  if (engine === "wing-gong") {
+    const answer = judgeGenerally(operations, model, initial, budget);
+    if (collection === undefined) return { engine, answer };
+    return {
+      engine,
+      answer: withFound(answer, () => judgeDirectly(collection, operations, initial, elementJudge(budget))),
+    };
+  }
   if (!model.register) throw new EngineDoesNotApply(`${engine} judges registers only, not model "${model.name}"`);
   if (prepared !== null) return judgeColumns(prepared.columns, prepared.scratch, budget, engine, asked, onEngine);
   return withScratch(bytesPerOperation * operations.length, (scratch) => {
@@ -87,6 +118,54 @@ export function judgeOperations(
     const { answer } = judged;
     return answer.valid ? { ...judged, answer: { valid: true, order: answer.order.slice() } } : judged;
   });
+}
+
+/** A history up to one of these sizes gets the whole budget for its search. */
+const searchedInFull = { operations: 300, unknown: 16 };
+/** A longer search among so many unknown operations hardly ever ends. */
+const shortSearch = { configurations: 1_000_000, timeMs: 3_000 };
+
+function judgeCollection(
+  operations: readonly Operation[],
+  model: AnyModel,
+  collection: Collection,
+  initial: JsonValue,
+  budget: Budget,
+  asked: EngineName | null,
+  onEngine: (engine: EngineName) => void,
+): Judgement {
+  const direct = judgeDirectly(collection, operations, initial, elementJudge(budget));
+  if (direct.kind === "linearizable") return { engine: "no-search", answer: { valid: true, order: direct.order } };
+  if (direct.kind === "violation")
+    return { engine: "no-search", answer: { valid: false, stuck: null, found: direct.found } };
+  if (asked !== null) throw new EngineDoesNotApply(`no-search proves only that ${direct.proved}`);
+  const unknown = operations.filter(({ function: name, outcome }) => outcome === "info" && name !== "get").length;
+  const isSmall = operations.length <= searchedInFull.operations || unknown <= searchedInFull.unknown;
+  const allowed = isSmall ? budget : budget.part(shortSearch);
+  onEngine("wing-gong");
+  try {
+    return { engine: "wing-gong", answer: judgeGenerally(operations, model, initial, allowed) };
+  } catch (error) {
+    if (!(error instanceof BudgetExhausted)) throw error;
+    onEngine("no-search");
+    throw new PartlyProved(direct.proved, error);
+  }
+}
+
+/** Judges whether one element is in a set. */
+const elementJudge =
+  (budget: Budget): JudgeRegister =>
+  (operations, initial) =>
+    withScratch(bytesPerOperation * operations.length, (scratch) => {
+      const columns = columnsOf(operations, initial, scratch, budget);
+      const { answer } = judgeColumns(columns, scratch, budget, "no-search", null, () => {});
+      return answer.valid ? { order: Array.from(answer.order) } : answer;
+    });
+
+/** Adds what a direct check finds to the answer of a search that was asked for. */
+function withFound(answer: EngineAnswer, direct: () => DirectAnswer): EngineAnswer {
+  const found = answer.valid ? null : withinBudget(direct);
+  return !answer.valid && found?.kind === "violation" ? { ...answer, found: found.found } : answer;
 }
 
 function judgeColumns(

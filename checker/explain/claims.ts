@@ -99,7 +99,7 @@ export type Claim =
   | { readonly says: "left in"; readonly operation: number; readonly value: JsonValue; readonly since: number }
   /**
    * `count` enqueues, `since` among them, were answered before the operation began, and no dequeue
-   * returned their elements. Fewer dequeues than that have an `unknown` outcome.
+   * returned their elements. Fewer dequeues than that, of `unknown` outcome, can have taken one.
    */
   | {
       readonly says: "never delivered";
@@ -128,6 +128,37 @@ export type Claim =
   /** The answer is outside the bounds given by the acknowledged and the possible additions. */
   | { readonly says: "too little"; readonly operation: number; readonly least: number }
   | { readonly says: "too much"; readonly operation: number; readonly most: number }
+  /** The history has no linearization, and no simple fact shows it. */
+  | { readonly says: "no place" }
+  /** Of two reads of a set, each holds an element that the other lacks. Neither element is removed. */
+  | {
+      readonly says: "forked reads";
+      readonly operation: number;
+      readonly other: number;
+      readonly holds: JsonValue;
+      readonly lacks: JsonValue;
+    }
+  /** The read holds the element of the add `later`. It lacks that of `since`, which ended before any add of the other began. */
+  | { readonly says: "skips"; readonly operation: number; readonly since: number; readonly later: number }
+  /** The counter moves one way. The answer is behind that of `since` plus the sum `added` wholly between them. */
+  | { readonly says: "behind"; readonly operation: number; readonly since: number; readonly added: number }
+  /** The dequeue returned the value of the enqueue `later`, which began after the enqueue `since` was answered. */
+  | { readonly says: "overtook"; readonly operation: number; readonly since: number; readonly later: number }
+  /** This dequeue came after the other one, and returned the value that was overtaken. */
+  | { readonly says: "out later"; readonly operation: number; readonly after: number }
+  /**
+   * No dequeue returned `count` values that were acknowledged before the enqueue `later` began.
+   * Fewer dequeues of `unknown` outcome had begun when the operation ended.
+   */
+  | {
+      readonly says: "never out";
+      readonly operation: number;
+      readonly later: number;
+      readonly count: number;
+      readonly unknown: number;
+    }
+  /** It found nothing. Answered dequeues leave `count` copies inside, and fewer of `unknown` outcome had begun. */
+  | { readonly says: "copies left"; readonly operation: number; readonly count: number; readonly unknown: number }
   /** The same process had seen more of a grow-only value before. */
   | { readonly says: "less than before"; readonly operation: number; readonly before: number }
   /**

@@ -77,18 +77,6 @@ describe("an answer that no order explains", () => {
     ]);
   });
 
-  test("can show an element that was never added, or whose add failed", () => {
-    const nowhere = "…, but no operation that could have left 5 there had begun by then.";
-    expect(reported("queue", [1, "dequeue", null, 5, 1, 2], [2, "enqueue", 5, null, 3, 4])).toEqual([
-      "value from nowhere",
-      nowhere,
-    ]);
-    expect(reported("set", [1, "contains", 5, true, 1, 2])).toEqual(["value from nowhere", nowhere]);
-    expect(reported("set", [1, "add", 5, null, 0, 1, failed], [2, "get", null, [5], 2, 3])[0]).toBe(
-      "read of a failed write",
-    );
-  });
-
   test("can show a failed operation that took effect, or one that took effect twice", () => {
     const late = { ...failed, error: "timeout" };
     expect(reported("counter", [1, "add", 3, null, 0, 1, late], [2, "get", null, 3, 2, 3])).toEqual([

@@ -4,16 +4,30 @@ import type { Operation } from "../../history/index.js";
 import type { Model } from "../common/model.js";
 import type { ViolationClass } from "../common/verdict.js";
 import { denial, type Claim } from "./claims.js";
-import { phantomElement } from "./elements.js";
 import type { ExplainInput } from "./explain-register.js";
 import type { UnwordedViolation } from "./in-words.js";
 import { heldTwice, releasedWhileFree } from "./locks.js";
 import { blindOf, coreOfModel, judgeCore } from "./model-core.js";
 
+const keptOf = <State>(model: Model<State>, { operations }: ExplainInput): readonly Operation[] =>
+  operations.filter((one) => one.outcome === "ok" || (one.outcome === "info" && !model.isRead(one)));
+
+/** Grows the operations of a violation into a core that the verifier can check, if a short search finds one. */
+export function withCore<State>(
+  model: Model<State>,
+  input: ExplainInput,
+  violation: UnwordedViolation,
+): UnwordedViolation {
+  const kept = keptOf(model, input);
+  const core = coreOfModel(model, model.initial(input.initial), kept, input.timeMs, violation.operations);
+  if (core === null) return violation;
+  const operations = core.positions.flatMap((position) => kept[position]?.index ?? []);
+  const certificate = { kind: "core", context: "open-ended", minimal: core.minimal, verified: false } as const;
+  return { ...violation, operations, certificate };
+}
+
 export function explainModel<State>(model: Model<State>, input: ExplainInput): UnwordedViolation {
-  const kept = input.operations.filter(
-    (operation) => operation.outcome === "ok" || (operation.outcome === "info" && !model.isRead(operation)),
-  );
+  const kept = keptOf(model, input);
   const initial = model.initial(input.initial);
   const deadlineMs = performance.now() + input.timeMs;
   const core = coreOfModel(model, initial, kept, input.timeMs);
@@ -55,12 +69,7 @@ function classifyByCounting(model: string, last: Operation, { operations, initia
     const free = releasedWhileFree(last, operations, initial);
     return free === null ? null : { name: "wrong answer", claims: [answer, free] };
   }
-  const phantom = phantomElement(model, last, operations, initial);
-  if (phantom === null) return null;
-  const { value, denied } = phantom;
-  if (denied !== null)
-    return { name: "read of a failed write", claims: [answer, ...denial(value, last.index, denied)] };
-  return { name: "value from nowhere", claims: [answer, { says: "from nowhere", value, seenBy: last.index }] };
+  return null;
 }
 
 /** Classifies a violation by the assumption that would make its core consistent. */
@@ -82,7 +91,9 @@ function classifyByTrial<State>(trial: Trial<State>, last: Operation, { operatio
       claims: [...claims, { says: "unless denied", operation: denied.index }, ...advice],
     };
   }
-  const again = [...trial.operations, ...trial.operations.flatMap((one) => blindOf(model, one))];
+  // A dequeue that takes a second message loses that one. It brings nothing back.
+  const repeated = trial.operations.flatMap((one) => (one.function === "dequeue" ? [] : blindOf(model, one)));
+  const again = [...trial.operations, ...repeated];
   // A plainly wrong answer can look like a repetition, but then the other answers refute it.
   if (trial.explains(again) && !trial.refutes(again))
     return { name: "resurrected write", claims: [...claims, { says: "unless again" }] };

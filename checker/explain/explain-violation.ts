@@ -1,13 +1,14 @@
 // Builds the full explanation of an inconsistent key.
 import type { Operation } from "../../history/index.js";
 import type { EngineAnswer } from "../engines/engine.js";
+import type { Found } from "../engines/direct/answer.js";
 import type { AnyModel } from "../common/model.js";
 import { normaliseRegister } from "../engines/register/normalise.js";
 import type { Violation } from "../common/verdict.js";
 import { withDetails } from "./details.js";
-import { explainModel } from "./explain-model.js";
+import { explainModel, withCore } from "./explain-model.js";
 import { explainRegister, type ExplainInput } from "./explain-register.js";
-import { inWords } from "./in-words.js";
+import { inWords, unworded } from "./in-words.js";
 
 /**
  * Explains a violation. `found` is the engine's answer.
@@ -21,7 +22,32 @@ export function explainViolation(
 ): Violation {
   const { initial, operations, timeMs } = input;
   const normal = model.register ? normaliseRegister(operations, initial) : null;
-  const unworded =
+  const violation =
     normal === null ? model.open((opened) => explainModel(opened, input)) : explainRegister(input, normal, found);
-  return withDetails(inWords(unworded, asked), { model, initial, operations, asked, timeMs, normal });
+  return withDetails(inWords(violation, asked), { model, initial, operations, asked, timeMs, normal });
+}
+
+/** The states of a longer history of a collection are too large for a search of its core and its details. */
+const mostSearched = 200;
+
+/** Explains what a direct check has found. Only the first finding gets the details. */
+export function explainFound(model: AnyModel, input: ExplainInput, findings: readonly Found[]): readonly Violation[] {
+  const { initial, operations, timeMs } = input;
+  const isShort = operations.length <= mostSearched;
+  const details = { model, initial, operations, asked: operations, timeMs, normal: null };
+  return findings.map((found, place) => {
+    const plain = unworded(
+      "linearizability",
+      `${model.name}/${found.operations.at(-1)?.function ?? ""}`,
+      found,
+      operations,
+    );
+    const blamed = { ...plain, culprit: plain.operations.at(-1) ?? -1 };
+    if (!isShort || place > 0) return inWords(blamed, operations);
+    // Without a simple reason, the trials of the general explanation may find a class.
+    const general = found.kind === "order" ? model.open((opened) => explainModel(opened, input)) : null;
+    const best =
+      general?.certificate?.minimal === true ? general : model.open((opened) => withCore(opened, input, blamed));
+    return withDetails(inWords(best, operations), details);
+  });
 }

@@ -1,7 +1,8 @@
 // Puts a violation's claims and operations into words.
 import type { Operation } from "../../history/index.js";
 import { violationAt, type CheckerResult, type Violation, type ViolationClass } from "../common/verdict.js";
-import type { Claim } from "./claims.js";
+import type { Found } from "../engines/direct/answer.js";
+import { denial, type Claim } from "./claims.js";
 import { withMoments, type Clock } from "./moments.js";
 import { line, describeClaims } from "./sentence.js";
 
@@ -36,6 +37,27 @@ export function wrongAnswer(
 ): Violation {
   const answer = core.slice(-1).map(({ index }): Claim => ({ says: "answer", operation: index }));
   return inWords({ ...violationAt(name, kind, core, ""), claims: [...answer, ...why] }, named);
+}
+
+/** A direct check's finding as a violation. `operations` are those of its key. */
+export function unworded(
+  checker: string,
+  shape: string,
+  found: Found,
+  operations: readonly Operation[],
+): UnwordedViolation {
+  const answer = found.operations.slice(-1).map(({ index }): Claim => ({ says: "answer", operation: index }));
+  const why = found.claims.flatMap((claim) => {
+    if (claim.says !== "denied") return claim;
+    const denied = operations.find(({ index }) => index === claim.operation);
+    return denied === undefined ? claim : denial(claim.value, claim.seenBy, denied);
+  });
+  return { ...violationAt(found.name, [checker, shape], found.operations, ""), claims: [...answer, ...why] };
+}
+
+/** Puts findings into words. `operations` are those of their key. */
+export function violationsOf(checker: string, found: readonly Found[], operations: readonly Operation[]): Violation[] {
+  return found.map((one) => inWords(unworded(checker, one.kind, one, operations), operations));
 }
 
 /** Describes each of these operations in one line. */

@@ -5,12 +5,16 @@ import { searchWingGong } from "../engines/general-search/wing-gong.js";
 import type { Model } from "../common/model.js";
 import { minimise, type Core } from "./minimise.js";
 
-/** Finds a core, or null if the budget runs out. The caller must drop failed operations. */
+/**
+ * Finds a core, or null if the budget runs out. The caller must drop failed operations.
+ * It is grown from the `named` operations, if there are any, and holds the last of them. These are Operation.index.
+ */
 export function coreOfModel<State>(
   model: Model<State>,
   initial: State,
   operations: readonly Operation[],
   timeMs: number,
+  named: readonly number[] = [],
 ): Core | null {
   const deadlineMs = performance.now() + timeMs;
   const positions = operations.flatMap(({ returnNs }, position) => (returnNs === null ? [] : [position]));
@@ -18,9 +22,16 @@ export function coreOfModel<State>(
     const inside = new Set(items.map((position) => operations[position]));
     return judgeCore(model, initial, operations, (one) => inside.has(one), deadlineMs) === "inconsistent";
   };
-  if (!isCore(positions)) return null;
-  const { items, minimal } = minimise(positions, isCore, deadlineMs);
-  return { positions: items, context: "open-ended", minimal };
+  const among = (indices: readonly number[]) => positions.filter((at) => indices.includes(operations[at]?.index ?? -1));
+  const [first, kept] = [among(named.slice(0, -1)), among(named.slice(-1))];
+  const seed = [...first, ...kept];
+  const others = seed.length > 0 && isCore(seed) ? [] : positions.filter((position) => !seed.includes(position));
+  if (!isCore([...seed, ...others])) return null;
+  const grown = minimise(others, (some) => isCore([...seed, ...some]), deadlineMs);
+  const needed = minimise(first, (some) => isCore([...some, ...kept, ...grown.items]), deadlineMs);
+  const rest = [...needed.items, ...grown.items];
+  const minimal = grown.minimal && needed.minimal && (kept.length === 0 || !isCore(rest));
+  return { positions: [...rest, ...kept].sort((left, right) => left - right), context: "open-ended", minimal };
 }
 
 /** Judges a core, treating all other operations as unknown. Gives `unknown` beyond its budget. */

@@ -1,5 +1,5 @@
 // Claims in words. Every sentence about operations is written here.
-import type { Operation } from "../../history/index.js";
+import { drainPlaceOf, type Operation } from "../../history/index.js";
 import { fieldOf, show } from "../common/values.js";
 import type { Claim } from "./claims.js";
 import { withMoments, type Clock, type Moments } from "./moments.js";
@@ -10,6 +10,7 @@ const bare: readonly string[] = ["get", "dequeue", "is-empty", "delete", "acquir
 /** `put 9`, `cas 1→2`, `get`. */
 function named({ function: name, input }: Operation): string {
   if (name === "cas") return `cas ${show(fieldOf(input, "expected") ?? null)}→${show(fieldOf(input, "new") ?? null)}`;
+  if (name === "dequeue" && drainPlaceOf(input) !== null) return "dequeue of a drain";
   return input === null && bare.includes(name) ? name : `${name} ${show(input)}`;
 }
 
@@ -175,6 +176,22 @@ class SentenceWriter {
         return `, but at least ${claim.least} was there: every acknowledged addition counted, and every subtraction that may have happened`;
       case "too much":
         return `, but at most ${claim.most} can have been there: every addition that may have happened counted, and every acknowledged subtraction`;
+      case "no place":
+        return ", which no order of the operations on this key explains together with the other answers";
+      case "forked reads":
+        return `, which holds ${show(claim.holds)} but not ${show(claim.lacks)}, while ${this.#subject(claim.other)} ${this.moments.at(this.at(claim.other), "return")} holds ${show(claim.lacks)} but not ${show(claim.holds)}`;
+      case "skips":
+        return `, which holds ${show(this.at(claim.later).input)} but not ${show(this.at(claim.since).input)}, though ${this.#before(claim)}`;
+      case "behind":
+        return `, but ${this.#answer(claim.since)}, ${claim.added === 0 ? "" : `and the additions that began after that and were acknowledged by then add ${claim.added}, `}${this.#began(claim.operation)}`;
+      case "overtook":
+        return `, but ${this.#before(claim)}`;
+      case "out later":
+        return `, and ${show(this.at(claim.operation).output)} came out only afterwards: ${this.#answer(claim.operation)}`;
+      case "never out":
+        return `, and no dequeue returned that older message${otherLosses(claim)}`;
+      case "copies left":
+        return `, but the acknowledged enqueues and the dequeues so far leave ${counted(claim.count, "message")} inside${excused(claim.unknown)}`;
       case "less than before":
         return `, though ${this.#answer(claim.before)}: the same process had seen more`;
       case "log lacks writes":
@@ -186,6 +203,10 @@ class SentenceWriter {
       case "log agrees":
         return ". The writes agree with the log that the group decided; reads do not go through it";
     }
+  }
+
+  #before({ since, later }: { readonly since: number; readonly later: number }): string {
+    return `${this.#answer(since)}, before ${this.#subject(later)} began ${this.moments.at(this.at(later), "call")}`;
   }
 
   #over(index: number): string {
@@ -258,7 +279,10 @@ function whyAgain({ outcome }: Operation, attempts: number | null): string {
   return outcome === "info" || attempts === null ? "its outcome is unknown" : `it was sent ${attempts} times`;
 }
 
-function otherLosses({ count, unknown }: Extract<Claim, { says: "never delivered" }>): string {
-  const excused = unknown === 0 ? "" : `, and dequeues of unknown outcome can have taken at most ${unknown}`;
-  return count === 1 ? "" : `. In all, ${count} acknowledged messages are missing${excused}`;
+function excused(unknown: number): string {
+  return unknown === 0 ? "" : `, and dequeues of unknown outcome can have taken at most ${unknown}`;
+}
+
+function otherLosses({ count, unknown }: { readonly count: number; readonly unknown: number }): string {
+  return count === 1 ? "" : `. In all, ${count} acknowledged messages are missing${excused(unknown)}`;
 }

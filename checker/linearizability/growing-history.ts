@@ -26,6 +26,8 @@ interface Part {
   cut: { readonly state: unknown } | null;
   /** Why its last check gave no answer, and the size of `all` at which the next one is due. */
   stuck: { readonly reason: UnknownReason; readonly untilSize: number } | null;
+  /** A long part without a cut is judged again only at this size of `all`. */
+  restsUntilSize: number;
 }
 
 /** A search gets this many configurations, and some more for each operation. */
@@ -61,10 +63,10 @@ export class GrowingHistory {
     for (const operation of operations.slice(this.#taken)) this.#take(operation, this.#taken++);
     const unknown: UnknownReason[] = [];
     for (const part of this.#due) {
-      const isWaiting = part.stuck !== null && part.all.length < part.stuck.untilSize;
+      const isWaiting = part.all.length < (part.stuck?.untilSize ?? part.restsUntilSize);
       if (!isWaiting && !this.#holds(part, operations, limits)) return violated(part, operations);
       if (part.stuck !== null) unknown.push(part.stuck.reason);
-      else if (!pick(operations, part.rest).some(isOpen)) this.#due.delete(part);
+      else if (!isWaiting && !pick(operations, part.rest).some(isOpen)) this.#due.delete(part);
     }
     return resultOf("linearizability", [], undefined, unknown);
   }
@@ -72,7 +74,15 @@ export class GrowingHistory {
   #take(operation: Operation, place: number): void {
     const key = this.model.partition?.(operation) ?? operation.key;
     const name = canonical(key);
-    const part = this.#parts.get(name) ?? { key, all: [], rest: [], spent: [], cut: null, stuck: null };
+    const part = this.#parts.get(name) ?? {
+      key,
+      all: [],
+      rest: [],
+      spent: [],
+      cut: null,
+      stuck: null,
+      restsUntilSize: 0,
+    };
     this.#parts.set(name, part);
     part.all.push(place);
     part.rest.push(place);
@@ -101,7 +111,10 @@ export class GrowingHistory {
       part.stuck = { reason, untilSize: part.all.length + operations.length };
     } else {
       part.stuck = null;
-      this.model.open((opened) => this.#moveCut(part, opened, operations, order));
+      // The state of a set or a queue is as large as its history, so a cut would save nothing.
+      if ((this.model.collection ?? "counter") === "counter")
+        this.model.open((opened) => this.#moveCut(part, opened, operations, order));
+      else if (part.all.length > operationsPerTime) part.restsUntilSize = 1.25 * part.all.length;
     }
     return true;
   }

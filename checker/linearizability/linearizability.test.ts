@@ -218,10 +218,9 @@ describe("an engine's answer", () => {
       used: "configuration-sets",
       heard: ["configuration-sets", "configuration-sets"],
     });
-    expect(judged([get(0, 0, 1)], null, "counter")).toMatchObject({ used: "wing-gong", heard: ["wing-gong"] });
-    expect(() => judged([get(0, 0, 1)], "no-search", "counter")).toThrow(
-      /^no-search judges registers only, not model "counter"$/,
-    );
+    expect(judged([get(0, 0, 1)], null, "counter")).toMatchObject({ used: "no-search", heard: ["no-search"] });
+    expect(judged([], null, "mutex")).toMatchObject({ used: "wing-gong", heard: ["wing-gong"] });
+    expect(() => judged([], "no-search", "mutex")).toThrow(/^no-search judges registers only, not model "mutex"$/);
     expect(() => judged(twice, "no-search")).toThrow(EngineDoesNotApply);
     try {
       judged(twice, "no-search");

@@ -6,17 +6,19 @@ import {
   EngineDoesNotApply,
   firstEngine,
   judgeOperations,
+  PartlyProved,
   type EngineAnswer,
   type EngineName,
 } from "../engines/engine.js";
 import type { ExplainInput } from "../explain/explain-register.js";
-import { explainViolation } from "../explain/explain-violation.js";
+import { explainFound, explainViolation } from "../explain/explain-violation.js";
 import type { LoggedCommand } from "../common/judge-input.js";
 import { refusedOperation, smallestFirst, splitByKey, type KeyHistory } from "../common/keys.js";
 import type { AnyModel, Model } from "../common/model.js";
 import { casRegister, resolveModel } from "../models/index.js";
 import { demandObservation } from "./observation.js";
 import { withOneKey, type OneKey } from "./one-key.js";
+import { queueSpecification, setSpecification, unorderedQueueSpecification } from "../verifier/collections.js";
 import { verifyCore } from "../verifier/verifier-core.js";
 import { registerSpecification, verifyLinearization, type Specification } from "../verifier/verifier.js";
 import {
@@ -93,7 +95,7 @@ export function* judgeKeyByKey(
     yield [result, keys.length];
   }
   const results = keys.flatMap((key) => judged.get(key) ?? []);
-  const whole: LinearizabilityResult = {
+  const judgedAll: LinearizabilityResult = {
     checker: "linearizability",
     valid: composeValidity(results.map(({ valid }) => valid)),
     violations: results
@@ -102,8 +104,22 @@ export function* judgeKeyByKey(
     unknown: results.flatMap(({ unknown }) => unknown),
     keys: results.flatMap(({ keys }) => keys),
   };
+  const whole = judgedAll.valid === true ? withProved(judgedAll) : judgedAll;
   return demandObservation(whole, operations, model, options.initial, keys);
 }
+
+/** Says so if less than linearizability is proved for some keys. */
+function withProved(result: LinearizabilityResult): LinearizabilityResult {
+  const partly = result.keys.filter(({ linearization }) => linearization === null);
+  if (partly.length === 0) return result;
+  const proved = [...new Set(partly.map(({ reason }) => reason))].join("; or that ");
+  const where = result.keys.length === 1 ? "" : ` for ${partly.length} of ${result.keys.length} keys`;
+  const sentence = `Linearizability is not proved${where}, because the search did not end. Minos proved that ${proved}.`;
+  return { ...result, proved, sentence };
+}
+
+/** Violations, a doubt, or the weaker property that holds. */
+type Why = readonly Violation[] | UnknownReason | PartlyProved | null;
 
 /** The result for one key: a linearization, or why there is none. */
 function resultOfKey(
@@ -111,12 +127,13 @@ function resultOfKey(
   engine: string,
   durationMs: number,
   linearization: readonly number[] | null,
-  why: Violation | UnknownReason | null,
+  why: Why,
 ): LinearizabilityResult {
-  const violations = why !== null && "class" in why ? [why] : [];
-  const unknown = why !== null && "code" in why ? [why] : [];
-  const valid: Validity = why === null || (violations.length > 0 ? false : "unknown");
-  const reason = why?.sentence ?? null;
+  const isValid = why === null || why instanceof PartlyProved;
+  const unknown = !isValid && "code" in why ? [why] : [];
+  const violations = isValid || "code" in why ? [] : why;
+  const valid: Validity = isValid || (violations.length > 0 ? false : "unknown");
+  const reason = why instanceof PartlyProved ? why.proved : ((violations[0] ?? unknown[0])?.sentence ?? null);
   const result = { key, valid, operations: operations.length, engine, durationMs, linearization, reason };
   return { checker: "linearizability", valid, violations, unknown, keys: [result] };
 }
@@ -138,7 +155,7 @@ function judgeKey(
   let engine: EngineName = options.engine ?? firstEngine(model);
   const startedMs = performance.now();
   const spent = budget.part({});
-  const result = (linearization: readonly number[] | null, why: Violation | UnknownReason | null) =>
+  const result = (linearization: readonly number[] | null, why: Why) =>
     resultOfKey(history, engine, performance.now() - startedMs, linearization, why);
   try {
     const { operations } = history;
@@ -154,12 +171,10 @@ function judgeKey(
       return result(order, null);
     }
     const timeMs = explain ? (options.explainMs ?? 5_000) : 300;
-    const violation =
-      explainLoosely(given, model, options, timeMs) ??
-      explainKey(history, given.operations, model, options, answer, timeMs);
-    return result(null, violation);
+    const loosely = explainLoosely(given, model, options, timeMs);
+    return result(null, loosely ?? explainKey(history, given.operations, model, options, answer, timeMs));
   } catch (error) {
-    return result(null, whyUnknown(error, history, spent));
+    return result(null, error instanceof PartlyProved ? error : whyUnknown(error, history, spent));
   }
 }
 
@@ -192,7 +207,7 @@ function explainLoosely(
   model: AnyModel,
   options: LinearizabilityOptions,
   timeMs: number,
-): Violation | null {
+): readonly Violation[] | null {
   const operations = model.asRegister?.(asked, true) ?? null;
   if (operations === null) return null;
   return withinBudget(() => {
@@ -227,10 +242,19 @@ export function linearizationCheck(
           `the linearization of key ${show(key)} does not stand up to the verifier: ${problem}`,
         );
     };
+  const { collection } = model;
+  if (collection !== undefined && collection !== "counter")
+    return (history, order) => against(specifications[collection](initial))(history, order);
   return model.register
     ? against(registerSpecification(initial))
     : model.open((opened) => against(specificationOf(opened, initial)));
 }
+
+const specifications = {
+  set: setSpecification,
+  queue: queueSpecification,
+  "unordered-queue": unorderedQueueSpecification,
+};
 
 function specificationOf<State>(model: Model<State>, initial: JsonValue) {
   return {
@@ -251,10 +275,22 @@ function explainKey(
   options: LinearizabilityOptions,
   found: EngineAnswer & { readonly valid: false },
   timeMs: number,
-): Violation {
+): readonly Violation[] {
   const { initial, attemptsOf = () => null, leaderChangesNs = [], settledNs = null, logOnKey = () => null } = options;
   const input = { key, initial, operations, attemptsOf, leaderChangesNs, settledNs, log: logOnKey(key), timeMs };
-  const violation = explainViolation(model, input, found, asked);
+  const violations =
+    found.found === undefined
+      ? [explainViolation(model, input, found, asked)]
+      : explainFound(model, input, found.found);
+  return violations.map((violation) => verified(violation, operations, model, initial));
+}
+
+function verified(
+  violation: Violation,
+  operations: readonly Operation[],
+  model: AnyModel,
+  initial: JsonValue,
+): Violation {
   const { certificate } = violation;
   if (certificate === undefined) return violation;
   const claim = { operations: violation.operations, context: certificate.context };

@@ -15,17 +15,20 @@ function refuses({ function: name, input, output, outcome }: Operation): string 
 }
 
 /** add and get; starts at the initial value, or at 0. */
-export const counter = anyModel<number>({
-  name: "counter",
-  initial: (value) => (typeof value === "number" ? value : 0),
-  step(state, { function: name, input, output, outcome }) {
-    const known = outcome === "ok";
-    if (name === "get") return !known || output === state ? { state } : "illegal";
-    const after = state + (typeof input === "number" ? input : 0);
-    return known && output !== null && output !== after ? "illegal" : { state: after };
+export const counter = anyModel<number>(
+  {
+    name: "counter",
+    initial: (value) => (typeof value === "number" ? value : 0),
+    step(state, { function: name, input, output, outcome }) {
+      const known = outcome === "ok";
+      if (name === "get") return !known || output === state ? { state } : "illegal";
+      const after = state + (typeof input === "number" ? input : 0);
+      return known && output !== null && output !== after ? "illegal" : { state: after };
+    },
+    identify: String,
+    refuses,
+    observes: ({ function: name, output }) => name === "get" || output !== null,
+    isRead: ({ function: name }) => name === "get",
   },
-  identify: String,
-  refuses,
-  observes: ({ function: name, output }) => name === "get" || output !== null,
-  isRead: ({ function: name }) => name === "get",
-});
+  { collection: "counter" },
+);

@@ -1,63 +1,88 @@
 // Queues with enqueue and dequeue. An empty queue returns null. `queue` is first in, first out.
 // `unordered-queue` is nondeterministic, because an unknown dequeue may have taken any element.
-import { refusedAnswer, type JsonValue, type Operation } from "../../history/index.js";
+import { drainPlaceOf, refusedAnswer, type JsonValue, type Operation } from "../../history/index.js";
 import { defineModel } from "./define-model.js";
-import { anyModel } from "../common/model.js";
+import { anyModel, type AnyModel } from "../common/model.js";
 import { canonical, listOf } from "../common/values.js";
 
 export function refusedByQueue(operation: Operation): string | null {
   const { function: name, input } = operation;
   if (name === "enqueue") return input === null ? "enqueue needs an element other than null" : refusedAnswer(operation);
   if (name !== "dequeue") return `function "${name}" is not one of enqueue, dequeue`;
-  return input === null ? null : "a dequeue takes no input";
+  return input === null || drainPlaceOf(input) !== null ? null : "a dequeue takes no input";
 }
 
 const isDequeue = ({ function: name }: Pick<Operation, "function">): boolean => name === "dequeue";
 
-/** The elements as canonical JSON. The unordered queue sorts them. */
-type Elements = readonly string[];
+type State = {
+  /** As canonical JSON. The unordered queue sorts them. */
+  readonly elements: readonly string[];
+  /** The place that each drain has reached. */
+  readonly drains: Readonly<Record<number, number>>;
+};
 
-function initial(value: JsonValue): Elements {
-  return listOf(value).map(canonical);
+const describe = ({ elements }: State): string => JSON.stringify(elements);
+
+/** The state after an answered dequeue. Within a drain, `rank` must not fall. */
+function taken(elements: State["elements"], { drains }: State, input: JsonValue, rank?: number) {
+  const part = drainPlaceOf(input);
+  if (part === null) return { state: { elements, drains } };
+  const place = rank ?? part.place;
+  return place < (drains[part.drain] ?? 0)
+    ? "illegal"
+    : { state: { elements, drains: { ...drains, [part.drain]: place } } };
 }
 
 /** First in, first out. An initial list of elements, the oldest first, or null for none. */
-export const queue = anyModel<Elements>({
-  name: "queue",
-  initial,
-  step(state, { function: name, input, output, outcome }) {
-    if (name === "enqueue") return { state: [...state, canonical(input)] };
-    const [oldest] = state;
-    if (outcome === "ok" && (output === null ? oldest !== undefined : oldest !== canonical(output))) return "illegal";
-    return { state: state.slice(1) };
+export const queue = anyModel<State>(
+  {
+    name: "queue",
+    initial: (value) => ({ elements: listOf(value).map(canonical), drains: {} }),
+    step(state, { function: name, input, output, outcome }) {
+      const { elements, drains } = state;
+      if (name === "enqueue") return { state: { elements: [...elements, canonical(input)], drains } };
+      if (outcome !== "ok") return { state: { elements: elements.slice(1), drains } };
+      const isOldest = elements[0] === (output === null ? undefined : canonical(output));
+      return isOldest ? taken(elements.slice(1), state, input, output === null ? Infinity : undefined) : "illegal";
+    },
+    identify: (state) => describe(state) + Object.entries(state.drains).join(" "),
+    describe,
+    refuses: refusedByQueue,
+    observes: isDequeue,
+    isRead: ({ function: name, input, output, outcome }) =>
+      name === "dequeue" && outcome === "ok" && output === null && input === null,
   },
-  identify: (state) => JSON.stringify(state),
-  refuses: refusedByQueue,
-  observes: isDequeue,
-  isRead: ({ function: name, output, outcome }) => name === "dequeue" && outcome === "ok" && output === null,
-});
+  { collection: "queue" },
+);
 
-type QueueFunctions = {
-  readonly enqueue: { readonly input: JsonValue; readonly output: JsonValue };
-  readonly dequeue: { readonly input: null; readonly output: JsonValue };
-};
+type QueueFunctions = Readonly<
+  Record<"enqueue" | "dequeue", { readonly input: JsonValue; readonly output: JsonValue }>
+>;
 
 /** A queue that returns elements in any order. The initial value is a list, or null. */
-export const unorderedQueue = defineModel<Elements, QueueFunctions>({
-  name: "unordered-queue",
-  nondeterministic: true,
-  initial: (value) => [...initial(value)].sort(),
-  step(state, operation) {
-    if (operation.function === "enqueue") return { state: [...state, canonical(operation.input)].sort() };
-    if (operation.outcome === "info") {
-      // It takes nothing from an empty queue.
-      const rests = [...new Set(state)].map((element) => state.toSpliced(state.indexOf(element), 1));
-      return rests.length === 0 ? { state } : { states: rests };
-    }
-    if (operation.output === null) return state.length === 0 ? { state } : "illegal";
-    const place = state.indexOf(canonical(operation.output));
-    return place === -1 ? "illegal" : { state: state.toSpliced(place, 1) };
-  },
-  refuses: refusedByQueue,
-  observes: isDequeue,
-});
+export const unorderedQueue: AnyModel = {
+  ...defineModel<State, QueueFunctions>({
+    name: "unordered-queue",
+    nondeterministic: true,
+    initial: (value) => ({ elements: listOf(value).map(canonical).sort(), drains: {} }),
+    step(state, operation) {
+      const { elements, drains } = state;
+      const { input } = operation;
+      if (operation.function === "enqueue")
+        return { state: { elements: [...elements, canonical(input)].sort(), drains } };
+      if (operation.outcome === "info") {
+        // It takes nothing from an empty queue.
+        const rests = [...new Set(elements)].map((element) => elements.toSpliced(elements.indexOf(element), 1));
+        return rests.length === 0 ? { state } : { states: rests.map((rest) => ({ elements: rest, drains })) };
+      }
+      // A drain may list its elements in any order, but it finds the queue empty last.
+      if (operation.output === null) return elements.length === 0 ? taken(elements, state, input, 1) : "illegal";
+      const place = elements.indexOf(canonical(operation.output));
+      return place === -1 ? "illegal" : taken(elements.toSpliced(place, 1), state, input, 0);
+    },
+    describe,
+    refuses: refusedByQueue,
+    observes: isDequeue,
+  }),
+  collection: "unordered-queue",
+};

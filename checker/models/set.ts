@@ -27,29 +27,32 @@ function refuses({ function: name, input, output, outcome }: Operation): string 
 }
 
 /** add, remove, contains and get of all; an initial list of elements, or null for none. */
-export const set = anyModel<Elements>({
-  name: "set",
-  initial: (value) => sorted(listOf(value).map(canonical)),
-  step(state, { function: name, input, output, outcome }) {
-    const known = outcome === "ok";
-    if (name === "get") {
-      if (!known) return { state };
-      const seen = listOf(output).map(canonical);
-      // A list with a duplicate matches no set.
-      const same = seen.length === state.length && sorted(seen).join(" ") === state.join(" ");
-      return same ? { state } : "illegal";
-    }
-    const element = canonical(input);
-    const holds = state.includes(element);
-    if (name === "contains") return !known || output === holds ? { state } : "illegal";
-    const changes = name === "add" ? !holds : holds;
-    if (known && typeof output === "boolean" && output !== changes) return "illegal";
-    if (!changes) return { state };
-    return { state: name === "add" ? sorted([...state, element]) : state.filter((other) => other !== element) };
+export const set = anyModel<Elements>(
+  {
+    name: "set",
+    initial: (value) => sorted(listOf(value).map(canonical)),
+    step(state, { function: name, input, output, outcome }) {
+      const known = outcome === "ok";
+      if (name === "get") {
+        if (!known) return { state };
+        const seen = listOf(output).map(canonical);
+        // A list with a duplicate matches no set.
+        const same = seen.length === state.length && sorted(seen).join(" ") === state.join(" ");
+        return same ? { state } : "illegal";
+      }
+      const element = canonical(input);
+      const holds = state.includes(element);
+      if (name === "contains") return !known || output === holds ? { state } : "illegal";
+      const changes = name === "add" ? !holds : holds;
+      if (known && typeof output === "boolean" && output !== changes) return "illegal";
+      if (!changes) return { state };
+      return { state: name === "add" ? sorted([...state, element]) : state.filter((other) => other !== element) };
+    },
+    identify: (state) => state.join(" "),
+    refuses,
+    observes: ({ function: name, output }) => name === "get" || name === "contains" || output !== null,
+    isRead: ({ function: name }) => name === "get" || name === "contains",
+    describe: (state) => `{${state.join(", ")}}`,
   },
-  identify: (state) => state.join(" "),
-  refuses,
-  observes: ({ function: name, output }) => name === "get" || name === "contains" || output !== null,
-  isRead: ({ function: name }) => name === "get" || name === "contains",
-  describe: (state) => `{${state.join(", ")}}`,
-});
+  { collection: "set" },
+);

@@ -28,7 +28,7 @@ import {
 } from "../common/measure.js";
 import type { AnyModel } from "../common/model.js";
 import { casRegister } from "../models/index.js";
-import { canonical } from "../common/values.js";
+import { canonical, listOf } from "../common/values.js";
 import type { KeyResult } from "../common/verdict.js";
 
 interface CorruptionInput extends Pick<
@@ -175,7 +175,10 @@ class Judge {
     // Skip the heap check: these searches are small, and mostly faster than the check.
     const budget = new Budget({ configurations, timeMs: 2_000 }, undefined, () => 0);
     const answer = withinBudget(() => judgeOperations(operations, model, this.initial, budget).answer);
-    this.#left -= operations.length + workOfConfiguration * budget.spent;
+    // A read of a set costs as much as its elements.
+    const elements =
+      model.collection === "set" ? operations.reduce((sum, one) => sum + listOf(one.output).length, 0) : 0;
+    this.#left -= operations.length + elements + workOfConfiguration * budget.spent;
     this[answer === null ? "undecided" : "judged"] += 1;
     return answer === null ? null : !answer.valid;
   }

@@ -1,7 +1,7 @@
 // Checks a violation's claims and class against its history. It shares no code with the
 // explanations, and follows the definitions in `explain/claims.ts`. It computes sets of reachable
 // values, so it suits only small histories.
-import type { JsonValue, Operation } from "../../history/index.js";
+import { drainPlaceOf, type JsonValue, type Operation } from "../../history/index.js";
 import type { Claim } from "../explain/claims.js";
 import { describeClaims } from "../explain/sentence.js";
 import { canonical, fieldOf } from "../common/values.js";
@@ -204,18 +204,64 @@ const truths: Truths = {
     const missing = object.operations
       .filter((one) => one.function === "enqueue" && one.outcome === "ok" && isOver(one, object.at(operation)))
       .filter(({ input }) => !dequeues.some((one) => saw(one, input)));
-    const open = dequeues.filter(({ outcome }) => outcome === "info").length;
-    return missing.includes(object.at(since)) && missing.length === count && open === unknown && unknown < count;
+    return missing.includes(object.at(since)) && exceeds(missing.length, { operation, count, unknown }, object);
+  },
+  "never out": ({ later, ...claim }, object) => {
+    const isMissing = (put: Operation): boolean => !object.operations.some((one) => saw(one, put.input));
+    const older = object.operations.filter((one) => one.function === "enqueue" && isOver(one, object.at(later)));
+    const overtook = object.claims.find((one) => one.says === "overtook");
+    return isMissing(object.at(overtook?.since ?? -1)) && exceeds(older.filter(isMissing).length, claim, object);
+  },
+  "copies left": (claim, object) => {
+    const empty = object.at(claim.operation);
+    const inside = object.operations.filter((one) => one.function === "enqueue" && isOver(one, empty)).map(meant);
+    for (const value of object.begunBy(object.until(empty)).flatMap(seenBy))
+      if (inside.includes(value)) inside.splice(inside.indexOf(value), 1);
+    return empty.output === null && exceeds(inside.length, claim, object);
+  },
+  overtook: ({ operation, since, later }, object) =>
+    saw(object.at(operation), object.at(later).input) && isOver(object.at(since), object.at(later)),
+  "out later": ({ operation, after }, object) => {
+    const [second, first] = [object.at(operation), object.at(after)];
+    const [one, other] = [drainPlaceOf(first.input), drainPlaceOf(second.input)];
+    const overtook = object.claims.find((claim) => claim.says === "overtook");
+    const isLater = isOver(first, second) || (one?.drain === other?.drain && (one?.place ?? 0) < (other?.place ?? 0));
+    return isLater && saw(second, object.at(overtook?.since ?? -1).input);
+  },
+  "no place": (_, object) =>
+    object.judge(
+      object.operations,
+      object.operations.map(({ index }) => index),
+    ) !== "consistent",
+  "forked reads": ({ operation, other, holds, lacks }, object) => {
+    const [one, two] = [object.at(operation), object.at(other)];
+    return saw(one, holds) && !saw(one, lacks) && saw(two, lacks) && !saw(two, holds);
+  },
+  skips: ({ operation, since, later }, object) => {
+    const [read, first, second] = [object.at(operation), object.at(since), object.at(later)];
+    return saw(read, second.input) && !saw(read, first.input) && isOver(first, second);
+  },
+  behind: ({ operation, since, added }, object) => {
+    const [answer, before] = [object.at(operation), object.at(since)];
+    const adds = object.operations.filter((one) => one.function === "add" && one.outcome !== "fail");
+    const sum = adds.reduce(
+      (all, one) => all + (isOver(before, one) && isOver(one, answer) ? Number(one.input) : 0),
+      0,
+    );
+    const gap = Number(answer.output) - Number(answer.input) - Number(before.output) - added;
+    return isOver(before, answer) && sum === added && gap !== 0 && adds.every(({ input }) => Number(input) * gap <= 0);
   },
   "left in": ({ operation, value, since }, object) => {
     const [empty, put] = [object.at(operation), object.at(since)];
     const begun = object.begunBy(object.until(empty)).filter((one) => one.function === "dequeue" && one !== empty);
+    // Its only copy was returned by an answered dequeue.
+    const isAccounted = object.operations.some((one) => saw(one, value));
     return (
       empty.outcome === "ok" &&
       empty.output === null &&
       meant(put) === canonical(value) &&
       isOver(put, empty) &&
-      !begun.some((one) => one.outcome === "info" || saw(one, value))
+      !begun.some((one) => (one.outcome === "info" && !isAccounted) || saw(one, value))
     );
   },
   "taken again": ({ operation, other, value, taken, put }, object) => {
@@ -270,6 +316,17 @@ const truths: Truths = {
   "log agrees": () => false,
 };
 
+/** At least `count` messages are missing, and the dequeues of unknown outcome cannot have taken them all. */
+function exceeds(
+  missing: number,
+  { operation, count, unknown }: Readonly<Record<"operation" | "count" | "unknown", number>>,
+  object: ObjectHistory,
+): boolean {
+  const begun = object.begunBy(object.until(object.at(operation)));
+  const open = begun.filter((one) => one.function === "dequeue" && one.outcome === "info").length;
+  return open <= unknown && unknown < count && count <= missing;
+}
+
 /** Every addition that surely or possibly counts by an answer, its own included. */
 function boundOf({ operations, reported }: ObjectHistory, answer: Operation, bound: "least" | "most"): number {
   let sum = typeof reported.initial === "number" ? reported.initial : 0;
@@ -294,9 +351,17 @@ const classes: Classes = {
     const answer = object.at(culprit ?? operations.at(-1) ?? -1);
     if (effectOf(answer) !== null && answer.function !== "dequeue") return false;
     if (says.has("no order")) return object.explainsEarlier(answer);
-    return ["replaced", "left behind", "still there", "left in", "shown again", "less than before"].some((fact) =>
-      says.has(fact as Claim["says"]),
-    );
+    return [
+      "replaced",
+      "left behind",
+      "still there",
+      "left in",
+      "shown again",
+      "less than before",
+      "behind",
+      "too little",
+      "too much",
+    ].some((fact) => says.has(fact as Claim["says"]));
   },
   "dirty read": (object, says) => {
     if (says.has("never acknowledged")) return says.has("left behind");
@@ -311,9 +376,9 @@ const classes: Classes = {
     return says.has("not shown again") && !isAcknowledged;
   },
   "lost write": (_, says) =>
-    (["gone", "same replaced", "not shown again", "never delivered", "too little"] as const).some((one) =>
-      says.has(one),
-    ),
+    (
+      ["gone", "same replaced", "not shown again", "never delivered", "copies left", "too little", "too much"] as const
+    ).some((one) => says.has(one)),
   "resurrected write": (_, says) =>
     says.has("saw itself") ||
     says.has("may have come again") ||
@@ -321,7 +386,8 @@ const classes: Classes = {
     says.has("unless again") ||
     says.has("holds twice") ||
     says.has("taken again") ||
-    says.has("too much"),
+    says.has("too much") ||
+    says.has("too little"),
   "forked CAS": (object) =>
     object.claims.some(
       (claim) =>
@@ -329,7 +395,7 @@ const classes: Classes = {
         [claim.one, claim.other].every((index) => object.at(index).function === "cas"),
     ),
   "read of a failed write": (_, says) => says.has("denied") || says.has("unless denied"),
-  "value from nowhere": (_, says) => says.has("from nowhere"),
+  "value from nowhere": (_, says) => says.has("from nowhere") || says.has("too much") || says.has("too little"),
   "lock held twice": (_, says) => says.has("held twice"),
   "wrong answer": () => true,
   "replica divergence": () => false,

@@ -1,37 +1,60 @@
 // Expands a drain into one dequeue per element, and one that finds nothing. Other clients may act
-// in between, so each dequeue has its own process and spans the whole drain.
+// in between, so each dequeue has its own process and spans the whole drain. Its input keeps its place.
+import type { DrainPlace } from "../drain-place.js";
+import { printEdn } from "../edn/values.js";
 import type { Edn } from "../edn/parse.js";
 import type { Calls, Call } from "./calls.js";
-import { itemsIn } from "./entry.js";
+import { itemsIn, type Entry } from "./entry.js";
 
-/** The answer of each dequeue in a drain, or null if unknown. A failed drain took nothing. */
-export type Answers = readonly (Edn | null)[];
+/** The dequeues of a drain. Null: one of unknown outcome. */
+export type Answers = readonly ({ readonly input: DrainPlace; readonly output: Edn } | null)[];
 
 const nil: Edn = { at: 0, kind: "nil" };
 
+/** A drain that failed took nothing. It is not among the results. */
 export function drainsIn({ parts }: Calls): ReadonlyMap<Call["call"], Answers> {
-  const drains = new Map<Call["call"], Answers>();
-  /** The elements not known to be dequeued. An unanswered drain may have taken them. */
-  let left = 0;
-  const lost: Call["call"][] = [];
-  for (const { entry, operation } of parts) {
-    if (operation === null || entry.type !== "invoke") continue;
-    const { call, completion } = operation;
-    const isDone = completion?.type === "ok";
-    if (call.function === "enqueue" && completion?.type !== "fail") left += 1;
-    if (call.function === "dequeue" && isDone) left -= 1;
+  const calls = parts.flatMap(({ entry, operation }) => (entry.type === "invoke" ? (operation ?? []) : []));
+  const drains = new Map<Entry, Answers>();
+  const unfinished: Entry[] = [];
+  for (const { call, completion } of calls) {
     if (call.function !== "drain" || completion?.type === "fail") continue;
-    if (isDone && completion.value !== null) {
-      // Some tools answer `:exhausted`, and write each dequeue by itself.
-      const items = itemsIn(completion.value, "vector", "list", "set") ?? [];
-      left -= items.length;
-      drains.set(call, [...items, nil]);
-    } else lost.push(call);
+    const value = completion?.value ?? null;
+    // A drain that broke off may list what it had got by then.
+    const items = itemsIn(value, "vector", "list", "set");
+    const drain = drains.size;
+    const answers = (items ?? [])
+      .filter(({ kind }) => kind !== "nil")
+      .map((output, at) => ({
+        input: { drain, place: value?.kind === "set" ? 0 : at },
+        output,
+      }));
+    if (completion?.type === "ok" && value !== null)
+      answers.push({ input: { drain, place: answers.length }, output: nil });
+    else unfinished.push(call);
+    drains.set(call, answers);
   }
-  for (const call of lost)
-    drains.set(
-      call,
-      Array.from({ length: Math.max(1, left) }, () => null),
-    );
+  const left = unfinished.length === 0 ? null : leftIn(calls, drains);
+  for (const call of unfinished) {
+    const count = Math.max(1, left?.get(textOf(call.key)) ?? 0);
+    drains.set(call, [...(drains.get(call) ?? []), ...Array.from({ length: count }, () => null)]);
+  }
   return drains;
+}
+
+const textOf = (form: Edn | null | undefined): string => printEdn(form ?? nil);
+
+/** For each key, how many elements no dequeue returned. An unfinished drain may have taken them all. */
+function leftIn(calls: readonly Call[], drains: ReadonlyMap<Entry, Answers>): ReadonlyMap<string, number> {
+  const queues = new Map<string, Map<string, number>>();
+  for (const { call, completion } of calls) {
+    const copies = queues.get(textOf(call.key)) ?? new Map<string, number>();
+    queues.set(textOf(call.key), copies);
+    const count = (value: Edn | null, by: number) => copies.set(textOf(value), (copies.get(textOf(value)) ?? 0) + by);
+    if (call.function === "enqueue" && completion?.type !== "fail") count(call.value, 1);
+    if (call.function === "dequeue" && completion?.type === "ok") count(completion.value, -1);
+    for (const answer of drains.get(call) ?? []) count(answer?.output ?? null, -1);
+  }
+  const sumOf = (copies: ReadonlyMap<string, number>) =>
+    [...copies.values()].reduce((sum, one) => sum + Math.max(0, one), 0);
+  return new Map([...queues].map(([key, copies]) => [key, sumOf(copies)]));
 }

@@ -101,12 +101,12 @@ class Builder {
     this.#processes.set(call, processes);
     const common = { time, function: "dequeue", key };
     return processes.map((own, place) => {
-      if (entry.type === "invoke")
-        return { type: "invoke", process: own, thread: process, node: null, input: null, ...common };
       const answer = answers[place] ?? null;
+      if (entry.type === "invoke")
+        return { type: "invoke", process: own, thread: process, node: null, input: answer?.input ?? null, ...common };
       return answer === null
         ? { type: "info", process: own, output: null, ...common, ...errorField(entry, call) }
-        : { type: "ok", process: own, output: ednToJson(answer), ...common };
+        : { type: "ok", process: own, output: ednToJson(answer.output), ...common };
     });
   }
 

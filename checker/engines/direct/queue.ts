@@ -1,0 +1,185 @@
+// Decides whether a queue with distinct values is linearizable, in n log n. It is if no value comes
+// out too early or twice, none overtakes another, and each dequeue that finds nothing has a moment at
+// which no value must be inside (Henzinger, Sezgin and Vafeiadis, "Aspect-oriented linearizability
+// proofs", 2013). An unordered queue needs no rule about overtaking.
+//
+// A dequeue of unknown outcome can only have taken a value that no other returned. The first such
+// dequeue takes the value that was acknowledged first, and so on. No other choice frees the queue sooner.
+//
+// If values repeat, it is a guess which enqueue a dequeue belongs to. A guess can prove, but not refute.
+import { countWhile, drainPlaceOf, type JsonValue, type Operation } from "../../../history/index.js";
+import { grouped } from "../../common/values.js";
+import { byCall, byEnd, earlier, refuted, stepsOf, unexplained } from "./answer.js";
+import type { DirectAnswer, Found, Step } from "./answer.js";
+import { copiesOf, messagesOf, wronglyTaken, type Message } from "./messages.js";
+import { notEmpty, overtaking } from "./queue-findings.js";
+import { inAnyOrder, inOrder, type Stay } from "./queue-order.js";
+
+const proved =
+  "no value comes out too early or too often, none is missing when the queue is last found empty, and the values that are enqueued once are linearizable";
+
+export function judgeQueue(operations: readonly Operation[], initial: JsonValue, isOrdered: boolean): DirectAnswer {
+  const steps = stepsOf(operations);
+  const messages = messagesOf(steps, initial);
+  const dequeues = steps.filter(({ operation }) => operation.function === "dequeue");
+  const unknown = dequeues.filter(({ endNs }) => endNs === Infinity).sort(byCall);
+  const empties = dequeues.filter(({ operation, endNs }) => endNs < Infinity && operation.output === null);
+  const wrong = [...wronglyTaken(messages, operations)];
+  const judge = (some: readonly Message[]) => judgeStays(staysOf(some, unknown), empties, unknown, isOrdered);
+  const whole = wrong.length === 0 ? judge(messages) : null;
+  if (whole !== null && "order" in whole) return { kind: "linearizable", order: whole.order };
+  // Without all operations on some values, a linearizable history stays so.
+  const sure = messages.filter((one) => copiesOf(one) === 1 && one.takes.length <= 1 && !isTakenEarly(one));
+  const part = whole !== null && sure.length === messages.length ? whole : judge(sure);
+  const found = [...wrong, ...("found" in part ? part.found : [])];
+  const last = empties.toSorted(byCall).at(-1);
+  if (found.length === 0 && last !== undefined) found.push(...missingAt(last, messages, unknown));
+  return refuted(found) ?? { kind: "undecided", proved };
+}
+
+const isTakenEarly = ({ puts: [put], takes: [take] }: Message): boolean =>
+  put !== undefined && take !== undefined && take.endNs < put.callNs;
+
+/** Counts the copies that no dequeue can have taken before one that found nothing. */
+function missingAt(empty: Step, messages: readonly Message[], unknown: readonly Step[]): readonly Found[] {
+  const left = messages.flatMap(({ puts, takes }) =>
+    puts.filter(({ endNs }) => endNs < empty.callNs).slice(takes.filter(({ callNs }) => callNs <= empty.endNs).length),
+  );
+  const excused = unknown.filter(({ callNs }) => callNs <= empty.endNs).length;
+  if (left.length <= excused) return [];
+  const { operations } = unexplained([...left, empty]);
+  const claim = {
+    says: "copies left",
+    operation: empty.operation.index,
+    count: left.length,
+    unknown: excused,
+  } as const;
+  const isLost = messages.some(({ puts, takes }) => puts.filter(({ endNs }) => endNs < Infinity).length > takes.length);
+  return [{ kind: "left", name: isLost ? "lost write" : "wrong answer", operations, claims: [claim] }];
+}
+
+/** The initial values were enqueued one after the other, before any time of a history. */
+const initialNs = (place: number): number => -(2 ** 60) + 1024 * place;
+/** So many enqueues of one value are tried for a dequeue. */
+const mostTried = 32;
+
+/** Pairs enqueues with dequeues. An unknown enqueue that no dequeue needs did not happen. */
+function staysOf(messages: readonly Message[], unknown: readonly Step[]): readonly Stay[] {
+  const stays: Stay[] = [];
+  const add = (put: Step | null, take: Step | undefined, sinceNs = 0): void => {
+    const [inFromNs, outByNs] = [put?.callNs ?? sinceNs, take?.endNs ?? Infinity];
+    const [inByNs, outFromNs] = [put?.endNs ?? sinceNs, take?.callNs ?? Infinity];
+    stays.push({ put, take: take ?? null, inFromNs, inByNs, outFromNs, outByNs });
+  };
+  for (const { initially, puts, takes } of messages) {
+    for (const [count, place] of initially.entries()) add(null, takes[count], initialNs(place));
+    const waiting = puts.length === 1 ? [...puts] : puts.toSorted(byEnd).reverse();
+    for (const take of initially.length === 0 ? takes : takes.slice(initially.length)) {
+      const isBegun = ({ callNs }: Step): boolean => callNs <= take.endNs;
+      const unsure = countWhile(waiting.length, (at) => waiting[at]?.endNs === Infinity);
+      const from = Math.max(unsure, waiting.length - mostTried);
+      const near = waiting.slice(from).findLastIndex(isBegun);
+      const [put = null] = waiting.splice(near === -1 ? Math.max(0, unsure - 1) : from + near, 1);
+      add(put, take);
+    }
+    for (const put of waiting) if (put.endNs < Infinity) add(put, undefined);
+  }
+  const left = stays.filter(({ take }) => take === null).sort((one, other) => one.inByNs - other.inByNs);
+  for (const [count, stay] of left.entries()) {
+    stay.take = unknown[count] ?? null;
+    stay.outFromNs = stay.take?.callNs ?? Infinity;
+  }
+  return stays;
+}
+
+function judgeStays(
+  stays: readonly Stay[],
+  empties: readonly Step[],
+  unknown: readonly Step[],
+  isOrdered: boolean,
+): { readonly order: readonly number[] } | { readonly found: readonly Found[] } {
+  const moments = empties.map((take): Stay => {
+    const { callNs, endNs } = take;
+    return { put: null, take, inFromNs: callNs, inByNs: endNs, outFromNs: callNs, outByNs: endNs, isEmpty: true };
+  });
+  const all = [...stays, ...moments];
+  const drained = all.filter(({ take }) => take !== null && take.endNs < Infinity && take.operation.input !== null);
+  const drains = [...grouped(drained, (stay) => placeOf(stay)?.drain).values()].map((own) => turnsOf(own, isOrdered));
+  for (const stay of stays) narrow(stay);
+  const words = { stays, unknown };
+  const swapped = isOrdered ? drains.flatMap((turns) => swapIn(turns) ?? []) : [];
+  if (swapped[0] !== undefined) return { found: [overtaking(...swapped[0], words)] };
+  for (const turns of drains) followTurns(turns, isOrdered);
+  const impossible = stays.find((stay) => stay.inFromNs > stay.inByNs || stay.outFromNs > stay.outByNs);
+  if (impossible !== undefined) return { found: [unexplained([impossible.put, impossible.take])] };
+  const blocked = placeMoments(moments, stays);
+  if (blocked.length > 0) {
+    // The last one tells best how many values are lost.
+    const last = notEmpty(blocked.at(-1), words);
+    return { found: last[0]?.kind === "lost" ? last : notEmpty(blocked[0], words) };
+  }
+  for (const turns of drains) followTurns(turns, isOrdered);
+  if (!isOrdered) return { order: inAnyOrder(all) };
+  const ordered = inOrder(all);
+  return "order" in ordered ? ordered : { found: [overtaking(ordered.ahead, ordered.behind, words)] };
+}
+
+const placeOf = ({ take }: Stay) => drainPlaceOf(take?.operation.input ?? null);
+
+/** A value is enqueued before it is dequeued. */
+function narrow(stay: Stay): void {
+  stay.inByNs = Math.min(stay.inByNs, stay.outByNs);
+  stay.outFromNs = Math.max(stay.outFromNs, stay.inFromNs);
+}
+
+/** The dequeues of one drain, in groups that follow each other. */
+type Turns = readonly (readonly Stay[])[];
+
+function turnsOf(stays: readonly Stay[], isOrdered: boolean): Turns {
+  for (const stay of stays) stay.turn = stay.isEmpty === true ? Infinity : isOrdered ? (placeOf(stay)?.place ?? 0) : 0;
+  const sorted = stays.toSorted((one, other) => earlier(one.turn ?? 0, other.turn ?? 0));
+  return [...grouped(sorted, ({ turn }) => turn).values()];
+}
+
+/** Two values that a drain lists against the order of their enqueues: the older one, and the other. */
+function swapIn(turns: Turns): readonly [readonly [Stay, Stay]] | null {
+  let newest: Stay | undefined;
+  for (const turn of turns) {
+    const older = turn.find((stay) => stay.isEmpty !== true && stay.inByNs < (newest?.inFromNs ?? -Infinity));
+    if (older !== undefined && newest !== undefined) return [[older, newest]];
+    for (const stay of turn) if (stay.inFromNs > (newest?.inFromNs ?? -Infinity)) newest = stay;
+  }
+  return null;
+}
+
+/** Narrows the intervals, so that no bound of a turn is earlier than that of the turn before. */
+function followTurns(turns: Turns, isOrdered: boolean): void {
+  const carry = (field: "inFromNs" | "inByNs" | "outFromNs" | "outByNs", pick: Math["max"], list: Turns): void => {
+    let bound: number | null = null;
+    for (const turn of list) {
+      for (const stay of turn) stay[field] = pick(stay[field], bound ?? stay[field]);
+      for (const stay of turn) bound = pick(stay[field], bound ?? stay[field]);
+    }
+  };
+  carry("outFromNs", Math.max, turns);
+  carry("outByNs", Math.min, turns.toReversed());
+  if (isOrdered) carry("inFromNs", Math.max, turns);
+  if (isOrdered) carry("inByNs", Math.min, turns.toReversed());
+  for (const turn of turns) for (const stay of turn) narrow(stay);
+}
+
+/** Gives each empty dequeue the first moment at which no value must be inside. Returns those without one. */
+function placeMoments(moments: readonly Stay[], stays: readonly Stay[]): readonly Stay[] {
+  const inside = stays.filter(({ inByNs, outFromNs }) => inByNs < outFromNs);
+  inside.sort((one, other) => one.inByNs - other.inByNs);
+  const blocked: Stay[] = [];
+  let [next, freeNs] = [0, -Infinity];
+  for (const moment of moments.toSorted((one, other) => one.outFromNs - other.outFromNs)) {
+    freeNs = Math.max(freeNs, moment.outFromNs);
+    for (let stay = inside[next]; stay !== undefined && stay.inByNs < freeNs; stay = inside[++next])
+      freeNs = Math.max(freeNs, stay.outFromNs);
+    if (freeNs > moment.outByNs) blocked.push(moment);
+    else moment.inFromNs = moment.inByNs = moment.outFromNs = moment.outByNs = freeNs;
+  }
+  return blocked;
+}
