@@ -122,7 +122,7 @@ export function isolation(level: IsolationLevel | "planned", model: TransactionM
     check(run) {
       const results = resultsOf({ name, check }, run);
       // Only the final reads of a settled run must show every append.
-      const owesAll = model === "list-append" && run.mode === "run" && run.isUnsettled !== true;
+      const owesAll = model === "list-append" && run.isUnsettled !== true;
       const holds = results.every(({ valid }) => valid === true);
       return composed([...results, ...(owesAll && holds ? resultsOf(durability, run) : [])]);
     },

@@ -17,6 +17,7 @@ export * from "./common/judge-input.js";
 export { engineNames, type EngineName } from "./engines/engine.js";
 export * from "./common/measure.js";
 export { runnerStrain } from "./strength/runner-lag.js";
+export { circumstancesIn, findingsOf, resultsIn } from "./findings.js";
 export { judge, type JudgeInput } from "./judge.js";
 export { refusedOperation } from "./common/keys.js";
 export {

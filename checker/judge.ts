@@ -16,13 +16,14 @@ import { startOfPhase } from "./common/events.js";
 import { faultSpans } from "./common/faults.js";
 import type { Observed, Recorded } from "./common/judge-input.js";
 import { countErrors } from "./common/errors.js";
+import { withRecorded } from "./findings.js";
 import { nothingAnswered } from "./linearizability/observation.js";
 import { notSettled } from "./checkers/not-settled.js";
 import { brokenClient, diagnosed, starvedBefore } from "./strength/diagnosis.js";
 import { isStarved } from "./strength/runner-lag.js";
 import { measureStrength, weaknesses } from "./strength/test-strength.js";
 import { vacuities } from "./strength/vacuity.js";
-import { fieldOf } from "./common/values.js";
+import { fieldOf, freezeDeeply } from "./common/values.js";
 import type { Measure } from "./common/measure.js";
 import { headlineOf, worstFirst } from "./common/worst-first.js";
 import {
@@ -47,6 +48,8 @@ export interface JudgeInput extends Observed {
   readonly others?: readonly (Checker | undefined)[];
   /** The violation that `checkPrefix` of one of them saw while the run went on. */
   readonly seenLive?: Violation | null;
+  /** mode history: what the checkers of its run have found. */
+  readonly recorded?: readonly CheckerResult[];
 }
 
 /**
@@ -54,7 +57,7 @@ export interface JudgeInput extends Observed {
  * A checker that throws makes the verdict unknown. Only CertificateMismatch propagates, because
  * then no verdict is reliable.
  */
-export function judge({ checker, others = [], seenLive = null, ...given }: JudgeInput): Verdict {
+export function judge({ checker, others = [], seenLive = null, recorded = [], ...given }: JudgeInput): Verdict {
   const input = withoutRefused(given);
   const { events, mode } = input;
   let operations: readonly Operation[];
@@ -67,6 +70,8 @@ export function judge({ checker, others = [], seenLive = null, ...given }: Judge
   const logs = logsOf(input);
   const unsettled = notSettled(events, operations);
   const run: Recorded = { ...input, operations, faults: faultSpans(events), logs, isUnsettled: unsettled !== null };
+  // A run has checkers of its user, and none may change what the others see.
+  if (mode === "run") freezeDeeply({ ...run, logs: null });
   const whole = all(
     checker,
     { name: "crash", check: () => checkCrashes(events) },
@@ -84,7 +89,7 @@ export function judge({ checker, others = [], seenLive = null, ...given }: Judge
   };
   const client = mode === "run" ? brokenClient(operations) : null;
   const checkVacuity = (): Result => doubtsOnly([client ?? [], doubtsOf(run), unsettled ?? []].flat());
-  const checkers = [
+  const fresh = [
     ...found.map(withoutMeasures),
     ...resultsOf({ name: "strength", check: checkStrength }, run),
     ...resultsOf({ name: "vacuity", check: checkVacuity }, run),
@@ -98,6 +103,7 @@ export function judge({ checker, others = [], seenLive = null, ...given }: Judge
       return client === null ? result : excused(result, "no-observation", "a broken client shows nothing of a group");
     })
     .map((result) => byClock(result, operations, input.clock));
+  const checkers = withRecorded(fresh, recorded);
   const valid = composeValidity(checkers.map((result) => result.valid));
   const violations = worstFirst(checkers.flatMap((result) => result.violations));
   const doubts = distinct(checkers.flatMap((result) => result.unknown));

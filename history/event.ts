@@ -65,6 +65,8 @@ export interface PhaseEvent {
   readonly type: "phase";
   readonly time: TimeNs;
   readonly phase: Phase | "end";
+  /** Only on `end`, in a run's folder: what the run's checkers have found. `minos check` uses it. */
+  readonly findings?: JsonValue;
 }
 
 /**

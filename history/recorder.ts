@@ -62,7 +62,7 @@ function requireJson(name: string, key: unknown, value: unknown): void {
 
 export class Recorder {
   readonly #clock: MonotonicClock;
-  readonly #sink: AppendSink | null;
+  #sink: AppendSink | null;
   readonly #events: HistoryEvent[] = [];
   readonly #maxEvents: number;
   readonly #listeners = new Set<(event: HistoryEvent) => void>();
@@ -147,6 +147,12 @@ export class Recorder {
 
   close(): void {
     this.#sink?.close();
+  }
+
+  /** Closes the sink. Later events stay in memory. */
+  detach(): void {
+    this.close();
+    this.#sink = null;
   }
 
   #now(): TimeNs {

@@ -169,6 +169,8 @@ export class Execution {
         recording.note(`group ${group} had no leader ${limit}; the load begins without one`);
       if (leaderless[0] !== undefined) this.#runtime.inside?.leaderless(leaderless[0]);
       await this.#runtime.drive(() => this.#phases(recorder, driver));
+      // The end goes to the file with the findings, so the file of a run that is killed before has none.
+      recorder.detach();
       recording.record({ type: "phase", phase: "end" });
     } finally {
       signal.removeEventListener("abort", onInterrupt);

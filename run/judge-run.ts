@@ -1,8 +1,8 @@
 // Judges a stored run and writes its report.
-import { existsSync } from "node:fs";
+import { appendFileSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
-import { CertificateMismatch, type Verdict } from "../checker/index.js";
+import { CertificateMismatch, findingsOf, type Verdict } from "../checker/index.js";
 import {
   ClusterError,
   type StatusSample,
@@ -10,7 +10,7 @@ import {
   type TraceEvent,
   type TraceHeader,
 } from "../cluster/index.js";
-import { formatEdn, messageOf, readHistory, type HistoryDocument } from "../history/index.js";
+import { formatEdn, messageOf, readHistory, type HistoryDocument, type HistoryEvent } from "../history/index.js";
 import { writeReport, type ReportInput } from "../reports/index.js";
 import { asTyped, quoted } from "./command-line.js";
 import type { Plan } from "./plan.js";
@@ -22,7 +22,7 @@ import { noProgress } from "./progress.js";
 import type { Executed } from "./execution.js";
 import { isDiskFull } from "./recording.js";
 import type { RunFolder, RunInput } from "./run.js";
-import { verdictOf } from "./verdict.js";
+import { circumstancesOf, verdictOf } from "./verdict.js";
 import { DamagedFile, orDamage, readStoredText } from "./stored-runs/damage.js";
 import { storeVerdict } from "./stored-runs/run-files.js";
 
@@ -57,7 +57,9 @@ function judgeAndStore(input: RunInput, { directory, environment }: RunFolder, r
   for (const { node, decisions } of recorded.decisions)
     writeText(join(directory.path, "nodes", node, "decisions.jsonl"), jsonLines(decisions));
   observer.progress(noProgress(plan, "check"));
-  const document = readStoredHistory(directory);
+  const stored = readStoredHistory(directory);
+  const end = recorded.events.slice(-1).filter(isEnd);
+  const document = { ...stored, events: [...stored.events, ...end] };
   const { events, torn } = document;
   const verdict = verdictOf(recorded, input, events, {
     initial: document.initial,
@@ -69,6 +71,8 @@ function judgeAndStore(input: RunInput, { directory, environment }: RunFolder, r
       ...(torn === null ? [] : [`line ${torn.line} of history.jsonl is torn and was dropped`]),
     ],
   });
+  const findings = findingsOf(verdict, document.operations, circumstancesOf(recorded, input));
+  appendFileSync(directory.historyFile, jsonLines(end.map((event) => ({ ...event, findings }))));
   writeText(directory.faultsFile, jsonLines(events.filter((event) => event.type === "fault")));
   writeText(directory.ednFile, formatEdn(events));
   storeVerdict(directory, verdict);
@@ -80,6 +84,8 @@ function judgeAndStore(input: RunInput, { directory, environment }: RunFolder, r
   writeReport(directory.reportFile, reportInputOf({ directory, plan, environment, judged, samples, rerun }));
   return { verdict, coverage };
 }
+
+const isEnd = (event: HistoryEvent): boolean => event.type === "phase" && event.phase === "end";
 
 /** Throws DamagedFile. */
 export function readStoredHistory({ historyFile }: RunDirectory): HistoryDocument {

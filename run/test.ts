@@ -5,6 +5,7 @@ import type { Backend, System } from "../cluster/index.js";
 import type { Nemesis } from "../nemesis/index.js";
 import type { Workload } from "../workloads/index.js";
 import { UsageError } from "./exit-code.js";
+import { refuseMisspelt } from "./misspelt.js";
 import { floorNames, type Floors, type Plan } from "./plan.js";
 
 /** A missing field takes what the workload prefers, else the system's `defaults`, else that of Minos. */
@@ -125,7 +126,7 @@ const testSchema = fields({
 /** Checks what the types promise, because a caller in JavaScript has none. Throws UsageError. */
 export function checkTest(test: Test): void {
   const [issue] = v.safeParse(testSchema, test, { abortEarly: true }).issues ?? [];
-  if (issue === undefined) return;
+  if (issue === undefined) return refuseMisspelt(test);
   throw new UsageError(
     `${["test", v.getDotPath(issue) ?? []].flat().join(".")}: ${issue.message}`,
     "see docs/library.md",
@@ -140,6 +141,7 @@ export function isPrepared(test: Test | PreparedTest): test is PreparedTest {
   );
   if (idle !== undefined) throw new UsageError(`test.${idle}: a test with a plan runs as that plan says`);
   const { plan, workload } = test as PreparedTest;
+  refuseMisspelt(test);
   if (plan.workload.name === workload.name) return true;
   throw new UsageError(`test.workload: the plan is one of ${plan.workload.name}, not of ${workload.name}`);
 }

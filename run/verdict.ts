@@ -28,16 +28,14 @@ export function verdictOf(
     budget: { timeMs: plan.checker.time_ms, memoryMb: plan.checker.memory_mb },
     floors: plan.floors,
     expectedFaults: run.faults,
-    nodes: nodesOn(test.on, plan.nodes),
+    ...circumstancesOf(run, test),
     keys: run.workload?.keys ?? [],
     setup: run.workload?.setup,
-    onlyLeaderServes: system.onlyLeaderServes ?? false,
     groups: run.groups,
     groupOfKey: (key) => system.groupOfKey(key, run.groups),
     ...(system.owesRecovery === false
       ? {}
       : { recoveryBoundMs: plan.recovery_bound_ms, statuses: judgedStatuses(run.samples), decisions: run.decisions }),
-    interrupted: run.cutShort,
     endedByViolation: run.endedByViolation,
     seenLive: run.seenLive,
     cannotSee: unseen.map(({ sentence }) => sentence),
@@ -45,6 +43,13 @@ export function verdictOf(
   });
   return withDocumentation(verdict, system.documentedWeaknesses ?? [], faults);
 }
+
+/** What the checkers of the answers know of a run. Its stored history keeps this too. */
+export const circumstancesOf = (run: Executed, { on, plan, system }: PreparedTest) => ({
+  nodes: nodesOn(on, plan.nodes),
+  onlyLeaderServes: system.onlyLeaderServes ?? false,
+  interrupted: run.cutShort,
+});
 
 /** A run with statuses that lack `decidedIndex` cannot see this. */
 export const replicasUnseen = {

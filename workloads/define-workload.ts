@@ -71,7 +71,11 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
     reads.slice(0, 1).flatMap((read) => keys.map((key) => ({ function: read, key })));
   const readsOf = (given: readonly JsonValue[]) => {
     const keys = given.map(String);
-    return (definition.finalReads?.(keys) ?? usual(keys)).map((one) => requestOf(definition, one, keys, keys[0] ?? ""));
+    const chosen = definition.finalReads === undefined ? usual(keys) : definition.finalReads(keys);
+    // Without them, a loss in the last fault would go unseen.
+    if (!Array.isArray(chosen) || (chosen.length === 0 && keys.length > 0 && reads.length > 0))
+      throw new Error(`"finalReads" of the workload ${name} must return a list of at least one read; without it, each key is read`);
+    return chosen.map((one: Chosen) => requestOf(definition, one, keys, keys[0] ?? ""));
   };
   // The functions tell a register also inside `all`, which has no model.
   const floorsBeyond = ["get,put", "get,put,cas"].includes(String(checker.functions))
@@ -98,19 +102,22 @@ function problemOf(definition: WorkloadDefinition, reads: readonly string[], che
     return 'needs a list of "functions", with names of letters, digits, - and _';
   if (!Array.isArray(reads) || !reads.every((read) => functions.includes(read)))
     return `needs "reads": the list of those among ${functions.join(", ")} that change nothing`;
+  if (reads.length === 0 && functions.includes("get")) return 'calls "get", so "reads" must not be empty';
   demandChecker(checker, `the "checker" of the workload ${name}`);
   const foreign = functions.find((one) => checker.functions?.includes(one) === false);
   if (foreign === undefined) return null;
   return `calls "${foreign}", but its checker judges only ${checker.functions?.join(", ")}; give it another "checker"`;
 }
 
-function requestOf({ name, functions }: WorkloadDefinition, chosen: Chosen, keys: readonly string[], usualKey: string) {
+function requestOf({ name, functions, reads = ["get"] }: WorkloadDefinition, chosen: Chosen, keys: readonly string[], usualKey: string) {
   const { function: called, key = usualKey, input = null, ...rest } = chosen;
   const [stranger] = Object.keys(rest);
   if (stranger !== undefined)
     throw new Error(`the workload ${name} chose the field "${stranger}"; known are function, input, key`);
   if (!functions.includes(called))
     throw new Error(`the workload ${name} chose "${called}", which is not one of its functions`);
+  if ("input" in chosen && chosen.input === undefined && !reads.includes(called))
+    throw new Error(`the workload ${name} chose "${called}" with the input undefined; give it a value, or null for none`);
   if (!keys.includes(key))
     throw new Error(`the workload ${name} chose the key ${JSON.stringify(key)}, which is not one of the run's keys`);
   return { function: called, key, input };

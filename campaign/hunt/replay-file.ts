@@ -1,5 +1,6 @@
 // A replay file holds the plan and the result of one simulated run.
 import { createHash } from "node:crypto";
+import type { HistoryEvent } from "../../history/index.js";
 import { basename, join } from "node:path";
 import * as v from "valibot";
 import { patchSchema, plantedBug, type Patch } from "../../system/index.js";
@@ -26,7 +27,7 @@ export interface ReplayFile {
   readonly classes: readonly string[];
   /** Missing in older files. */
   readonly fingerprints?: readonly string[];
-  /** Hash of `history.jsonl`. A replay gives the same bytes. */
+  /** Hash of `history.jsonl` without the findings in its last line. A replay gives the same bytes. */
   readonly history_sha256: string;
 }
 
@@ -80,8 +81,14 @@ export function replayOf({ plan, run, verdict }: JudgedSimulation): ReplayFile {
     valid: verdict.valid,
     classes: [...new Set(verdict.violations.map((violation) => violation.class))],
     fingerprints: [...new Set(verdict.violations.map(({ fingerprint }) => fingerprint))],
-    history_sha256: createHash("sha256").update(jsonLines(run.events)).digest("hex"),
+    history_sha256: historyHash(run.events),
   };
+}
+
+/** Covers what happened in a run, and not what its checkers have made of it. */
+export function historyHash(events: readonly HistoryEvent[]): string {
+  const happened = events.map((event) => (event.type === "phase" ? { ...event, findings: undefined } : event));
+  return createHash("sha256").update(jsonLines(happened)).digest("hex");
 }
 
 export const rerunOfReplay = (path: string, plan: Plan): string => allowingCode(`minos replay ${quoted(path)}`, plan);

@@ -1,6 +1,5 @@
 // Judges a recorded history. The file, the user or the operations decide the model. If no model
 // fits, the verdict is unknown and comes with advice.
-import { ownChecker } from "../../run/index.js";
 import { checkerOfModel } from "../../plan/index.js";
 import {
   judge,
@@ -24,6 +23,7 @@ import { assumedOf, type Assumed } from "./assumed.js";
 import { optionWords, type Asked } from "./check-command.js";
 import { valueBefore } from "./first-reads.js";
 import { nameInFile, objectKind, type ModelChoice, type ObjectKind } from "./object-kind.js";
+import { inputOfRun } from "./own-run.js";
 
 export interface DocumentSettings {
   /** The user's read options. They override any guess. */
@@ -113,22 +113,18 @@ function judgeReading(given: HistoryDocument, settings: DocumentSettings): Judge
 
 function judgeBy(document: HistoryDocument, { asked, budget, engine }: DocumentSettings, by: JudgedBy): Verdict {
   const torn = document.torn === null ? [] : [`line ${document.torn.line} is torn and was dropped`];
-  const ended = document.events.some((event) => event.type === "phase" && event.phase === "end");
-  const ours = document.format === "jsonl" && document.events.some((event) => event.type === "phase");
   const checker = checkerOfModel(by.model);
   if (checker === null) throw new Error(`invariant: the chosen model ${by.model} has a checker`);
-  const isOwed = document.header?.systemChecker !== undefined && asked.model === undefined;
   return judge({
     mode: "history",
     events: document.events,
     checker,
-    others: isOwed && by.model !== ownChecker ? [checkerOfModel(ownChecker) ?? undefined] : [],
     initial: by.initial,
     isolation: asked.isolation,
     clock: document.reading.clock,
     budget,
     ...(engine === null ? {} : { engine }),
-    interrupted: ours && !ended ? "the run that wrote this history never came to its end" : null,
+    ...inputOfRun(document, asked),
     warnings: [...document.warnings, ...torn],
   });
 }

@@ -80,13 +80,24 @@ export function resultsOf(
   method: "check" | "checkPrefix" = "check",
 ): readonly CheckerResult[] {
   try {
-    // A user's checker may sort or empty its list. A prefix is known by the identity of the list.
-    const result = checker[method]?.(method === "check" ? { ...run, operations: [...run.operations] } : run);
+    // A prefix is known by the identity of its list, so it gets no copy.
+    const result = method === "check" ? checkWhole(checker, run) : checker.checkPrefix?.(run);
     return isComposed(result) ? result.parts : [completed(checker.name, result, run.operations)];
   } catch (error) {
     if (error instanceof CertificateMismatch) throw error;
     const sentence = `the ${checker.name} checker threw: ${messageOf(error)}`;
     return [resultOf(checker.name, [], undefined, [{ code: "checker-threw", sentence }])];
+  }
+}
+
+/** A user's checker may sort or change what it gets. If that is frozen, the checker starts again on a copy. */
+function checkWhole(checker: Checker, run: Recorded): Result {
+  try {
+    return checker.check({ ...run, operations: [...run.operations] });
+  } catch (error) {
+    if (!(error instanceof TypeError && Object.isFrozen(run.events))) throw error;
+    const { operations, events, faults } = run;
+    return checker.check({ ...run, ...structuredClone({ operations, events, faults }) });
   }
 }
 

@@ -19,10 +19,26 @@ export function completed(
   return {
     checker,
     ...kept,
+    ...(kept.details === undefined ? {} : { details: storable(kept.details) }),
+    ...(kept.figures === undefined ? {} : { figures: storable(kept.figures) }),
     valid,
     violations: violations.map((one) => violationOf(checker, one, operations)),
-    unknown,
+    unknown: storable(unknown),
   };
+}
+
+/** A copy that verdict.json can hold. A BigInt becomes a text, and so does a reference to an enclosing value. */
+function storable<Value>(value: Value): Value {
+  const path: unknown[] = [];
+  const text = JSON.stringify(value, function replace(this: unknown, _: string, part: unknown) {
+    if (typeof part === "bigint") return String(part);
+    if (typeof part !== "object" || part === null) return part;
+    path.length = path.lastIndexOf(this) + 1;
+    if (path.includes(part)) return "(circular)";
+    path.push(part);
+    return part;
+  }) as string | undefined;
+  return JSON.parse(text ?? "null") as Value;
 }
 
 /** A complete result names its checker. Any other keeps only these fields, because reports trust the rest. */
@@ -34,7 +50,8 @@ function violationOf(checker: string, finding: Finding | Violation, all: readonl
   const { class: name, sentence, operations = [], fingerprint = `${name}/${checker}` } = finding;
   const last = all[operations.at(-1) ?? -1];
   const { key = last?.key ?? null, timeNs = last?.returnNs ?? last?.callNs ?? null } = finding;
-  return { class: name, checker, sentence, key, operations, timeNs, fingerprint };
+  const atNs = timeNs === null || !Number.isFinite(Number(timeNs)) ? null : Number(timeNs);
+  return { class: name, checker, sentence, key: storable(key), operations, timeNs: atNs, fingerprint: `${fingerprint}` };
 }
 
 const isText = (value: unknown): boolean => typeof value === "string" && value !== "";

@@ -50,3 +50,14 @@ export function finished<Result>(steps: Generator<unknown, Result>): Result {
     if (step.done === true) return step.value;
   }
 }
+
+/** Freezes all lists and plain objects in a value. */
+export function freezeDeeply(value: unknown): void {
+  for (const open = [value]; open.length > 0;) {
+    const one = open.pop();
+    if (typeof one !== "object" || one === null) continue;
+    const isPlain = Array.isArray(one) || Object.getPrototypeOf(one) === Object.prototype;
+    if (!isPlain || Object.isFrozen(one)) continue;
+    for (const part of Object.values(Object.freeze(one))) if (typeof part === "object") open.push(part);
+  }
+}

@@ -3,8 +3,8 @@
 import type { JsonValue, Operation } from "../../history/index.js";
 import { splitByKey, type KeyHistory } from "../common/keys.js";
 import type { AnyModel, Model } from "../common/model.js";
-import { show } from "../common/values.js";
-import type { CheckerResult } from "../common/verdict.js";
+import { canonical, show } from "../common/values.js";
+import type { CheckerResult, UnknownReason } from "../common/verdict.js";
 import { probedRoles, type Role } from "./probe.js";
 
 /** What the operations on one key have changed and seen. */
@@ -29,6 +29,13 @@ export function demandObservation<Judged extends CheckerResult>(
   keys: readonly KeyHistory[] = splitByKey(operations, model.partition),
 ): Judged {
   if (result.valid !== true) return result;
+  const changes = ({ function: name, input, outcome }: Operation): boolean =>
+    outcome !== "fail" && name !== "get" && (name !== "put" || canonical(input) !== canonical(initial));
+  if (!operations.some(changes) && operations.some(({ function: name, outcome }) => name === "put" && outcome === "ok"))
+    return unobserved(result, {
+      sentence: `every write wrote the initial value ${show(initial)}, so no read could show a lost write`,
+      advice: "give each write a value of its own",
+    });
   const evidence = keys.map(({ key, operations: own }, place) =>
     model.open((opened) => evidenceOf(key, rolesOf(opened, own, initial, result.keys?.[place]?.linearization))),
   );
@@ -37,11 +44,7 @@ export function demandObservation<Judged extends CheckerResult>(
   const isRead = evidence.some((one) => one.isRead);
   const isBlind = written.length > 0 && unread.length === written.length;
   if (!isRead || (isBlind && model.open((opened) => beginsEmpty(opened, initial))))
-    return {
-      ...result,
-      valid: "unknown",
-      unknown: [{ code: "nothing-to-judge", ...lackOf(operations, isRead, model) }],
-    };
+    return unobserved(result, lackOf(operations, isRead, model));
   if (unread.length === 0) return result;
   const named = `${unread
     .slice(0, 3)
@@ -51,6 +54,12 @@ export function demandObservation<Judged extends CheckerResult>(
   const warning = `${unread.length} of ${written.length} written keys ${were} never read after a write, so a loss there cannot show: ${named}`;
   return { ...result, warnings: [...(result.warnings ?? []), warning] };
 }
+
+const unobserved = <Judged>(result: Judged, lack: Omit<UnknownReason, "code">): Judged => ({
+  ...result,
+  valid: "unknown",
+  unknown: [{ code: "nothing-to-judge", ...lack }],
+});
 
 /** Otherwise the first reads see data that the system could have lost. */
 function beginsEmpty<State>(model: Model<State>, initial: JsonValue): boolean {

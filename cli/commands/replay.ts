@@ -1,8 +1,8 @@
 // minos replay: simulates a replay file, stores the run, and checks that the history is identical.
 import { resolve } from "node:path";
 import { Option, type Command } from "commander";
-import { readReplayFile, unpackPlan } from "../../campaign/index.js";
-import { combineExitCodes, exitCodeOf, exitCodes, sha256Of, UsageError } from "../../run/index.js";
+import { historyHash, readReplayFile, unpackPlan } from "../../campaign/index.js";
+import { combineExitCodes, exitCodeOf, exitCodes, readStoredHistory, UsageError } from "../../run/index.js";
 import { isModule, patchFileOf, refuseCode, systemNamed } from "../../plan/index.js";
 import type { Session } from "../cli.js";
 import { knobsFrom, withEarlier } from "../knob-options.js";
@@ -73,7 +73,7 @@ export function registerReplay(program: Command, session: Session): void {
     }
     const observer = { note: (text: string) => terminal.err(terminal.colors.dim(text)), progress: () => undefined };
     const result = await runReplay(path, { plan, system, storeRoot: words.store, observer });
-    const sha256 = sha256Of(result.directory.historyFile);
+    const sha256 = historyHash(readStoredHistory(result.directory).events);
     const identical = sha256 === file.history_sha256;
     const { verdict } = result;
     if (words.trace === true) printTrace(result.directory, words, terminal);

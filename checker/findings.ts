@@ -1,0 +1,96 @@
+// What a run has found, in the last line of its history. A run also judges statuses, logs, floors and
+// a user's code, which no history holds. With its findings, a stored history gets the run's verdict.
+import { createHash } from "node:crypto";
+import type { JsonValue, Operation } from "../history/index.js";
+import { completed } from "./common/complete-result.js";
+import type { Observed } from "./common/judge-input.js";
+import { canonical, fieldOf, listOf } from "./common/values.js";
+import { resultOf, type CheckerResult, type Result, type Verdict } from "./common/verdict.js";
+
+/** Of each checker. The run's verdict.json has all. */
+const keptAtMost = 20;
+
+type Circumstances = Pick<Observed, "nodes" | "onlyLeaderServes" | "interrupted">;
+
+/** The findings of a run about these operations. They hold no measured duration, so a seed repeats them. */
+export function findingsOf(verdict: Verdict, operations: readonly Operation[], run: Circumstances): JsonValue {
+  const said = new Set(verdict.checkers.flatMap(({ unknown }) => unknown.map(({ sentence }) => sentence)));
+  const deeper = verdict.unknown.filter(({ sentence }) => !said.has(sentence));
+  const results = [...verdict.checkers, ...(deeper.length === 0 ? [] : [resultOf("diagnosis", [], undefined, deeper)])];
+  const findings = {
+    operationsSha256: digestOf(operations),
+    nodes: run.nodes,
+    onlyLeaderServes: run.onlyLeaderServes,
+    interrupted: run.interrupted,
+    results: results.map(({ checker, valid, violations, unknown }) => ({
+      checker,
+      valid,
+      violations: violations
+        .slice(0, keptAtMost)
+        .map(({ class: name, sentence, key, operations: shown, timeNs, fingerprint }) => ({
+          class: name,
+          sentence,
+          key,
+          operations: shown,
+          timeNs,
+          fingerprint,
+        })),
+      unknown: unknown.slice(0, keptAtMost),
+    })),
+  };
+  return JSON.parse(JSON.stringify(findings)) as JsonValue;
+}
+
+/** What the checkers of a stored history must know of its run. A file may hold anything. */
+export function circumstancesIn(findings: JsonValue): Circumstances {
+  const interrupted = fieldOf(findings, "interrupted");
+  const nodes = listOf(fieldOf(findings, "nodes")).filter((node) => typeof node === "string");
+  return {
+    ...(nodes.length === 0 ? {} : { nodes }),
+    onlyLeaderServes: fieldOf(findings, "onlyLeaderServes") === true,
+    interrupted: typeof interrupted === "string" ? interrupted : null,
+  };
+}
+
+/** The results of the run's checkers. Null if they are missing, or are about other operations. */
+export function resultsIn(findings: JsonValue, operations: readonly Operation[]): readonly CheckerResult[] | null {
+  const results = listOf(fieldOf(findings, "results"));
+  if (results.length === 0 || fieldOf(findings, "operationsSha256") !== digestOf(operations)) return null;
+  return results.map((one) => {
+    const [checker, valid, violations, unknown] = ["checker", "valid", "violations", "unknown"].map((name) =>
+      fieldOf(one, name),
+    );
+    // `completed` trusts nothing in a result.
+    const result = { valid, violations, unknown } as Result;
+    return completed(typeof checker === "string" ? checker : "recorded", result, operations);
+  });
+}
+
+/** Adds to the results of a stored history what only its run could find. */
+export function withRecorded(
+  fresh: readonly CheckerResult[],
+  recorded: readonly CheckerResult[],
+): readonly CheckerResult[] {
+  const named = (results: readonly CheckerResult[], { checker }: CheckerResult) =>
+    results.filter((one) => one.checker === checker);
+  // Only the run knew whether the machine is to blame for a missed time bound.
+  const isExcused = (one: CheckerResult): boolean =>
+    one.isBoundByTime === true &&
+    named(recorded, one).some(({ valid }) => valid === "unknown") &&
+    named(recorded, one).every(({ valid }) => valid !== false);
+  const kept = fresh.filter((one) => !isExcused(one));
+  const isRepeated = (one: CheckerResult): boolean => {
+    const again = named(kept, one);
+    if (one.valid === false) return again.some(({ valid }) => valid === false);
+    // The check of a file has a budget of its own.
+    return again.length >= named(recorded, one).length && one.unknown.every(({ code }) => code === "budget");
+  };
+  return [...kept, ...recorded.filter((one) => !isRepeated(one))];
+}
+
+function digestOf(operations: readonly Operation[]): string {
+  const hash = createHash("sha256");
+  for (const { process, function: name, key, input, output, outcome, callNs, returnNs } of operations)
+    hash.update(canonical([process, name, key, input, output, outcome, callNs, returnNs]));
+  return hash.digest("hex");
+}
