@@ -56,7 +56,14 @@ export {
   readRegressions,
   type RegressionFile,
 } from "./regressions/regressions.js";
-export { historyHash, readReplayFile, replayOf, rerunOfReplay, unpackPlan, type ReplayFile } from "./hunt/replay-file.js";
+export {
+  historyHash,
+  readReplayFile,
+  replayOf,
+  rerunOfReplay,
+  unpackPlan,
+  type ReplayFile,
+} from "./hunt/replay-file.js";
 export { oldRuns, removeDeadLinks, removeRun } from "./browse/old-runs.js";
 export { serveStore } from "./browse/store-server.js";
 export { shrink } from "./hunt/shrink.js";

@@ -61,7 +61,7 @@ export function resultsIn(findings: JsonValue, operations: readonly Operation[])
       fieldOf(one, name),
     );
     // `completed` trusts nothing in a result.
-    const result = { valid, violations, unknown } as Result;
+    const result = { valid, violations, unknown } as unknown as Result;
     return completed(typeof checker === "string" ? checker : "recorded", result, operations);
   });
 }

@@ -20,7 +20,7 @@ test("the bank's own checker passes the correct bank, and finds the lost update 
   expect(violation).toMatch(/^Violation: wrong total\. The accounts hold .*, not 400\.$/);
   expect(status).toBe(0);
   expect(readFileSync(resolve(cwd, report), "utf8")).toContain(violation.slice(violation.indexOf("The accounts")));
-  // The stored history lacks the checker's code.
+  // The stored history lacks the checker's code, but has its result.
   const again = await minos(["check", dirname(validReport)], { cwd });
-  expect([again.code, again.out]).toEqual([2, expect.stringContaining("a checker of your own")]);
+  expect([again.code, again.out]).toEqual([0, expect.stringContaining("a checker of your own")]);
 });

@@ -74,7 +74,9 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
     const chosen = definition.finalReads === undefined ? usual(keys) : definition.finalReads(keys);
     // Without them, a loss in the last fault would go unseen.
     if (!Array.isArray(chosen) || (chosen.length === 0 && keys.length > 0 && reads.length > 0))
-      throw new Error(`"finalReads" of the workload ${name} must return a list of at least one read; without it, each key is read`);
+      throw new Error(
+        `"finalReads" of the workload ${name} must return a list of at least one read; without it, each key is read`,
+      );
     return chosen.map((one: Chosen) => requestOf(definition, one, keys, keys[0] ?? ""));
   };
   // The functions tell a register also inside `all`, which has no model.
@@ -109,7 +111,12 @@ function problemOf(definition: WorkloadDefinition, reads: readonly string[], che
   return `calls "${foreign}", but its checker judges only ${checker.functions?.join(", ")}; give it another "checker"`;
 }
 
-function requestOf({ name, functions, reads = ["get"] }: WorkloadDefinition, chosen: Chosen, keys: readonly string[], usualKey: string) {
+function requestOf(
+  { name, functions, reads = ["get"] }: WorkloadDefinition,
+  chosen: Chosen,
+  keys: readonly string[],
+  usualKey: string,
+) {
   const { function: called, key = usualKey, input = null, ...rest } = chosen;
   const [stranger] = Object.keys(rest);
   if (stranger !== undefined)
@@ -117,7 +124,9 @@ function requestOf({ name, functions, reads = ["get"] }: WorkloadDefinition, cho
   if (!functions.includes(called))
     throw new Error(`the workload ${name} chose "${called}", which is not one of its functions`);
   if ("input" in chosen && chosen.input === undefined && !reads.includes(called))
-    throw new Error(`the workload ${name} chose "${called}" with the input undefined; give it a value, or null for none`);
+    throw new Error(
+      `the workload ${name} chose "${called}" with the input undefined; give it a value, or null for none`,
+    );
   if (!keys.includes(key))
     throw new Error(`the workload ${name} chose the key ${JSON.stringify(key)}, which is not one of the run's keys`);
   return { function: called, key, input };

@@ -225,6 +225,17 @@ describe("the initial value", () => {
     ["a value that was named", ["0 read nil -> 0"], { initial: 1 }],
     ["a failed write that was read", ["0 write 3 -:fail-> 3", "0 read nil -> 3"], {}],
   ];
+  test.each<readonly [string, readonly string[]]>([
+    ["a write", ["0 write 1 -> 1", "1 read nil -> 777", "0 write 2 -> 2"]],
+    ["a write, twice", ["0 write 1 -> 1", "1 read nil -> 777", "1 read nil -> 777"]],
+    ["a write, by a cas", ["0 write 1 -> 1", "1 cas [777 2] -> [777 2]"]],
+    ["a delete", ["0 write 1 -> 1", "0 delete nil -> nil", "1 read nil -> 777"]],
+    ["a write of one key", ["0 write [1 5] -> [1 5]", "1 read [1 nil] -> [1 777]"]],
+  ])("garbage that is seen after %s is no initial value", (name, steps) => {
+    const { verdict, assumed } = judged(edn(...steps), { keyed: name.endsWith("key") });
+    expect([verdict.violations[0]?.class, assumed.initial, verdict.warnings]).toEqual(["value from nowhere", null, []]);
+  });
+
   test.each(violating)("%s: a violation", (_, steps, asked) => {
     expect(judged(edn(...steps), asked).verdict.valid).toBe(false);
   });

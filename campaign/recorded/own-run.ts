@@ -17,7 +17,10 @@ import type { Asked } from "./check-command.js";
 type OfRun = Partial<Pick<JudgeInput, "checker" | "others" | "recorded" | "cannotSee">> &
   ReturnType<typeof circumstancesIn>;
 
-const doubting = (reason: UnknownReason): Checker => ({ name: "run", check: () => ({ valid: "unknown", unknown: [reason] }) });
+const doubting = (reason: UnknownReason): Checker => ({
+  name: "run",
+  check: () => ({ valid: "unknown", unknown: [reason] }),
+});
 
 /** What the judge gets beside the events. Empty for the files of other tools. */
 export function inputOfRun(document: HistoryDocument, asked: Asked): OfRun {
@@ -55,7 +58,8 @@ const notRepeated: Checker = {
 
 const changed = doubting({
   code: "not-applicable",
-  sentence: "the operations differ from those that the run has judged, so its findings do not apply; name the model with --model to judge the operations alone",
+  sentence:
+    "the operations differ from those that the run has judged, so its findings do not apply; name the model with --model to judge the operations alone",
 });
 
 /** The run was killed, or the file does not come from a run's folder. Its events still tell what it left out. */

@@ -51,7 +51,15 @@ function violationOf(checker: string, finding: Finding | Violation, all: readonl
   const last = all[operations.at(-1) ?? -1];
   const { key = last?.key ?? null, timeNs = last?.returnNs ?? last?.callNs ?? null } = finding;
   const atNs = timeNs === null || !Number.isFinite(Number(timeNs)) ? null : Number(timeNs);
-  return { class: name, checker, sentence, key: storable(key), operations, timeNs: atNs, fingerprint: `${fingerprint}` };
+  return {
+    class: name,
+    checker,
+    sentence,
+    key: storable(key),
+    operations,
+    timeNs: atNs,
+    fingerprint: `${fingerprint}`,
+  };
 }
 
 const isText = (value: unknown): boolean => typeof value === "string" && value !== "";

@@ -36,7 +36,7 @@ const measures = {
   in_flight_at_fault: [
     "operations",
     "fewest operations in flight when a fault began",
-    "a fault that interrupts nothing shows nothing",
+    "a fault that interrupts nothing shows nothing; of more than ten faults, the best ten count",
   ],
   called_during_fault: [
     "operations",
@@ -111,7 +111,8 @@ export interface Sample {
   readonly judged: number;
   readonly of: number;
   readonly undecided: number;
-  readonly seed: number;
+  /** Absent if the sample is the earliest ones. */
+  readonly seed?: number;
   readonly kinds?: Readonly<Record<CorruptionKind, { readonly judged: number; readonly caught: number }>>;
 }
 
@@ -191,7 +192,7 @@ function sampleInWords(sample: Sample | undefined): string {
       ? ""
       : `${corruptionKinds.map((kind) => `${kind} ${kinds[kind].caught} of ${kinds[kind].judged}`).join(", ")}; `;
   const rest = undecided === 0 ? "" : `; ${undecided} more were too hard to decide`;
-  return `${byKind}${judged} of ${of} judged, drawn with seed ${seed}${rest}`;
+  return `${byKind}${judged} of ${of} judged, ${seed === undefined ? "from the start" : `drawn with seed ${seed}`}${rest}`;
 }
 
 /** Reads the test strength from a verdict, `--json` output or a row of a campaign's summary. */

@@ -92,6 +92,11 @@ test("a read of an initial value is an observation, unless that value is empty",
   expect([validOf("register", "put"), validOf("counter", "add")]).toEqual([true, "unknown"]);
 });
 
+test("writes of the initial value show nothing", () => {
+  expect(judged("register", ["put", null], ["get"]).unknown[0]?.sentence).toContain("wrote the initial value null");
+  expect(judged("register", ["put", 1], ["put", null], ["get"]).valid).toBe(true);
+});
+
 test("a violation stays one if all reads precede all writes", () => {
   expect(judged("register", ["get", null, 7], ["put", 1]).valid).toBe(false);
 });

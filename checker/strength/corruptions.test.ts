@@ -262,7 +262,7 @@ describe("corruptions", () => {
       "damaged in one place and judged again: stale 33 of 67, dropped 67 of 67, swapped 15 of 66; 200 of 200 judged, drawn with seed 11",
     ]);
     const long = measured(alternating(3000, false), { seed: 11, count: 1 });
-    expect(long.exposing?.sample).toMatchObject({ judged: 100, of: 3000 });
+    expect(long.exposing?.sample).toMatchObject({ judged: 1200, of: 3000 });
   });
 
   test("on small histories the share is what brute force counts", () => {
@@ -321,11 +321,11 @@ describe("corruptions", () => {
   test("6,000 operations on one key get bounded work, and it says how many damages that was enough for", () => {
     const history = alternating(3000, false);
     const { keys } = checkLinearizability(history, "cas-register", { initial: null });
-    const measures = measureCorruptions(runOf(history), casRegister, keys);
+    const measures = measureCorruptions({ ...runOf(history), corruptions: { count: 5000 } }, casRegister, keys);
     const judged = measures.find(({ id }) => id === "corruptions_judged")?.value ?? 0;
-    expect(judged).toBeGreaterThan(200);
-    expect(judged).toBeLessThan(1000);
-    expect(measures[1]?.sample).toMatchObject({ judged, of: 1000 });
+    expect(judged).toBeGreaterThan(2500);
+    expect(judged).toBeLessThan(3500);
+    expect(measures[1]?.sample).toMatchObject({ judged, of: 5000 });
   });
 });
 

@@ -8,8 +8,8 @@
 // - dropped: an acknowledged write is removed.
 // - swapped: two consecutive reads exchange their answers.
 //
-// The limit is work and not time, so a history always gives the same figures. Invalid histories and
-// very large keys are skipped.
+// The limit is work and not time, so a history always gives the same figures. Invalid histories are
+// skipped, and so are very large keys unless a floor asks for them.
 import { createRandom, type JsonValue, type Operation, type Random } from "../../history/index.js";
 import { Budget, withinBudget } from "../common/budget.js";
 import { judgeOperations } from "../engines/engine.js";
@@ -30,6 +30,7 @@ import type { AnyModel } from "../common/model.js";
 import { casRegister } from "../models/index.js";
 import { canonical, listOf } from "../common/values.js";
 import type { KeyResult } from "../common/verdict.js";
+import { piecesOf, type Piece } from "./pieces.js";
 
 interface CorruptionInput extends Pick<
   Recorded,
@@ -39,7 +40,7 @@ interface CorruptionInput extends Pick<
 }
 
 const usualCount = 1000;
-/** A larger part would use up all of the work at once. */
+/** A larger key takes seconds to prepare. */
 const largestPart = 200_000;
 /** The operations that each measure may judge again: about half a second without a search. */
 const workForReads = 600_000;
@@ -48,10 +49,14 @@ const workForCorruptions = 1_500_000;
 const configurations = 2_000;
 const workOfConfiguration = 4;
 const olderValues = 3;
+/** So many reads near faults are judged. Below the floor, more follow: up to `triesForFloor` times the floor. */
+const readsNearFaults = 300;
+const triesForFloor = 20;
 
 interface Part {
   readonly operations: readonly Operation[];
   readonly model: AnyModel;
+  readonly initial: JsonValue;
   /** Answered reads, by position, with the values before their own, the latest first. */
   readonly reads: readonly { readonly position: number; readonly older: readonly JsonValue[] }[];
   /** Positions of acknowledged changes. */
@@ -75,33 +80,30 @@ export function measureCorruptions(
   // This old label seeds the draws. Renaming it would change every figure.
   const random = createRandom(seed, "teeth");
   return [
-    ...exposingReads(parts, run, seed, random.fork("reads")),
-    ...caughtCorruptions(parts, run.initial, { seed, count }, random.fork("damage")),
+    ...exposingShare(parts, run, seed, random.fork("reads")),
+    ...exposingNearFaults(parts, run),
+    ...caughtCorruptions(parts, { seed, count }, random.fork("damage")),
   ];
 }
 
 function partsOf(
-  { operations, initial }: CorruptionInput,
+  { operations, initial, floors = {} }: CorruptionInput,
   model: AnyModel,
   keys: readonly KeyResult[],
 ): readonly Part[] {
+  const isAsked = (floors.exposing_read_share ?? floors.exposing_reads_near_faults) !== undefined;
   const judged = new Map(keys.map((key) => [canonical(key.key), key]));
   return splitByKey(operations, model.partition).flatMap((part) => {
     const linearization = judged.get(canonical(part.key))?.linearization ?? null;
-    if (linearization === null || part.operations.length > largestPart) return [];
+    if (linearization === null || (part.operations.length > largestPart && !isAsked)) return [];
     const translated = model.asRegister?.(part.operations) ?? null;
-    return translated === null
-      ? [describe(part.operations, model, initial, linearization)]
-      : [describe(translated, casRegister, initial, linearization)];
+    const whole = { operations: translated ?? part.operations, initial, linearization };
+    const judgedAs = translated === null ? model : casRegister;
+    return (judgedAs.register ? piecesOf(whole) : [whole]).map((piece) => describe(piece, judgedAs));
   });
 }
 
-function describe(
-  operations: readonly Operation[],
-  model: AnyModel,
-  initial: JsonValue,
-  linearization: readonly number[],
-): Part {
+function describe({ operations, initial, linearization }: Piece, model: AnyModel): Part {
   const positionOf = new Map(operations.map(({ index }, position) => [index, position]));
   const older = olderAnswers(operations, linearization, positionOf, model.register ? [initial] : null);
   const reads: Part["reads"][number][] = [];
@@ -120,7 +122,7 @@ function describe(
     if (last !== null && last.answer !== answer) pairs.push([last.position, position]);
     last = { position, answer };
   }
-  return { operations, model, reads, writes, pairs };
+  return { operations, model, initial, reads, writes, pairs };
 }
 
 /** For each read, the distinct values before its own in the linearization. */
@@ -161,20 +163,17 @@ class Judge {
   #left: number;
   judged = 0;
   undecided = 0;
-  constructor(
-    work: number,
-    readonly initial: JsonValue,
-  ) {
+  constructor(work: number) {
     this.#left = work;
   }
   get exhausted(): boolean {
     return this.#left <= 0;
   }
   /** Null: undecided. */
-  isCaught(operations: readonly Operation[], model: AnyModel): boolean | null {
+  isCaught(operations: readonly Operation[], { model, initial }: Part): boolean | null {
     // Skip the heap check: these searches are small, and mostly faster than the check.
     const budget = new Budget({ configurations, timeMs: 2_000 }, undefined, () => 0);
-    const answer = withinBudget(() => judgeOperations(operations, model, this.initial, budget).answer);
+    const answer = withinBudget(() => judgeOperations(operations, model, initial, budget).answer);
     // A read of a set costs as much as its elements.
     const elements =
       model.collection === "set" ? operations.reduce((sum, one) => sum + listOf(one.output).length, 0) : 0;
@@ -184,53 +183,60 @@ class Judge {
   }
 }
 
-function exposingReads(parts: readonly Part[], run: CorruptionInput, seed: number, random: Random): RunMeasure[] {
-  const { initial, floors = {}, floorsNotAsked = {}, nearFaultNs } = run;
+type Read = Part["reads"][number] & { readonly part: Part };
+
+const readsOf = (parts: readonly Part[]): Read[] =>
+  parts.flatMap((part) => part.reads.map((read) => ({ part, ...read })));
+
+/** Gives each read the value before its own, and counts those that are caught, until `isDone`. */
+function exposing(reads: readonly Read[], isDone: (tried: number, exposed: number, isExhausted: boolean) => boolean) {
+  const judge = new Judge(workForReads);
+  let [tried, exposed] = [0, 0];
+  for (const { part, position, older } of reads) {
+    if (isDone(tried, exposed, judge.exhausted)) break;
+    const [previous] = older;
+    tried += 1;
+    // A read without an older value cannot expose one, so it needs no check.
+    if (previous !== undefined && judge.isCaught(withAnswer(part.operations, position, previous), part) === true)
+      exposed += 1;
+  }
+  return { exposed, sample: { judged: tried - judge.undecided, of: reads.length, undecided: judge.undecided } };
+}
+
+function exposingShare(parts: readonly Part[], run: CorruptionInput, seed: number, random: Random): RunMeasure[] {
+  const reads = random.shuffle(readsOf(parts));
+  if (reads.length === 0) return [];
+  const { exposed, sample } = exposing(reads, (_tried, _exposed, isExhausted) => isExhausted);
+  const bound = boundOf("at-least", run.floors?.exposing_read_share, run.floorsNotAsked?.["exposing_read_share"]);
+  return [measureRun("exposing_read_share", share(exposed, sample.judged), bound, { ...sample, seed })];
+}
+
+/** A count must not come from a sample of the whole run, or it falls as the run grows. So the earliest reads count. */
+function exposingNearFaults(parts: readonly Part[], run: CorruptionInput): RunMeasure[] {
+  const { floors: { exposing_reads_near_faults: floor } = {}, floorsNotAsked = {}, nearFaultNs } = run;
   // From a fault's confirmed start until `nearFaultNs` after its confirmed end, if any.
-  const nearFaults = run.faults.flatMap(({ confirmedOn, confirmedOff }) =>
+  const stretches = run.faults.flatMap(({ confirmedOn, confirmedOff }) =>
     confirmedOn === null || nearFaultNs === undefined
       ? []
       : [{ fromNs: confirmedOn, untilNs: (confirmedOff ?? Infinity) + nearFaultNs }],
   );
-  const isNearFault = (read: Operation | undefined): boolean =>
-    read !== undefined &&
-    nearFaults.some(({ fromNs, untilNs }) => read.callNs <= untilNs && (read.returnNs ?? Infinity) >= fromNs);
-  const all = parts.flatMap((part) =>
-    part.reads.map((read) => ({ part, ...read, isNear: isNearFault(part.operations[read.position]) })),
+  const bound = boundOf("at-least", floor, floorsNotAsked["exposing_reads_near_faults"]);
+  if (stretches.length === 0 && bound === null) return [];
+  const near = readsOf(parts).flatMap((read) => {
+    const { callNs = 0, returnNs = null } = read.part.operations[read.position] ?? {};
+    const isNear = stretches.some(({ fromNs, untilNs }) => callNs <= untilNs && (returnNs ?? Infinity) >= fromNs);
+    return isNear ? [{ ...read, callNs }] : [];
+  });
+  near.sort((left, right) => left.callNs - right.callNs);
+  const least = floor ?? 0;
+  const { exposed, sample } = exposing(near, (tried, found, isExhausted) =>
+    found >= least ? tried >= readsNearFaults || isExhausted : tried >= readsNearFaults + triesForFloor * least,
   );
-  const tallies = { all: { judged: 0, undecided: 0, exposed: 0 }, near: { judged: 0, undecided: 0, exposed: 0 } };
-  const judge = new Judge(workForReads, initial);
-  for (const { part, position, older, isNear } of random.shuffle(all)) {
-    if (judge.exhausted) break;
-    const [previous] = older;
-    // A read without an older value cannot expose one, so it needs no check.
-    const caught =
-      previous === undefined ? false : judge.isCaught(withAnswer(part.operations, position, previous), part.model);
-    for (const tally of isNear ? [tallies.all, tallies.near] : [tallies.all]) {
-      tally[caught === null ? "undecided" : "judged"] += 1;
-      if (caught === true) tally.exposed += 1;
-    }
-  }
-  const sampleOf = ({ judged, undecided }: typeof tallies.all, of: number): Sample => ({ judged, of, undecided, seed });
-  const bound = boundOf("at-least", floors.exposing_read_share, floorsNotAsked["exposing_read_share"]);
-  const nearBound = boundOf(
-    "at-least",
-    floors.exposing_reads_near_faults,
-    floorsNotAsked["exposing_reads_near_faults"],
-  );
-  const exposed = share(tallies.all.exposed, tallies.all.judged);
-  const near = sampleOf(tallies.near, all.filter(({ isNear }) => isNear).length);
-  return [
-    ...(all.length === 0 ? [] : [measureRun("exposing_read_share", exposed, bound, sampleOf(tallies.all, all.length))]),
-    ...(nearFaults.length === 0 && nearBound === null
-      ? []
-      : [measureRun("exposing_reads_near_faults", tallies.near.exposed, nearBound, near)]),
-  ];
+  return [measureRun("exposing_reads_near_faults", exposed, bound, sample)];
 }
 
 function caughtCorruptions(
   parts: readonly Part[],
-  initial: JsonValue,
   { seed, count }: { readonly seed: number; readonly count: number },
   random: Random,
 ): RunMeasure[] {
@@ -256,7 +262,7 @@ function caughtCorruptions(
     const half = withAnswer(part.operations, first, answer(second));
     return { part, damaged: withAnswer(half, second, answer(first)) };
   };
-  const judge = new Judge(workForCorruptions, initial);
+  const judge = new Judge(workForCorruptions);
   const tally = {
     stale: { judged: 0, caught: 0 },
     dropped: { judged: 0, caught: 0 },
@@ -266,7 +272,7 @@ function caughtCorruptions(
   for (; drawn < count && !judge.exhausted; drawn++) {
     const kind = possible[drawn % possible.length] ?? "stale";
     const { part, damaged } = draw(kind);
-    const caught = judge.isCaught(damaged, part.model);
+    const caught = judge.isCaught(damaged, part);
     if (caught === null) continue;
     tally[kind].judged += 1;
     if (caught) tally[kind].caught += 1;

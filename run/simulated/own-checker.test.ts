@@ -163,6 +163,15 @@ test("without the system's checker, a stored history is never valid, but its mod
   expect([await validOf(false), await validOf(true)]).toEqual(["unknown", false]);
 });
 
+test("a slip that would leave writes unseen is an error", async () => {
+  const lost = { function: "raise", input: undefined } as unknown as { function: string };
+  await expect(runOf({ ...own, finalReads: () => [] })).rejects.toThrow("at least one read");
+  await expect(runOf({ ...own, begin: () => ({ next: () => lost }) })).rejects.toThrow("with the input undefined");
+  await expect(runOf({ ...own, ...mixOf("add", "get"), reads: [] })).rejects.toThrow('"reads" must not be empty');
+  const system = { ...(await counters()), cheker: fine };
+  await expect(runOf(own, { system })).rejects.toThrow("test.system.cheker");
+});
+
 test("a function that the system lacks, and an unknown option, are refused before anything starts", async () => {
   await expect(runOf({ ...own, functions: ["raise", "look", "lower"] })).rejects.toThrow("calls lower, which");
   await expect(runOf(own, { load: { options: { brust: 2 } } })).rejects.toThrow('has no option "brust"');

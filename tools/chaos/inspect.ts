@@ -60,7 +60,10 @@ export async function unjudged(store: string, { hasBug, damaged }: Excuses): Pro
     const { code, text } = await minos("check", run, "--json");
     const [verdict] = (JSON.parse(text) as { readonly results?: readonly Partial<Verdict>[] }).results ?? [];
     // An unfinished run is never valid, but the checker must have looked at what it holds.
-    const hasLooked = verdict?.checkers?.some(({ checker, valid }) => checker === "linearizability" && valid === true);
+    const hasLooked = verdict?.checkers?.some(
+      ({ checker, valid, unknown }) =>
+        checker === "linearizability" && (valid === true || unknown[0]?.code === "nothing-to-judge"),
+    );
     const isRight =
       code === exitCodes.violation
         ? hasBug

@@ -1,0 +1,72 @@
+// More evidence never lowers a measure of strength below a floor that a shorter run reaches.
+import { expect, test } from "vitest";
+import type { HistoryEvent } from "../../history/index.js";
+import { isNightly } from "../../test/testing/cases.js";
+import type { FaultSpan } from "../common/faults.js";
+import type { Measure } from "../common/measure.js";
+import { judge } from "../judge.js";
+import { checkLinearizability } from "../linearizability/linearizability.js";
+import { casRegister } from "../models/index.js";
+import { operation } from "../testing/builders.js";
+import { wholeRun } from "../testing/run-events.js";
+import { measureCorruptions } from "./corruptions.js";
+import { measureFloors } from "./floors.js";
+import { weaknesses } from "./test-strength.js";
+
+const valueOf = (strength: readonly Measure[], id: string): number =>
+  strength.find((one) => one.id === id && one.subject === null)?.value ?? Number.NaN;
+
+test("the count of exposing reads near faults never falls, however long one key's history grows", () => {
+  const counts = [400, 2_000, 12_000, ...(isNightly ? [210_000] : [])].map((length) => {
+    const operations = Array.from({ length }, (_, at) =>
+      at % 2 === 0
+        ? operation(at, "put", at, null, 2 * at, 2 * at + 1)
+        : operation(at, "get", null, at - 1, 2 * at, 2 * at + 1),
+    );
+    // One fault in each 4,000 operations, which meets 60 reads.
+    const faults = Array.from({ length: Math.ceil(length / 4_000) }, (_, at) => ({
+      confirmedOn: 8_000 * at,
+      confirmedOff: 8_000 * at + 240,
+    }));
+    const floors = { exposing_reads_near_faults: 50 };
+    const run = { operations, initial: null, faults, nearFaultNs: 0, floors, corruptions: { count: 1 } };
+    const strength = measureCorruptions(run, casRegister, checkLinearizability(operations, casRegister, run).keys);
+    expect([weaknesses(strength), valueOf(strength, "exposing_read_share")]).toEqual([[], 1]);
+    return valueOf(strength, "exposing_reads_near_faults");
+  });
+  expect(counts).toEqual([60, 60, 180, ...(isNightly ? [300] : [])]);
+});
+
+test("one fault that met no load makes a short run weak, but not a run with ten that did", () => {
+  const cutWith = (offeredBytes: number) => ({ link: "n1>n2", offeredBytes, deliveredBytes: 0, isRefused: false });
+  const weaknessesWith = (good: number): number => {
+    const faults = Array.from({ length: good + 1 }, (_, fault) => {
+      const [on, off] = [100 * fault, 100 * fault + 50];
+      const times = { requested: on, confirmedOn: on, healRequested: off, confirmedOff: off };
+      return { fault, series: null, targets: [`n${fault}`], ...times, cuts: [cutWith(fault < good ? 9 : 0)] };
+    }) as unknown as readonly FaultSpan[];
+    const operations = faults.slice(0, good).map((_, at) => operation(at, "get", null, null, 100 * at, 100 * at + 5));
+    const events = operations.flatMap(({ callNs, returnNs }) =>
+      [callNs, returnNs].map((time) => ({ time }) as HistoryEvent),
+    );
+    const floors = { in_flight_at_fault: 1, called_during_fault: 1, cut_links_proved: 1 };
+    return weaknesses(measureFloors(floors, {}, { events, operations, faults, nodes: [] })).length;
+  };
+  expect([weaknessesWith(3), weaknessesWith(10)]).toEqual([3, 0]);
+});
+
+test.each(isNightly ? [1, 2, 3, 4, 5] : [1])("seed %d: a longer run of the same load keeps all floors", (seed) => {
+  const floors = {
+    exposing_read_share: 0.3,
+    exposing_reads_near_faults: 10,
+    mean_concurrency: 2,
+    in_flight_at_fault: 1,
+    called_during_fault: 10,
+    node_share: 0.05,
+  };
+  for (const operations of [600, isNightly ? 60_000 : 3_000]) {
+    const { input } = wholeRun({ seed, operations, keys: 2, domain: "unique" });
+    const more = { floors: { ...input.floors, ...floors }, nearFaultNs: 0, corruptions: { count: 1 } };
+    expect(judge({ ...input, ...more }).unknown, `${operations} operations`).toEqual([]);
+  }
+});
