@@ -85,7 +85,7 @@ export async function check(
   const history = given as GivenHistory;
   const result = await checkReading(history, model, options);
   const doubt = isDocument(history) ? history.doubt : undefined;
-  if (doubt === undefined || result.valid === "unknown") return result;
+  if (doubt === undefined) return result;
   const other = doubt.other();
   const agrees = !(other instanceof Error) && (await checkReading(other, model, options)).valid === result.valid;
   return agrees ? result : malformedResult(new MalformedHistory(doubt.problem));

@@ -9,10 +9,12 @@ import {
   MalformedHistory,
   misplaced,
   notJsonIn,
+  ofEvents,
   onlyJson,
   operationsOf,
   outcomes,
   takesValue,
+  type Extra,
   type Fields,
   type HistoryDocument,
   type HistoryEvent,
@@ -67,7 +69,12 @@ export function requireJson(value: unknown, place: string): void {
 
 /** The operations of a history in any accepted form. Throws MalformedHistory. */
 export function operationsIn(history: GivenHistory, model?: AnyModel): readonly Operation[] {
-  if (isDocument(history)) return history.operations;
+  if (isDocument(history)) {
+    if (history.reading.keyed !== "unclear" || model === undefined) return history.operations;
+    throw new MalformedHistory(
+      "its values are pairs: read it with `keyed: true` if each is [key value], or with `keyed: false`",
+    );
+  }
   const events: HistoryEvent[] = [];
   const recorded: RecordedOperation[] = [];
   for (const item of history) {
@@ -122,6 +129,7 @@ class Given {
     if (typeof fields["function"] !== "string") throw this.#bad(index, "`function` is missing");
     const problem = contradictionIn(fields);
     if (problem !== null) throw this.#bad(index, problem);
+    if (type === "invoke") this.#lookForKey(extrasOf(fields, ofEvents), fields["process"]);
     this.#values(fields, index, type === "invoke", type === "ok");
     const input = type === "invoke" ? { input: fields["input"] ?? null } : {};
     return { ...event, key: fields["key"] ?? null, ...input } as HistoryEvent;
@@ -148,8 +156,7 @@ class Given {
       (outcome === "fail" || name === "get" || name === "dequeue" ? null : this.#misplaced("input", fields, extras)) ??
       (outcome === "ok" && (isRead || !("output" in fields)) ? misplaced("output", fields["output"], extras) : null);
     if (problem !== null) throw this.#bad(index, problem);
-    for (const extra of extras)
-      if (notJsonIn(extra[1]) === null && this.#suspects.take(extra, process)) this.#keyLike ??= extra[0];
+    this.#lookForKey(extras, process);
     this.#values(fields, index, outcome !== "fail", outcome === "ok");
     return {
       index,
@@ -177,7 +184,12 @@ class Given {
       throw new MalformedHistory(`the field \`${this.#keyLike}\` may be the key: call it \`key\`, or remove it`);
   }
 
-  #misplaced(name: string, fields: Fields, extras: Parameters<typeof misplaced>[2]): string | null {
+  #lookForKey(extras: readonly Extra[], process: unknown): void {
+    for (const extra of extras)
+      if (notJsonIn(extra[1]) === null && this.#suspects.take(extra, process)) this.#keyLike ??= extra[0];
+  }
+
+  #misplaced(name: string, fields: Fields, extras: readonly Extra[]): string | null {
     return fields[name] === undefined || takesValue.has(String(fields["function"]))
       ? misplaced(name, fields[name], extras)
       : null;

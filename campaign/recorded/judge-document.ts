@@ -63,7 +63,7 @@ export function judgeDocument(given: HistoryDocument, settings: DocumentSettings
   const beganMs = performance.now();
   const judged = judgeReading(given, settings);
   const { doubt } = given;
-  if (doubt === undefined || judged.verdict.valid === "unknown") return judged;
+  if (doubt === undefined) return judged;
   const other = doubt.other();
   const timeMs = Math.max(1, (settings.budget.timeMs ?? Infinity) - (performance.now() - beganMs));
   const second =

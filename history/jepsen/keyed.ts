@@ -28,7 +28,8 @@ export function keysApart(entries: readonly Entry[], requested: boolean | undefi
 }
 
 /** The functions that can be judged per key. For others, the meaning of a pair is unknown. */
-const judgedByKey = /^(?:get|put|cas|append|delete|add|remove|contains|enqueue|dequeue|drain|acquire|release)$/;
+const judgedByKey =
+  /^(?:get|put|cas|append|delete|add|remove|contains|enqueue|dequeue|drain|acquire|release|inc|incr|increment)$/;
 
 function keyedBy(clients: readonly Entry[]): Reading["keyed"] {
   const calls = clients.filter(({ type, function: name }) => type === "invoke" && judgedByKey.test(name));

@@ -4,6 +4,7 @@ import { readForms } from "../edn/forms.js";
 import { ednToJson } from "../edn/values.js";
 import { MalformedHistory, orMalformed } from "../malformed.js";
 import { meaningsByName } from "../meaning/fields.js";
+import { isCounter } from "../meaning/functions.js";
 import type { Understanding } from "../meaning/understand.js";
 import { pairOperations } from "../operations.js";
 import { transactionModelOf } from "../transactions/operations.js";
@@ -14,7 +15,7 @@ import { functionNamed, type Entry } from "./entry.js";
 import { eventsOf } from "./events.js";
 import { keysApart } from "./keyed.js";
 import { entryOfMap } from "./maps.js";
-import { withElements } from "./stated.js";
+import { asAdd, withElements } from "./stated.js";
 
 export type JepsenFormat = "edn" | "json" | "jepsen-txt" | "jepsen-log";
 
@@ -40,7 +41,7 @@ function documentOf(read: Entries, format: JepsenFormat, options: ReadOptions): 
   const recorded = all.filter(({ fields }) => !fields.has("minos/initial"));
   const before = all[0]?.fields.get("minos/initial");
   const { keyed, ...keys } = keysApart(options.order === "times" ? sorted(recorded) : recorded, options.keyed);
-  const entries = keys.entries.map(withElements);
+  const entries = keys.entries.map(isCounter(options.model ?? "") ? asAdd : withElements);
   const { clock, times, warnings, contradiction } = clockOf(entries);
   const doubt =
     contradiction === null || options.order !== undefined ? null : doubtOf(read, format, options, contradiction);

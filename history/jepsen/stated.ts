@@ -84,6 +84,14 @@ export function requireNote({ function: name, process, place }: Entry): void {
     throw new MalformedHistory(`process ${process} ends a ${name} of unknown outcome that it never called`, place);
 }
 
+/** An increment of a counter is an add, by default of 1. */
+export function asAdd(entry: Entry): Entry {
+  const { type, function: name, value } = entry;
+  if (name !== "inc" && name !== "incr" && name !== "increment") return entry;
+  const isOne = type === "invoke" && (value === null || value.kind === "nil");
+  return { ...entry, function: "add", value: isOne ? { at: 0, kind: "number", text: "1", value: 1 } : value };
+}
+
 /** The completion of a drain, with a list for each way to say that it took nothing. Throws MalformedHistory. */
 export function withElements(entry: Entry): Entry {
   const { type, value, place } = entry;

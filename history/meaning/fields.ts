@@ -70,7 +70,7 @@ export function deniesSuccess([name, value]: Extra): boolean {
  * may. If it is null, only the name of a value raises doubt.
  */
 export function carrierIn(extras: readonly Extra[], isMissing: boolean): string | null {
-  const suspects = extras.filter(([, value]) => value !== null).map(([name]) => name);
+  const suspects = extras.filter(([, value]) => isMissing || value !== null).map(([name]) => name);
   const named = suspects.find((name) => roleOf(name) === "value");
   return named ?? (isMissing ? suspects.find((name) => roleOf(name) !== "harmless") : null) ?? null;
 }
@@ -98,8 +98,8 @@ export class KeySuspects {
 
   /** Takes a field of a call. Returns whether it is now known to look like a key. */
   take([name, value]: Extra, process: unknown): boolean {
-    const isNamed = roleOf(name) === "key";
-    if (!isNamed && !/^(?:id|name|row|account|queue|topic|lock|counter|set|doc|.*key|key.*)$/i.test(name)) return false;
+    const isNamed = roleOf(name) === "key" || (/key/i.test(name) && !/idem|req|trace|dedup|api|exist/i.test(name));
+    if (!isNamed && !/^(?:id|name|row|account|queue|topic|lock|counter|set|doc)$/i.test(name)) return false;
     const users = this.#seen.get(name) ?? new Map<string, unknown>();
     this.#seen.set(name, users);
     const text = JSON.stringify(value);

@@ -35,7 +35,9 @@ const textOf = (error: unknown): string => (typeof error === "string" ? error : 
 
 /** An outcome under a misspelt name. */
 function namesOutcome([name, value]: Extra): boolean {
-  return value !== "ok" && outcomes.some((outcome) => outcome === value) && roleOf(name) === null && name !== "level";
+  return (
+    value !== "ok" && outcomes.some((outcome) => outcome === value) && roleOf(name) !== "harmless" && name !== "level"
+  );
 }
 
 /** The problem of a null in the field `name` whose value may be in another field, or null. */
@@ -44,7 +46,8 @@ export function misplaced(name: string, value: unknown, extras: readonly Extra[]
   return carrier === null ? null : `\`${name}\` has no value, and \`${carrier}\` has one; move it, or remove the field`;
 }
 
-const ofEvents: ReadonlySet<string> = new Set(
+/** The fields of calls and completions. */
+export const ofEvents: ReadonlySet<string> = new Set(
   "type time process thread node function key input output error intended phase attempts systemIndex".split(" "),
 );
 

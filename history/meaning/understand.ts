@@ -61,6 +61,12 @@ function isReceipt(answer: JsonValue): boolean {
   return answer === true || (word !== null && /^:?[a-z]+$/i.test(word) && reasonIn(word) === "success");
 }
 
+/** Whether a write of unknown outcome has an error in place of its value: `{:code 7}`, `[:timeout 5]`, `false`. */
+function isErrorFor(input: JsonValue, answer: JsonValue): boolean {
+  if (Array.isArray(answer)) return !Array.isArray(input) && wordOf((answer as readonly JsonValue[])[0]) !== null;
+  return typeof answer !== typeof input && typeof answer !== "number";
+}
+
 class Reader {
   /** Whether some write names its value only in its completion. */
   #callsLackValues = false;
@@ -173,7 +179,7 @@ class Reader {
     const { writeAnswer } = this.how;
     const repeats = answer === null || same(answer, input);
     if (outcome === "info") {
-      if (repeats || typeof answer !== typeof input || writeAnswer === "ignored" || writeAnswer === "result")
+      if (repeats || isErrorFor(input, answer) || writeAnswer === "ignored" || writeAnswer === "result")
         return { input, outcome, output: null };
       if (writeAnswer === "written") return { input: answer, outcome, output: null };
       throw this.#unclear(stated);
@@ -182,6 +188,17 @@ class Reader {
       name === "cas" && answered.some(([field, value]) => roleOf(field) === "success" && value === false);
     if (isDenied || (name === "cas" && reasonIn(stated.error ?? "") === "mismatch")) return mismatch(input, answered);
     this.#requireSuccess(stated);
+    // Under the name of a result, or in place of the value, `false` may say that nothing was written.
+    const [denying] =
+      answered.find(([field, value]) => {
+        const isResult = roleOf(field) === "value" || (roleOf(field) === null && stated.answer === undefined);
+        return isResult && (value === false || deniesSuccess(["status", value]));
+      }) ?? [];
+    if (denying !== undefined)
+      throw refusal(
+        stated,
+        `the field "${denying}" may say that this ${name} failed: ${askAbout(denying, "value", "success")}`,
+      );
     const done: Meaning = { input, outcome, output: this.#outputIn(stated) };
     if (writeAnswer === "result" && stated.answer !== undefined && !(name === "cas" && repeats))
       return this.#result(stated, done, answer);

@@ -142,13 +142,11 @@ function flagCounts(all: readonly Parsed[]): { readonly reads: boolean; readonly
   const isSet = ({ answered }: Parsed): boolean => answered.success?.isSet === true;
   if (writes.some(isSet) || flagged.some(({ answered }) => answered.success?.isTold === true))
     return { reads: true, writes: true };
-  // In Porcupine's model of etcd, only a cas sets `Ok`.
-  const isOfCas = all.some(({ asked, answered }) => asked.function === "cas" || answered.found !== null);
-  const showsValue = reads.some(({ answered }) => !isZero(answered.value));
+  // In Porcupine's model of etcd, only a cas sets `Ok`, and a read has `Exists`.
+  const showsValue = ({ answered }: Parsed): boolean => !isZero(answered.value);
   if (
     !reads.some(isSet) &&
-    isOfCas &&
-    (showsValue || writes.length > 0 || reads.every(({ answered }) => answered.found !== null))
+    (reads.some(({ answered }) => answered.found !== null) || reads.filter(showsValue).length > 1)
   )
     return { reads: false, writes: false };
   // If only reads set the flag, it says "found". A few writes may all have failed, though.
@@ -176,7 +174,7 @@ function requireGuesses(all: readonly Parsed[]): void {
     if (against !== null)
       throw bad(
         one,
-        `in Porcupine's examples the "Op" ${guessedFrom} is a ${name}, but here ${against}: say what each means, as in --function ${guessedFrom}=delete`,
+        `in Porcupine's examples the "Op" ${guessedFrom} is ${name === "append" ? "an" : "a"} ${name}, but here ${against}: say what each means, as in --function ${guessedFrom}=delete`,
       );
   }
 }

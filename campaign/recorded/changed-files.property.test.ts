@@ -1,0 +1,18 @@
+// A field of a small history is renamed, moved, retyped or dropped, or two lines are swapped. A
+// verdict must be right for everything that the changed file can mean; brute force decides.
+import { expect, test } from "vitest";
+import { isNightly } from "../../test/testing/cases.js";
+import { judgeChangedFile, readers } from "./testing/changed-file.js";
+
+const count = isNightly ? 100_000 : 200;
+
+test.each(Object.keys(readers) as (keyof typeof readers)[])(
+  `%s: ${count} changed histories get no wrong verdict, and a harmless field changes none`,
+  async (reader) => {
+    const verdicts = { true: 0, false: 0, unknown: 0 };
+    for (let number = 0; number < count; number++) verdicts[`${await judgeChangedFile(reader, number)}`] += 1;
+    // A reader that refuses everything is never wrong.
+    expect(Math.min(verdicts.true, verdicts.false)).toBeGreaterThan(count / 25);
+  },
+  600_000,
+);

@@ -1,0 +1,71 @@
+// What a caller in JavaScript may hand to `check`, and what it cannot judge.
+import { expect, test } from "vitest";
+import { readHistory } from "../history/index.js";
+import { check } from "./check.js";
+
+const done = (at: number, name: string, input: unknown, output: unknown, more: object = {}) => ({
+  process: at,
+  function: name,
+  input,
+  output,
+  callNs: 10 * at,
+  returnNs: 10 * at + 5,
+  ...more,
+});
+const answer = async (history: readonly object[], model = "cas-register") => {
+  const { valid, unknown } = await check(history as never, model);
+  return unknown[0]?.sentence ?? valid;
+};
+class Point {
+  constructor(readonly x: number) {}
+}
+const cycle: unknown[] = [];
+cycle.push(cycle);
+
+test.each([
+  [new Date(1), "an instance of Date"],
+  [new Set([1]), "an instance of Set"],
+  [{ inner: [new Map()] }, "an instance of Map"],
+  [new Point(1), "an instance of Point"],
+  [1n, "a bigint"],
+  [NaN, "NaN"],
+  [[undefined], "undefined"],
+  [cycle, "a cycle"],
+])("a value that is not JSON is named, wherever it is: %#", async (value, found) => {
+  const sentence = expect.stringContaining(`must hold only JSON values, and holds ${found}`) as string;
+  expect(await answer([done(0, "put", value, null), done(1, "get", null, 1)])).toEqual(sentence);
+  expect(await answer([done(0, "put", 1, null), done(1, "get", null, value)])).toEqual(sentence);
+  expect(await answer([done(0, "put", 1, null, { key: value })])).toEqual(sentence);
+  expect((await check([], "register", { initial: value as never })).unknown).toMatchObject([{ sentence }]);
+});
+
+test.each([
+  [{ input: undefined }, /`input` of a put is undefined/],
+  [{ outcome: "OK" }, /`outcome` must be "ok", "fail" or "info", found OK/],
+  [{ error: "timed out" }, /its field `error` says otherwise/],
+  [{ ok: false }, /its field `ok` says otherwise/],
+  [{ type: "fail" }, /its field `type` says otherwise/],
+  [{ output: { previous: null, success: false } }, /no model judges the field "success"/],
+  [{ key: "x" }, /`key` is missing, while others have one/],
+])("a put with %j is not taken for a plain success", async (more, sentence) => {
+  expect(await answer([done(0, "put", 1, null, more), done(1, "get", null, 1)])).toMatch(sentence);
+});
+
+test("an event of a misspelt type is not passed over", async () => {
+  const call = { type: "invoke", time: 0, process: 0, function: "get", key: null, input: null };
+  expect(await answer([call, { ...call, type: "OK", output: 7 }])).toMatch(/^event 1: `type` must be/);
+});
+
+test("a dequeue that fails because the queue is empty has answered", async () => {
+  const failed = done(1, "dequeue", null, null, { outcome: "fail", error: "empty" });
+  expect(await answer([done(0, "enqueue", 1, null), failed], "queue")).toBe(false);
+  expect(await answer([done(0, "enqueue", 1, false)], "queue")).toMatch(/counts as ok, but answers false/);
+});
+
+test("a file that can mean two things gets no verdict that only one of them has", async () => {
+  const line = (type: string, f: string, value: string, time: number) =>
+    `{:type :${type}, :process ${f.length}, :f :${f}, :value ${value}, :time ${time}}`;
+  const lines = [line("invoke", "write", "1", 1), line("ok", "write", "1", 8), line("invoke", "read", "nil", 2)];
+  const document = readHistory([...lines, line("ok", "read", "nil", 3)].join("\n"));
+  expect(await answer(document as never)).toMatch(/--order times/);
+});
