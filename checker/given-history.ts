@@ -158,13 +158,19 @@ class Given {
     if (problem !== null) throw this.#bad(index, problem);
     this.#lookForKey(extras, process);
     this.#values(fields, index, outcome !== "fail", outcome === "ok");
+    const {
+      node = null,
+      error = null,
+      callEvent = index,
+      returnEvent = null,
+      index: own = index,
+    } = recorded as Partial<Operation>;
     return {
-      index,
-      node: null,
-      error: null,
-      callEvent: index,
-      returnEvent: null,
-      ...recorded,
+      index: own,
+      node,
+      error,
+      callEvent,
+      returnEvent,
       process,
       function: name,
       key,

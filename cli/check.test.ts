@@ -1,6 +1,7 @@
 // Tests `minos check`: format detection, folders, malformed files, budgets and exit codes.
-import { readFileSync, symlinkSync } from "node:fs";
+import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { gzipSync } from "node:zlib";
 import { expect, test } from "vitest";
 import { documentOf } from "../test/testing/minos.js";
 import { tickAtEachLook } from "../test/testing/clock.js";

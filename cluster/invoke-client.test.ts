@@ -50,6 +50,13 @@ test("an invalid outcome becomes info", async () => {
   expect((await outcomeOf(() => undefined)).reply.outcome).toBe("info");
 });
 
+test("an output that the history would record as {} becomes info", async () => {
+  expect((await outcomeOf(() => ({ outcome: "ok", output: new Set([1]) }))).reply).toMatchObject({
+    outcome: "info",
+    error: "the client answered with an instance of Set in its output, which must hold only JSON values",
+  });
+});
+
 test("a client that never answers is given up a second after its time-out, and can send nothing more", async () => {
   const kept: ClientHooks[] = [];
   const pending = outcomeOf((hooks) => {

@@ -47,6 +47,14 @@ describe("the recorder", () => {
     expect(sink.text().split("\n")[1]?.startsWith('{"type":"invoke","time":10')).toBe(true);
   });
 
+  test("a value that its line would change is refused", () => {
+    const { recorder, call, ok } = setUp();
+    const put = { process: 1, thread: 1, node: null, function: "put", key: "k", input: NaN };
+    expect(() => recorder.call(put)).toThrow("the operation put must hold only JSON values, and holds NaN");
+    call(0);
+    expect(() => recorder.complete({ process: 0, ...ok, output: [new Map()] as never })).toThrow(RecorderMisuse);
+  });
+
   test("events at one moment of the clock are strictly ordered as they happened", () => {
     const { recorder, call, ok } = setUp();
     call(0);

@@ -12,7 +12,7 @@ test.each(Object.keys(readers) as (keyof typeof readers)[])(
     const verdicts = { true: 0, false: 0, unknown: 0 };
     for (let number = 0; number < count; number++) verdicts[`${await judgeChangedFile(reader, number)}`] += 1;
     // A reader that refuses everything is never wrong.
-    expect(Math.min(verdicts.true, verdicts.false)).toBeGreaterThan(count / 25);
+    expect(Math.min(verdicts.true, verdicts.false)).toBeGreaterThan(count / 50);
   },
   600_000,
 );

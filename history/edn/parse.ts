@@ -132,6 +132,10 @@ class Parser {
 
   /** White space, commas, comments; in JSON colons. */
   skipBlank(): void {
+    // Most forms follow one blank, or none.
+    if (this.text.charCodeAt(this.offset) === 0x20) this.offset += 1;
+    const next = this.text.charCodeAt(this.offset);
+    if (next > 0x20 && next < 0x7f && next !== 0x2c && next !== 0x3b && !(this.json && next === 0x3a)) return;
     const blank = this.json ? jsonBlank : ednBlank;
     for (;;) {
       this.offset = endOf(blank, this.text, this.offset);
@@ -207,13 +211,16 @@ class Parser {
     const items = this.#until("{", depth);
     if (items.length % 2 === 1) throw this.fail("a map needs an even number of forms", at);
     const entries: (readonly [Edn, Edn])[] = [];
-    const names = new Set<string>();
+    const keywords = new Set<string>();
+    const strings = this.json ? keywords : new Set<string>();
     for (let place = 0; place < items.length; place += 2) {
-      const [key, value] = items.slice(place, place + 2);
+      const key = items[place];
+      const value = items[place + 1];
       if (key === undefined || value === undefined) continue;
-      const name = key.kind === "keyword" ? `:${key.name}` : key.kind === "string" ? JSON.stringify(key.value) : null;
-      if (name !== null && names.has(name)) throw this.fail(`key ${name} is given twice`, key.at);
-      if (name !== null) names.add(name);
+      const name = key.kind === "keyword" ? key.name : key.kind === "string" ? key.value : null;
+      const names = key.kind === "keyword" ? keywords : strings;
+      if (name !== null && names.size === names.add(name).size)
+        throw this.fail(`key ${key.kind === "keyword" ? `:${name}` : JSON.stringify(name)} is given twice`, key.at);
       entries.push([key, value]);
     }
     return entries;

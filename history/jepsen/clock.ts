@@ -67,6 +67,7 @@ export class AscendingClock {
 
 /** Assigns the times. */
 export function clockOf(entries: readonly Entry[]): Clock {
+  if (entries.every(({ time }) => time === null)) return { ...lineTimes(entries), warnings: [], contradiction: null };
   const recorded = recordedTimes(entries);
   const clock = new AscendingClock(keepsTies(entries));
   const times: TimeNs[] = [];
@@ -92,7 +93,9 @@ const mostNs = Math.floor(Number.MAX_SAFE_INTEGER / 2);
 
 /** The times as numbers. They count from the least of a client if they are negative or too large. */
 function recordedTimes(entries: readonly Entry[]): readonly (TimeNs | null)[] {
-  const whole = entries.flatMap(({ process, time }) => (process === null || typeof time !== "bigint" ? [] : [time]));
+  const whole = entries
+    .map(({ process, time }) => (process === null ? null : time))
+    .filter((time) => typeof time === "bigint");
   const hasFractions = entries.some(({ process, time }) => process !== null && typeof time === "number");
   const timeOf = (hasFractions ? null : fromFirst(whole)) ?? Number;
   return entries.map(({ time }) => (typeof time === "bigint" ? timeOf(time) : time));

@@ -25,6 +25,8 @@ const runBegins = /\bjepsen\.\w+\b[\s:-]*(Running test|Relative time begins now|
 /** For some days of 2014 the log ended with the whole history once more. */
 const historyAgain = /\bjepsen\.core - Case complete: history was/;
 
+const noFields: Entry["fields"] = new Map();
+
 export function isJepsenLog(text: string): boolean {
   return (
     /\bjepsen\.(?:util|print)\b[^\n]*\s:(?:invoke|ok|fail|info)\s/.test(text) || /^\s*\{[^\n]*"logger_name"/.test(text)
@@ -157,10 +159,11 @@ function entryOf(match: RegExpExecArray, line: string, number: number, isBracket
     type,
     process: who === ":nemesis" ? null : Number(who),
     function: functionNamed(f.slice(1)),
-    ...rest,
+    value: rest.value,
+    error: rest.error,
     key: null,
     time: null,
-    fields: new Map(),
+    fields: noFields,
     place: { line: number, column: 1 },
   };
 }

@@ -15,8 +15,9 @@ const none: readonly Extra[] = [];
 
 function extrasOf(entry: Entry | null): readonly Extra[] {
   let extras = none;
-  for (const name of entry?.fields.keys() ?? []) {
-    const form = usual.has(name) ? undefined : entry?.fields.get(name);
+  if (entry === null || entry.fields.size === 0) return extras;
+  for (const name of entry.fields.keys()) {
+    const form = usual.has(name) ? undefined : entry.fields.get(name);
     if (form !== undefined) extras = [...extras, [name, ednToJson(form)]];
   }
   return extras;

@@ -2,7 +2,7 @@
 import { ednToJson } from "../edn/values.js";
 import type { JsonValue } from "../operation.js";
 import { isMicroOperation, type MicroOperation } from "../transactions/micro-operation.js";
-import { itemsIn, type Entry } from "./entry.js";
+import { itemsIn, untag, type Entry } from "./entry.js";
 import { nameIn } from "./maps.js";
 
 /** Null if the value is not a list of known steps. Only an answered read needs a value. */
@@ -18,6 +18,7 @@ export function stepsOfEntry({ value, type }: Entry): readonly MicroOperation[] 
 
 /** Null unless the call is a transaction. An empty list may be a register's value too. */
 export function stepsOfCall(call: Entry): readonly MicroOperation[] | null {
+  if (call.value === null || !("items" in untag(call.value))) return null;
   const steps = call.key === null || call.key.kind === "nil" ? stepsOfEntry(call) : null;
   return steps?.length === 0 && call.function !== "txn" ? null : steps;
 }
