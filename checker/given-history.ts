@@ -8,6 +8,7 @@ import {
   KeySuspects,
   MalformedHistory,
   misplaced,
+  nothingIn,
   notJsonIn,
   ofEvents,
   onlyJson,
@@ -95,10 +96,15 @@ export function operationsIn(history: GivenHistory, model?: AnyModel): readonly 
       ? operationsOf(events.map((event, index) => given.event(event, index)))
       : recorded.map((one, index) => given.operation(one, index));
   if (model !== undefined && model.partition === undefined) given.requireKeys();
-  if (!isBuiltIn) return operations;
-  return operations.map((one) =>
-    foundQueueEmpty(model.name, one.outcome, one) ? { ...one, outcome: "ok", output: null } : one,
-  );
+  return isBuiltIn && !model.register ? operations.map((one) => asAnswer(one, model.name)) : operations;
+}
+
+/** An empty queue is an answer, and a counter or a set does not exist before its first add. */
+function asAnswer(operation: Operation, model: string): Operation {
+  const { function: name, outcome, output } = operation;
+  if (foundQueueEmpty(model, outcome, operation)) return { ...operation, outcome: "ok", output: null };
+  const isNil = name === "get" && outcome === "ok" && output === null;
+  return isNil ? { ...operation, output: nothingIn(model) } : operation;
 }
 
 const needed = ["process", "function", "callNs", "returnNs"] as const;
@@ -174,7 +180,7 @@ class Given {
       process,
       function: name,
       key,
-      input: (recorded.input as JsonValue | undefined) ?? null,
+      input: recorded.input ?? null,
       output: outcome === "ok" && "output" in recorded ? (recorded.output ?? null) : null,
       outcome,
       callNs,

@@ -1,5 +1,5 @@
 // Tests `minos check`: format detection, folders, malformed files, budgets and exit codes.
-import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { expect, test } from "vitest";
@@ -31,6 +31,18 @@ interface Result {
   readonly error: string | null;
   readonly valid?: boolean | "unknown";
 }
+
+test("a folder's packed history is found, and the options that a refusal names settle it", async () => {
+  const text = edn(8).replaceAll(":read", ":fetch").replace(":value 8", ":value nil, :data 7");
+  const { minos } = folderWith({ "run/history.edn.gz": gzipSync(text) });
+  const words = ["check", "run", "--function", "fetch=read"];
+  expect(await minos(...words)).toMatchObject({
+    code: 2,
+    err: expect.stringContaining("--field data=value") as string,
+  });
+  expect(await minos(...words, "--field", "data=value")).toMatchObject({ code: 0 });
+  expect(await minos(...words, "--field", "data=stuff")).toMatchObject({ code: 254 });
+});
 
 test("one command detects and judges files of every format", async () => {
   const { minos } = folderWith({

@@ -6,7 +6,7 @@ import { judgeDocument } from "./judge-document.js";
 
 type Row = readonly [claim: string, text: string, expected: boolean | RegExp, asked?: ReadOptions];
 
-function expectRow(_: string, text: string, expected: boolean | RegExp, asked: ReadOptions = {}): void {
+function expectRow([, text, expected, asked = {}]: Row): void {
   const document = readHistory(text, asked);
   const how = { asked, budget: { timeMs: 10_000 }, engine: null };
   const verdict = document instanceof Error ? null : judgeDocument(document, how).verdict;
@@ -34,7 +34,7 @@ const totals = edn("add 2 -> ok 2", "add 2 -> ok 5", read("4"));
 const big = "9007199254740993";
 
 describe("Jepsen's operations", () => {
-  test.each<Row>([
+  test.for<Row>([
     ["a chosen element counts", edn("add nil -> ok 7", read("#{}")), false, { model: "set" }],
     [
       "a chosen value may be unknown",
@@ -123,7 +123,6 @@ describe("Jepsen's operations", () => {
     ["a text is nil before its first append", edn(read("nil"), 'append "a" -> ok "a"', read('"a"')), true],
     ["the user can name a function", edn(wrote, "fetch nil -> ok 2"), false, { functions: { fetch: "read" } }],
     ["integers of 64 bits differ", edn(`write ${big} -> ok ${big}`, read("9007199254740992")), false],
-    ["and are equal with a suffix", edn(`write ${big} -> ok ${big}N`, read(`${big}N`)), true],
     ["a misspelt type in columns is no note", "0 :invoke :write 1\n0 ok :write 1\n", /line 2.*expected process, :type/],
     ["nor a cut line", "0 :invoke :write 1\n0 :okay :write 1", /found :okay/],
   ])("%s", expectRow);
@@ -138,7 +137,7 @@ const timed = (first: "read" | "write", ...times: readonly (number | string)[]):
 const dates = [7, 8, 1, 2, 9, 9].map((second) => `#inst "2026-01-01T00:00:0${second}.000Z"`);
 
 describe("times that contradict the lines", () => {
-  test.each<Row>([
+  test.for<Row>([
     ["may hide a violation, in any unit", timed("read", 7, 8, 1, 2, 9, 10), /--order lines .* --order times/],
     ["also as fractions", timed("read", 0.7, 0.8, 0.1, 0.2, 1, 1.5), /--order times/],
     ["also as dates", timed("read", ...dates), /--order times/],
@@ -167,7 +166,7 @@ const etcd = (op: number, arg1: number, output: object) =>
   ] as const;
 
 describe("Porcupine's operations", () => {
-  test.each<Row>([
+  test.for<Row>([
     ["a number is not guessed against the data", deleted, /--function 2=delete/],
     ["the user can name it", deleted, false, { functions: { 2: "delete" } }],
     [

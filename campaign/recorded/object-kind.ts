@@ -40,7 +40,8 @@ export function objectKind(all: readonly Operation[], initial: JsonValue): Objec
     if (kind !== null) return kind;
   }
   const names = [...seen.names].map(nameInFile).sort().join(", ");
-  return { ...unjudged(`no object that Minos knows has the functions ${names}`, operations[0]), keyedOrNot: true };
+  const found = `no object that Minos knows has the functions ${names} (--function NAME=read renames one)`;
+  return { ...unjudged(found, operations[0]), keyedOrNot: true };
 }
 
 /** Translates our name of a function to Jepsen's. */

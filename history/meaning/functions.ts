@@ -1,4 +1,5 @@
 // The names under which tests record the functions of Minos' models.
+import type { JsonValue } from "../operation.js";
 import { plainName } from "./fields.js";
 
 const names: ReadonlyMap<string, string> = new Map(
@@ -35,3 +36,8 @@ export const writing: ReadonlySet<string> = new Set(
 /** Whether a history is judged as one of counters, or as one of sets. */
 export const isCounter = (model: string): boolean => model.endsWith("counter");
 export const isSet = (model: string): boolean => /(?:^|-)set(?:-|$)/.test(model);
+
+/** What a read of nil stands for. A counter, a set or a text does not exist before its first write. */
+export function nothingIn(model: string): JsonValue {
+  return isCounter(model) ? 0 : isSet(model) ? [] : model === "kv-append" ? "" : null;
+}

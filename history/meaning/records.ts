@@ -81,7 +81,7 @@ export function refusedAnswer({ outcome, output }: Operation): string | null {
     return output === false || (typeof output === "string" && deniesSuccess(["status", output]))
       ? `it counts as ok, but answers ${JSON.stringify(output)}; record the outcome "fail" or "info"`
       : null;
-  for (const name in output) {
+  for (const name of Object.keys(output)) {
     if (name === "status" || name === "observed" || name === "previous") continue;
     const value = fieldOf(output, name) ?? null;
     if (

@@ -8,7 +8,7 @@ import { MalformedHistory } from "../malformed.js";
 import type { JsonValue, Outcome } from "../operation.js";
 import { guardLimits } from "../read-file.js";
 import { askAbout, carrierIn, deniesSuccess, roleOf, type Extra } from "./fields.js";
-import { isCounter, isSet, takesValue, writing } from "./functions.js";
+import { isCounter, nothingIn, takesValue, writing } from "./functions.js";
 import { flagOf, reasonIn, wordOf } from "./words.js";
 
 /** An operation as its file states it. A value that the file lacks is undefined. */
@@ -74,14 +74,13 @@ class Reader {
   #unanswered: Stated | null = null;
   #observesTotals: boolean | null = null;
   #enqueuedWords: ReadonlySet<string | null> | null = null;
-  /** What a read of nil stands for: a counter or a set does not exist before its first add. */
   readonly #nothing: JsonValue;
 
   constructor(
     private readonly all: readonly Stated[],
     private readonly how: Understanding,
   ) {
-    this.#nothing = isCounter(how.model) ? 0 : isSet(how.model) ? [] : how.model === "kv-append" ? "" : null;
+    this.#nothing = nothingIn(how.model);
   }
 
   meaningOf(stated: Stated): Meaning | null {
