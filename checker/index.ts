@@ -52,6 +52,7 @@ export { registerSpecification, verifyLinearization } from "./verifier/verifier.
 export { isRefusedCas, isTransaction, keysOf, keysWritten, stepsIn } from "./common/access.js";
 export * from "./common/isolation.js";
 export { isolationLevelNamed, whyNoLevel } from "./common/level-names.js";
+export { implies } from "./transactions/common/levels.js";
 export * from "./transactions/result.js";
 export * from "./check-transactions.js";
 export { adviceOf, causeOf, causes, doubt, type Cause } from "./common/causes.js";

@@ -1,6 +1,6 @@
 // minos maelstrom: `minos run --program`, under the names and units of Maelstrom's command.
 import { Option, type Command } from "commander";
-import { isolationLevelNamed, whyNoLevel } from "../checker/index.js";
+import { implies, isolationLevelNamed, whyNoLevel } from "../checker/index.js";
 import { exitCodes, quoted, ranges, UsageError, type CommandHost } from "../run/index.js";
 import { hasTransactions } from "../workloads/index.js";
 import { commandText } from "./cluster/command.js";
@@ -197,9 +197,17 @@ function requestOf(
   return { flags, workloadOptions: Object.fromEntries(own) };
 }
 
-function levelOf(model: string | undefined): string | undefined {
-  if (model === undefined) return model;
-  const level = isolationLevelNamed(model);
-  if (level !== null) return level;
-  throw new UsageError(`--consistency-models: ${whyNoLevel(model)}`, "the report shows all other levels, too");
+/** A verdict is about one level. Of a list, that is the one that implies the others. */
+function levelOf(models: string | undefined): string | undefined {
+  if (models === undefined) return models;
+  const refusal = (why: string) =>
+    new UsageError(`--consistency-models: ${why}`, "the report shows all other levels, too");
+  const levels = models.split(/\s*,\s*/).map((model) => {
+    const level = isolationLevelNamed(model);
+    if (level === null) throw refusal(whyNoLevel(model));
+    return level;
+  });
+  const strongest = levels.find((level) => levels.every((other) => implies(level, other)));
+  if (strongest === undefined) throw refusal(`none of ${levels.join(", ")} implies the others; name one`);
+  return strongest;
 }

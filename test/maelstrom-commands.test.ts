@@ -45,6 +45,17 @@ test.each([
 });
 
 test.each([
+  ["monotonic-atomic-view", "monotonic-atomic-view"],
+  ["read-committed,strong-serializable", "strict-serializable"],
+])("--consistency-models %s asks for %s", async (models, level) => {
+  expect((await planOf(`-w txn-rw-register --consistency-models ${models}`)).isolation).toBe(level);
+});
+
+test("levels of which none implies the others are refused", async () => {
+  await expect(planOf("-w txn-list-append --consistency-models serializable,causal")).rejects.toThrow("name one");
+});
+
+test.each([
   ["broadcast", "to", 20_000],
   ["lin-kv", "from", 0],
 ] as const)("%s: every seed has a partition of 10 s or more, %s %i ms", async (workload, end, atMs) => {

@@ -1,7 +1,7 @@
 // The general checkers name an anomaly. A learner also needs the mistake in the code that typically causes it.
 // Many mistakes cause the same anomaly, so each cause has a condition on the history.
 import { fieldOf, type JsonValue, type Operation } from "../../history/index.js";
-import { isRefusedCas, listOf, stepsIn, type Violation } from "../../checker/index.js";
+import { isRefusedCas, keysWritten, listOf, stepsIn, type Violation } from "../../checker/index.js";
 import { faultBetween, operationsOf, type ProgramRun } from "./common.js";
 
 const oldCopy = "a node answers from its own copy, such as a cache, although another node has accepted a newer write";
@@ -29,29 +29,38 @@ function valuesOf(operation: Operation, key: JsonValue) {
   return { written, found: outcome === "ok" ? found : [] };
 }
 
-/**
- * Whether `read` missed `write` only because its node lags. A lost write looks the same at first. So a later
- * request must find the value. And in a fault, a node that still accepts writes has a quorum of its own.
- */
-function isOldCopy({ operations, faults }: ProgramRun, read: Operation, write: Operation, key: JsonValue): boolean {
+/** Whether `read` missed `write` only because its node lags. A lost write looks the same at first. */
+function isOldCopy(run: ProgramRun, read: Operation, write: Operation, key: JsonValue): boolean {
   if (read.node === write.node || endNsOf(write) >= read.callNs) return false;
-  const value = valuesOf(write, key).written.at(-1) ?? null;
-  const writes = (one: Operation): boolean => valuesOf(one, key).written.includes(value);
-  const again = operations.find((one) => one !== write && endNsOf(one) > write.callNs && writes(one));
-  const isKept = operations.some(
-    (one) =>
-      one.callNs > read.callNs &&
-      endNsOf(one) < (again?.callNs ?? Infinity) &&
-      valuesOf(one, key).found.includes(value),
+  const isCalm = faultBetween(run.faults, -Infinity, endNsOf(read)) === undefined;
+  return isCalm ? isFoundAfter(run, read, write, key) : isCutOff(run, read, write);
+}
+
+/** Whether a request after `read` finds the value of `write`, before another operation may write it again. */
+function isFoundAfter({ operations }: ProgramRun, read: Operation, write: Operation, key: JsonValue): boolean {
+  const value = valuesOf(write, key).written.at(-1);
+  if (value === undefined) return false;
+  const again = operations.find(
+    (one) => one !== write && endNsOf(one) > write.callNs && valuesOf(one, key).written.includes(value),
   );
-  if (value === null || !isKept) return false;
-  if (faultBetween(faults, -Infinity, endNsOf(read)) === undefined) return true;
+  const between = operations.filter((one) => one.callNs > read.callNs && endNsOf(one) < (again?.callNs ?? Infinity));
+  return between.some((one) => valuesOf(one, key).found.includes(value));
+}
+
+/**
+ * Whether a partition lets the node of `read` complete no write, while that of `write` can. A node
+ * that still accepts writes has a quorum of its own, which is another mistake.
+ */
+function isCutOff({ operations, faults }: ProgramRun, read: Operation, write: Operation): boolean {
   const fault = faultBetween(faults, read.callNs, read.callNs);
   const [fromNs, toNs] = [fault?.confirmedOn ?? Infinity, fault?.healRequested ?? Infinity];
+  if (fault?.kind !== "partition" || write.callNs < fromNs || endNsOf(read) > toNs) return false;
   const own = operations.filter(
-    ({ node, function: name, callNs }) => node === read.node && name !== "get" && callNs > fromNs && callNs < toNs,
+    (one) => one.node === read.node && keysWritten(one).length > 0 && one.callNs > fromNs && one.callNs < toNs,
   );
-  return own.length > 0 && own.every((one) => one.outcome !== "ok" || endNsOf(one) > toNs);
+  return (
+    own.some(({ callNs }) => callNs > write.callNs) && own.every((one) => one.outcome !== "ok" || endNsOf(one) > toNs)
+  );
 }
 
 function ofRegisters(violation: Violation, run: ProgramRun): string | false {

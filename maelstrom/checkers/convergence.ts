@@ -158,10 +158,6 @@ function whyLost(
   // With faults, a node that hands its writes to a leader can lack its own, too.
   if (first.add.node === read.node && first.add.outcome === "ok" && faults.length === 0)
     return ["not kept", `A node must keep what it acknowledges: a merge must add to its state, and never replace it.`];
-  const lacks = new Set(missing);
-  const foreign = owed.filter(({ add }) => add.node !== read.node);
-  if (foreign.length > 0 && foreign.every((element) => lacks.has(element)))
-    return ["alone", `It has no ${noun} from any other node: the nodes do not pass them on, or none arrives.`];
   const faultOf = ({ add }: Element) => faultBetween(faults, add.callNs, (add.returnNs ?? add.callNs) + spreadingNs);
   const fault = faultOf(first);
   if (fault !== undefined && missing.every((element) => faultOf(element) !== undefined))
@@ -169,6 +165,10 @@ function whyLost(
       "not sent again",
       `It was spreading during the ${fault.kind} that began at ${seconds(fault.requested ?? 0)}. What a fault drops must be sent again until it arrives.`,
     ];
+  const lacks = new Set(missing);
+  const foreign = owed.filter(({ add }) => add.node !== read.node);
+  if (foreign.length > 0 && foreign.every((element) => lacks.has(element)))
+    return ["alone", `It has no ${noun} from any other node: the nodes do not pass them on, or none arrives.`];
   return [
     "not passed on",
     `Each ${noun} must reach every node within the wait (--recovery-time), also one that is not a neighbour, and also if a message is lost.`,

@@ -46,8 +46,8 @@ const convergence: Difference = (violation, shape, run) => {
 const offsetLog: Difference = (violation, shape, run) => {
   if (shape === "commit") return "Maelstrom does not judge committed offsets";
   const poll = operationsOf(violation, run).at(-1);
-  if (poll === undefined || (shape !== "skip" && shape !== "poll start")) return false;
-  const key = String(violation.key as string);
+  const { key } = violation;
+  if (poll === undefined || typeof key !== "string" || (shape !== "skip" && shape !== "poll start")) return false;
   const offsetsIn = ({ output }: Operation) =>
     listOf(fieldOf(output, key) ?? []).map((pair) => Number(listOf(pair)[0]));
   const previous = answered(run.operations.slice(0, poll.index), "poll").findLast(

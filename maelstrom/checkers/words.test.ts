@@ -41,7 +41,7 @@ test.each<readonly [claim: string, rows: readonly Row[], faults: readonly FaultS
   ["a stale read of a write that may be lost", stale, [], "none"],
   ["a stale read of a value that is written again", [...stale, [0, "put", 2], kept], [], "none"],
   ["a stale read through the node of the write", [[0, "put", 1], [0, "put", 2], [0, "get", null, 1], kept], [], "none"],
-  ["a stale read of a node that cannot write", [...stale, kept, [1, "put", 3, null, "info"]], faults, "its own copy"],
+  ["a stale read of a node that cannot write", [...stale, [1, "put", 3, null, "info"]], faults, "its own copy"],
   ["a stale read of a second leader", [...stale, kept, [1, "put", 3]], faults, "none"],
   [
     "a lost write",

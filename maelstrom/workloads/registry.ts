@@ -23,7 +23,8 @@ const echo = programWorkload(
     checker: programCheckers.echo,
     calls: calls.echo,
   },
-  only((count) => once("echo", `Please echo ${count}`)),
+  // The texts repeat, as in Maelstrom.
+  only((count) => once("echo", `Please echo ${count % 128}`)),
 );
 
 const uniqueIds = programWorkload(
