@@ -45,6 +45,17 @@ test("`systems` names each system's settings and how to install it", async () =>
   expect(code).toBe(0);
 });
 
+test("`systems NAME` says which faults the system takes, and why not the others", async () => {
+  const text = (await perform(["systems", "etcd"])).out.replaceAll(/\s+/g, " ");
+  expect(text).toMatch(/faults kill, /);
+  expect(text).toMatch(/refused clock-jump, clock-drift, clock-strobe \(the system is a Go program/);
+  const { systems } = JSON.parse((await perform(["systems", "zookeeper", "--json"])).out) as Record<string, unknown>;
+  const packetLoss = { local: expect.stringContaining("share one network") as string, docker: null };
+  expect(systems).toMatchObject([
+    { faults: { "clock-jump": { local: null, docker: null }, "packet-loss": packetLoss } },
+  ]);
+});
+
 test("every command is in the table of this file", async () => {
   const { out, code } = await perform(["--help", "--json"]);
   const names = [...textOf(out).matchAll(/^ {2}([a-z]+) /gm)].map(([, name]) => name);

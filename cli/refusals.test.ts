@@ -34,15 +34,18 @@ const plans = {
 };
 
 test.each([
-  ["run --on simulation --nodes 1 --replication 1 --nemesis latency", "a group of 1 is too small"],
+  ["run --on simulation --nodes 1 --replication 1 --nemesis latency", "a single node has no links"],
   ["run --on simulation --nodes 2 --replication 2", "a group of 2 is too small"],
-  ["run --on simulation --nodes 1 --replication 1 --nemesis kill,partition", "partition cannot strike"],
+  [
+    "run --on simulation --nodes 1 --replication 1 --nemesis kill,partition",
+    "partition: the cluster cannot do it: a single node",
+  ],
   ["run --on simulation --time-limit 1s", "raise --time-limit to at least"],
   ["run --on simulation --plan empty.yaml", "its schedule is empty"],
   ["hunt --time-limit 100ms", "no room for a fault"],
-  ["campaign small.yaml --dry-run", "too small"],
+  ["campaign small.yaml --dry-run", "a single node"],
   ["campaign --on simulation --seeds 1..3 --nemeses kill,power-cut --dry-run", "already loses"],
-  ["jobs kubernetes small.yaml", "too small"],
+  ["jobs kubernetes small.yaml", "a single node"],
   ["jobs swarm hunt -- --seed 1 --runs 9 --workload scenario-3", "has its own"],
 ])("minos %s would lack its faults, and is refused with the words %j", async (line, reason) => {
   const { code, err } = await folderWith(plans).minos(...line.split(" "));

@@ -2,6 +2,7 @@
 import { createColors } from "picocolors";
 import { expect, test } from "vitest";
 import { doubt, reasonWith, type FaultSpan, type Verdict, type Violation } from "../checker/index.js";
+import { spotsOfStatuses } from "../run/index.js";
 import { endOfRun, type EndOfRun } from "./run-end.js";
 import { measureRun } from "../checker/index.js";
 
@@ -51,11 +52,17 @@ test("a valid run prints its verdict, load, blind spots, report and rerun comman
     "✓ valid      12 operations under 3 faults are consistent.",
     "did          12 operations (10 ok, 1 failed, 1 unknown); faults: kill ×2,",
     "             partition",
-    "cannot see   missing fsyncs, paused leaders, moved clocks, damaged disks, rare",
-    "             moments",
+    "cannot see   missing fsyncs, paused leaders, moved clocks, damaged disks,",
+    "             changes of members, rare moments",
     "report       store/latest/report.html",
     "again        minos run --seed 3",
   ]);
+});
+
+test("a valid run sets code that never ran apart from code that is not known to have run", () => {
+  const spots = spotsOfStatuses.filter(({ sentence }) => /^No leader changed|^Snapshots and/.test(sentence));
+  const lines = said({ cannotSee: spots.map(({ sentence }) => sentence) }, { faults: faults.slice(0, 3) });
+  expect(lines.join(" ").replaceAll(/ +/g, " ")).toContain("elections; not known to have run: snapshots, compaction");
 });
 
 test("an unknown run says what that means, why, and what to do next", () => {

@@ -1,7 +1,7 @@
 // The closing lines of a run: verdict, load, blind spots, report, and how to repeat it. A valid run
 // takes at most eight lines. Any other run first says what happened and what to do next.
 import { adviceOf, causeOf, formatErrors, grouped, type FaultSpan, type Verdict } from "../checker/index.js";
-import { quoted, replicasUnseen } from "../run/index.js";
+import { quoted, spotsOfStatuses } from "../run/index.js";
 import { blindSpots } from "../nemesis/index.js";
 import { figuresOf, isolationOf, meaningOf } from "../reports/index.js";
 import { counterexampleLines, levelLines } from "./isolation-text.js";
@@ -43,13 +43,15 @@ function checkerLines(verdict: Verdict): readonly string[] {
 
 function validLines({ verdict, faults, isOfProgram = false }: EndOfRun, word: string): readonly string[] {
   const kinds = faults.flatMap(({ kind, confirmedOn }) => (confirmedOn === null ? [] : [kind]));
-  const named = [...blindSpots([]), replicasUnseen].filter(({ sentence }) => verdict.cannotSee.includes(sentence));
-  const topics = [...new Set([...blindSpots(kinds), ...named].flatMap(({ topic }) => topic ?? []))];
-  const unseen = isOfProgram ? topics.filter((topic) => topic === "partitions") : topics;
+  const named = [...blindSpots([]), ...spotsOfStatuses].filter(({ sentence }) => verdict.cannotSee.includes(sentence));
+  const spots = [...blindSpots(kinds), ...named].filter(({ topic }) => !isOfProgram || topic === "partitions");
+  const topics = (unknown: boolean): string =>
+    [...new Set(spots.flatMap(({ topic = [], isUnknown = false }) => (isUnknown === unknown ? topic : [])))].join(", ");
+  const unseen = topics(false) + (topics(true) === "" ? "" : `; not known to have run: ${topics(true)}`);
   return [
     ...folded(word, meaningOf(verdict)),
     ...folded("did", whatWasDone(verdict, faults)),
-    ...(unseen.length === 0 ? [] : folded("cannot see", unseen.join(", "))),
+    ...(unseen.length === 0 ? [] : folded("cannot see", unseen)),
   ];
 }
 

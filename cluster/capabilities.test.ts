@@ -2,8 +2,9 @@ import { expect, test } from "vitest";
 import { tinySystem } from "../test/tiny-system/description.js";
 import { capabilitiesOf, demand } from "./capabilities.js";
 import { partOf, type Cluster } from "./cluster.js";
+import { nodeNames } from "./names.js";
 
-const clusterWith = (more: object = {}) => ({ processes: {}, ...more }) as Cluster;
+const clusterWith = (more: object = {}) => ({ nodes: nodeNames(3), processes: {}, ...more }) as Cluster;
 const ableOn = (cluster: Cluster, system = tinySystem()) =>
   Object.entries(capabilitiesOf(cluster, system)).flatMap(([name, { able }]) => (able ? name : []));
 

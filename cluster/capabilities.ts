@@ -73,6 +73,8 @@ export function refusalsOfSystem({ name, survivesRollBack, repeatsRequests, memb
 function whyNot(cluster: Cluster, system: System, name: CapabilityName): string | null {
   const part = partFor[name];
   const missing = part !== null && cluster[part] === undefined ? `it has no part "${part}"` : null;
+  const isAlone = (part === "links" || part === "packets") && cluster.nodes.length === 1;
+  if (isAlone) return "a single node has no links; they need two nodes or more";
   return cluster.refuses?.(name) ?? missing ?? refusalsOfSystem(system)[name] ?? null;
 }
 

@@ -19,7 +19,7 @@ export function realRefusals({ system, faketime = findFaketime() }: RealClusterO
   const knowsDurable = system.durableRanges !== undefined;
   return {
     ...Object.fromEntries(capabilityNames.filter(needsLinks).map((ability) => [ability, links])),
-    clock: system.whyNoClockFaults ?? unless(faketime !== null, installFaketime),
+    clock: unless(faketime !== null, installFaketime),
     "wipe-disk": unless(
       system.wipedNodeMayRejoin || system.refusesWipedNodes,
       `a node of ${name} may not come back with an empty disk, and nothing says that it is refused then`,
@@ -30,5 +30,6 @@ export function realRefusals({ system, faketime = findFaketime() }: RealClusterO
       `${name} does not say that it notices a file that has lost its end`,
     ),
     "latent-error": "only the simulation has sectors that cannot be read",
+    ...system.cannotTake,
   };
 }

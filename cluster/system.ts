@@ -2,6 +2,7 @@
 import type { Checker } from "../checker/index.js";
 import type { JsonValue } from "../history/index.js";
 import type { FaultDefinition } from "../nemesis/index.js";
+import type { Refusals } from "./capabilities.js";
 import type { Client } from "./client.js";
 import type { DeterministicSystem } from "./deterministic.js";
 import type { Driver } from "./driver.js";
@@ -113,6 +114,8 @@ export interface GroupStatus {
   readonly decidedIndex?: number | undefined;
   /** A hash of the log up to `decidedIndex`. Replicas with equal indexes must have equal hashes. */
   readonly logHash?: string | undefined;
+  /** Where the node's last snapshot ends; 0 before the first. A verdict says if it never grew. */
+  readonly snapshotIndex?: number | undefined;
 }
 
 /** The answer of a node's admin port; sampled during the run into `nodes/<n>/status.jsonl`. */
@@ -274,8 +277,8 @@ export interface System {
   readonly repeatsRequests?: boolean;
   /** Its `status` has `clock`. Default: false (the preset `varied` draws no faults of clocks). */
   readonly reportsClock?: boolean;
-  /** Refuses faults of clocks on real nodes at once, with this reason. Default: Minos tries each clock after boot. */
-  readonly whyNoClockFaults?: string | undefined;
+  /** Why its real nodes cannot take faults that need these abilities, such as `clock` or `disk-full`. */
+  readonly cannotTake?: Refusals;
   /**
    * True: its `status` names elected leaders, and a run must see a leader change. False: it has no
    * leader, so presets strike random nodes. Absent: faults wait for a leader, which need not change.

@@ -73,7 +73,7 @@ testWithFaketime("a run that did not ask for it has no clock to change", async (
 });
 
 test("faults of clocks are refused for a system that says why it cannot have them", () => {
-  const system = { ...tinySystem(), whyNoClockFaults: "it has a clock of its own" };
+  const system = { ...tinySystem(), cannotTake: { clock: "it has a clock of its own" } };
   const cluster = createLocalCluster({ system, nodes, replication: 2, runId: "none", directory: tmpdir() });
   expect(cluster.refuses?.("clock")).toBe("it has a clock of its own");
 });

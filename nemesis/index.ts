@@ -13,6 +13,7 @@ export { compositions } from "./compositions.js";
 export { faultsDocument } from "./document.js";
 export * as fields from "./faults/fields.js";
 export * from "./faults/index.js";
+export type { BlindSpot } from "./faults/definition.js";
 export * from "./contract.js";
 export { defineFault, type Active, type OwnFault } from "./faults/own.js";
 export * from "./executor.js";

@@ -95,7 +95,7 @@ export function faults(...asked: readonly (string | FaultDefinition)[]): Nemesis
       // A run without the fault that its author is trying out must not pass for one with it.
       const own = names.filter((kind) => !builtInKinds.has(kind));
       const hasOwn = (drawn: Schedule): boolean => own.every((kind) => drawn.some((fault) => fault.kind === kind));
-      const deck = playable(deckOfKinds(names), limits);
+      const deck = playable(deckOfKinds(names, limits.groups), limits);
       const isGood = (drawn: Schedule): boolean => drawn.length > 0 && hasOwn(drawn);
       const drawn = drawUntil(isGood, seed, (random) => dealSchedule(deck, limits, random));
       // The other kinds must not cover for one that no seed and no time limit would give this cluster.
@@ -114,7 +114,10 @@ export function faults(...asked: readonly (string | FaultDefinition)[]): Nemesis
 }
 
 function canDraw(kind: string, limits: ScheduleLimits): boolean {
-  const [deck, ample] = [playable(deckOfKinds([kind]), limits), { ...limits, timeLimitMs: amplyMs(limits) }];
+  const [deck, ample] = [
+    playable(deckOfKinds([kind], limits.groups), limits),
+    { ...limits, timeLimitMs: amplyMs(limits) },
+  ];
   return (
     drawUntil(
       (drawn) => drawn.length > 0,
@@ -158,12 +161,12 @@ const ofPreset = (name: string, { deck, marks = [], deposes = false, floorsBeyon
 });
 
 /** Why the cluster cannot run some mode of the kind; null if it can run all. */
-function whyUnable(kind: string, { kinds, capabilities }: ScheduleLimits): string | null {
+export function whyUnable(kind: string, { kinds, capabilities }: ScheduleLimits): string | null {
   const reasons = definitionOf({ kind }, kinds).needs.flatMap((name) => {
     const capability = capabilities[name];
     return capability.able ? [] : [capability.reason];
   });
-  return reasons.length === 0 ? null : `the cluster cannot do it: ${[...new Set(reasons)].join("; ")}`;
+  return reasons.length === 0 ? null : [...new Set(reasons)].join("; ");
 }
 
 const playable = (deck: readonly Card[], limits: ScheduleLimits): readonly Card[] =>
@@ -177,9 +180,9 @@ const playable = (deck: readonly Card[], limits: ScheduleLimits): readonly Card[
 function demand(kinds: readonly string[], limits: ScheduleLimits): void {
   const missing = kinds.flatMap((kind) => {
     const isDrawn = hasCard(kind) || definitionOf({ kind }, limits.kinds).draw !== undefined;
-    const why =
-      whyUnable(kind, limits) ?? (isDrawn ? null : "this kind is never drawn; list it under faults in a plan file");
-    return why === null ? [] : [`${kind}: ${why}`];
+    const unable = whyUnable(kind, limits);
+    if (unable !== null) return `${kind}: the cluster cannot do it: ${unable}`;
+    return isDrawn ? [] : `${kind}: this kind is never drawn; list it under faults in a plan file`;
   });
   if (missing.length > 0) throw new Error(`--nemesis: ${missing.join("; ")}`);
 }

@@ -1,5 +1,5 @@
 // A preset is a deck of cards, and says which floors of test strength its faults cannot reach.
-import type { CutMode } from "../cluster/index.js";
+import type { CutMode, GroupLayout } from "../cluster/index.js";
 import type { Random } from "../history/index.js";
 import { again, kindsOn, one, type Card, type Play } from "./cards.js";
 import type { FaultDefinition, Role } from "./faults/definition.js";
@@ -193,14 +193,17 @@ const cardsOf = (kinds: readonly string[]): readonly Card[] =>
 /** Whether a preset plays the kind alone, at any place of a schedule. */
 export const hasCard = (kind: string): boolean => cardsOf([kind]).some(({ closing }) => closing !== true);
 
+/** Groups of one or two get no other cards. */
+const hasEssentialCard = (kind: string): boolean => cardsOf([kind]).some(({ essential }) => essential === true);
+
 /** No majority; a small group has no minority, and perhaps no follower. */
 const namedRoles: readonly Role[] = ["leader", "follower", "minority"];
 
 /** The deck of kinds that were asked for by name: their cards in presets, and a plain one for each other kind. */
-export const deckOfKinds = (kinds: readonly string[]): readonly Card[] => [
+export const deckOfKinds = (kinds: readonly string[], groups: readonly GroupLayout[]): readonly Card[] => [
   ...cardsOf(kinds),
   ...kinds
-    .filter((kind) => !hasCard(kind))
+    .filter((kind) => !hasCard(kind) || (groups.every(({ members }) => members.length < 3) && !hasEssentialCard(kind)))
     .map((kind) =>
       always(several((place) => strike(kind, ...namedRoles.slice(0, place.members.length)).play(place), kind)),
     ),

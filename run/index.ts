@@ -75,6 +75,7 @@ export {
   type RunDirectory,
 } from "./stored-runs/store.js";
 export { ranges, type Load, type PreparedTest, type Test } from "./test.js";
-export { replicasUnseen, verdictOf } from "./verdict.js";
+export { spotsOfStatuses } from "./unseen.js";
+export { verdictOf } from "./verdict.js";
 export { watchPrefix } from "./watch-prefix.js";
 export { failure, failureOf, type Failure } from "./failure.js";

@@ -139,7 +139,13 @@ interface SizedTest extends Pick<Test, "system" | "on"> {
 }
 
 /** What a schedule of faults must respect. */
-export async function scheduleLimits({ system, on, plan }: SizedTest): Promise<ScheduleLimits> {
+export async function scheduleLimits({
+  system,
+  on,
+  plan,
+}: Pick<Test, "system" | "on"> & {
+  readonly plan: Pick<Plan, "nodes" | "replication" | "time_limit_ms" | "operation_timeout_ms">;
+}): Promise<ScheduleLimits> {
   const { replication } = plan;
   const nodes = nodesOn(on, plan.nodes);
   const cluster = await on.create({ system, nodes, replication, runId: "capabilities", directory: "." });

@@ -2,11 +2,11 @@
 import { judge, type JudgeInput, type Verdict } from "../checker/index.js";
 import { nodesOn } from "../cluster/index.js";
 import type { HistoryEvent } from "../history/index.js";
-import { blindSpots } from "../nemesis/index.js";
 import { judgedStatuses } from "./cluster-records.js";
 import { effectiveFaults, withDocumentation } from "./documented.js";
 import type { Executed } from "./execution.js";
 import type { PreparedTest } from "./test.js";
+import { unseenIn } from "./unseen.js";
 
 /** Judges a run. `more` adds to or overrides the settings from the plan. */
 export function verdictOf(
@@ -17,7 +17,7 @@ export function verdictOf(
 ): Verdict {
   const { plan, system } = test;
   const faults = effectiveFaults(events);
-  const unseen = [...blindSpots(faults.map(({ kind }) => kind)), ...(hidesReplicas(run) ? [replicasUnseen] : [])];
+  const unseen = unseenIn({ system, kinds: faults.map(({ kind }) => kind), events, samples: run.samples });
   const verdict = judge({
     mode: "run",
     events,
@@ -50,12 +50,3 @@ export const circumstancesOf = (run: Executed, { on, plan, system }: PreparedTes
   onlyLeaderServes: system.onlyLeaderServes ?? false,
   interrupted: run.cutShort,
 });
-
-/** A run with statuses that lack `decidedIndex` cannot see this. */
-export const replicasUnseen = {
-  topic: "replicas that lag or differ",
-  sentence: "A replica that lags or differs where no client reads it: the status has no decidedIndex.",
-};
-
-const hidesReplicas = ({ samples }: Executed): boolean =>
-  samples.length > 0 && !samples.some(({ status }) => status?.groups.some((one) => one.decidedIndex !== undefined));

@@ -3,4 +3,5 @@ export * from "./store/index.js";
 export * from "./common/as-registers.js";
 export * from "./common/entry.js";
 export * from "./common/releases.js";
+export * from "./faults.js";
 export { catalogue } from "./catalogue.js";

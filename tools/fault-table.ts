@@ -1,5 +1,5 @@
 // The table of faults by cluster. It comes from the same capabilities by which plans are refused.
-import type { Capabilities, ClusterOptions } from "../cluster/index.js";
+import type { Backend, Capabilities, ClusterOptions } from "../cluster/index.js";
 import { capabilitiesOf, nodeNames } from "../cluster/index.js";
 import { createDockerCluster } from "../docker/index.js";
 import { createLocalCluster } from "../local/index.js";
@@ -23,6 +23,14 @@ const system = {
 /** The clusters that can run the store. */
 type ClusterKind = "simulation" | "local" | "docker";
 
+/** The tables assume that all optional tools are installed. */
+const installed = { faketime: "libfaketimeMT.so.1", noPowerCuts: null, noSlowDisks: null };
+
+export const equippedBackends = {
+  local: { name: "local", create: async (options) => createLocalCluster({ ...options, ...installed }) },
+  docker: { name: "docker", create: async (options) => createDockerCluster({ ...options, ...installed }) },
+} as const satisfies Record<string, Backend>;
+
 export function capabilitiesByCluster(): Readonly<Record<ClusterKind, Capabilities>> {
   const options: ClusterOptions = {
     system,
@@ -31,12 +39,10 @@ export function capabilitiesByCluster(): Readonly<Record<ClusterKind, Capabiliti
     runId: "capabilities",
     directory: ".",
   };
-  // The table assumes that all optional tools are installed.
-  const installed = { ...options, faketime: "libfaketimeMT.so.1", noPowerCuts: null };
   return {
     simulation: capabilitiesOf(new SimulatedCluster(system, options.nodes), system),
-    local: capabilitiesOf(createLocalCluster(installed), system),
-    docker: capabilitiesOf(createDockerCluster({ ...installed, noSlowDisks: null }), system),
+    local: capabilitiesOf(createLocalCluster({ ...options, ...installed }), system),
+    docker: capabilitiesOf(createDockerCluster({ ...options, ...installed }), system),
   };
 }
 
@@ -62,8 +68,8 @@ export function faultTableSection(): string {
   const rows = faultTable().map(({ kind, cells }) => [`\`${kind}\``, cells.simulation, cells.local, cells.docker]);
   return `## Faults and clusters
 
-This table is about the store. If a plan has a fault that is refused, the run does not start, and Minos
-gives the reason.
+This table is about the store; [the real systems](systems.md#faults-by-system) take fewer kinds. If a plan
+has a fault that is refused, the run does not start, and Minos gives the reason.
 
 ${table(["kind", "simulation", "local", "docker"], rows)}
 

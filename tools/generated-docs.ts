@@ -14,6 +14,7 @@ import { compositionSchemaText, faultSchemaText } from "./fault-schema.js";
 import { faultTableSection } from "./fault-table.js";
 import { realRateCells, realRatesFile, realRatesHead, type RealRates } from "./real-rates.js";
 import { cellsOf, describeConditions, scoreboardFile, tableHead, type Scoreboard } from "./scoreboard.js";
+import { faultsJson } from "./systems/faults.js";
 import { readmeOf, systemsPage } from "./systems/pages.js";
 import { table } from "./table.js";
 
@@ -178,6 +179,7 @@ export const generatedDocs: Readonly<Record<string, () => string>> = {
   "docs/schemas/composition.schema.json": compositionSchemaText,
   "docs/workloads.md": () => workloadsDocument(workloads.values()),
   "docs/systems.md": systemsPage,
+  "system/faults.json": faultsJson,
   ...Object.fromEntries((await catalogue()).map((entry) => [`system/${entry.name}/README.md`, () => readmeOf(entry)])),
 };
 

@@ -1,7 +1,13 @@
 // minos systems: the real systems that Minos can test, and what this machine has of them.
 import type { Command } from "commander";
 import { entryNamed, installClient, installDebian, installVersion } from "../../plan/index.js";
-import { catalogue, installedReleases, type CatalogueEntry } from "../../system/index.js";
+import {
+  catalogue,
+  faultRefusalsOf,
+  installedReleases,
+  type CatalogueEntry,
+  type FaultRefusals,
+} from "../../system/index.js";
 import type { Session } from "../cli.js";
 import { folded, labelled } from "../labelled.js";
 
@@ -9,7 +15,7 @@ export function registerSystems(program: Command, { terminal }: Session): void {
   program
     .command("systems")
     .description("list the real systems that --system knows: claims, settings, installed versions, how to install")
-    .argument("[name]", "show this system in detail")
+    .argument("[name]", "show this system in detail, with the kinds of faults that it takes")
     .action(async (name: string | undefined) => {
       const entries = name === undefined ? await catalogue() : [await entryNamed(name)];
       const systems = await Promise.all(entries.map(factsOf));
@@ -34,7 +40,15 @@ async function factsOf(entry: CatalogueEntry) {
     version: installVersion(entry, server.pinnedVersion),
     client: installClient(entry),
   };
-  return { name, title, claim, settings, versions: await installedReleases(entry), install };
+  return {
+    name,
+    title,
+    claim,
+    settings,
+    versions: await installedReleases(entry),
+    install,
+    faults: faultRefusalsOf(name),
+  };
 }
 
 function linesOf(system: Awaited<ReturnType<typeof factsOf>>, inDetail: boolean): readonly string[] {
@@ -59,5 +73,26 @@ function linesOf(system: Awaited<ReturnType<typeof factsOf>>, inDetail: boolean)
       ...details([`or, beside other versions, ${install.version}`]),
     ]),
     ...list("client", install.client === null ? [] : [`missing: ${install.client}`]),
+    ...details(faultLines(system.faults)),
   ];
+}
+
+/** The kinds of faults, grouped by where they are refused and why. */
+function faultLines(faults: FaultRefusals): readonly string[] {
+  const rows = Object.entries(faults).map(([kind, { local, docker }]) => {
+    const label =
+      local === null ? (docker === null ? "faults" : "on local") : docker === null ? "on docker" : "refused";
+    const isSplit = local !== null && docker !== null && local !== docker;
+    return { kind, label, why: isSplit ? `on local, ${local}; on docker, ${docker}` : (local ?? docker) };
+  });
+  return ["faults", "on local", "on docker", "refused"].flatMap((label) => {
+    const own = rows.filter((row) => row.label === label);
+    return [...new Set(own.map(({ why }) => why))].flatMap((why) => {
+      const kinds = own.flatMap((row) => (row.why === why ? row.kind : [])).join(", ");
+      return folded(
+        `  ${label}`,
+        why === null ? kinds : `${kinds} (${label === "refused" ? "" : "only there: "}${why})`,
+      );
+    });
+  });
 }

@@ -34,6 +34,8 @@ export type Layer = "links" | "clocks" | "clients" | "processes";
 export interface BlindSpot {
   /** A short form for the terminal. Without it, only the report mentions the blind spot. */
   readonly topic?: string;
+  /** The code may have run, but nothing shows that. */
+  readonly isUnknown?: true;
   readonly sentence: string;
 }
 

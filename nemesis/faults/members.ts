@@ -36,7 +36,10 @@ const common = {
   needs: ["change-members"],
   onlyByName: true,
   needsOfSystem: "`membership`",
-  unseenWithout: { sentence: "No member was added or removed, so reconfiguration was not tested." },
+  unseenWithout: {
+    topic: "changes of members",
+    sentence: "No member was added or removed, so reconfiguration was not tested.",
+  },
 } as const;
 const isOut = "a majority of the members report a later epoch without the target";
 const isIn = "a majority of the members, and the target among them, report a later epoch with the target";

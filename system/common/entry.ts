@@ -66,6 +66,10 @@ export interface CatalogueEntry<S extends Settings = Settings> {
   describe(release: Release, settings: Chosen<S>): Promise<System>;
 }
 
+/** Reasons for `cannotTake`. */
+export const untriedClock = "no test shows that the system runs with libfaketime";
+export const clockOfGo = "the system is a Go program, which asks the kernel for the time without libfaketime";
+
 /** The fields that all descriptions of the catalogue begin with: one group, and keys that start absent. */
 export const usualFields = ({ name }: Pick<CatalogueEntry, "name">, { version }: Release) =>
   ({
@@ -76,7 +80,7 @@ export const usualFields = ({ name }: Pick<CatalogueEntry, "name">, { version }:
     filesToCollect: [],
     wipedNodeMayRejoin: false,
     groupOfKey: () => 0,
-    whyNoClockFaults: `no test shows that ${name} runs with libfaketime`,
+    cannotTake: { clock: untriedClock },
   }) satisfies Partial<System>;
 
 /** The classes as which a lost write can show, depending on what clients do next. */

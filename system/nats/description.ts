@@ -1,7 +1,7 @@
 // A cluster of NATS servers that all hold a replica of one bucket.
 import { withLimit, type NodeContext, type System } from "../../cluster/index.js";
 import { textOf } from "../common/asker.js";
-import { usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
+import { clockOfGo, usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { programOf } from "../common/releases.js";
 import { createBucket, natsClient } from "./client.js";
 import { weaknessesOf, type NatsSettings } from "./settings.js";
@@ -13,7 +13,7 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
   const { version } = release;
   return {
     ...usualFields(entry, release),
-    whyNoClockFaults: "it is a Go program, which reads the time past libfaketime",
+    cannotTake: { clock: clockOfGo },
     functions: ["get", "put", "cas"],
     peerAddressing: "per-observer",
     ports: { client: 4222, peer: 6222, admin: 8222 },

@@ -45,7 +45,7 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
     crashPatterns: [/java\.lang\.(?:OutOfMemory|NoClassDefFound)Error/],
     filesToCollect: ["zoo.cfg"],
     electsLeaders: true,
-    whyNoClockFaults: undefined,
+    cannotTake: {},
     refuses: (nodes, replication) => (replication === nodes ? null : "ZooKeeper keeps all keys on all nodes"),
     launch: (context) => launch(entry, release, settings, context),
     async setUp(clients, signal) {

@@ -89,7 +89,10 @@ async function measure(subject: Subject, seed: number): Promise<void> {
   const words = [...wordsOf(subject), "--seed", String(seed)];
   const figures =
     subject.table === "power"
-      ? { cuts: await documentOf<PowerCutRow>(["--import", "tsx", "tools/systems/power-cuts.ts", ...words]) }
+      ? await documentOf<PowerCutRow>(["--import", "tsx", "tools/systems/power-cuts.ts", ...words]).then(
+          (cuts) => ({ cuts }),
+          (error: unknown) => ({ run: crashedRun(error) }),
+        )
       : { run: await measureRun(words).catch(crashedRun) };
   keepResult({ ...subject, seed, date: new Date().toISOString().slice(0, 10), machine: machineName(), ...figures });
   writeFileSync("docs/systems.md", systemsPage());
@@ -101,7 +104,7 @@ const program = new Command("npm run systems --")
   .argument("[pattern]", "only the rows that match this regular expression")
   .option("--list", "print the rows, and measure nothing")
   .option("--seeds <seeds>", "such as 1..3 (default: 10 seeds, 3 on docker, 12 for long runs)")
-  .option("--resume", "keep the results that exist")
+  .option("--resume", "leave out the seeds that have a result; without it, a repeat is added to its row")
   .option("--parallel <n>", "runs at once", "1")
   .parse();
 const options = program.opts<{ list?: true; seeds?: string; resume?: true; parallel: string }>();

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { findingCells } from "./pages.js";
-import type { RunFigures } from "./results.js";
+import { withResult, type Result, type RunFigures } from "./results.js";
 
 const clean: RunFigures = {
   valid: true,
@@ -30,4 +30,11 @@ test("a documented violation links to its source, and any other is bold", () => 
     "2 of 3",
     "4 to 9 s",
   ]);
+});
+
+test("a repeat of an unknown run does not replace it", () => {
+  const subject = { table: "runs", system: "etcd", version: "1", settings: "", claim: "", flags: [] } as const;
+  const first: Result = { ...subject, seed: 1, date: "", machine: "", run: unknown };
+  const runs = withResult([first], { ...first, run: clean }).flatMap(({ run }) => run ?? []);
+  expect(findingCells(runs)[1]).toBe("0 of 2; 1 unknown");
 });

@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import type { CatalogueEntry } from "../../system/index.js";
 import { table } from "../table.js";
+import { faultsBySystem } from "./faults.js";
 import { nameOf, readResults, wordsOf, type Result, type RunFigures, type Subject } from "./results.js";
 
 /** Replaces what stands between `<!-- NAME -->` and the next `<!-- end -->`. */
@@ -59,12 +60,12 @@ function runsTable(results: readonly Result[]): string {
     const cells = findingCells(own.flatMap(({ run }) => run ?? []));
     return [...subjectCells(subject), ...cells, commandOf({ ...subject, flags })];
   });
-  return table(["system", "settings", "claim", "found", "in seeds", "after", "`npx minos run`"], rows);
+  return table(["system", "settings", "claim", "found", "in runs", "after", "`npx minos run`"], rows);
 }
 
 function powerTable(results: readonly Result[]): string {
   const rows = results.flatMap(({ cuts, ...subject }) => {
-    if (cuts === undefined) return [];
+    if (cuts === undefined) return [[...subjectCells(subject), "no verdict", "", "", "", ""]];
     const figures = [cuts.confirmedCuts, cuts.acknowledged, cuts.lost, cuts.unreadable, cuts.brokenClusters];
     return [[...subjectCells(subject), ...figures.map(count)]];
   });
@@ -79,6 +80,7 @@ export function systemsPage(): string {
   );
   const [dates, machines] = [results.map(({ date }) => date).toSorted(), results.map(({ machine }) => machine)];
   return filled("docs/systems.md", {
+    faults: faultsBySystem(),
     measured: `Measured on ${distinct(dates)} (${distinct(machines)}).`,
     runs: runsTable(of("runs")),
     docker: runsTable(of("docker")),

@@ -7,7 +7,7 @@ const file = "tools/systems/results.jsonl";
 
 /** One row of a table. */
 export interface Subject {
-  /** `runs`: the experiments. `docker`: the defaults in containers. `long`: all faults. */
+  /** `runs`: the experiments. `docker`: the defaults in containers. `long`: the preset `all`. */
   readonly table: "runs" | "docker" | "long" | "power";
   readonly system: string;
   readonly version: string;
@@ -56,10 +56,12 @@ export function readResults(): readonly Result[] {
   return lines.map((line) => JSON.parse(line) as Result);
 }
 
-/** Stores a result in place of an earlier one of the same subject and seed. */
+/** Adds a result. A repeat stands beside the earlier runs of its seed, or a row would show only the lucky ones. */
+export const withResult = (all: readonly Result[], result: Result): readonly Result[] =>
+  [...all, result].toSorted((one, other) => idOf(one).localeCompare(idOf(other), "en", { numeric: true }));
+
 export function keepResult(result: Result): void {
-  const all = [...readResults().filter((one) => idOf(one) !== idOf(result)), result];
-  all.sort((one, other) => idOf(one).localeCompare(idOf(other), "en", { numeric: true }));
+  const all = withResult(readResults(), result);
   writeFileSync(`${file}.${process.pid}`, all.map((one) => `${JSON.stringify(one)}\n`).join(""));
   renameSync(`${file}.${process.pid}`, file);
 }

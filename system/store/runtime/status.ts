@@ -27,6 +27,7 @@ function groupStatus(
     phase: `${core.role} ${core.phase}`,
     decidedIndex: core.decided,
     logHash: core.logHash,
+    snapshotIndex: core.snapshotIndex,
   };
 }
 
@@ -42,7 +43,6 @@ export function statusOf(engine: Engine, self: NodeId, incarnation: number, name
     suspected: core.suspected.map(nameOf),
     extra: {
       log_length: core.logLength,
-      snapshot_index: core.snapshotIndex,
       state_hash: core.stateHash,
       sessions: core.sessions,
       keys: core.keys,

@@ -1,0 +1,35 @@
+import { expect, test } from "vitest";
+import { nodeName, type GroupStatus } from "../cluster/index.js";
+import type { HistoryEvent } from "../history/index.js";
+import { unseenIn, type Evidence } from "./unseen.js";
+
+const [n1, n2] = [nodeName("n1"), nodeName("n2")];
+const sample = (group: Partial<GroupStatus>, node = n1) => ({
+  node,
+  status: { node, ready: true, groups: [{ group: 0, members: [n1, n2], ...group }] },
+});
+const about = (word: RegExp, evidence: Partial<Evidence>): readonly string[] =>
+  unseenIn({ system: {}, kinds: [], events: [], samples: [], ...evidence })
+    .map(({ sentence }) => sentence)
+    .filter((sentence) => word.test(sentence));
+const one = (text: string) => [expect.stringContaining(text)];
+
+test.each([
+  ["no status tells", [sample({})], "Snapshots and compaction are not known to have run"],
+  ["there is no status", [], "Snapshots and compaction are not known to have run"],
+  ["none is taken", [sample({ snapshotIndex: 0 }), sample({ snapshotIndex: 0 })], "No node took a snapshot"],
+  ["all precede the load", [sample({ snapshotIndex: 5 }), sample({ snapshotIndex: 9 }, n2)], "No node took"],
+  ["one is taken", [sample({ snapshotIndex: 0 }), sample({ snapshotIndex: 9 })], "Nodes took snapshots, but"],
+])("the verdict says what it knows of snapshots if %s", (_, samples, text) => {
+  expect(about(/snapshot/i, { samples })).toEqual(one(text));
+});
+
+test("elections count as tested only if a leader changed, whatever the faults were", () => {
+  const elections = /No leader changed|Elections/;
+  const samples = [sample({ leader: n1 })];
+  const change = { type: "node", what: "leader-change" } as HistoryEvent;
+  expect(about(elections, { samples, kinds: ["kill", "partition"] })).toEqual(one("No leader changed"));
+  expect(about(elections, { samples: [sample({})] })).toEqual(one("not known to have run"));
+  expect(about(elections, { samples, events: [change] })).toEqual([]);
+  expect(about(elections, { system: { electsLeaders: false } })).toEqual([]);
+});

@@ -1,0 +1,66 @@
+// What a run cannot have seen: the faults that it lacked, and the code of the system that never ran.
+import type { StatusSample, System } from "../cluster/index.js";
+import type { HistoryEvent } from "../history/index.js";
+import { blindSpots, type BlindSpot } from "../nemesis/index.js";
+
+/** The blind spots that the statuses of a run show, or cannot rule out. */
+const spots = {
+  replicas: {
+    topic: "replicas that lag or differ",
+    sentence: "A replica that lags or differs where no client reads it: the status has no decidedIndex.",
+  },
+  noElection: {
+    topic: "elections",
+    sentence: "No leader changed during the load, so the code that replaces a leader was not tested.",
+  },
+  untoldElections: {
+    topic: "elections",
+    isUnknown: true,
+    sentence: "Elections are not known to have run: no status names a leader.",
+  },
+  noSnapshot: {
+    topic: "snapshots",
+    sentence: "No node took a snapshot during the load, so snapshots and the compaction after them were not tested.",
+  },
+  untoldSnapshots: {
+    topic: "snapshots, compaction",
+    isUnknown: true,
+    sentence: "Snapshots and compaction are not known to have run: no status has a snapshotIndex.",
+  },
+  untoldTransfer: {
+    sentence: "Nodes took snapshots, but catching up from another node's snapshot is not known to have run.",
+  },
+} as const satisfies Record<string, BlindSpot>;
+
+/** Every blind spot that does not depend on the faults of a run. */
+export const spotsOfStatuses: readonly BlindSpot[] = Object.values(spots);
+
+export interface Evidence {
+  readonly system: Pick<System, "electsLeaders">;
+  /** The kinds of the faults that took effect. */
+  readonly kinds: readonly string[];
+  readonly events: readonly HistoryEvent[];
+  /** The statuses since the load began. */
+  readonly samples: readonly Pick<StatusSample, "node" | "status">[];
+}
+
+export function unseenIn({ system, kinds, events, samples }: Evidence): readonly BlindSpot[] {
+  const first = new Map<string, number>();
+  const seen = { index: false, leader: false, snapshot: false };
+  for (const { node, status } of samples)
+    for (const { group, decidedIndex, leader = null, snapshotIndex } of status?.groups ?? []) {
+      seen.index ||= decidedIndex !== undefined;
+      seen.leader ||= leader !== null;
+      if (snapshotIndex === undefined || seen.snapshot) continue;
+      const key = `${node} ${group}`;
+      if (!first.has(key)) first.set(key, snapshotIndex);
+      seen.snapshot = snapshotIndex > (first.get(key) ?? 0);
+    }
+  const hasElection = events.some((event) => event.type === "node" && event.what === "leader-change");
+  return [
+    ...blindSpots(kinds),
+    ...(samples.length > 0 && !seen.index ? [spots.replicas] : []),
+    ...(hasElection || system.electsLeaders === false ? [] : [seen.leader ? spots.noElection : spots.untoldElections]),
+    seen.snapshot ? spots.untoldTransfer : first.size > 0 ? spots.noSnapshot : spots.untoldSnapshots,
+  ];
+}

@@ -1,0 +1,18 @@
+import { expect, test } from "vitest";
+import { drawSchedule, faults } from "../../nemesis/index.js";
+import { catalogue, faultRefusalsOf } from "../../system/index.js";
+import { equippedBackends } from "../fault-table.js";
+import { limitsOf } from "./faults.js";
+
+test.for(await catalogue())("`--nemesis KIND` is drawn or refused for $name as its table says", async (entry) => {
+  for (const on of entry.server.whyOnlyLocal === undefined ? (["local", "docker"] as const) : (["local"] as const)) {
+    const limits = { ...(await limitsOf(entry, equippedBackends[on])), timeLimitMs: 90_000 };
+    for (const kind of limits.kinds.keys()) {
+      const refusal = faultRefusalsOf(entry.name)[kind]?.[on];
+      const draw = () => drawSchedule(faults(kind), 1, limits).map((fault) => fault.kind);
+      if (refusal !== null) expect(draw, `${kind} on ${on}`).toThrow(refusal ?? "a row in the table");
+      // A plan must list a restart.
+      else if (kind !== "restart") expect(draw(), `${kind} on ${on}`).toContain(kind);
+    }
+  }
+});

@@ -1,0 +1,65 @@
+// The table of faults by real system. It comes from the code that refuses plans, on a machine that has
+// all optional tools. `minos systems` prints a stored copy, because a description needs its client installed.
+import type { Backend } from "../../cluster/index.js";
+import { whyUnable, type ScheduleLimits } from "../../nemesis/index.js";
+import { scheduleLimits } from "../../run/index.js";
+import { catalogue, type CatalogueEntry, type FaultRefusals } from "../../system/index.js";
+import { equippedBackends } from "../fault-table.js";
+import { table } from "../table.js";
+
+/** The limits of a long run of the system, with its usual settings and size. */
+export async function limitsOf(entry: CatalogueEntry, on: Backend): Promise<ScheduleLimits> {
+  const settings = Object.entries(entry.settings).map(([name, { values }]) => [name, values[0]] as const);
+  const described = await entry.describe(
+    { version: entry.server.pinnedVersion, path: null },
+    Object.fromEntries(settings),
+  );
+  const { nodes = 3, replication = nodes, operation_timeout_ms = 500 } = described.defaults ?? {};
+  // Equal reasons of several systems then have equal words.
+  const system = { ...described, name: "the system" };
+  return scheduleLimits({ system, on, plan: { nodes, replication, operation_timeout_ms, time_limit_ms: 600_000 } });
+}
+
+async function refusalsOf(entry: CatalogueEntry): Promise<FaultRefusals> {
+  const [local, docker] = [
+    await limitsOf(entry, equippedBackends.local),
+    await limitsOf(entry, equippedBackends.docker),
+  ];
+  const { whyOnlyLocal } = entry.server;
+  const rows = [...local.kinds.keys()].map((kind) => {
+    const onDocker = whyOnlyLocal === undefined ? whyUnable(kind, docker) : `it cannot run on docker: ${whyOnlyLocal}`;
+    return [kind, { local: whyUnable(kind, local), docker: onDocker }] as const;
+  });
+  return Object.fromEntries(rows);
+}
+
+export const refusals: readonly (readonly [system: string, FaultRefusals])[] = await Promise.all(
+  (await catalogue()).map(async (entry) => [entry.name, await refusalsOf(entry)] as const),
+);
+
+/** The text of system/faults.json, with one line for each kind. */
+export function faultsJson(): string {
+  const linesOf = (kinds: FaultRefusals) =>
+    Object.entries(kinds).map(([kind, cell]) => `    "${kind}": ${JSON.stringify(cell)}`);
+  return `{\n${refusals.map(([name, kinds]) => `  "${name}": {\n${linesOf(kinds).join(",\n")}\n  }`).join(",\n")}\n}\n`;
+}
+
+/** The table for docs/systems.md, with the numbered reasons below it. */
+export function faultsBySystem(): string {
+  const reasons: string[] = [];
+  const numberOf = (reason: string): number => reasons.indexOf(reason) + 1 || reasons.push(reason);
+  const cellOf = ({ local, docker }: FaultRefusals[string]): string => {
+    const numbers = [...new Set([local, docker])].flatMap((reason) => (reason === null ? [] : numberOf(reason)));
+    const word = local === null ? (docker === null ? "yes" : "local") : docker === null ? "docker" : "no";
+    return numbers.length === 0 ? word : `${word} (${numbers.join(", ")})`;
+  };
+  const kinds = Object.keys(refusals[0]?.[1] ?? {});
+  const cellsOf = (kind: string) => refusals.flatMap(([, all]) => all[kind] ?? []);
+  const rows = kinds.map((kind) => [`\`${kind}\``, ...cellsOf(kind).map(cellOf)]);
+  const nowhere = kinds.filter((kind) => cellsOf(kind).every(({ local, docker }) => local !== null && docker !== null));
+  return [
+    `None of these systems takes ${nowhere.length} of the ${kinds.length} kinds: \`${nowhere.join("`, `")}\`.`,
+    table(["kind", ...refusals.map(([name]) => name)], rows),
+    reasons.map((reason, at) => `${at + 1}. ${reason}`).join("\n"),
+  ].join("\n\n");
+}
