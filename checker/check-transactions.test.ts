@@ -35,6 +35,10 @@ test("transactions may be listed in any order, and are numbered by their calls",
 
 test.each([
   ["times for only some transactions", [...writeSkew, ...withoutTimes("c7: r x")]],
+  ["a return without a call", withoutTimes("r x").map((one) => ({ ...one, returnNs: 5 }))],
+  ["times that are texts", writeSkew.map((one) => ({ ...one, callNs: "1", returnNs: "2" }) as never)],
+  ["an outcome under another name", withoutTimes("a x 1 | r x").map((one) => ({ ...one, result: "fail" }))],
+  ["answers beside the steps", withoutTimes("a x 1 | r x").map((one) => ({ ...one, output: [["r", "x", [1]]] }))],
   ["a return before its call", written("3-1: a x 1")],
   ["a client with two open transactions", written("0-5: a x 1 | c0 1-2: r x")],
 ])("a history with %s is malformed", async (_, history) => {
@@ -65,6 +69,11 @@ test("the document of readTransactions is a history too, of the model that it wa
 
 test("an unknown level is refused", async () => {
   await expect(checkTransactions(writeSkew, { level: "acid" as IsolationLevel })).rejects.toThrow('level "acid"');
+});
+
+test("a level has Elle's names too, and a misspelt option is refused", async () => {
+  expect((await checkTransactions(writeSkew, { level: "PL-SI" as never })).level).toBe("snapshot-isolation");
+  await expect(checkTransactions(writeSkew, { isolation: "causal" } as never)).rejects.toThrow('option "isolation"');
 });
 
 test("a misspelt model is refused", async () => {

@@ -1,7 +1,11 @@
 // The public entry for transactions: judges a history at an isolation level.
 import { setImmediate } from "node:timers/promises";
 import {
+  canonical,
+  isMicroOperation,
   MalformedHistory,
+  notJsonIn,
+  tellsMore,
   transactionFunction,
   transactionModels,
   transactionsOf,
@@ -65,6 +69,8 @@ export interface CheckTransactionsOptions extends TransactionOptions {
   readonly onProgress?: (progress: TransactionProgress) => void;
 }
 
+const optionNames = ["level", "onlyLevel", "budget", "model", "initial", "signal", "onProgress"];
+
 /**
  * Checks whether transactions over lists or registers satisfy an isolation level. `levels` has the
  * answer for every level. The result's `valid` is:
@@ -74,7 +80,7 @@ export interface CheckTransactionsOptions extends TransactionOptions {
  *
  * The result numbers the transactions from 0, in the order of their calls.
  *
- * Rejects if the name of the level or model is unknown, or the signal aborts. It also rejects if
+ * Rejects if the name of an option, the level or the model is unknown, or the signal aborts. It also rejects if
  * the verifier refutes an answer, which is a bug in Minos.
  */
 export async function checkTransactions(
@@ -83,6 +89,9 @@ export async function checkTransactions(
 ): Promise<TransactionResult> {
   const { signal, onProgress } = options;
   signal?.throwIfAborted();
+  // An ignored `isolation` would judge a weaker system at the strongest level.
+  const [unknown] = Object.keys(options).filter((name) => !optionNames.includes(name));
+  if (unknown !== undefined) throw new Error(`unknown option "${unknown}"; known are ${optionNames.join(", ")}`);
   let history: TransactionHistory;
   try {
     history = columnsOf(given, options);
@@ -108,6 +117,8 @@ function columnsOf(given: GivenTransactions, { model, initial }: CheckTransactio
     throw new Error(`unknown model "${model}"; known are ${transactionModels.join(", ")}`);
   if ("firstStep" in given || "history" in given) {
     const columns = "history" in given ? given.history : given;
+    if (initial !== undefined && canonical(initial) !== canonical(columns.initial))
+      throw new MalformedHistory("the history was read with another initial value; give `initial` to its reader");
     if (model === undefined || model === columns.model) return columns;
     throw new MalformedHistory(`the history was read as ${columns.model}; give the model ${model} to its reader`);
   }
@@ -115,22 +126,37 @@ function columnsOf(given: GivenTransactions, { model, initial }: CheckTransactio
     "reading" in given && given.reading.clock !== "times" ? "order" : "nanoseconds";
   let history = given as GivenHistory;
   if (isRecorded(given)) {
-    if (given.every(({ callNs }) => callNs === undefined)) time = "none";
-    history = given.map((one, index) => operationOf(one, time === "none" ? index : null)) as GivenHistory;
+    if (given.every((one) => Object(one) !== one || (one.callNs === undefined && (one.returnNs ?? null) === null)))
+      time = "none";
+    history = given.map((one, index) =>
+      Object(one) === one ? operationOf(one, index, time !== "none") : one,
+    ) as GivenHistory;
   }
   const operations = operationsIn(history);
   const first = initial ?? initialOf(history);
   requireJson(first, "the initial value");
   if ("doubt" in given) throw new MalformedHistory(given.doubt.problem);
-  return transactionsOf(operations, { time, initial: first, model });
+  return transactionsOf(operations, {
+    time,
+    initial: first,
+    model,
+    placeOf: "placeOf" in given ? given.placeOf : undefined,
+  });
 }
 
 function isRecorded(given: GivenTransactions): given is readonly RecordedTransaction[] {
-  return Array.isArray(given) && given.some((one: object) => "steps" in one);
+  return Array.isArray(given) && given.some((one: unknown) => "steps" in Object(one));
 }
 
-/** `operationsIn` checks the fields. `position` stands in for missing times. */
-function operationOf({ steps, ...fields }: RecordedTransaction, position: number | null): object {
-  const times = position === null ? {} : { callNs: position, returnNs: fields.returnNs === null ? null : position };
+/** `operationsIn` checks the fields. `position` stands in for missing times. Throws MalformedHistory. */
+function operationOf({ steps, ...fields }: RecordedTransaction, position: number, hasTimes: boolean): object {
+  for (const [name, value] of Object.entries<unknown>(fields)) {
+    const other = Array.isArray(value) && notJsonIn([value, steps]) === null ? value.filter(isMicroOperation) : [];
+    if (other.length > 0 && Array.isArray(steps) && tellsMore(other, steps.filter(isMicroOperation)))
+      throw new MalformedHistory(
+        `operation ${position}: \`${name}\` has steps that \`steps\` lacks; move them, or remove the field`,
+      );
+  }
+  const times = hasTimes ? {} : { callNs: position, returnNs: fields.returnNs === null ? null : position };
   return { ...fields, ...times, function: transactionFunction, input: steps, output: steps };
 }

@@ -40,7 +40,7 @@ function firstOf(lines: readonly string[], noun: string): readonly string[] {
 
 /** A long list keeps the elements of `writes`. */
 function transactionLine(
-  { index, process, outcome, steps, omittedSteps }: ShownTransaction,
+  { index, process, place, outcome, steps, omittedSteps }: ShownTransaction,
   writes: readonly MicroOperation[],
 ): string {
   const shown = steps.map((step) => {
@@ -48,7 +48,7 @@ function transactionLine(
     return stepText(step, true, kept);
   });
   if (omittedSteps > 0) shown.push(`${omittedSteps} other ${omittedSteps === 1 ? "step" : "steps"}`);
-  return `T${index} of client ${process}${{ ok: "", fail: ", aborted", info: ", outcome unknown" }[outcome]}: ${shown.join("; ")}`;
+  return `T${index} of client ${process}${place === undefined ? "" : ` (${place})`}${{ ok: "", fail: ", aborted", info: ", outcome unknown" }[outcome]}: ${shown.join("; ")}`;
 }
 
 /** The levels form no chain, so they are listed as sets. */

@@ -1,10 +1,23 @@
 import type { JsonValue } from "./operation.js";
 
+type Fields = { readonly [name: string]: JsonValue };
+
 /** JSON with sorted fields, so that equal values give equal strings. */
 export function canonical(value: JsonValue): string {
+  return value === null || typeof value !== "object" ? JSON.stringify(value) : composed(value, canonical);
+}
+
+/** Like `canonical`, but a keyword or another form that JSON lacks stands as its file has it. */
+export function asWritten(value: JsonValue): string {
   if (value === null || typeof value !== "object") return JSON.stringify(value);
-  if (Array.isArray(value)) return `[${value.map((item: JsonValue) => canonical(item)).join(",")}]`;
-  const fields = Object.entries(value as { readonly [name: string]: JsonValue });
+  const { edn } = value as Fields;
+  const isForm = typeof edn === "string" && Object.keys(value).length === 1 && /^\P{C}+$/u.test(edn);
+  return isForm ? edn : composed(value, asWritten);
+}
+
+function composed(value: readonly JsonValue[] | Fields, print: (part: JsonValue) => string): string {
+  if (Array.isArray(value)) return `[${value.map((item: JsonValue) => print(item)).join(",")}]`;
+  const fields = Object.entries(value as Fields);
   fields.sort(([left], [right]) => (left < right ? -1 : left > right ? 1 : 0));
-  return `{${fields.map(([name, item]) => `${JSON.stringify(name)}:${canonical(item)}`).join(",")}}`;
+  return `{${fields.map(([name, item]) => `${JSON.stringify(name)}:${print(item)}`).join(",")}}`;
 }

@@ -1,6 +1,6 @@
 // What clients saw: operations, the events of a run, the recorder, and all history formats. This
 // folder knows nothing about systems, faults or checkers.
-export { canonical } from "./canonical.js";
+export { asWritten, canonical } from "./canonical.js";
 export { countWhile } from "./count-while.js";
 export * from "./document.js";
 export { drainPlaceOf } from "./drain-place.js";
@@ -27,6 +27,7 @@ export * from "./sink.js";
 export { ReasonTally, type CountedReason } from "./tally.js";
 export { TransactionHistoryBuilder } from "./transactions/builder.js";
 export { grown } from "./transactions/column.js";
+export { tellsMore } from "./transactions/doubts.js";
 export * from "./transactions/micro-operation.js";
 export * from "./transactions/operations.js";
 export { stepWords } from "./transactions/step-words.js";

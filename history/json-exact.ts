@@ -2,6 +2,7 @@
 // - a duplicate field, where the last one would win;
 // - a number that a double cannot hold, so that two numbers could become equal;
 // - nesting that would overflow the stack later.
+import { doubleOf, exactNumber } from "./edn/exact-number.js";
 
 /** Deeper values than this are refused. */
 const maxJsonDepth = 200;
@@ -14,20 +15,9 @@ export interface Inexact {
 
 const token = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*|[[\]{}:,]|true|false|null/g;
 
-/**
- * Whether a decimal number maps to a double of its own.
- * It does if the double prints the same, or if it has at most 15 digits and a normal magnitude.
- */
+/** Whether a decimal number maps to a double of its own. */
 export function isExactNumber(text: string): boolean {
-  const value = Number(text);
-  if (!Number.isFinite(value)) return false;
-  if (String(value) === text) return true;
-  const [mantissa = ""] = text.split(/[eE]/);
-  const digits = mantissa.replaceAll(/[-+.]/g, "").replace(/^0+/, "");
-  if (digits === "") return true;
-  const size = Math.abs(value);
-  if (size < 1e-300 || size > 1e300) return false;
-  return digits.replace(/0+$/, "").length <= 15 || Number.isSafeInteger(value);
+  return String(Number(text)) === text || doubleOf(exactNumber(text)) !== null;
 }
 
 /** Checks that `value`, the result of JSON.parse, represents the text exactly. Null if it does. */

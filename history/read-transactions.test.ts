@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { cases } from "../test/testing/cases.js";
 import {
+  asWritten,
   createRandom,
   eventsOfTransactions,
   formatEdn,
@@ -31,7 +32,7 @@ const whole = (history: TransactionHistory): string => JSON.stringify(operations
 /** `0 ok r,x,1 w,x,2` for each transaction. */
 function brief({ history }: TransactionDocument): readonly string[] {
   const words = (index: number): string[] =>
-    stepsOf(history, index).map((step) => JSON.stringify(step).slice(1, -1).replaceAll('"', ""));
+    stepsOf(history, index).map((step) => asWritten(step).slice(1, -1).replaceAll(/[":]/g, ""));
   return operationsOfTransactions(history).map(({ index, process, outcome }) =>
     [process, outcome, ...words(index)].join(" "),
   );
@@ -63,7 +64,7 @@ describe("Jepsen's transactions", () => {
       edn,
       `\uFEFF; ä\n[${edn.replaceAll("\n", "\r\n")}] ; end`,
       `(${edn.replaceAll("{", "#jepsen.history.Op{")})`,
-      edn.replaceAll("}", ', :error {:why "ä\\n" :at #inst "2020"}}'),
+      edn.replaceAll("}", ', :debug {:why "ä\\n" :at #inst "2020"}}'),
       edn.replaceAll("}\n", '}\n{:type :info, :process :nemesis, :f :kill, :value #{"n1"}}\n'),
       edn.replaceAll(/:time (\d+)/g, (_, time: string) => `:time ${1_700_000_000_000_000_000n + BigInt(time)}`),
       JSON.stringify(events),
@@ -205,7 +206,7 @@ describe("Jepsen's transactions", () => {
       expect(ending(end)).not.toThrow();
   });
 
-  test.each(["[]", "[[:r :x nil]]", "[[:r :x nil] [:r :y nil]]"])(
+  test.each(["[]", "[[:r :x nil]]"])(
     "if a completion adds a write to its call %s, a call of unknown outcome may lack writes too",
     (call) => {
       const reading = (answer: string, end: string) => () =>
@@ -279,8 +280,8 @@ describe("Jepsen's transactions", () => {
     [line("ok", 1), "line 3, column 1: this completion has no call"],
     [line("invoke", 1).repeat(2), "line 4, column 1: process 1 calls while"],
     [line("invoke", 1) + line("ok", 1, "nil"), "line 4, column 1: the call has 1 steps"],
-    [line("invoke", 1, "[[:w :x 2]]") + line("ok", 1, "[[:w :x 3]]"), "other writes than its call"],
-    [line("invoke", 1, "[[:w :x 2]]") + line("info", 1), "other writes than its call"],
+    [line("invoke", 1, "[[:w :x 2]]") + line("ok", 1, "[[:w :x 3]]"), "other steps than its call"],
+    [line("invoke", 1, "[[:w :x 2]]") + line("info", 1), "other steps than its call"],
     ['{:type :info :process "c1" :value [[:w :x 2]]}', "must be an integer"],
     [line("invoke", 1, "[[:append :x 2]]"), "line 3, column 1: expected steps of rw-register only"],
     [line("invoke", 1, "[[:delete :x 2]]"), "line 3, column 1: expected steps like"],

@@ -4,8 +4,10 @@ import { closeSync, fstatSync, openSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { ReadOptions, TransactionDocument, TransactionsRead } from "./document.js";
 import { parseEdn } from "./edn/parse.js";
+import { ednToJson } from "./edn/values.js";
 import { MalformedHistory } from "./malformed.js";
 import { isPackedFile, unpacked } from "./packed.js";
+import { meaningsByName, plainName } from "./meaning/fields.js";
 import { InputTooLarge, maxBytesOf, readBounded } from "./read-file.js";
 import { detectFormat } from "./read-history.js";
 import { isCobraLog, isDbcop, readCobra, readDbcop } from "./transaction-files/binary.js";
@@ -13,9 +15,10 @@ import { JepsenReader } from "./transaction-files/jepsen.js";
 import { Sessions } from "./transaction-files/sessions.js";
 import { bytesOf, fileSource, memorySource, type Source } from "./transaction-files/source.js";
 import { readAwdit, readPlume } from "./transaction-files/text.js";
-import { transactionModels } from "./transactions/micro-operation.js";
+import { isVersion, transactionModels, type Version } from "./transactions/micro-operation.js";
 
 const headBytes = 1 << 16;
+const fieldWithSteps = /[":/]([\w-]{1,40})"?[\s:,]*[[(]\s*[[(]\s*[":]+(?:r|w|append)[\s",]/g;
 
 const sessionReaders = {
   plume: { read: readPlume, initial: 0 },
@@ -88,15 +91,18 @@ function readSource(source: Source, options: ReadOptions): TransactionDocument |
     return { format, ...readSessions(options, initial, (sessions) => read(bytesOf(source), sessions)) };
   }
   if (format !== "edn" && format !== "json") return null;
-  // Only the general reader sorts events and renames fields.
-  if (options.order === "times" || options.fields !== undefined || options.functions !== undefined) return null;
+  // Only the general reader sorts events.
+  if (options.order === "times") return null;
+  const meanings = meaningsByName(options.fields);
   const model = transactionModels.find((name) => name === options.model);
-  const hasSteps = /value"?[\s:,]*[[(]\s*[[(]\s*[":]+(?:r|w|append)[\s",]/.test(text.replaceAll(/^;.*/gm, ""));
+  const hasSteps = [...text.replaceAll(/^;.*/gm, "").matchAll(fieldWithSteps)].some(
+    ([, name = ""]) => name.endsWith("value") || meanings.get(plainName(name)) === "value",
+  );
   if (model === undefined && (options.model !== undefined || !hasSteps)) return null;
   const ranks = options.transactionOrder === undefined ? null : ranksIn(options.transactionOrder);
   return {
     format,
-    ...new JepsenReader(source, format, { model, initial: options.initial }, ranks, options.order).read(),
+    ...new JepsenReader(source, format, { model, initial: options.initial }, ranks, options.order, meanings).read(),
   };
 }
 
@@ -129,7 +135,7 @@ function readSessions(
 }
 
 /** Reads a map like `{3 100, 5 101}` or `{"3": 100, "5": 101}`. */
-function ranksIn(path: string): ReadonlyMap<number, number> {
+function ranksIn(path: string): ReadonlyMap<number, Version> {
   try {
     const { forms, torn } = parseEdn(readUnpacked(path, maxBytesOf.document).toString(), "json");
     const [map] = forms;
@@ -138,8 +144,9 @@ function ranksIn(path: string): ReadonlyMap<number, number> {
     return new Map(
       map.entries.map(([index, rank]) => {
         const digits = index.kind === "number" || index.kind === "string" ? String(index.value) : "";
-        if (!/^\d+$/.test(digits) || rank.kind !== "number" || rank.value === null) throw bad;
-        return [Number(digits), rank.value];
+        const version = ednToJson(rank);
+        if (!/^\d+$/.test(digits) || !isVersion(version)) throw bad;
+        return [Number(digits), version];
       }),
     );
   } catch (error) {

@@ -122,6 +122,7 @@ function judgeBy(document: HistoryDocument, { asked, budget, engine }: DocumentS
     initial: by.initial,
     isolation: asked.isolation,
     clock: document.reading.clock,
+    placeOf: document.placeOf,
     budget,
     ...(engine === null ? {} : { engine }),
     ...inputOfRun(document, asked),

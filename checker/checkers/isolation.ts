@@ -12,12 +12,17 @@ import { judgeTransactions } from "../transactions/judge-transactions.js";
 import type { TransactionOptions, TransactionResult } from "../transactions/result.js";
 
 export function checkIsolation(run: Recorded, model: TransactionModel, isPrefix = false): CheckerResult {
-  const { events, operations, initial, clock = "times", budget = {} } = run;
+  const { events, operations, initial, clock = "times", budget = {}, placeOf } = run;
   const asked = run.isolation ?? events.find((event) => event.type === "header")?.isolation ?? defaultIsolation;
   const level = isolationLevels.find((one) => one === asked);
   if (level === undefined) return malformed(`"${asked}" is not an isolation level`);
   try {
-    const history = transactionsOf(operations, { model, initial, time: clock === "times" ? "nanoseconds" : "order" });
+    const history = transactionsOf(operations, {
+      model,
+      initial,
+      placeOf,
+      time: clock === "times" ? "nanoseconds" : "order",
+    });
     return isolationResult(history, { level, budget, onlyLevel: isPrefix });
   } catch (error) {
     if (error instanceof MalformedHistory) return malformed(error.message);

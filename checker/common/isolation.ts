@@ -41,6 +41,8 @@ export interface ShownTransaction {
   /** Its `Operation.index`. */
   readonly index: number;
   readonly process: number;
+  /** Where it stands in its file, such as "line 12" or ":index 7". */
+  readonly place?: string;
   readonly outcome: Outcome;
   /** Null if the history has no clock. */
   readonly callNs: number | null;

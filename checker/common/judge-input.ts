@@ -1,5 +1,5 @@
 // What `judge` is given, and what it gives to a checker.
-import type { HistoryEvent, JsonValue, Operation, Reading, TimeNs } from "../../history/index.js";
+import type { HistoryDocument, HistoryEvent, JsonValue, Operation, Reading, TimeNs } from "../../history/index.js";
 import type { WatchedLimits } from "./budget.js";
 import type { EngineName } from "../engines/engine.js";
 import type { FurtherFloors } from "../strength/floors.js";
@@ -77,6 +77,8 @@ export interface Observed {
   readonly initial: JsonValue;
   /** The level that transactions must satisfy. Default: the header's, else strict-serializable. */
   readonly isolation?: IsolationLevel | undefined;
+  /** The place of an event in its file. Sentences name a transaction by it. */
+  readonly placeOf?: HistoryDocument["placeOf"];
   /** Whether event times are nanoseconds (the default) or positions in a file without times. */
   readonly clock?: Reading["clock"];
   readonly budget?: WatchedLimits;

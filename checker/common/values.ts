@@ -1,5 +1,5 @@
 // JSON values compared by content, whatever the order of an object's fields.
-import { canonical, fieldOf, type JsonValue } from "../../history/index.js";
+import { asWritten, canonical, fieldOf, type JsonValue } from "../../history/index.js";
 
 export { canonical, fieldOf };
 
@@ -11,7 +11,7 @@ export function numberIn(object: JsonValue, name: string): number | null {
 
 /** Formats a value for a message, in at most 60 characters. Long values often differ at the end. */
 export function show(value: JsonValue): string {
-  const text = canonical(value);
+  const text = asWritten(value);
   return text.length <= 60 ? text : `${text.slice(0, 28)}…${text.slice(-29)}`;
 }
 

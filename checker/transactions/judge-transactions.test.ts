@@ -1,10 +1,14 @@
 // Small histories, each with its class and the weakest levels that it breaks. All levels that imply
 // none of those must hold. `golden.txt` has the explanations.
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { registerHistory } from "../../bench/transaction-histories.js";
+import { transactionsOf } from "../../history/index.js";
 import { checkTransactions } from "../check-transactions.js";
 import { isolationLevels, type IsolationLevel } from "../common/isolation.js";
 import { written } from "../testing/written-transactions.js";
 import { implies } from "./common/levels.js";
+import { judgeTransactions } from "./judge-transactions.js";
+import { Search } from "./registers/search.js";
 import type { TransactionResult } from "./result.js";
 
 const all = isolationLevels;
@@ -109,6 +113,33 @@ test("each anomaly has its name, its sentence and a reason for each edge", async
       );
   }
   await expect(lines.join("\n")).toMatchFileSnapshot("explain/golden.txt");
+});
+
+test("each sentence gives the place of every transaction in its cycle", () => {
+  for (const [, text] of cases) {
+    const operations = written(text).map((one) => ({
+      ...one,
+      function: "transaction",
+      input: one.steps,
+      output: one.steps,
+    }));
+    const history = { ...transactionsOf(operations as never), placeOf: (at: number) => `line ${at}` };
+    for (const { sentence, counterexample } of judgeTransactions(history).violations)
+      for (const { from, to } of counterexample.edges)
+        for (const at of [from, to]) expect(sentence).toContain(`(${counterexample.transactions[at]?.place})`);
+  }
+});
+
+test("a search that uses up the time leaves no weak level unknown", () => {
+  const history = registerHistory("strict-serializable", 300);
+  let nowMs = 0;
+  const clock = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
+  const search = vi.spyOn(Search.prototype, "run").mockImplementation(function (this: Search) {
+    for (const budget = this["budget"]; ; nowMs++) budget.look();
+  });
+  onTestFinished(() => [clock, search].forEach((spy) => spy.mockRestore()));
+  const { levels } = judgeTransactions(history, { budget: { timeMs: 1000 } });
+  expect(levels).toMatchObject({ "strict-serializable": "unknown", causal: true, "read-committed": true });
 });
 
 test("separate anomalies are listed by class, the worst first, if they break the asked level", async () => {

@@ -22,7 +22,7 @@ import { versionsOf } from "./versions/versions.js";
 
 /** The limits of the first try: its share of the time, and its work for each level. */
 const shortShare = 0.75;
-const shortWork = { least: 100_000, perStep: 100 };
+const shortWork = { least: 100_000, perStep: 20 };
 
 /**
  * The synchronous form of `checkTransactions`. Throws an Error if the level does not exist, and

@@ -3,9 +3,9 @@
 // expressions, namespaced maps, metadata, vars and unreadable objects.
 import { countWhile } from "../count-while.js";
 import type { TextPlace } from "../document.js";
-import { isExactNumber } from "../json-exact.js";
 import { MalformedHistory } from "../malformed.js";
 import { guardLimits } from "../read-file.js";
+import { doubleOf, exactNumber } from "./exact-number.js";
 
 interface Placed {
   /** Offset in the text. */
@@ -15,7 +15,7 @@ export type Edn = Placed &
   (
     | { readonly kind: "nil" }
     | { readonly kind: "boolean"; readonly value: boolean }
-    /** `text` has no leading "+". `value` is null for ratios, and if a double would be inexact. */
+    /** `text` has no leading "+". `value` is null for fractions like 1/3, and if a double would be inexact. */
     | { readonly kind: "number"; readonly text: string; readonly value: number | null }
     | { readonly kind: "string"; readonly value: string }
     /**
@@ -362,19 +362,7 @@ class Parser {
 
 function numberOf(at: number, token: string): Edn | null {
   const text = token.replace(/^\+/, "");
-  if (/^-?0[xX][\da-fA-F]+$/.test(text)) {
-    const value = text.startsWith("-") ? -Number(text.slice(1)) : Number(text);
-    return { at, kind: "number", text, value: Number.isSafeInteger(value) ? value : null };
-  }
-  if (/^-?(0|[1-9]\d*)N?$/.test(text)) {
-    const digits = text.replace(/N$/, "");
-    const value = Number(digits);
-    // Accept an unsafe integer only if its double prints the same, so no two become equal.
-    return { at, kind: "number", text, value: Number.isSafeInteger(value) || String(value) === digits ? value : null };
-  }
-  if (/^-?(0|[1-9]\d*)(\.\d*)?([eE][+-]?\d+)?M?$/.test(text)) {
-    const digits = text.replace(/M$/, "");
-    return { at, kind: "number", text, value: isExactNumber(digits) ? Number(digits) : null };
-  }
-  return /^-?\d+\/\d*[1-9]\d*$/.test(text) ? { at, kind: "number", text, value: null } : null;
+  if (!/^-?(?:(?:0|[1-9]\d*)(?:N|(?:\.\d*)?(?:[eE][+-]?\d+)?M?)|0[xX][\da-fA-F]+|\d+\/0*[1-9]\d*)$/.test(text))
+    return null;
+  return { at, kind: "number", text, value: /^\d{1,15}$/.test(text) ? Number(text) : doubleOf(exactNumber(text)) };
 }

@@ -1,6 +1,7 @@
 // Converts between EDN forms and JSON values. Forms that JSON lacks (keywords, sets, ratios, big
 // integers, …) become `{"edn": "<canonical text>"}`, and are written back as that text.
 import type { JsonValue } from "../operation.js";
+import { exactNumber } from "./exact-number.js";
 import { parseEdn, type Edn } from "./parse.js";
 
 /** Functions whose completion carries an answer. The others only repeat their input. */
@@ -18,21 +19,26 @@ export function ednToJson(form: Edn): JsonValue {
     case "string":
       return form.value;
     case "number":
-      return form.value === null ? { edn: form.text } : form.value;
+      return form.value === null ? { edn: exactNumber(form.text) } : form.value;
     case "list":
     case "vector":
       return form.items.map(ednToJson);
     case "map": {
       const object: Record<string, JsonValue> = {};
       for (const [key, value] of form.entries) {
-        if (key.kind !== "string") return { edn: printEdn(form) };
+        if (key.kind !== "string") return { edn: printEdn(form, true) };
         Object.defineProperty(object, key.value, { value: ednToJson(value), enumerable: true });
       }
       return object;
     }
     default:
-      return { edn: printEdn(form) };
+      return { edn: printEdn(form, true) };
   }
+}
+
+/** What `ednToJson` gives for an integer with these digits: at most 21, and no leading zero. */
+export function integerOf(digits: string): JsonValue {
+  return String(Number(digits)) === digits ? Number(digits) : { edn: digits };
 }
 
 /** EDN strings know fewer escapes than JSON's, but all that JSON.stringify uses. */
@@ -63,15 +69,20 @@ function isOneForm(text: string): boolean {
   }
 }
 
-/** Prints a form. Maps and sets are sorted, so that equal forms give equal strings. */
-export function printEdn(form: Edn): string {
-  const all = (items: readonly Edn[]) => items.map(printEdn);
+/**
+ * Prints a form, with maps and sets sorted. `isCanonical` also gives one spelling to numbers,
+ * UUIDs and sequences, so that equal forms give equal strings.
+ */
+export function printEdn(form: Edn, isCanonical = false): string {
+  const print = (item: Edn): string => printEdn(item, isCanonical);
+  const all = (items: readonly Edn[]) => items.map(print);
   switch (form.kind) {
     case "nil":
       return "nil";
     case "boolean":
       return String(form.value);
     case "number":
+      return isCanonical ? exactNumber(form.text) : form.text;
     case "char":
     case "printed":
       return form.text;
@@ -82,17 +93,17 @@ export function printEdn(form: Edn): string {
     case "symbol":
       return form.name;
     case "list":
-      return `(${all(form.items).join(" ")})`;
+      return isCanonical ? `[${all(form.items).join(" ")}]` : `(${all(form.items).join(" ")})`;
     case "vector":
       return `[${all(form.items).join(" ")}]`;
     case "set":
       return `#{${all(form.items).sort().join(" ")}}`;
     case "map":
       return `{${form.entries
-        .map(([key, value]) => `${printEdn(key)} ${printEdn(value)}`)
+        .map(([key, value]) => `${print(key)} ${print(value)}`)
         .sort()
         .join(", ")}}`;
     case "tagged":
-      return `#${form.tag} ${printEdn(form.value)}`;
+      return `#${form.tag} ${isCanonical && form.tag === "uuid" ? print(form.value).toLowerCase() : print(form.value)}`;
   }
 }

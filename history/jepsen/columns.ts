@@ -66,12 +66,13 @@ export function readColumns(text: string, isLog: boolean): Columns {
 /** A line that is wrong in a way that no cut explains. */
 class MisspeltEvent extends MalformedHistory {}
 
-/** Whether a line that is no event has two of an event's first three columns: process, type and function. */
+/** Whether a line that is no event has two of an event's first three columns: process, type and function. Steps and a type count too. */
 function resemblesEvent(message: string): boolean {
+  if ([/\[\[:(?:r|w|append) /, /:(?:invoke|ok|fail|info)\b/].every((part) => part.test(message))) return true;
   const words = message.split(/\s+/, 4).map((word) => word.replace(/^\[?"?:?|"$/g, ""));
   const hasProcess = /^-?\d+$/.test(words[0] ?? "");
   const type = words.slice(0, 3).find((word) => isEntryType(word.toLowerCase()));
-  const hasFunction = words.slice(0, 3).some((word) => knownFunction(word) !== null);
+  const hasFunction = words.slice(0, 3).some((word) => knownFunction(word) !== null || word === "txn");
   if (!hasProcess) return hasFunction && type !== undefined && words[0] !== "nemesis" && /(?:^|\s):\w/.test(message);
   return hasFunction || type !== undefined;
 }

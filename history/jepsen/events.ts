@@ -4,7 +4,9 @@ import { ednToJson } from "../edn/values.js";
 import type { CompleteEvent, HistoryEvent, InvokeEvent } from "../event.js";
 import { understand, type Meaning, type Understanding } from "../meaning/understand.js";
 import type { JsonValue, TimeNs } from "../operation.js";
-import { transactionFunction } from "../transactions/micro-operation.js";
+import { MalformedHistory } from "../malformed.js";
+import { repeats } from "../transactions/doubts.js";
+import { transactionFunction, type MicroOperation } from "../transactions/micro-operation.js";
 import type { Call, Calls, Part } from "./calls.js";
 import { Counted } from "./counted.js";
 import { drainsIn, type Answers } from "./drain.js";
@@ -12,6 +14,7 @@ import type { Entry } from "./entry.js";
 import { isTransaction } from "./keyed.js";
 import { errorOf, outcomeOf, requireKeys, requireNote, statedBy } from "./stated.js";
 import { stepsOfCall, stepsOfEntry } from "./steps.js";
+import { requirePlainFields } from "./transaction-fields.js";
 import { guardLimits } from "../read-file.js";
 
 export interface Events {
@@ -37,7 +40,10 @@ export function eventsOf(calls: Calls, times: readonly TimeNs[], how: Understand
     const { entry, operation } = part;
     if (operation !== null && entry.type === "invoke") open.set(part.process, meanings[called++] ?? null);
     const meaning = operation === null ? null : (open.get(part.process) ?? null);
-    if (entry.process !== null && operation === null && entry.type === "info") {
+    const isNote = entry.process === null || (operation === null && entry.type === "info");
+    if (isNote && (stepsOfEntry(entry) ?? []).length > 0)
+      throw new MalformedHistory("this transaction needs a call, and an integer as its process", entry.place);
+    if (entry.process !== null && isNote) {
       requireNote(entry);
       alone.add(entry.place.line);
     } else if (operation !== null && meaning === null) {
@@ -70,9 +76,18 @@ function meaningsOf({ parts }: Calls, how: Understanding, keyed: Reading["keyed"
 function transactionIn({ call, completion }: Call): Meaning | null {
   const steps = stepsOfCall(call);
   if (call.value === null || (steps === null && !isTransaction(call.value))) return null;
+  if (steps !== null && completion !== null) requireSameTransaction(steps, completion);
   const answer = completion?.type === "ok" ? completion.value : null;
   const output = completion === null || answer === null ? null : (stepsOfEntry(completion) ?? ednToJson(answer));
   return { input: steps ?? ednToJson(call.value), outcome: outcomeOf(completion), output };
+}
+
+/** `transactionsOf` compares the steps of an `ok`. Another completion may end before the last step. */
+function requireSameTransaction(called: readonly MicroOperation[], completion: Entry): void {
+  requirePlainFields(completion, true);
+  const steps = completion.type === "ok" ? [] : (stepsOfEntry(completion) ?? []);
+  if (steps.length > called.length || called.some((step, at) => at < steps.length && !repeats(step, steps[at])))
+    throw new MalformedHistory("this completion has other steps than its call", completion.place);
 }
 
 class Builder {

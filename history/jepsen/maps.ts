@@ -96,11 +96,12 @@ function timeIn(form: Edn | undefined): Entry["time"] {
 /** Times under other names have any unit, but they too may contradict the lines. */
 function otherTimeIn(fields: ReadonlyMap<string, Edn>): number | null {
   for (const name of fields.keys()) {
-    const time =
-      name.startsWith("t") && /^(?:ts|timestamp|time)(?:[-_]?[nmuNMU]?s)?$/.test(name)
-        ? timeIn(fields.get(name))
-        : null;
+    const time = isOtherTime(name) ? timeIn(fields.get(name)) : null;
     if (time !== null) return Number(time);
   }
   return null;
+}
+
+export function isOtherTime(name: string): boolean {
+  return name.startsWith("t") && /^(?:ts|timestamp|time)(?:[-_]?[nmuNMU]?s)?$/.test(name);
 }

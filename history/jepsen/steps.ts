@@ -5,12 +5,12 @@ import { isMicroOperation, type MicroOperation } from "../transactions/micro-ope
 import { itemsIn, untag, type Entry } from "./entry.js";
 import { nameIn } from "./maps.js";
 
-/** Null if the value is not a list of known steps. Only an answered read needs a value. */
-export function stepsOfEntry({ value, type }: Entry): readonly MicroOperation[] | null {
+/** Null if the value is not a list of known steps. As in Elle, `[:r k]` is a read of nil. */
+export function stepsOfEntry({ value }: Pick<Entry, "value">): readonly MicroOperation[] | null {
   const steps = itemsIn(value, "vector", "list")?.map((step): JsonValue => {
     const [first = null, ...rest] = itemsIn(step, "vector", "list") ?? [];
     const action = nameIn(first);
-    const unanswered = action === "r" && rest.length === 1 && type !== "ok" ? [null] : [];
+    const unanswered = action === "r" && rest.length === 1 ? [null] : [];
     return [action, ...rest.map(ednToJson), ...unanswered];
   });
   return steps?.every(isMicroOperation) === true ? steps : null;

@@ -34,7 +34,7 @@ export function againstSuccess({ error, attempts }: Fields, extras: readonly Ext
 const textOf = (error: unknown): string => (typeof error === "string" ? error : "an object");
 
 /** An outcome under a misspelt name. */
-function namesOutcome([name, value]: Extra): boolean {
+export function namesOutcome([name, value]: Extra): boolean {
   return (
     value !== "ok" && outcomes.some((outcome) => outcome === value) && roleOf(name) !== "harmless" && name !== "level"
   );

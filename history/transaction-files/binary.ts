@@ -14,6 +14,7 @@ export function isDbcop(head: Buffer): boolean {
 /** Five parameters and three strings, then sessions of transactions of steps. */
 export function readDbcop(bytes: Buffer, sessions: Sessions): void {
   const file = new Cursor(bytes, sessions, "little", "");
+  sessions.placeWords = byteWords(null);
   file.skip(40);
   for (let text = 0; text < 3; text++) file.skip(file.length());
   let partial = 0;
@@ -28,7 +29,8 @@ export function readDbcop(bytes: Buffer, sessions: Sessions): void {
 
 /** Returns whether it committed although a step failed. */
 function readDbcopTransaction(file: Cursor, session: number, sessions: Sessions): boolean {
-  const transaction = sessions.begin(session, "fail");
+  const start = file.at;
+  const transaction = sessions.begin(session, "fail", start);
   let aborted = -1;
   let hasFailure = false;
   for (let left = file.length(); left > 0; left--) {
@@ -38,7 +40,7 @@ function readDbcopTransaction(file: Cursor, session: number, sessions: Sessions)
     if (file.flag()) sessions.add(transaction, isWrite, key, value);
     else {
       hasFailure = true;
-      if (isWrite && aborted < 0) aborted = sessions.begin(session, "fail");
+      if (isWrite && aborted < 0) aborted = sessions.begin(session, "fail", start);
       if (isWrite) sessions.add(aborted, true, key, value);
     }
   }
@@ -59,6 +61,7 @@ const cobraUnwritten = [0xbebeebee, 0xdeadbeef];
 /** One log for each session, by its name. The id of a write stands for its value. */
 export function readCobra(logs: readonly (readonly [name: string, bytes: Buffer])[], sessions: Sessions): void {
   const { atoms } = sessions;
+  sessions.placeWords = byteWords(logs.map(([name]) => name));
   const unwritten = cobraUnwritten.map((id) => atoms.of(id));
   const hashes = new Map<Atom, Atom>();
   const valueOf = (id: Atom, hash: Atom): Atom => {
@@ -70,9 +73,9 @@ export function readCobra(logs: readonly (readonly [name: string, bytes: Buffer]
   for (const [session, [name, bytes]] of logs.entries()) {
     const file = new Cursor(bytes, sessions, "big", `${name}, `);
     while (!file.isAtEnd()) {
+      const transaction = sessions.begin(session, "info", file.at);
       file.letter("S");
       const id = file.integer();
-      const transaction = sessions.begin(session, "info");
       let record = "";
       while (!file.isAtEnd() && (record = file.letter("RWC")) !== "C") {
         // A read also names the transaction of its write.
@@ -85,6 +88,11 @@ export function readCobra(logs: readonly (readonly [name: string, bytes: Buffer]
       sessions.outcomes[transaction] = "ok";
     }
   }
+}
+
+/** `files` has the name of each session's file. */
+function byteWords(files: readonly string[] | null): Sessions["placeWords"] {
+  return (byte, session) => `${files === null ? "" : `${files[session]}, `}byte ${byte}`;
 }
 
 /** Methods throw MalformedHistory. */
@@ -101,6 +109,10 @@ class Cursor {
   ) {
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     this.#isLittle = endian === "little";
+  }
+
+  get at(): number {
+    return this.#at;
   }
 
   isAtEnd(): boolean {

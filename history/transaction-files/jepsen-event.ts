@@ -4,7 +4,7 @@ import { noProcess } from "../jepsen/pairing.js";
 import type { TransactionHistoryBuilder } from "../transactions/builder.js";
 import { nullAtom, type Atom, type Atoms } from "../transactions/interning.js";
 import type { JsonValue } from "../operation.js";
-import type { MicroOperation } from "../transactions/micro-operation.js";
+import type { MicroOperation, Version } from "../transactions/micro-operation.js";
 
 export const actions = { r: 0, readList: 1, w: 2, append: 3 } as const;
 
@@ -13,6 +13,7 @@ export class JepsenEvent {
   process = noProcess;
   /** -1: none. */
   index = -1;
+  line = 1;
   hasTime = false;
   /** Nanoseconds since 1970 do not fit one number. Both parts have the sign of the time. */
   seconds = 0;
@@ -45,15 +46,20 @@ export class Steps {
     }
   }
 
-  /** Whether each write of the call is at its place here. The call may leave its value open. */
-  repeatsWritesOf({ count, cells: called }: Steps): boolean {
+  /**
+   * Whether these steps include the `fewer` ones in their order. Those may leave a value, or the key
+   * of a read, open. A version that only they have is copied.
+   */
+  include({ count, cells: fewer }: Steps): boolean {
     const { cells } = this;
-    for (let step = 0, at = 0, from = 0; step < count; step++, at = cells[at + 3] ?? 0, from = called[from + 3] ?? 0) {
-      if (called[from] === actions.r || called[from] === actions.readList) continue;
-      if (cells[at] !== called[from] || cells[at + 1] !== called[from + 1]) return false;
-      if (cells[at + 4] !== called[from + 4] && called[from + 4] !== nullAtom) return false;
+    let found = 0;
+    for (let step = 0, at = 0, from = 0; step < this.count && found < count; step++, at = cells[at + 3] ?? 0) {
+      if (!isSameStep(cells, at, fewer, from)) continue;
+      if (cells[at + 2] === nullAtom && !isRead(cells[at])) cells[at + 2] = fewer[from + 2] ?? nullAtom;
+      from = fewer[from + 3] ?? 0;
+      found++;
     }
-    return true;
+    return found === count;
   }
 
   countWrites(): number {
@@ -81,7 +87,7 @@ export class Steps {
   }
 
   /** `rank` is the version of each write that has none of its own. */
-  addTo(builder: TransactionHistoryBuilder, rank?: number): void {
+  addTo(builder: TransactionHistoryBuilder, rank?: Version): void {
     const { cells } = this;
     for (let step = 0, at = 0; step < this.count; step++, at = cells[at + 3] ?? 0) {
       const action = cells[at];
@@ -90,8 +96,17 @@ export class Steps {
       if (action === actions.readList) builder.readList(key, cells, at + 4, cells[at + 3] ?? 0);
       else if (action === actions.r) builder.read(key, cells[at + 4] ?? nullAtom);
       else builder.write(action === actions.w ? "rw-register" : "list-append", key, cells[at + 4] ?? nullAtom);
-      if (version !== nullAtom) builder.setVersion(Number(builder.atoms.valueAt(version)));
+      if (version !== nullAtom) builder.setVersion(builder.atoms.valueAt(version) as Version);
       else if (rank !== undefined && action === actions.w) builder.setVersion(rank);
     }
   }
+}
+
+const isRead = (action: Atom | undefined): boolean => action === actions.r || action === actions.readList;
+const fits = (atom: Atom | undefined, open: Atom | undefined): boolean => atom === open || open === nullAtom;
+
+function isSameStep(cells: readonly Atom[], at: number, other: readonly Atom[], from: number): boolean {
+  if (isRead(other[from])) return isRead(cells[at]) && fits(cells[at + 1], other[from + 1]);
+  if (cells[at] !== other[from] || cells[at + 1] !== other[from + 1]) return false;
+  return fits(cells[at + 4], other[from + 4]) && (cells[at + 2] === nullAtom || fits(cells[at + 2], other[from + 2]));
 }

@@ -1,13 +1,15 @@
 // Builds transactions from Jepsen's calls and completions as they arrive.
-import { jsonToEdn } from "../edn/values.js";
 import { AscendingClock, linesOrTimes } from "../jepsen/clock.js";
 import { noProcess, Pairing, type Client } from "../jepsen/pairing.js";
 import { MalformedHistory } from "../malformed.js";
 import type { Outcome } from "../operation.js";
 import type { TransactionHistoryBuilder } from "../transactions/builder.js";
+import type { Version } from "../transactions/micro-operation.js";
 import { grown } from "../transactions/column.js";
+import { requireWriters } from "../transactions/doubts.js";
 import type { TransactionHistory } from "../transactions/transaction-history.js";
 import { Steps, type JepsenEvent } from "./jepsen-event.js";
+import { Places } from "./places.js";
 
 /** Later times and negative ones count from the first event, to be exact and at least 0. */
 const mostSeconds = 4_000_000;
@@ -19,12 +21,18 @@ export class JepsenPairing {
   readonly #called: Steps[] = [];
   /** By transaction: the positions of its call and of its completion among the events. */
   #positions = new Int32Array(16);
+  /** The :index and the line of each completion, or else of its call. */
+  readonly #places = new Places();
+  #latestLine = 0;
+  #hasSharedLines = false;
+  #areNamed: boolean | null = null;
+  #hasIndex = false;
   #hasCalls = false;
   #hasLoneCompletions = false;
   #latestCall = -1;
   /** A call without a completion does not count, because grouped lines have such calls too. */
   #hasOverlap = false;
-  /** The position of an event of unknown outcome whose writes the file lacks, or -1. */
+  /** The position of an event that may have committed and whose writes the file lacks, or -1. */
   #unrecorded = -1;
   /** The same for an event that has only the writes of its call. It counts if calls lack writes. */
   #onlyCalled = -1;
@@ -44,12 +52,17 @@ export class JepsenPairing {
   constructor(
     private readonly builder: TransactionHistoryBuilder,
     private readonly warn: (sentence: string) => void,
-    private readonly ranks: ReadonlyMap<number, number> | null,
+    private readonly ranks: ReadonlyMap<number, Version> | null,
     private readonly order?: "lines",
   ) {}
 
   isWaiting(process: number): boolean {
     return (this.#pairing.clients.get(process)?.open ?? -1) >= 0;
+  }
+
+  /** The event at this position is cut short. Without calls, no other event has its writes. */
+  lose(position: number): void {
+    if (!this.#hasCalls) this.#unrecorded = position;
   }
 
   add(event: JepsenEvent, position: number): void {
@@ -63,6 +76,10 @@ export class JepsenPairing {
     }
     this.#advanceClock(event, client);
     if (type === "invoke" || client.open < 0) this.#call(client, event, position);
+    this.#places.set(client.open, event.index, event.line);
+    if (event.line === this.#latestLine) this.#hasSharedLines = true;
+    this.#latestLine = event.line;
+    if (event.index >= 0) this.#hasIndex = true;
     if (type === "invoke") {
       event.steps = called;
       this.#called[client.id] = steps;
@@ -85,6 +102,10 @@ export class JepsenPairing {
       throw new MalformedHistory(
         type === "invoke" ? "this call follows a completion that has no call" : "this completion has no call",
       );
+    if ((this.#areNamed ??= isNamed) !== isNamed)
+      throw new MalformedHistory(
+        `this transaction ${isNamed ? "has a" : "has no"} :process, unlike the earlier ones: give one to each`,
+      );
     if (!isNamed) this.warn("a transaction without :process counts as a client of its own");
     steps.tellModel(this.builder);
     this.#pairing.call(client, ++this.#latestCall);
@@ -97,16 +118,18 @@ export class JepsenPairing {
     const { open } = client;
     if (outcome === "ok" && steps.count < called.count)
       throw new MalformedHistory(`the call has ${called.count} steps, and its answer has ${steps.count}`);
-    if (steps.count >= called.count && !steps.repeatsWritesOf(called))
-      throw new MalformedHistory("this completion has other writes than its call");
+    const known = steps.count < called.count ? called : steps;
+    if (!known.include(known === steps ? called : steps))
+      throw new MalformedHistory("this completion has other steps than its call");
+    if (this.ranks !== null && this.#hasIndex && index < 0 && outcome === "ok" && known.countWrites() > 0)
+      throw new MalformedHistory("this completion has no :index, which the order of transactions needs");
     if (steps.count + called.count === 0) this.warn("an operation without steps counts as an empty transaction");
     this.builder.complete(open, outcome, this.clock.nowNs);
-    const known = steps.count < called.count ? called : steps;
     known.addTo(this.builder, this.ranks?.get(index));
     this.#positions[2 * open + 1] = position;
     if (open !== this.#latestCall) this.#hasOverlap = true;
-    if (outcome === "info" && ((!steps.areRecorded && !called.areRecorded) || known.hasOpenValue()))
-      this.#unrecorded = position;
+    if (outcome !== "fail" && !steps.areRecorded && !called.areRecorded) this.#unrecorded = position;
+    if (outcome === "info" && known.hasOpenValue()) this.#unrecorded = position;
     if (known.countWrites() > called.countWrites()) this.#callsLackWrites ||= called.areRecorded;
     else if (outcome === "info" && called.areRecorded) this.#onlyCalled = position;
     this.#pairing.complete(client, false);
@@ -136,11 +159,11 @@ export class JepsenPairing {
       called.addTo(this.builder);
     }
     const [time, ...warnings] = this.#kindOfTime();
-    const history = this.builder.finish(time);
+    const history = this.builder.finish(time, placeNames(this.#places, this.#hasSharedLines ? this.#positions : null));
     if (this.ranks !== null && history.version === null)
       throw new MalformedHistory("the order of transactions names no :index of a completion that writes a register");
     const unrecorded = Math.max(this.#unrecorded, this.#callsLackWrites ? this.#onlyCalled : -1);
-    if (unrecorded >= 0) requireWriters(history, unrecorded);
+    if (unrecorded >= 0) requireWriters(history, `event ${unrecorded} of the file`);
     const { process, callNs, returnNs } = history;
     const { processes } = this.#pairing.finish();
     for (let at = 0; at < history.count; at++) {
@@ -164,15 +187,12 @@ export class JepsenPairing {
   }
 }
 
-/** A value without a writer proves no violation if the event at `position` may have written it. */
-function requireWriters(history: TransactionHistory, position: number): void {
-  const { isWrite, firstValue, values } = history;
-  const isWritten = new Uint8Array(history.valueCount);
-  for (let step = 0; step < isWrite.length; step++)
-    if (isWrite[step] === 1) isWritten[values[firstValue[step] ?? 0] ?? 0] = 1;
-  const value = isWritten.indexOf(0);
-  if (value >= 0)
-    throw new MalformedHistory(
-      `a read returns ${jsonToEdn(history.valueAt(value)).slice(0, 60)}, which no step writes, but event ${position} of the file has an unknown outcome and does not say what it writes: record the writes in the :value of each call`,
-    );
+/** Where events share lines, `positions` tells them apart. */
+function placeNames(places: Places, positions: Int32Array | null): (transaction: number) => string {
+  return (transaction) => {
+    const [index, line] = places.at(transaction);
+    if (index >= 0) return `:index ${index}`;
+    if (positions === null) return `line ${line}`;
+    return `line ${line}, event ${positions[2 * transaction + 1] || positions[2 * transaction]} of the file`;
+  };
 }

@@ -1,10 +1,14 @@
 // Reads the usual events of Jepsen's EDN and JSON straight from their bytes. It reports no errors:
 // it gives up on anything unusual, and the general parser then reads that event.
+import { integerOf } from "../edn/values.js";
 import { entryTypes } from "../jepsen/entry.js";
 import { noProcess } from "../jepsen/pairing.js";
+import type { JsonValue } from "../operation.js";
 import { nullAtom, type Atom, type Atoms } from "../transactions/interning.js";
+import { isVersion } from "../transactions/micro-operation.js";
 import * as ascii from "./ascii.js";
 import { actions, type JepsenEvent, type Steps } from "./jepsen-event.js";
+import { OtherFields } from "./other-fields.js";
 
 const bytesLike = (pattern: RegExp): Uint8Array =>
   Uint8Array.from({ length: 256 }, (_, byte) => (pattern.test(String.fromCharCode(byte)) ? 1 : 0));
@@ -17,9 +21,9 @@ let states = 2;
 function stateOf(name: string): number {
   return Buffer.from(name).reduce((state, byte) => (trie[256 * state + byte] ||= states++), 1);
 }
-const fields = { type: 1, process: 2, value: 4, time: 8, index: 16, f: 32, key: 64 } as const;
-const byState = (names: readonly (readonly [string, number])[]): Int8Array => {
-  const table = new Int8Array(64).fill(-1);
+const fields = { type: 1, process: 2, value: 4, time: 8, index: 16, f: 32, key: 64, node: 128 } as const;
+const byState = (names: readonly (readonly [string, number])[]): Int16Array => {
+  const table = new Int16Array(64).fill(-1);
   for (const [name, code] of names) table[stateOf(name)] = code;
   return table;
 };
@@ -35,7 +39,10 @@ export class JepsenScanner {
   readonly #isJson: boolean;
   readonly #nil: Buffer;
   readonly #atoms: Atoms;
+  readonly #others: OtherFields;
   readonly #keywords = new Map<string, Atom>();
+  /** The line that `skipBlank` has reached. */
+  line = 1;
   /** What the last method found: a state of the trie, or an atom. */
   #found = 0;
 
@@ -45,6 +52,7 @@ export class JepsenScanner {
     this.#isJson = syntax === "json";
     this.#nil = Buffer.from(this.#isJson ? "null" : "nil");
     this.#atoms = atoms;
+    this.#others = new OtherFields(bytes, syntax);
   }
 
   skipBlank(from: number): number {
@@ -53,6 +61,7 @@ export class JepsenScanner {
       const byte = bytes[at] ?? 0;
       if (byte === ascii.space || byte === ascii.comma) continue;
       if (byte > ascii.space ? byte !== ascii.colon || !this.#isJson : endsToken[byte] === 0) return at;
+      if (byte === ascii.newline) this.line++;
     }
   }
 
@@ -63,13 +72,22 @@ export class JepsenScanner {
     event.process = noProcess;
     event.index = -1;
     event.hasTime = false;
+    const others = this.#others;
+    others.clear();
     let seen = 0;
     for (at = this.skipBlank(at + 1); bytes[at] !== ascii.closeMap; at = this.skipBlank(at)) {
-      if ((at = this.#name(at)) < 0) return -1;
+      const nameFrom = at;
+      const nameTo = this.#name(at);
+      if (nameTo < 0) return -1;
       const field = Math.max(0, fieldIn[this.#found] ?? 0);
-      if ((seen & field) !== 0 || (at = this.#field(field, this.skipBlank(at), event)) < 0) return -1;
+      const valueFrom = this.skipBlank(nameTo);
+      if ((seen & field) !== 0 || (at = this.#field(field, valueFrom, event)) < 0) return -1;
+      if (field === 0) others.add(nameFrom, nameTo, valueFrom, at);
+      // A list may hold steps.
+      else if (field === fields.node && bytes[valueFrom] === ascii.openVector) return -1;
       seen |= field;
     }
+    if (!others.isEmpty && ((seen & fields.process) === 0 || !others.areHarmless(event))) return -1;
     return (seen & fields.type) === 0 || (seen & fields.value) === 0 ? -1 : at + 1;
   }
 
@@ -135,7 +153,12 @@ export class JepsenScanner {
       if ((at = this.#values(isList ? at + 1 : at, cells, start)) < 0) return -1;
       size = cells[start + 3] ?? 0;
       if (isList) at = this.skipBlank(at + 1);
-      else if (size === start + 6 && action !== actions.append && (cells[size - 1] ?? -1) >= 0)
+      else if (size === start + 4 && action === actions.r) cells[size++] = nullAtom;
+      else if (
+        size === start + 6 &&
+        action !== actions.append &&
+        isVersion(this.#atoms.valueAt(cells[size - 1] ?? nullAtom))
+      )
         cells[start + 2] = cells[--size] ?? 0;
       if (bytes[at] !== ascii.closeVector || (!isList && size !== start + 5)) return -1;
       cells[start + 3] = size;
@@ -179,9 +202,13 @@ export class JepsenScanner {
     for (; byte >= ascii.zero && byte <= ascii.nine; byte = bytes[++at] ?? 0)
       value = (10 * value + byte - ascii.zero) | 0;
     if (at === from) return this.#word(from);
-    if (endsToken[byte] === 0 || (at > from + 1 && bytes[from] === ascii.zero) || at > from + 15) return -1;
-    this.#found = at > from + 9 ? this.#atoms.of(this.#digits(from, at)) : value;
+    if (endsToken[byte] === 0 || (at > from + 1 && bytes[from] === ascii.zero) || at > from + 20) return -1;
+    this.#found = at > from + 9 ? this.#atoms.of(this.#longInteger(from, at)) : value;
     return at;
+  }
+
+  #longInteger(from: number, to: number): JsonValue {
+    return to > from + 15 ? integerOf(this.#bytes.toString("latin1", from, to)) : this.#digits(from, to);
   }
 
   /** Nil, a string or a keyword. */

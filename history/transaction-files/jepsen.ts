@@ -7,8 +7,11 @@ import { entryOfMap } from "../jepsen/maps.js";
 import { noProcess } from "../jepsen/pairing.js";
 import { stepsOfEntry } from "../jepsen/steps.js";
 import { short, type Entry } from "../jepsen/entry.js";
+import { requirePlainFields } from "../jepsen/transaction-fields.js";
 import { MalformedHistory } from "../malformed.js";
+import type { FieldMeaning } from "../meaning/fields.js";
 import { TransactionHistoryBuilder, type BuildOptions } from "../transactions/builder.js";
+import type { Version } from "../transactions/micro-operation.js";
 import { JepsenEvent } from "./jepsen-event.js";
 import { JepsenPairing } from "./jepsen-pairing.js";
 import { JepsenScanner } from "./jepsen-scanner.js";
@@ -46,8 +49,9 @@ export class JepsenReader {
     private readonly source: Source,
     private readonly syntax: "edn" | "json",
     options: BuildOptions,
-    ranks: ReadonlyMap<number, number> | null,
+    ranks: ReadonlyMap<number, Version> | null,
     order?: "lines",
+    private readonly meanings?: ReadonlyMap<string, FieldMeaning>,
   ) {
     this.#window = Buffer.alloc(Math.min(windowBytes, source.size) + 1);
     this.#builder = new TransactionHistoryBuilder(options);
@@ -77,9 +81,13 @@ export class JepsenReader {
     const at = this.#scanner.skipBlank(this.#offset - this.#from);
     this.#offset = this.#from + at;
     if (this.#offset === this.#to) return;
-    const end = this.#closer === "" ? -1 : this.#scanner.event(at, this.#event);
-    if (end < 0) this.#offset += this.#readUnusual(at);
-    else {
+    const line = (this.#event.line = this.#scanner.line);
+    // The scanner knows the fields only by their usual names.
+    const end = this.#closer === "" || (this.meanings?.size ?? 0) > 0 ? -1 : this.#scanner.event(at, this.#event);
+    if (end < 0) {
+      this.#scanner.line = line;
+      this.#offset += this.#readUnusual(at);
+    } else {
       this.#count(this.#event.index);
       this.#pairing.add(this.#event, this.#events);
       this.#offset = this.#from + end;
@@ -114,7 +122,13 @@ export class JepsenReader {
   /** Skips `#_` and its form. The parser would go on to the next form, but there may be none. */
   #discard(): number {
     const text = this.#textOfForm("#_".length);
-    return text === null ? this.source.size - this.#offset : Buffer.byteLength(text);
+    return text === null ? this.source.size - this.#offset : this.#passed(text);
+  }
+
+  /** Counts the lines of a text, and returns its bytes. */
+  #passed(text: string): number {
+    for (let at = -1; (at = text.indexOf("\n", at + 1)) >= 0;) this.#scanner.line++;
+    return Buffer.byteLength(text);
   }
 
   #parse(): number {
@@ -122,14 +136,15 @@ export class JepsenReader {
     if (text === null) return this.source.size - this.#offset;
     const { forms, placeOf } = readForms(text, this.syntax);
     for (const form of forms) {
-      const entry = entryOfMap(form, placeOf, defaults);
+      this.#event.line = this.#scanner.line + placeOf(form).line - 1;
+      const entry = entryOfMap(form, placeOf, defaults, this.meanings);
       try {
         this.#addEntry(entry);
       } catch (error) {
         throw error instanceof MalformedHistory ? new MalformedHistory(error.problem, entry.place) : error;
       }
     }
-    return Buffer.byteLength(text);
+    return this.#passed(text);
   }
 
   /** Parses ever longer parts until one holds a whole form. Null if the file has no more. */
@@ -157,6 +172,7 @@ export class JepsenReader {
   #leaveOutTorn(text: string, { problem }: EdnTorn): null {
     if (this.#events === 0 || text.includes("\n") || text.split(/[:"]value\b/).length > 2)
       throw new MalformedHistory(problem);
+    this.#pairing.lose(this.#events + 1);
     this.#leftOut.push({ count: 1, why: "line that was cut short", line: placeIn(this.source, this.#offset).line });
     return null;
   }
@@ -174,6 +190,7 @@ export class JepsenReader {
     }
     if (key !== null && key.kind !== "nil")
       throw new MalformedHistory("a transaction names its keys in its steps, and has no :key");
+    requirePlainFields(entry, type !== "invoke" && this.#pairing.isWaiting(process));
     const steps = stepsOfEntry(entry);
     // A failure may have its reason in place of the steps, which its call has then.
     const mayLackSteps =

@@ -1,9 +1,15 @@
 // Collects the transactions of formats that have sessions of registers, but no clock.
 import type { TransactionsRead } from "../document.js";
+import { integerOf } from "../edn/values.js";
 import type { JsonValue, Outcome } from "../operation.js";
 import { TransactionHistoryBuilder } from "../transactions/builder.js";
 import { grown } from "../transactions/column.js";
 import type { Atom, Atoms } from "../transactions/interning.js";
+import { Places } from "./places.js";
+
+type PlaceWords = (place: number, session: number) => string;
+
+const lineWords: PlaceWords = (line) => `line ${line}`;
 
 export class Sessions {
   readonly atoms: Atoms;
@@ -11,8 +17,12 @@ export class Sessions {
   /** By transaction. */
   readonly outcomes: Outcome[] = [];
   readonly warnings: string[] = [];
+  /** The words for the place of a transaction. */
+  placeWords: PlaceWords = lineWords;
   readonly #builder: TransactionHistoryBuilder;
   readonly #session: number[] = [];
+  readonly #place: number[] = [];
+  readonly #places = new Places();
   readonly #firstStep: number[] = [];
   readonly #lastStep: number[] = [];
   /** For each step: 1 if it writes, its key and value, and its transaction's next step or 0. */
@@ -25,8 +35,9 @@ export class Sessions {
     this.initial = this.atoms.of(initial);
   }
 
-  /** Begins the session's next transaction, and returns its number. */
-  begin(session: number, outcome: Outcome): number {
+  /** Begins the session's next transaction at a line or a byte, and returns its number. */
+  begin(session: number, outcome: Outcome, place: number): number {
+    this.#place.push(place);
     this.#session.push(session);
     this.#firstStep.push(0);
     this.#lastStep.push(0);
@@ -47,9 +58,8 @@ export class Sessions {
     this.#size += 4;
   }
 
-  /** An integer that a number cannot hold becomes a string. */
   integer(value: bigint): Atom {
-    return this.atoms.of(Number.isSafeInteger(Number(value)) ? Number(value) : String(value));
+    return this.atoms.of(integerOf(String(value)));
   }
 
   finish(): TransactionsRead {
@@ -65,7 +75,7 @@ export class Sessions {
     }
     const why = `first ${setUps === 1 ? "transaction" : "transactions"} with only writes of the initial value`;
     return {
-      history: this.#builder.finish("none"),
+      history: this.#builder.finish("none", placeNames(this.#places, this.placeWords)),
       leftOut: setUps === 0 ? [] : [{ count: setUps, why, line: null }],
       warnings: this.warnings,
     };
@@ -74,11 +84,9 @@ export class Sessions {
   #build(transaction: number, session: number): void {
     const builder = this.#builder;
     const cells = this.#cells;
-    builder.complete(
-      builder.call(session, 2 * transaction + 1),
-      this.outcomes[transaction] ?? "info",
-      2 * transaction + 2,
-    );
+    const number = builder.call(session, 2 * transaction + 1);
+    builder.complete(number, this.outcomes[transaction] ?? "info", 2 * transaction + 2);
+    this.#places.set(number, this.#place[transaction] ?? 0, session);
     for (let step = this.#firstStep[transaction] ?? 0; step > 0; step = cells[step + 3] ?? 0) {
       if (cells[step] === 1) builder.write("rw-register", cells[step + 1] ?? 0, cells[step + 2] ?? 0);
       else builder.read(cells[step + 1] ?? 0, cells[step + 2] ?? 0);
@@ -92,4 +100,9 @@ export class Sessions {
       if (this.#cells[step] === 0 || this.#cells[step + 2] !== this.initial) return false;
     return first > 0;
   }
+}
+
+/** A closure in `Sessions` would keep its tables alive. */
+function placeNames(places: Places, words: PlaceWords): (transaction: number) => string {
+  return (transaction) => words(...places.at(transaction));
 }

@@ -15,7 +15,7 @@ export function readAwdit(bytes: Buffer, sessions: Sessions): void {
     if (endsSession) session++;
     if (endsSession || text.takeAll("-")) transaction = -1;
     else {
-      if (transaction < 0) transaction = sessions.begin(session, "ok");
+      if (transaction < 0) transaction = sessions.begin(session, "ok", text.line);
       sessions.add(transaction, text.isWrite(), text.integer(), text.integer());
     }
   }
@@ -34,7 +34,7 @@ export function readPlume(bytes: Buffer, sessions: Sessions): void {
     const name = text.skip(",").integer();
     text.skip(")");
     const transaction = transactions.of(session, name);
-    if (transaction === sessions.outcomes.length) sessions.begin(session, name === aborted ? "fail" : "ok");
+    if (transaction === sessions.outcomes.length) sessions.begin(session, name === aborted ? "fail" : "ok", text.line);
     sessions.add(transaction, isWrite, key, value);
   };
   while (text.nextLine()) readLine();
@@ -42,6 +42,7 @@ export function readPlume(bytes: Buffer, sessions: Sessions): void {
 
 /** Methods throw MalformedHistory. */
 class Cursor {
+  line = 1;
   #at = 0;
   #lineStart = 0;
 
@@ -55,7 +56,7 @@ class Cursor {
 
   /** False at the end of the text. */
   nextLine(): boolean {
-    while (this.#peek() === ascii.newline) this.#at++;
+    for (; this.#peek() === ascii.newline; this.#at++) this.line++;
     this.#lineStart = this.#at;
     return this.#at < this.bytes.length;
   }

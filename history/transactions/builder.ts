@@ -1,12 +1,13 @@
 // Collects transactions into the columns of a TransactionHistory.
-import { fieldOf } from "../field-of.js";
+import { asWritten } from "../canonical.js";
 import { MalformedHistory } from "../malformed.js";
 import type { JsonValue, Outcome } from "../operation.js";
 import { guardTime } from "../read-file.js";
 import { grown } from "./column.js";
 import { Atoms, nullAtom, Numbering, type Atom } from "./interning.js";
-import type { MicroOperation, TransactionModel } from "./micro-operation.js";
+import type { MicroOperation, TransactionModel, Version } from "./micro-operation.js";
 import { outcomeCodes, type TransactionHistory } from "./transaction-history.js";
+import { Versions } from "./versions.js";
 
 export interface BuildOptions {
   /** Default: told from the steps. */
@@ -29,7 +30,7 @@ export class TransactionHistoryBuilder {
   readonly #initial: Atom;
   readonly #keys = new Numbering();
   readonly #distinctValues = new Numbering();
-  #version: Float64Array | null = null;
+  readonly #versions = new Versions();
 
   #count = 0;
   #process = new Float64Array(8);
@@ -130,15 +131,11 @@ export class TransactionHistoryBuilder {
   }
 
   /** Gives a version to the value of the last step, if that step was kept and has a value. */
-  setVersion(version: number): void {
+  setVersion(version: Version): void {
     const value = this.#lastValue;
     if (value < 0) return;
     this.expect("rw-register");
-    const versions = this.#versionsUpTo(value);
-    const known = versions[value] ?? NaN;
-    if (!Number.isNaN(known) && known !== version)
-      throw new MalformedHistory(`one value of a key has two versions, ${known} and ${version}`);
-    versions[value] = version;
+    this.#versions.set(value, version);
   }
 
   expect(model: TransactionModel): void {
@@ -149,7 +146,7 @@ export class TransactionHistoryBuilder {
     this.#model = model;
   }
 
-  finish(time: TransactionHistory["time"]): TransactionHistory {
+  finish(time: TransactionHistory["time"], placeOf: TransactionHistory["placeOf"] = null): TransactionHistory {
     const count = this.#count;
     if (this.#completed !== count) throw new Error(`${count} transactions have ${this.#completed} completions`);
     const model = this.#model ?? "rw-register";
@@ -160,6 +157,7 @@ export class TransactionHistoryBuilder {
       model,
       count,
       time,
+      placeOf,
       process: this.#process.subarray(0, count),
       outcome: this.#outcome.subarray(0, count),
       callNs: this.#callNs.subarray(0, count),
@@ -167,7 +165,7 @@ export class TransactionHistoryBuilder {
       ...this.#stepsInCallOrder(),
       keyCount: this.#keys.count,
       valueCount,
-      version: this.#version === null ? null : this.#versionsUpTo(valueCount).subarray(0, valueCount),
+      ...this.#versions.finish(valueCount),
       initial: this.atoms.valueAt(this.#initial),
       keyAt: lookUp(this.atoms, this.#keys.atom),
       valueAt: lookUp(this.atoms, this.#distinctValues.atom),
@@ -175,9 +173,7 @@ export class TransactionHistoryBuilder {
   }
 
   #notAList(read: string, value: Atom): MalformedHistory {
-    const json = this.atoms.valueAt(value);
-    const edn = fieldOf(json, "edn");
-    const found = (typeof edn === "string" ? edn : JSON.stringify(json)).slice(0, 60);
+    const found = asWritten(this.atoms.valueAt(value)).slice(0, 60);
     return new MalformedHistory(
       `${read} returns ${found}, but list-append needs the elements in their order: record a list like [1 2]`,
     );
@@ -199,12 +195,6 @@ export class TransactionHistoryBuilder {
   #addValue(key: number, value: Atom): void {
     if (this.#valueCount === this.#values.length) this.#values = grown(this.#values);
     this.#values[this.#valueCount++] = this.#lastValue = this.#distinctValues.of(key, value);
-  }
-
-  #versionsUpTo(value: number): Float64Array {
-    let versions = this.#version ?? new Float64Array(8).fill(NaN);
-    while (versions.length <= value) versions = grown(versions).fill(NaN, versions.length);
-    return (this.#version = versions);
   }
 
   #stepsInCallOrder(): StepColumns {

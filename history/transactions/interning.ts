@@ -1,6 +1,5 @@
 // Gives numbers to keys and values, without an object or a string for each small integer.
 import { canonical } from "../canonical.js";
-import { fieldOf } from "../field-of.js";
 import type { JsonValue } from "../operation.js";
 import { grown } from "./column.js";
 
@@ -24,19 +23,11 @@ export class Atoms {
   }
 
   ofList(items: readonly Atom[]): Atom {
-    return this.of(items.map((atom) => this.#exactly(atom)));
+    return this.of(items.map((atom) => this.valueAt(atom)));
   }
 
-  #exactly(atom: Atom): JsonValue {
-    return atom >= 0 ? atom : (this.#values[-atom - 1] ?? null);
-  }
-
-  /** An EDN keyword such as `:x` reads as "x", unless the history also has that string. */
   valueAt(atom: Atom): JsonValue {
-    const value = this.#exactly(atom);
-    const edn = fieldOf(value, "edn");
-    const isKeyword = typeof edn === "string" && edn.startsWith(":") && Object.keys(value ?? {}).length === 1;
-    return isKeyword && !this.#primitives.has(edn.slice(1)) ? edn.slice(1) : value;
+    return atom >= 0 ? atom : (this.#values[-atom - 1] ?? null);
   }
 }
 

@@ -1,4 +1,5 @@
 // A transaction as clients send and record it.
+import { fieldOf } from "../field-of.js";
 import { MalformedHistory } from "../malformed.js";
 import type { JsonValue } from "../operation.js";
 
@@ -14,7 +15,23 @@ export const transactionFunction = "transaction";
  */
 export type MicroOperation =
   | readonly [action: "r" | "w" | "append", key: JsonValue, value: JsonValue]
-  | readonly [action: "r" | "w", key: JsonValue, value: JsonValue, version: number];
+  | readonly [action: "r" | "w", key: JsonValue, value: JsonValue, version: Version];
+
+/**
+ * A number with more digits than a double holds is a string of them, or `{edn: digits}` as the readers
+ * of files give it.
+ */
+export type Version = number | string | { readonly edn: string };
+
+/** The digits of a version that is no double. Null for any other value. */
+export function digitsOf(value: JsonValue | undefined): string | null {
+  const text = typeof value === "string" ? value : fieldOf(value, "edn");
+  return typeof text === "string" && /^-?\d{1,60}(?:\.\d{1,60})?$/.test(text) ? text : null;
+}
+
+export function isVersion(value: JsonValue | undefined): value is Version {
+  return Number.isFinite(value) || digitsOf(value) !== null;
+}
 
 /** What the keys hold. The names are those of the workloads and of the models. */
 export const transactionModels = ["list-append", "rw-register"] as const;
@@ -36,7 +53,7 @@ export function microOperationsIn(value: JsonValue | undefined): readonly MicroO
 export function isMicroOperation(step: JsonValue): step is MicroOperation {
   if (!Array.isArray(step) || step.includes(undefined)) return false;
   if (step[0] !== "r" && step[0] !== "w") return step[0] === "append" && step.length === 3;
-  return step.length === 3 || (step.length === 4 && Number.isFinite(step[3]));
+  return step.length === 3 || (step.length === 4 && isVersion(step[3] as JsonValue));
 }
 
 /** The model of the first write. Null if all steps are reads. */

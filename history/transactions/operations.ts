@@ -1,9 +1,10 @@
 // Converts between operations and the columns of a TransactionHistory.
-import { canonical } from "../canonical.js";
+import type { TextPlace } from "../document.js";
 import type { CompleteEvent, InvokeEvent } from "../event.js";
 import { MalformedHistory } from "../malformed.js";
-import { outcomes, type JsonValue, type Operation } from "../operation.js";
+import { outcomes, type Operation } from "../operation.js";
 import { TransactionHistoryBuilder, type BuildOptions } from "./builder.js";
+import { repeats, requireWriters } from "./doubts.js";
 import {
   isMicroOperation,
   microOperationsIn,
@@ -14,15 +15,18 @@ import {
 } from "./micro-operation.js";
 import type { TransactionHistory } from "./transaction-history.js";
 
+interface OperationOptions extends BuildOptions {
+  readonly time?: TransactionHistory["time"] | undefined;
+  /** The place of an event, if the operations come from a file. */
+  readonly placeOf?: ((event: number) => TextPlace) | undefined;
+}
+
 /**
  * The columns of operations that are all transactions. `time` is `nanoseconds` by default.
  * Throws MalformedHistory for any other operation, for an answer to other steps than those of the
  * call, and for a client that is not sequential.
  */
-export function transactionsOf(
-  operations: readonly Operation[],
-  options: BuildOptions & { readonly time?: TransactionHistory["time"] | undefined } = {},
-): TransactionHistory {
+export function transactionsOf(operations: readonly Operation[], options: OperationOptions = {}): TransactionHistory {
   const builder = new TransactionHistoryBuilder(options);
   const busyUntilNs = new Map<number, number>();
   const located = <Result>({ index, callEvent }: Operation, work: () => Result): Result => {
@@ -44,14 +48,24 @@ export function transactionsOf(
       if (!Number.isSafeInteger(process)) throw new MalformedHistory("its process must be an integer");
       if (!outcomes.includes(outcome)) throw new MalformedHistory(`its outcome must be one of ${outcomes.join(", ")}`);
       const returnNs = outcome === "info" ? Infinity : (operation.returnNs ?? NaN);
-      if (!(returnNs >= callNs)) throw new MalformedHistory("it must return at or after its call");
+      if (!Number.isFinite(callNs) || (outcome !== "info" && !Number.isFinite(returnNs)))
+        throw new MalformedHistory("its times must be numbers");
+      if (returnNs < callNs) throw new MalformedHistory("it must return at or after its call");
       if (callNs < (busyUntilNs.get(process) ?? -Infinity))
         throw new MalformedHistory(`process ${process} calls before its previous transaction returns`);
       busyUntilNs.set(process, outcome === "info" ? callNs : returnNs);
       builder.complete(builder.call(process, callNs), outcome, returnNs);
       for (const step of steps[at] ?? []) builder.step(step);
     });
-  return builder.finish(options.time ?? "nanoseconds");
+  const { time = "nanoseconds", placeOf } = options;
+  const events = sorted.map(({ callEvent, returnEvent }) => returnEvent ?? callEvent);
+  const history = builder.finish(time, placeOf && ((transaction) => `line ${placeOf(events[transaction] ?? 0).line}`));
+  // A write of null may stand for a value that the client chose later.
+  const open = sorted.find(
+    ({ outcome }, at) => outcome === "info" && steps[at]?.some(([action, , value]) => action !== "r" && value === null),
+  );
+  if (open !== undefined) requireWriters(history, `operation ${open.index}`);
+  return history;
 }
 
 function recordedSteps({ function: name, input, output, outcome }: Operation): readonly MicroOperation[] {
@@ -59,14 +73,10 @@ function recordedSteps({ function: name, input, output, outcome }: Operation): r
   const called = microOperationsIn(input);
   if (outcome !== "ok") return called;
   const answered = microOperationsIn(output);
-  const same = (left: JsonValue, right: JsonValue): boolean => left === right || canonical(left) === canonical(right);
-  const isAnswered = ([action, key, value]: MicroOperation, at: number): boolean => {
-    const answer = answered[at];
-    return answer?.[0] === action && same(key, answer[1]) && (action === "r" || same(value, answer[2]));
-  };
-  if (answered.length !== called.length || !called.every(isAnswered))
+  if (answered.length !== called.length || !called.every((step, at) => repeats(step, answered[at])))
     throw new MalformedHistory("its answer has other steps than its call");
-  return answered;
+  // A write may have its version in the call.
+  return answered.map((step, at) => (step[0] === "w" && step.length === 3 ? (called[at] ?? step) : step));
 }
 
 /** A transaction's steps. A read of the initial value shows `history.initial`, or an empty list. */
@@ -79,9 +89,9 @@ export function stepsOf(history: TransactionHistory, transaction: number): Micro
     const values = Array.from(numbers, (number) => history.valueAt(number));
     const [value = history.initial] = values;
     const action = history.isWrite[step] === 1 ? "w" : "r";
-    const version = history.version?.[numbers[0] ?? -1] ?? NaN;
+    const version = history.versionAt(numbers[0] ?? -1);
     if (history.model === "list-append") steps.push(action === "w" ? ["append", key, value] : ["r", key, values]);
-    else steps.push(Number.isNaN(version) ? [action, key, value] : [action, key, value, version]);
+    else steps.push(version === null ? [action, key, value] : [action, key, value, version]);
   }
   return steps;
 }

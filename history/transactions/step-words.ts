@@ -8,8 +8,11 @@ const mostElements = 4;
 /** The words for steps. `valueText` writes one value, and shortens it to the caller's room. */
 export function stepWords(valueText: (value: JsonValue) => string) {
   /** A key that could pass for a value or a word of the sentence gets the word "key". */
-  const keyText = (key: JsonValue): string =>
-    typeof key === "string" && /^:?(?:[b-z]|[a-z]{1,12}\d{1,12})$/.test(key) ? key : `key ${valueText(key)}`;
+  const keyText = (key: JsonValue): string => {
+    if (typeof key === "string" && /^:?(?:[b-z]|[a-z]{1,12}\d{1,12})$/.test(key)) return key;
+    const text = valueText(key);
+    return text.startsWith(":") ? text : `key ${text}`;
+  };
 
   /** `7` or `[…, 6, 7]`. A shortened list still shows the `kept` elements. */
   const answerText = (value: JsonValue, kept: readonly JsonValue[]): string => {
@@ -29,7 +32,7 @@ export function stepWords(valueText: (value: JsonValue) => string) {
     isAnswered: boolean,
     kept: readonly JsonValue[] = [],
   ): string => {
-    const suffix = version === undefined ? "" : ` (version ${version})`;
+    const suffix = version === undefined ? "" : ` (version ${valueText(version)})`;
     if (action !== "r") return `${action === "w" ? "write" : "append"} ${valueText(value)} to ${keyText(key)}${suffix}`;
     return `read ${keyText(key)}${isAnswered ? ` = ${answerText(value, kept)}${suffix}` : ""}`;
   };

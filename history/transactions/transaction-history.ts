@@ -1,6 +1,6 @@
 // A history of transactions in typed columns. A million transactions as objects need gigabytes.
 import type { JsonValue } from "../operation.js";
-import type { TransactionModel } from "./micro-operation.js";
+import type { TransactionModel, Version } from "./micro-operation.js";
 
 export const outcomeCodes = { ok: 0, fail: 1, info: 2 } as const;
 
@@ -38,10 +38,14 @@ export interface TransactionHistory {
 
   readonly keyCount: number;
   readonly valueCount: number;
-  /** The database's version of each value, or NaN. Null if the history has no versions. */
+  /** By value: a number in the order of the database's versions, or NaN. Null without versions. */
   readonly version: Float64Array | null;
   /** What a register holds before its first write. */
   readonly initial: JsonValue;
   keyAt(key: number): JsonValue;
   valueAt(value: number): JsonValue;
+  /** The version as the history has it. */
+  versionAt(value: number): Version | null;
+  /** Where a transaction stands in its file, such as "line 12" or ":index 7". Null without a file. */
+  readonly placeOf: ((transaction: number) => string) | null;
 }

@@ -1,4 +1,5 @@
 // Draws the page's picture of a violation's operations, below a line that explains it.
+import { asWritten } from "../../history/index.js";
 import type { HistoryEvent } from "../../history/index.js";
 import type { Violation } from "../../checker/index.js";
 import type { ReportInput } from "../build.js";
@@ -47,7 +48,7 @@ export function drawCore(input: ReportInput, operations: readonly Pair[], top: n
   const core = all.slice(-operationsShown);
   if (core.length === 0) return null;
   const some = all.length > core.length ? `the last ${core.length} of ${all.length} operations` : "operations";
-  const key = violation.key === null ? "" : ` on key ${JSON.stringify(violation.key)}`;
+  const key = violation.key === null ? "" : ` on key ${asWritten(violation.key)}`;
   const legend = `${some}${key} that no single order explains; solid arrow: ended before; dashed arrow: was read by`;
   const size = 12;
   const heading = fitted(`${legend.slice(0, 1).toUpperCase()}${legend.slice(1)}`, width - 80, { size });

@@ -84,6 +84,7 @@ function shown(history: TransactionHistory, index: number, kept: readonly number
   return {
     index,
     process: history.process[index] ?? 0,
+    ...(history.placeOf === null ? {} : { place: history.placeOf(index) }),
     outcome,
     callNs: hasClock ? (history.callNs[index] ?? 0) : null,
     returnNs: hasClock && outcome !== "info" ? (history.returnNs[index] ?? 0) : null,

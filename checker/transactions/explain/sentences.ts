@@ -1,4 +1,5 @@
 // The common name and the sentence of each anomaly. A sentence names the effect before its cause.
+import { outcomeCodes } from "../../../history/index.js";
 import { show } from "../../common/values.js";
 import { rotated, shapeOf } from "../common/cycles.js";
 import { edgeOfSteps, type Cycle, type Edge } from "../common/engine.js";
@@ -77,16 +78,17 @@ function isOneKey({ facts: { history } }: Words, one: Edge, other: Edge): boolea
 
 const missedAfterSeen: Pattern = (say, missed, seen, then) => {
   const what = missed.toStep === seen.fromStep ? "it" : `the same transaction's ${say.effect(seen.fromStep)}`;
-  const effect = `${say.client(missed.from)} missed ${say.whoseEffect(missed.toStep)}`;
-  // Only in one list does this cycle always break the level monotonic-reads.
-  const name = say.isList && isOneKey(say, missed, seen) ? "non-monotonic read" : "causality violation";
+  const effect = `${say.actor(missed.from)} missed ${say.whoseEffect(missed.toStep)}`;
+  // Only in one list, and with a certain commit, does this cycle always break the level monotonic-reads.
+  const isCertain = say.facts.history.outcome[seen.from] === outcomeCodes.ok;
+  const name = say.isList && isCertain && isOneKey(say, missed, seen) ? "non-monotonic read" : "causality violation";
   return then.kind === "process"
-    ? [name, `${effect}, although ${say.client(seen.to)} had seen ${what} before`]
-    : ["stale read", `${effect} ${say.gap(then, "after")} ${say.client(seen.to)} had seen ${what}`];
+    ? [name, `${effect}, although ${say.actor(seen.to)} had seen ${what} before`]
+    : ["stale read", `${effect} ${say.gap(then, "after")} ${say.actor(seen.to)} had seen ${what}`];
 };
 
 const writesReversed: Pattern = (say, { fromStep: later, toStep: earlier }, then) => {
-  const cause = `${say.whoseEffect(earlier)} was acknowledged ${say.gap(then, "before")} ${say.client(then.to)} began to ${say.write} ${say.value(later)}`;
+  const cause = `${say.whoseEffect(earlier)} was acknowledged ${say.gap(then, "before")} ${say.actor(then.to)} began to ${say.write} ${say.value(later)}`;
   return say.isList && say.facts.readOf[lastValueOf(say.facts.history, earlier)] === -1
     ? [
         "lost append",
@@ -100,7 +102,7 @@ const writesReversed: Pattern = (say, { fromStep: later, toStep: earlier }, then
 
 const seenTooEarly: Pattern = (say, seen, then) => [
   "read from the future",
-  `${say.client(seen.to)} saw ${say.whoseEffect(seen.fromStep)} ${say.gap(then, "before")} the transaction of that ${say.write} began`,
+  `${say.actor(seen.to)} saw ${say.whoseEffect(seen.fromStep)} ${say.gap(then, "before")} the transaction of that ${say.write} began`,
 ];
 
 /** By the kinds of a cycle's edges. */
@@ -125,17 +127,17 @@ const patterns: Readonly<Record<string, Pattern>> = {
   ],
   "rw realtime": (say, missed, then) => [
     "stale read",
-    `${say.client(missed.from)} ${say.staleRead(missed)}, ${say.gap(then, "after")} ${say.client(missed.to)}'s ${say.write} of ${say.value(missed.toStep)} had been acknowledged`,
+    `${say.actor(missed.from)} ${say.staleRead(missed)}, ${say.gap(then, "after")} ${say.client(missed.to)}'s ${say.write} of ${say.value(missed.toStep)}${say.at(missed.to)} had been acknowledged`,
   ],
   "rw process": (say, missed) => [
     "own write missed",
-    `${say.client(missed.from)} ${say.staleRead(missed)} after its own ${say.write} of ${say.value(missed.toStep)} had been acknowledged`,
+    `${say.actor(missed.from)} ${say.staleRead(missed)} after its own ${say.write} of ${say.value(missed.toStep)}${say.at(missed.to)} had been acknowledged`,
   ],
   "rw wr process": missedAfterSeen,
   "rw wr realtime": missedAfterSeen,
   "rw process wr": (say, missed, _, seen) => [
     "causality violation",
-    `${say.who(missed.from)} saw ${say.whoseEffect(seen.fromStep)}, but not that client's earlier ${say.effect(missed.toStep)}`,
+    `${say.who(missed.from)} saw ${say.whoseEffect(seen.fromStep)}, but not that client's earlier ${say.effect(missed.toStep)}${say.at(missed.to)}`,
   ],
   "rw wr rw wr": (say, missed, otherSeen, otherMissed, seen) => [
     "long fork",
@@ -190,7 +192,8 @@ function disagreementOf(say: Words, edges: readonly Edge[], steps: readonly numb
   if (new Set(steps.map((step) => history.key[step])).size > 1) return null;
   const client = (step: number): string => say.client(transactionOf[step] ?? 0);
   const isSame = (one: number, other: number): boolean => lastValueOf(history, one) === lastValueOf(history, other);
-  const did = (step: number): string => `${history.isWrite[step] === 1 ? "wrote" : "read"} ${say.value(step)}`;
+  const did = (step: number): string =>
+    `${history.isWrite[step] === 1 ? "wrote" : "read"} ${say.value(step)}${say.atStep(step)}`;
   const pairs = steps.flatMap((first) =>
     steps
       .filter((next) => first < next && client(first) === client(next) && !isSame(first, next))

@@ -29,11 +29,29 @@ export class Words {
     return `client ${this.facts.history.process[transaction] ?? 0}`;
   }
 
-  /** `client 3`, or `client 3's transaction 17` if the text has several of that client. */
+  /** ` (line 12)`, or nothing if the history has no file. */
+  at(transaction: number): string {
+    const { placeOf } = this.facts.history;
+    return placeOf === null ? "" : ` (${placeOf(transaction)})`;
+  }
+
+  /** The place of a step's transaction. */
+  atStep(step: number): string {
+    return this.at(this.facts.transactionOf[step] ?? 0);
+  }
+
+  /** `client 3 (line 12)`, where the rest of the sentence tells the client's transactions apart. */
+  actor(transaction: number): string {
+    return this.client(transaction) + this.at(transaction);
+  }
+
+  /** `client 3 (line 12)`. Without a file: `client 3's transaction 17` if the text has several of that client. */
   who(transaction: number): string {
-    const { process } = this.facts.history;
+    const { process, placeOf } = this.facts.history;
     const isAlone = this.named.every((other) => other === transaction || process[other] !== process[transaction]);
-    return isAlone ? this.client(transaction) : `${this.client(transaction)}'s transaction ${transaction}`;
+    return isAlone || placeOf !== null
+      ? this.actor(transaction)
+      : `${this.client(transaction)}'s transaction ${transaction}`;
   }
 
   /** Who took a step. */
@@ -57,9 +75,9 @@ export class Words {
     return `${this.write} of ${this.value(write)} to ${this.key(write)}`;
   }
 
-  /** `client 3's append of 7 to x`. */
+  /** `client 3's append of 7 to x (line 12)`. */
   whoseEffect(write: number): string {
-    return `${this.client(this.facts.transactionOf[write] ?? 0)}'s ${this.effect(write)}`;
+    return `${this.client(this.facts.transactionOf[write] ?? 0)}'s ${this.effect(write)}${this.atStep(write)}`;
   }
 
   /** What a read returned: `empty`, `[1, 2]` or `7`. */
@@ -90,7 +108,7 @@ export class Words {
   /** What `from` did that puts it before `to`. */
   reason(edge: Edge): string {
     const { to, kind, fromStep, toStep } = edge;
-    if (kind === "process") return `ended before the same client began transaction ${to}`;
+    if (kind === "process") return `ended before the same client began transaction ${to}${this.at(to)}`;
     if (kind === "realtime") return `ended ${this.gap(edge, "before")} ${this.who(to)} began`;
     const did =
       kind === "rw" ? `read ${this.key(fromStep)}` : `${this.wrote} ${this.value(fromStep)} to ${this.key(fromStep)}`;

@@ -1,5 +1,6 @@
 // Lays out a counterexample of transactions. The boxes form a column, so a cycle of any length
 // fits. Arrows join the conflicting steps: down on the right side, and back up on the left.
+import { asWritten } from "../../../../history/canonical.js";
 import type { Counterexample, Dependency, ShownTransaction } from "../../../../checker/index.js";
 import type { JsonValue, MicroOperation } from "../../../../history/index.js";
 import { textWidth, wrapped } from "../../../picture/shapes.js";
@@ -117,7 +118,7 @@ function markOf(
 /** The elements that the picture's transactions appended, or a value from nowhere. */
 function elementsToKeep(example: Counterexample, [, key, list]: MicroOperation): readonly JsonValue[] {
   if (example.class === "garbage" && Array.isArray(list))
-    return list.filter((element) => example.sentence.includes(` ${JSON.stringify(element)} `));
+    return list.filter((element) => example.sentence.includes(` ${asWritten(element)} `));
   return example.transactions
     .flatMap(({ steps }) => steps)
     .filter(([action, other]) => action !== "r" && valueText(other) === valueText(key))

@@ -1,4 +1,5 @@
 // The steps of transactions: their words, and the keys that they use.
+import { asWritten } from "../../../../history/canonical.js";
 import type { JsonValue, MicroOperation } from "../../../../history/index.js";
 import { transactionFunction } from "../../../../history/transactions/micro-operation.js";
 import { stepWords } from "../../../../history/transactions/step-words.js";
@@ -12,7 +13,7 @@ function shortened(text: string): string {
   return text.length <= mostLetters ? text : `${text.slice(0, mostLetters / 2)}…${text.slice(1 - mostLetters / 2)}`;
 }
 
-export const valueText = (value: JsonValue): string => shortened(JSON.stringify(value));
+export const valueText = (value: JsonValue): string => shortened(asWritten(value));
 
 export const { stepText } = stepWords(valueText);
 

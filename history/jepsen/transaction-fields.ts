@@ -1,0 +1,54 @@
+// The other fields of a transaction's event. Both readers of Jepsen's files refuse one that bears on
+// the meaning, and pass over the rest.
+import type { Edn } from "../edn/parse.js";
+import { ednToJson } from "../edn/values.js";
+import { MalformedHistory } from "../malformed.js";
+import { askAbout, deniesSuccess, roleOf } from "../meaning/fields.js";
+import { namesOutcome } from "../meaning/records.js";
+import { flagOf, reasonOf } from "../meaning/words.js";
+import { tellsMore } from "../transactions/doubts.js";
+import { short, type Entry } from "./entry.js";
+import { nameIn } from "./maps.js";
+import { noProcess } from "./pairing.js";
+import { stepsOfEntry } from "./steps.js";
+
+const usual: ReadonlySet<string> = new Set(["type", "process", "f", "value", "key", "time", "index"]);
+
+/** Whether the field gives another outcome than the event's :type. */
+export function contradicts(type: Entry["type"], name: string, form: Edn): boolean {
+  if (type !== "ok" && type !== "fail") return false;
+  const value = nameIn(form) ?? ednToJson(form);
+  // A read may have found nothing.
+  if (roleOf(name) === "error" && ["absent", "empty"].includes(reasonOf(value))) return false;
+  if (type === "ok") return deniesSuccess([name, value]) || namesOutcome([name, value]);
+  return roleOf(name) === "success" && flagOf(value) === true && typeof value !== "number";
+}
+
+/** Where :process is missing, such a field may tell the clients apart. */
+function mayBeProcess(name: string, form: Edn): boolean {
+  if (/^(?:proc|pid|client|clerk|session|thread|worker)/i.test(name)) return form.kind !== "nil";
+  return form.kind === "number" && Number.isInteger(form.value) && (roleOf(name) ?? "value") === "value";
+}
+
+/** `hasCall`: the event ends a call, which has the steps if the event lacks them. Throws MalformedHistory. */
+export function requirePlainFields(entry: Entry, hasCall: boolean): void {
+  const { type, process, fields, error, place } = entry;
+  const refusal = (problem: string) => new MalformedHistory(problem, place);
+  // The error of history.txt is a column.
+  const column =
+    error === null || fields.has("error") ? [] : [["error", { at: 0, kind: "string", value: error }] as const];
+  for (const [name, form] of [...fields, ...column]) {
+    if (usual.has(name)) continue;
+    if (contradicts(type, name, form))
+      throw refusal(
+        `this transaction ends with ${type}, but its field "${name}" says ${short(form)}: correct its :type, or ${askAbout(name)}`,
+      );
+    if (process === noProcess && mayBeProcess(name, form))
+      throw refusal(`:process is missing, and the field "${name}" may be it: call it :process, or ${askAbout(name)}`);
+    const other = stepsOfEntry({ value: form }) ?? [];
+    if (other.length === 0) continue;
+    const steps = stepsOfEntry(entry) ?? [];
+    if ((type === "ok" || (!hasCall && steps.length === 0)) && tellsMore(other, steps))
+      throw refusal(`the field "${name}" has steps that :value lacks: ${askAbout(name, "value")}`);
+  }
+}
