@@ -13,7 +13,7 @@ import { checkStats } from "./checkers/stats.js";
 import { decidedLogs, type DecidedLogs } from "./checkers/decided-logs.js";
 import { byClock } from "./explain/in-words.js";
 import { startOfPhase } from "./common/events.js";
-import { faultSpans } from "./common/faults.js";
+import { dispensable, faultSpans } from "./common/faults.js";
 import type { Observed, Recorded } from "./common/judge-input.js";
 import { countErrors } from "./common/errors.js";
 import { withRecorded } from "./findings.js";
@@ -117,6 +117,7 @@ export function judge({ checker, others = [], seenLive = null, recorded = [], ..
     warnings: [
       ...(input.warnings ?? []),
       ...warningsOf(events),
+      ...missedFaults(run),
       ...(logs?.gaps ?? []),
       ...unverified(violations),
       ...checkers.flatMap(({ warnings = [] }) => warnings),
@@ -266,6 +267,14 @@ function warningsOf(events: readonly HistoryEvent[]): string[] {
       ];
     return [`cluster error at ${(event.time / 1e9).toFixed(3)} s: ${JSON.stringify(event.detail)}`];
   });
+}
+
+function missedFaults({ faults }: Recorded): string[] {
+  const missed = dispensable(faults).map(({ fault, kind }) => `${fault} (${kind})`);
+  if (missed.length === 0) return [];
+  return [
+    `${missed.length} of ${faults.length} faults found no target or showed no effect, and do not count: ${missed.join(", ")}`,
+  ];
 }
 
 function unverified(violations: readonly Violation[]): string[] {

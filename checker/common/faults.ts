@@ -88,6 +88,24 @@ export function struckNothing({ confirmedOn, targets, unusedLinks = [] }: FaultS
   return confirmedOn === null && unusedLinks.length > 0 && targets.every((link) => unusedLinks.includes(link));
 }
 
+/** A run may miss one in so many faults, if the same kind has worked at least `provenAfter` times. */
+const missOneIn = 50;
+const provenAfter = 10;
+
+/**
+ * The few faults of a long run that found no target or showed no effect, and that it can do without.
+ * Among hundreds there is nearly always one, and the others show more than any short run.
+ */
+export function dispensable(faults: readonly FaultSpan[]): readonly FaultSpan[] {
+  const worked = grouped(
+    faults.filter(({ confirmedOn, confirmedOff }) => confirmedOn !== null && confirmedOff !== null),
+    ({ kind }) => kind,
+  );
+  const missed = faults.filter((fault) => fault.confirmedOn === null && !struckNothing(fault));
+  if (missed.length > faults.length / missOneIn) return [];
+  return missed.filter(({ kind }) => (worked.get(kind)?.length ?? 0) >= provenAfter);
+}
+
 function seriesOf(stage: FaultEvent | undefined): string | null {
   const series = fieldOf(stage?.spec ?? null, "series");
   return typeof series === "string" ? series : null;

@@ -70,3 +70,25 @@ test.each(isNightly ? [1, 2, 3, 4, 5] : [1])("seed %d: a longer run of the same 
     expect(judge({ ...input, ...more }).unknown, `${operations} operations`).toEqual([]);
   }
 });
+
+test("a long run may miss one in fifty faults, but no kind that never worked", () => {
+  const { input } = wholeRun({ operations: 600 });
+  const own = input.events.filter((event) => event.type === "fault");
+  const judgedWith = (worked: number, missed: readonly string[]) => {
+    const events = input.events.flatMap((event): readonly HistoryEvent[] => {
+      if (event.type !== "fault" || event.fault !== 0) return [event];
+      const again = Array.from({ length: worked }, (_, at) => ({ ...event, fault: 2 + at }));
+      const voids = missed.map((kind, at) => ({ ...event, fault: 2 + worked + at, kind, stage: "void" as const }));
+      return [event, ...again, ...(event === own[0] ? voids : [])];
+    });
+    const expectedFaults = 2 + worked + missed.length;
+    const floors = { confirmed_faults: expectedFaults };
+    return judge({ ...input, events, expectedFaults, floors, corruptions: { count: 0 } });
+  };
+  expect(judgedWith(60, ["kill"])).toMatchObject({
+    valid: true,
+    warnings: [expect.stringContaining("1 of 63 faults")],
+  });
+  for (const verdict of [judgedWith(20, ["kill"]), judgedWith(60, ["kill", "kill"]), judgedWith(60, ["pause"])])
+    expect(verdict.valid).toBe("unknown");
+});

@@ -3,7 +3,7 @@ import type { HistoryEvent, Operation } from "../../history/index.js";
 import { doubt, type Cause } from "../common/causes.js";
 import { withCommonestError } from "../common/errors.js";
 import { leaderChanges } from "../common/events.js";
-import { struckNothing, type FaultSpan } from "../common/faults.js";
+import { dispensable, struckNothing, type FaultSpan } from "../common/faults.js";
 import type { Recorded } from "../common/judge-input.js";
 import { byTouchedKey } from "../common/access.js";
 import {
@@ -67,9 +67,9 @@ function measuresOfRun(input: StrengthInput): readonly Measure[] {
   ];
 }
 
-/** Lowers the floor of confirmed faults, so that it ignores faults on unused links. */
+/** Lowers the floor of confirmed faults, so that it ignores faults on unused links, and the few that a long run may miss. */
 function leastFaults(floor: number | undefined, faults: readonly FaultSpan[]): number | undefined {
-  const others = faults.filter((fault) => !struckNothing(fault)).length;
+  const others = faults.filter((fault) => !struckNothing(fault)).length - dispensable(faults).length;
   return floor === undefined || others === faults.length ? floor : Math.min(floor, Math.max(1, others));
 }
 

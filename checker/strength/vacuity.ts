@@ -3,7 +3,7 @@ import type { JsonValue, Operation } from "../../history/index.js";
 import { doubt, type Cause } from "../common/causes.js";
 import { withCommonestError } from "../common/errors.js";
 import { isCalledIn } from "../common/events.js";
-import { struckNothing, type FaultSpan } from "../common/faults.js";
+import { dispensable, struckNothing, type FaultSpan } from "../common/faults.js";
 import type { Recorded } from "../common/judge-input.js";
 import { contendedTransactions } from "./floors.js";
 import { OpenOperations } from "./open-operations.js";
@@ -29,7 +29,9 @@ const vacuous = (cause: Cause, sentence: string): UnknownReason => doubt(cause, 
 
 function faultGaps({ faults, expectedFaults = 0, operations, events }: VacuityInput): UnknownReason[] {
   const gaps: UnknownReason[] = [];
+  const excused = new Set(dispensable(faults).map(({ fault }) => fault));
   for (let fault = 0; fault < expectedFaults; fault++) {
+    if (excused.has(fault)) continue;
     const span = faults.find((one) => one.fault === fault);
     const name = `fault ${fault}${span === undefined ? "" : ` (${span.kind})`}`;
     if (span === undefined) gaps.push(vacuous("fault-not-begun", `${name} of the schedule was never begun`));

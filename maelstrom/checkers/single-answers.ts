@@ -33,5 +33,7 @@ export function checkUniqueIds({ operations }: ProgramRun): CheckerResult {
       mistake(["unique-ids", isOneNode ? "one node" : "two nodes"], "duplicate id", [first, one], sentence),
     );
   }
-  return { ...resultOf("unique-ids", violations, { repeats }), sentence: `${owners.size} ids differ.` };
+  const lack = { code: "nothing-to-judge", sentence: "fewer than two ids were given, so none could repeat" } as const;
+  const unknown = owners.size + repeats < 2 ? [lack] : [];
+  return { ...resultOf("unique-ids", violations, { repeats }, unknown), sentence: `${owners.size} ids differ.` };
 }
