@@ -123,6 +123,11 @@ describe("Jepsen's operations", () => {
     ["a text is nil before its first append", edn(read("nil"), 'append "a" -> ok "a"', read('"a"')), true],
     ["the user can name a function", edn(wrote, "fetch nil -> ok 2"), false, { functions: { fetch: "read" } }],
     ["integers of 64 bits differ", edn(`write ${big} -> ok ${big}`, read("9007199254740992")), false],
+    ["and are equal with a suffix", edn(`write ${big} -> ok ${big}N`, read(`${big}N`)), true],
+    ["a word for no value is no value", edn(read(":not-found"), wrote, read("1")), true],
+    ["unless it was written", edn("write :absent -> ok :absent", read(":absent")), true],
+    ["a time-out is no value either", edn(wrote, read(":timeout"), read("1")), /answers :timeout: record it as fail/],
+    ["a write that expires is no plain write", edn("write 1, :ttl 5 -> ok 1", read("nil")), /--field ttl=ignored/],
     ["a misspelt type in columns is no note", "0 :invoke :write 1\n0 ok :write 1\n", /line 2.*expected process, :type/],
     ["nor a cut line", "0 :invoke :write 1\n0 :okay :write 1", /found :okay/],
   ])("%s", expectRow);
@@ -215,6 +220,22 @@ describe("Porcupine's operations", () => {
       "a return needs an integer",
       porcupine(put(1), get(null)).replace('"Return":5', '"Return":5.5'),
       /integers as times/,
+    ],
+    [
+      "a repeated key and a receipt are harmless",
+      porcupine(
+        [
+          { Op: "put", Key: 1, Value: 1 },
+          { Key: 1, Result: "ok" },
+        ],
+        [{ Op: "get", Key: 1, Timeout: 50 }, 1],
+      ),
+      true,
+    ],
+    [
+      "events follow their times",
+      '{"Kind":false,"Value":{"Op":0},"Id":0,"Time":5}{"Kind":true,"Value":1,"Id":0,"Time":4}',
+      /"Time" runs backwards/,
     ],
     ["a return event needs its call", '{"Kind":true,"Value":1,"Id":0}', /must belong to one call/],
   ])("%s", expectRow);

@@ -58,7 +58,8 @@ export type Extra = readonly [name: string, value: JsonValue];
 export function deniesSuccess([name, value]: Extra): boolean {
   if (value === null) return false;
   const role = roleOf(name);
-  if (role === "success") return flagOf(value) !== true;
+  // A number under :applied or :acked may be an index or a count.
+  if (role === "success") return typeof value === "number" ? value === 0 : flagOf(value) !== true;
   // A number under :timeout is a limit.
   if (role === "failure" || role === "unknown") return typeof value !== "number" && flagOf(value) === true;
   if (role === "error") return reasonOf(value) !== "success";

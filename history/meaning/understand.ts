@@ -9,7 +9,7 @@ import type { JsonValue, Outcome } from "../operation.js";
 import { guardLimits } from "../read-file.js";
 import { askAbout, carrierIn, deniesSuccess, roleOf, type Extra } from "./fields.js";
 import { isCounter, nothingIn, takesValue, writing } from "./functions.js";
-import { flagOf, reasonIn, wordOf } from "./words.js";
+import { flagOf, reasonIn, wordOf, type Reason } from "./words.js";
 
 /** An operation as its file states it. A value that the file lacks is undefined. */
 export interface Stated {
@@ -56,7 +56,7 @@ const same = (one: JsonValue, other: JsonValue): boolean =>
   one === other || (typeof one === "object" && typeof other === "object" && canonical(one) === canonical(other));
 
 /** `true`, `:ok` or "OK" in place of a value. */
-function isReceipt(answer: JsonValue): boolean {
+export function isReceipt(answer: JsonValue): boolean {
   const word = wordOf(answer);
   return answer === true || (word !== null && /^:?[a-z]+$/i.test(word) && reasonIn(word) === "success");
 }
@@ -73,7 +73,7 @@ class Reader {
   /** A write of unknown outcome whose value is nil. */
   #unanswered: Stated | null = null;
   #observesTotals: boolean | null = null;
-  #enqueuedWords: ReadonlySet<string | null> | null = null;
+  #writtenWords: ReadonlySet<string | null> | null = null;
   readonly #nothing: JsonValue;
 
   constructor(
@@ -135,7 +135,10 @@ class Reader {
     const input = name === "get" ? null : (stated.input ?? null);
     if (outcome !== "ok") return { input, outcome, output: null };
     if (name === "contains" && stated.input === undefined) throw lacksValue(stated);
-    const isNil = (answer ?? null) === null || (name === "dequeue" && this.#saysEmpty(answer));
+    const word = this.#wordIn(answer);
+    if (word === "unknown" || word === "refused")
+      throw refusal(stated, `this read ends with ok, but answers ${shown(answer)}: record it as fail or info`);
+    const isNil = (answer ?? null) === null || word === (name === "dequeue" ? "empty" : "absent");
     const saysNil = isNil && ["absent", "empty"].includes(reasonIn(error ?? ""));
     if (!saysNil) this.#requireSuccess(stated);
     const carrier = isNil ? carrierIn(answered, answer === undefined) : null;
@@ -151,12 +154,18 @@ class Reader {
     return { input, outcome, output: isNil ? (name === "get" ? this.#nothing : null) : (answer ?? null) };
   }
 
-  /** Whether a dequeue answers a word such as `:empty`, which is no element. */
-  #saysEmpty(answer: JsonValue | undefined): boolean {
-    const word = wordOf(answer);
-    if (word === null || !/^:?[a-z][a-z _-]*$/i.test(word) || reasonIn(word) !== "empty") return false;
-    this.#enqueuedWords ??= new Set(this.all.map((one) => (one.function === "enqueue" ? wordOf(one.input) : null)));
-    return !this.#enqueuedWords.has(word);
+  /** What an answer such as `:empty` or "timeout" says, unless it is a value of this history. */
+  #wordIn(answer: JsonValue | undefined): Reason {
+    const word = this.how.model === "kv-append" ? null : wordOf(answer);
+    const reason = word !== null && /^:?[a-z][a-z _-]{3,30}$/i.test(word) ? reasonIn(word) : "other";
+    if (reason === "other") return reason;
+    this.#writtenWords ??= new Set([
+      wordOf(this.how.initial),
+      ...this.all.flatMap(({ function: name, input, answer: chosen }) =>
+        writing.has(name) ? [wordOf(fieldOf(input, "new") ?? input ?? chosen), wordOf(fieldOf(input, "expected"))] : [],
+      ),
+    ]);
+    return this.#writtenWords.has(word) ? "other" : reason;
   }
 
   #requireSuccess(stated: Stated): void {
@@ -174,6 +183,13 @@ class Reader {
     const { function: name, outcome, answered } = stated;
     const input =
       takesValue.has(name) && (stated.input ?? null) === null ? this.#chosen(stated) : (stated.input ?? null);
+    const isLock = name === "acquire" || name === "release";
+    const [condition] =
+      stated.called.find(
+        ([field, value]) => roleOf(field) === "condition" && value !== null && flagOf(value) !== false,
+      ) ?? [];
+    if (condition !== undefined && !isLock)
+      throw refusal(stated, `no model knows the field "${condition}" of this ${name}: ${askAbout(condition)}`);
     const { answer = null } = stated;
     const { writeAnswer } = this.how;
     const repeats = answer === null || same(answer, input);
@@ -211,7 +227,6 @@ class Reader {
     if (answer === false && !["add", "remove", "delete"].includes(name))
       return { input, outcome: "fail", output: null };
     // A lock may answer its owner or a fencing token, which its model does not judge.
-    const isLock = name === "acquire" || name === "release";
     if (isLock && !(wordOf(answer)?.startsWith(":") ?? false)) return done;
     throw this.#unclear(stated);
   }

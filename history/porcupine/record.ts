@@ -5,7 +5,7 @@ import type { Edn } from "../edn/parse.js";
 import { ednToJson } from "../edn/values.js";
 import { short } from "../jepsen/entry.js";
 import { MalformedHistory } from "../malformed.js";
-import { plainName, type FieldMeaning } from "../meaning/fields.js";
+import { askAbout, plainName, type FieldMeaning } from "../meaning/fields.js";
 import type { JsonValue } from "../operation.js";
 import { guardLimits } from "../read-file.js";
 
@@ -118,6 +118,7 @@ export function recordsOfEvents(
   names: Names,
 ): readonly Recorded[] {
   const records = new Map<string, Recorded>();
+  let latest = -Infinity;
   for (const [at, form] of forms.entries()) {
     guardLimits();
     const place = placeOf(form);
@@ -129,6 +130,15 @@ export function recordsOfEvents(
     const isReturn = /^(?:true|1|"return.*)$/i.test(kind);
     if (id === null || (!isReturn && (value === null || !/^(?:false|0|"(?:call|invoke).*)$/i.test(kind))))
       throw new MalformedHistory(`expected {"ClientId":…,"Kind":…,"Value":…,"Id":…}, found ${short(form)}`, place);
+    const stamp = others.get("time") ?? others.get("timestamp") ?? others.get("ts");
+    if (stamp?.form.kind === "number") {
+      if (Number(stamp.form.text) < latest)
+        throw new MalformedHistory(
+          `"${stamp.name}" runs backwards: sort the events by it, or ${askAbout(stamp.name)}`,
+          place,
+        );
+      latest = Number(stamp.form.text);
+    }
     const known = records.get(short(id));
     const time = BigInt(at + 1);
     if (isReturn && known?.returned === null)

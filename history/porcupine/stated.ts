@@ -4,7 +4,7 @@ import { ednToJson } from "../edn/values.js";
 import { MalformedHistory } from "../malformed.js";
 import { askAbout, KeySuspects, roleOf, type Extra } from "../meaning/fields.js";
 import { takesValue } from "../meaning/functions.js";
-import type { Stated } from "../meaning/understand.js";
+import { isReceipt, type Stated } from "../meaning/understand.js";
 import { reasonOf } from "../meaning/words.js";
 import type { JsonValue, Outcome } from "../operation.js";
 import { guardLimits } from "../read-file.js";
@@ -198,6 +198,12 @@ function requireFields(all: readonly Parsed[]): void {
           continue;
         }
         const value = ednToJson(form);
+        // An output may repeat the key, or say "ok" beside its value. A number under "Timeout" is a limit.
+        const hasValue = !isRead(asked.function) || answered.value !== undefined;
+        const isEcho =
+          fields !== asked.others &&
+          (role === "key" ? value === asked.key : role === "value" && hasValue && isReceipt(value));
+        if (isEcho || (role === "unknown" && typeof value === "number")) continue;
         const text = JSON.stringify(value);
         if (fields === asked.others && !firstValues.has(name)) firstValues.set(name, text);
         const mayBeKey =
