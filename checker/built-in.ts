@@ -4,6 +4,7 @@ import { checkDelivery } from "./checkers/delivery.js";
 import { checkDurability } from "./checkers/durability.js";
 import { checkFailedButSeen } from "./checkers/failed-but-seen.js";
 import { checkIsolation } from "./checkers/isolation.js";
+import { checkMonotonicReads } from "./checkers/monotonic.js";
 import { attemptsOf, leaderChanges, startOfPhase } from "./common/events.js";
 import { composed, resultsOf, type Checker } from "./common/checker.js";
 import { isolationLevels, type IsolationLevel } from "./common/isolation.js";
@@ -138,4 +139,11 @@ export const atLeastOnceQueue = withModel("at-least-once-queue", {
   question: "whether each acknowledged message is delivered at least once",
   functions: ["enqueue", "dequeue", "is-empty"],
   check: (run) => checkDelivery(run.operations, run.initial, run.onlyLeaderServes === true ? [] : run.nodes),
+});
+
+/** Checks that no process sees less of a growing counter or set than it saw before. */
+export const monotonicReads = withModel("monotonic", {
+  name: "monotonic",
+  question: "whether no process sees less than it saw before",
+  check: ({ operations }) => checkMonotonicReads(operations),
 });

@@ -3,7 +3,7 @@
 // and `checkLinearizability` is its synchronous form. The verifier checks their answers.
 export { MalformedHistory, readHistory, readTransactions } from "../history/index.js";
 export type { BudgetLimits, WatchedLimits } from "./common/budget.js";
-export { atLeastOnceQueue, isolation, linearizable } from "./built-in.js";
+export { atLeastOnceQueue, isolation, linearizable, monotonicReads } from "./built-in.js";
 export { all, composed, demandChecker, resultsOf, type Checker } from "./common/checker.js";
 export { seconds } from "./explain/moments.js";
 export { CertificateMismatch } from "./common/certificate.js";
@@ -28,7 +28,8 @@ export {
 export { decide, type DecideOptions, type Decision } from "./decide.js";
 export { Agreement } from "./checkers/agreement.js";
 export { checkCounter } from "./checkers/counter.js";
-export { checkMonotonic } from "./checkers/monotonic.js";
+export { refusedByDelivery } from "./checkers/delivery.js";
+export { checkMonotonic, refusedByMonotonic } from "./checkers/monotonic.js";
 export { checkSet } from "./checkers/set.js";
 export { check, type CheckOptions, type CheckProgress, type RecordedOperation } from "./check.js";
 export { initialOf, operationsIn, type GivenHistory } from "./given-history.js";

@@ -151,7 +151,11 @@ test("a history that no model fits is unknown, and the answer names the command 
     {
       valid: "unknown",
       assumed: { format: "edn", model: null, keys: null, operations: { judged: 0, not_judged: 2 }, left_out: [] },
-      advice: [{ command }, { command: "minos check 'my queue.edn' --model queue" }],
+      advice: [
+        { command },
+        { command: "minos check 'my queue.edn' --model queue" },
+        { command: "minos check 'my queue.edn' --model at-least-once-queue" },
+      ],
     },
   ]);
   const judged = await minos("check", "my queue.edn", "--model", "queue");

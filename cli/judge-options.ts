@@ -6,7 +6,6 @@ import {
   engineNames,
   isolationLevelNamed,
   isolationLevels,
-  modelNames,
   whyNoLevel,
   type BudgetLimits,
   type EngineName,
@@ -20,9 +19,9 @@ import {
   writeAnswers,
   historyFormats,
   sessionFormats,
-  transactionModels,
   type JsonValue,
 } from "../history/index.js";
+import { modelChoices, modelOfChoice } from "../plan/index.js";
 import { durationOption, jsonOption, numberOption } from "./options.js";
 
 export interface JudgeWords extends Omit<Asked, "initial" | "fields" | "functions"> {
@@ -53,10 +52,9 @@ export function withJudgeOptions(command: Command): Command {
         .default("auto"),
     )
     .addOption(
-      new Option("--model <name>", "the model to judge by (default: the file's own)").choices([
-        ...modelNames,
-        ...transactionModels,
-      ]),
+      new Option("--model <name>", "the model to judge by, or a workload (default: the file's own)").choices(
+        modelChoices,
+      ),
     )
     .addOption(
       new Option(
@@ -122,6 +120,7 @@ export function judgeSettings(words: JudgeWords): JudgeSettings {
   const { field: fields, function: functions, ...plain } = rest;
   const asked = {
     ...plain,
+    ...(plain.model === undefined ? {} : { model: modelOfChoice(plain.model) }),
     ...(fields === undefined ? {} : { fields }),
     ...(functions === undefined ? {} : { functions }),
   };

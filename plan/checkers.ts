@@ -1,7 +1,18 @@
-// The checkers by the model that a history's file names.
-import { ownChecker, type Extension } from "../run/index.js";
-import { all, atLeastOnceQueue, isolation, linearizable, modelNames, type Checker } from "../checker/index.js";
+// The checkers by the model that a history's file or `--model` names.
+import { ownChecker, type Extension, type FileModel } from "../run/index.js";
+import {
+  all,
+  atLeastOnceQueue,
+  isolation,
+  linearizable,
+  modelNames,
+  monotonicReads,
+  refusedByDelivery,
+  refusedByMonotonic,
+  type Checker,
+} from "../checker/index.js";
 import { transactionModels } from "../history/index.js";
+import { workloads } from "../workloads/index.js";
 import * as listed from "./extensions.js";
 
 export const extensions: readonly Extension[] = Object.values(listed);
@@ -12,16 +23,55 @@ const withoutCode = {
   advice: "see the run's verdict.json, or repeat the run",
 } as const;
 
+/** The models that promise neither linearizability nor an isolation level. */
+const fileModels: readonly FileModel[] = [
+  { checker: atLeastOnceQueue, refuses: refusedByDelivery },
+  { checker: monotonicReads, refuses: refusedByMonotonic },
+  ...extensions.flatMap(({ models }) => models),
+];
+
 const checkers: readonly Checker[] = [
   ...modelNames.map((name) => linearizable(name)),
   ...transactionModels.map((model) => isolation("planned", model)),
-  atLeastOnceQueue,
-  { name: ownChecker, model: ownChecker, check: () => ({ valid: "unknown", unknown: [withoutCode] }) },
-  ...extensions.flatMap((extension) => extension.checkers),
+  ...fileModels.map(({ checker }) => checker),
 ];
+
+const own: Checker = {
+  name: ownChecker,
+  model: ownChecker,
+  check: () => ({ valid: "unknown", unknown: [withoutCode] }),
+};
+
+const withEvents = (checker: Checker): Checker => all(checker, ...extensions.map(({ ofEvents }) => ofEvents));
 
 /** The checker of a recorded history, or null if Minos does not know its model. */
 export function checkerOfModel(model: string): Checker | null {
-  const checker = checkers.find((one) => one.model === model);
-  return checker === undefined ? null : all(checker, ...extensions.map(({ ofEvents }) => ofEvents));
+  const checker = [...checkers, own].find((one) => one.model === model);
+  return checker === undefined ? null : withEvents(checker);
+}
+
+/** Null for a model of linearizability or of transactions. */
+export const fileModelNamed = (model: string): FileModel | null =>
+  fileModels.find(({ checker }) => checker.model === model) ?? null;
+
+/** The checker of the workload with this name, if its runs write histories of that model. */
+export function checkerOfWorkload(name: string, model: string): Checker | null {
+  const checker = workloads.get(name)?.checker;
+  return checker?.model === model ? withEvents(checker) : null;
+}
+
+const aliases: ReadonlyMap<string, string> = new Map(
+  extensions.flatMap((one) => Object.entries(one.modelsOfWorkloads)),
+);
+
+/** What `--model` takes: each model, and each workload. */
+export const modelChoices: readonly string[] = [
+  ...new Set([...checkers.flatMap(({ model }) => model ?? []), ...aliases.keys(), ...workloads.keys()]),
+];
+
+/** Translates the name of a workload whose checker is only a model. Any other name stays. */
+export function modelOfChoice(name: string): string {
+  const checker = workloads.get(name)?.checker;
+  const isPlain = checkerOfModel(name) === null && checkers.some((one) => one.name === checker?.name);
+  return aliases.get(name) ?? (isPlain ? checker?.model : undefined) ?? name;
 }

@@ -1,5 +1,12 @@
 // Turns flags and files into tests. Only this folder knows the names of systems, workloads and backends.
-export { checkerOfModel, extensions } from "./checkers.js";
+export {
+  checkerOfModel,
+  checkerOfWorkload,
+  extensions,
+  fileModelNamed,
+  modelChoices,
+  modelOfChoice,
+} from "./checkers.js";
 export { allowingCode, checkedPlan, parseContent, refuseCode } from "./foreign-plan.js";
 export { exportsOf } from "./load-module.js";
 export {

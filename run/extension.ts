@@ -1,4 +1,5 @@
 // What a folder can add to the names that Minos knows. A user's module adds parts in the same way.
+import type { Operation } from "../history/index.js";
 import type { Command, Option } from "commander";
 import type { Checker } from "../checker/index.js";
 import type { Backend, System } from "../cluster/index.js";
@@ -22,10 +23,21 @@ export interface SystemWithParts extends System {
   readonly parts?: Parts;
 }
 
+/** A checker that `minos check` chooses by its `model`. */
+export interface FileModel {
+  readonly checker: Checker;
+  /** What is wrong with the shape of an operation that may have happened, or null. */
+  readonly refuses: (operation: Operation) => string | null;
+  /** It judges what the reads at the end of a run show. */
+  readonly needsFinalReads?: true;
+}
+
 /** A kind of test with its own command. `plan/extensions.ts` lists them. */
 export interface Extension {
-  /** These judge its stored histories. `minos check` chooses one by its model. */
-  readonly checkers: readonly Checker[];
+  /** These judge its stored histories, and the files of other tools. */
+  readonly models: readonly FileModel[];
+  /** The model of each of its workloads, where the two names differ. */
+  readonly modelsOfWorkloads: Readonly<Record<string, string>>;
   /** Judges every stored history, and has a result only for the extension's own events. */
   readonly ofEvents: Checker;
   /** Imports `./parts.js`. The bundle of `minos check` leaves that file out. */

@@ -51,7 +51,13 @@ export const monotonic: Workload = objectWorkload({
   checker: {
     name: "monotonic",
     question: "whether each answer is at least as new as what the key, or a later key of its chain, had already shown",
-    check: (run) => judgeChains(chainsOf(run.setup?.keys ?? [], Number(run.setup?.options["chain_keys"] ?? 1)), run),
+    check(run) {
+      // A stored history does not name its chains, so each key stands alone there.
+      const keys = run.setup?.keys ?? [
+        ...new Set(run.operations.flatMap(({ key }) => (typeof key === "string" ? key : []))),
+      ];
+      return judgeChains(chainsOf(keys, Number(run.setup?.options["chain_keys"] ?? 1)), run);
+    },
   },
   writer() {
     let version = 0;

@@ -1,12 +1,13 @@
 // Judges a recorded history. The file, the user or the operations decide the model. If no model
 // fits, the verdict is unknown and comes with advice.
-import { checkerOfModel } from "../../plan/index.js";
+import { checkerOfModel, checkerOfWorkload, fileModelNamed } from "../../plan/index.js";
 import {
   judge,
   modelNamed,
   modelNames,
   notJudged,
   refusedOperation,
+  type Checker,
   type WatchedLimits,
   type EngineName,
   type Verdict,
@@ -21,6 +22,7 @@ import {
 } from "../../history/index.js";
 import { assumedOf, type Assumed } from "./assumed.js";
 import { optionWords, type Asked } from "./check-command.js";
+import { withFinalReads } from "./final-reads.js";
 import { valueBefore } from "./first-reads.js";
 import { nameInFile, objectKind, type ModelChoice, type ObjectKind } from "./object-kind.js";
 import { inputOfRun } from "./own-run.js";
@@ -51,6 +53,8 @@ export interface JudgedDocument {
 interface JudgedBy {
   readonly model: string;
   readonly initial: JsonValue;
+  /** Default: that of the model. */
+  readonly checker?: Checker;
 }
 
 interface NotJudged {
@@ -78,6 +82,8 @@ export function judgeDocument(given: HistoryDocument, settings: DocumentSettings
 }
 
 function judgeReading(given: HistoryDocument, settings: DocumentSettings): JudgedDocument {
+  const ofRun = asWorkload(given, settings);
+  if (ofRun !== null) return ofRun;
   const kind = objectKind(given.operations, given.initial);
   const isSet = given.model === "set" && kind.choices.some((choice) => choice.model === "set");
   const document = isSet ? withAdds(given) : given;
@@ -111,9 +117,23 @@ function judgeReading(given: HistoryDocument, settings: DocumentSettings): Judge
   };
 }
 
-function judgeBy(document: HistoryDocument, { asked, budget, engine }: DocumentSettings, by: JudgedBy): Verdict {
+/** Judges a stored run by the workload that `--model` names, unless a model of that name fits. */
+function asWorkload(document: HistoryDocument, settings: DocumentSettings): JudgedDocument | null {
+  const { header, operations, initial } = document;
+  const { model: name, ...asked } = settings.asked;
+  if (header === null || name === undefined || name === header.model || unusedOption(document, asked) !== null)
+    return null;
+  const [checker, model] = [checkerOfWorkload(name, header.model), modelNamed(name)];
+  if (checker === null || (model !== null && refusedOperation(operations, model) === null)) return null;
+  const verdict = judgeBy(document, { ...settings, asked }, { model: header.model, initial, checker });
+  return { document, verdict, assumed: assumedOf(document, { model: header.model, initial }), advice: [] };
+}
+
+function judgeBy(given: HistoryDocument, { asked, budget, engine }: DocumentSettings, by: JudgedBy): Verdict {
+  const lacksPhases = given.header === null && fileModelNamed(by.model)?.needsFinalReads === true;
+  const { document, ...readers } = lacksPhases ? withFinalReads(given) : { document: given };
   const torn = document.torn === null ? [] : [`line ${document.torn.line} is torn and was dropped`];
-  const checker = checkerOfModel(by.model);
+  const checker = by.checker ?? checkerOfModel(by.model);
   if (checker === null) throw new Error(`invariant: the chosen model ${by.model} has a checker`);
   return judge({
     mode: "history",
@@ -125,6 +145,7 @@ function judgeBy(document: HistoryDocument, { asked, budget, engine }: DocumentS
     placeOf: document.placeOf,
     budget,
     ...(engine === null ? {} : { engine }),
+    ...readers,
     ...inputOfRun(document, asked),
     warnings: [...document.warnings, ...torn],
   });
@@ -142,12 +163,15 @@ function unusedOption({ model }: HistoryDocument, { isolation, transactionOrder 
 function chooseModel(document: HistoryDocument, kind: ObjectKind, asked: ReadOptions): JudgedBy | NotJudged {
   const { operations, header, reading, initial } = document;
   const model = modelNamed(document.model);
-  if (model === null && checkerOfModel(document.model) !== null) return { model: document.model, initial };
-  if (model === null)
-    return {
-      why: `the file's model "${document.model}" is none of ${modelNames.join(", ")}; say which with --model`,
-      advice: [],
-    };
+  const isOther = fileModelNamed(document.model) !== null;
+  if (model === null && !isOther) {
+    if (checkerOfModel(document.model) !== null) return { model: document.model, initial };
+    const why =
+      asked.model === undefined
+        ? `the file's model "${document.model}" is none of ${modelNames.join(", ")}; say which with --model`
+        : `the workload ${asked.model} judges only the history of its own run`;
+    return { why, advice: [] };
+  }
   if (reading.keyed === "unclear" && !kind.keyedOrNot)
     return {
       why: "its values are pairs; say --keyed if each is [key value], --no-keyed if whole pairs are written and read",
@@ -159,8 +183,13 @@ function chooseModel(document: HistoryDocument, kind: ObjectKind, asked: ReadOpt
   if (header === null && asked.model === undefined) {
     if (kind.model === null) return unfit(kind, document);
     // Appending needs an initial string.
-    return { model: kind.model, initial: initial === null && kind.model === "kv-append" ? "" : initial };
+    const chosen = { model: kind.model, initial: initial === null && kind.model === "kv-append" ? "" : initial };
+    return misfit(kind.model, document, kind) ?? chosen;
   }
+  if (model === null)
+    return (
+      (asked.model === undefined ? null : misfit(document.model, document, kind)) ?? { model: document.model, initial }
+    );
   const refused = refusedOperation(operations, model);
   if (refused !== null) {
     const { line, column } = document.placeOf(refused.event ?? 0);
@@ -171,6 +200,18 @@ function chooseModel(document: HistoryDocument, kind: ObjectKind, asked: ReadOpt
   if (asked.model !== undefined && kind.model === null && !kind.choices.some((choice) => choice.model === asked.model))
     return unfit(kind, document);
   return { model: model.name, initial };
+}
+
+/** The first operation that a model without a sequential specification cannot judge. */
+function misfit(model: string, document: HistoryDocument, kind: ObjectKind): NotJudged | null {
+  const refuses = fileModelNamed(model)?.refuses;
+  const refused = refuses && document.operations.find((one) => one.outcome !== "fail" && refuses(one) !== null);
+  if (refused === undefined) return null;
+  const { line, column } = document.placeOf(refused.callEvent);
+  const why = `line ${line}, column ${column}: model ${model}: ${refuses?.(refused)}`;
+  if (kind.model === model || kind.choices.some((choice) => choice.model === model)) return { why, advice: [] };
+  const other = unfit(kind, document);
+  return { why: `${why}. ${other.why}`, advice: other.advice };
 }
 
 function unfit({ found, example, model, choices }: ObjectKind, document: HistoryDocument): NotJudged {

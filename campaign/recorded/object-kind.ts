@@ -35,7 +35,7 @@ interface Seen {
 export function objectKind(all: readonly Operation[], initial: JsonValue): ObjectKind {
   const operations = all.filter(({ outcome }) => outcome !== "fail");
   const seen: Seen = { operations, names: new Set(operations.map(({ function: name }) => name)), initial };
-  for (const look of [notModelled, queueOrLock, addedTo, strings, registers]) {
+  for (const look of [messages, notModelled, queueOrLock, addedTo, strings, registers]) {
     const kind = look(seen);
     if (kind !== null) return kind;
   }
@@ -74,10 +74,6 @@ const readsOf = ({ operations }: Seen): readonly Operation[] =>
 /** Objects without a model, each recognised by a typical operation. */
 const withoutModel: readonly (readonly [found: string, isTheirs: (operation: Operation) => boolean])[] = [
   [
-    "the operations send and poll messages",
-    ({ function: name }) => ["send", "poll", "subscribe", "assign"].includes(name),
-  ],
-  [
     "the operations are transactions, but not all are those of list-append or rw-register",
     ({ function: name, key, input, output }) =>
       name === "txn" || isTransaction(input) || isTransaction(output) || (key !== null && isPart(key)),
@@ -96,15 +92,30 @@ function notModelled({ operations }: Seen): ObjectKind | null {
   return null;
 }
 
+/** The workloads of Maelstrom, and their counterparts in Jepsen. */
+function messages(seen: Seen): ObjectKind | null {
+  const [example] = seen.operations;
+  if (example === undefined) return null;
+  if (within(seen, "generate")) return certain("the operations generate ids", "unique-ids");
+  if (within(seen, "echo")) return certain("the operations are echoes", "echo");
+  if (seen.names.has("broadcast") && within(seen, "broadcast", "get"))
+    return open("the operations broadcast messages", example, eventualSet);
+  const ofLog = seen.operations.find(({ function: name }) => ["send", "poll", "subscribe", "assign"].includes(name));
+  if (ofLog === undefined) return null;
+  const log = { model: "offset-log", when: "each key is a log, and each operation is one send or one poll" };
+  return { ...open("the operations send and poll messages", ofLog, log), keyedOrNot: true };
+}
+
 function queueOrLock(seen: Seen): ObjectKind | null {
   const [example] = seen.operations;
   if (example === undefined) return null;
-  if (within(seen, "enqueue", "dequeue", "drain"))
+  if (within(seen, "enqueue", "dequeue", "drain", "is-empty"))
     return open(
       "the operations are those of a queue",
       example,
       { model: "unordered-queue", when: "elements may come out in any order" },
       { model: "queue", when: "the oldest element comes out first" },
+      { model: "at-least-once-queue", when: "an element may come out more than once" },
     );
   if (!within(seen, "acquire", "release")) return null;
   const when = "one process at a time may hold it, and none twice";
@@ -113,6 +124,9 @@ function queueOrLock(seen: Seen): ObjectKind | null {
 
 const set: ModelChoice = { model: "set", when: "each read returns all that was added before it" };
 const counter: ModelChoice = { model: "counter", when: "each read returns the sum of all that was added before it" };
+
+const eventualSet: ModelChoice = { model: "eventual-set", when: "only the final reads must show all elements" };
+const eventualCounter: ModelChoice = { model: "eventual-counter", when: "only the final reads must show the sum" };
 
 /** Both sets and counters have `add`. Their reads distinguish them. */
 function addedTo(seen: Seen): ObjectKind | null {
@@ -123,9 +137,14 @@ function addedTo(seen: Seen): ObjectKind | null {
   const [example] = reads;
   if (example === undefined) return open("the operations are those of a set or a counter", operations[0], set, counter);
   const added = operations.flatMap(({ function: name, input }) => (name === "get" ? [] : [input]));
-  if (showParts(reads, added)) return open("the operations are those of a set", example, set);
+  // A wrong element in some read is a violation, and no reason to doubt the model.
+  const shapes = shapesOf(added);
+  const isAdded = (item: JsonValue): boolean => shapes.size === 0 || shapes.has(shapeOf(item) ?? "");
+  const lists = reads.map(({ output }) => listOf(output) ?? (shapeOf(output) === "sets" ? [] : null));
+  const isSet = !lists.includes(null) && lists.some((items) => items?.length === 0 || items?.some(isAdded));
+  if (isSet) return open("the operations are those of a set", example, set, eventualSet);
   const numbers = [...reads.map(({ output }) => output), ...added].every((value) => Number.isSafeInteger(value));
-  if (numbers) return open("the operations are those of a counter", example, counter);
+  if (numbers) return open("the operations are those of a counter", example, counter, eventualCounter);
   return unjudged("the reads return something else than what was added", example);
 }
 

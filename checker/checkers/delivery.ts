@@ -25,7 +25,7 @@ export function checkDelivery(
   initial: JsonValue,
   nodes?: readonly string[],
 ): CheckerResult {
-  const [problem] = operations.flatMap((one) => (one.outcome === "fail" ? [] : (problemOf(one) ?? [])));
+  const [problem] = operations.flatMap((one) => (one.outcome === "fail" ? [] : (refusedByDelivery(one) ?? [])));
   if (problem !== undefined) return resultOf("delivery", [], undefined, [{ code: "malformed", sentence: problem }]);
   const violations: Violation[] = [];
   const unknown: UnknownReason[] = [];
@@ -69,7 +69,8 @@ const isEndOfDrain = ({ function: name, input, output }: Operation): boolean =>
 const isProofOfEmptiness = (one: Operation): boolean =>
   one.outcome === "ok" && (one.function === "is-empty" ? one.output === true : isEndOfDrain(one));
 
-function problemOf(operation: Operation): string | null {
+/** What is wrong with the shape of an operation, or null. */
+export function refusedByDelivery(operation: Operation): string | null {
   if (operation.function !== "is-empty") return refusedByQueue(operation);
   return operation.outcome !== "ok" || typeof operation.output === "boolean" ? null : "is-empty returns true or false";
 }

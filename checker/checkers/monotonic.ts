@@ -3,18 +3,46 @@
 // session guarantees.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { wrongAnswer } from "../explain/in-words.js";
-import { splitByKey } from "../common/keys.js";
-import { canonical } from "../common/values.js";
+import { splitByKey, type KeyHistory } from "../common/keys.js";
+import { canonical, numberIn } from "../common/values.js";
 import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
 
 const shownAtMost = 5;
 
 /** Skips keys whose values may shrink. Reports at most five violations per key. */
 export function checkMonotonic(operations: readonly Operation[]): CheckerResult {
+  const isGrowing = (own: readonly Operation[]): boolean =>
+    own.some(({ function: name }) => name === "add") && !own.some(shrinks);
+  return compare(splitByKey(operations).filter((key) => isGrowing(key.operations)));
+}
+
+/** The same for a history that `refusedByMonotonic` accepts. It is unknown if no answers could be compared. */
+export function checkMonotonicReads(operations: readonly Operation[]): CheckerResult {
+  // A counter or a set does not exist before its first add.
+  const nothing = operations.some(({ output }) => Array.isArray(output)) ? [] : 0;
+  const filled = operations.map((one) => (one.function === "get" ? { ...one, output: one.output ?? nothing } : one));
+  const result = compare(splitByKey(filled));
+  const compared = numberIn(result.details ?? null, "compared");
+  if (compared !== 0)
+    return { ...result, sentence: "No process saw less than it had seen before. Nothing else was judged." };
+  const sentence = "no process read a key twice, so none could see less than before";
+  return resultOf("monotonic", [], undefined, [{ code: "nothing-to-judge", sentence }]);
+}
+
+/** What is wrong with the shape of an operation, or null. */
+export function refusedByMonotonic(operation: Operation): string | null {
+  const { function: name, outcome, output } = operation;
+  if (!["add", "inc", "increment", "get"].includes(name)) return `function "${name}" is not one of add, inc, get`;
+  if (shrinks(operation)) return "the value must only grow, but this operation subtracts";
+  return name !== "get" || outcome !== "ok" || output === null || sizeOf(output) !== null
+    ? null
+    : "a get answers a number or a list";
+}
+
+function compare(keys: readonly KeyHistory[]): CheckerResult {
   const violations: Violation[] = [];
   let compared = 0;
-  for (const { operations: own } of splitByKey(operations)) {
-    if (!own.some(({ function: name }) => name === "add") || own.some(shrinks)) continue;
+  for (const { operations: own } of keys) {
     const last = new Map<number, Operation>();
     let shown = 0;
     for (const operation of own.toSorted((left, right) => left.callNs - right.callNs || left.index - right.index)) {

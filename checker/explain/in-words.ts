@@ -70,6 +70,14 @@ export function legendOf(
   return withMoments((moments) => named.map((one) => ({ operation: one.index, text: line(one, moments) })), clock);
 }
 
+/** A sentence without claims cannot be written again. Its seconds mean nothing, so its operations follow it. */
+function withoutSeconds(violation: Violation, operations: readonly Operation[], clock: Clock): Violation {
+  const plain = violation.sentence.replaceAll(/ at \d+\.\d{3} s| \(\d+\.\d{3} s\)/g, "");
+  if (plain === violation.sentence) return violation;
+  const lines = legendOf(new Set(violation.operations), operations, clock).map(({ text }) => text);
+  return { ...violation, sentence: lines.length === 0 ? plain : `${plain} See ${lines.join("; ")}.` };
+}
+
 /** Rewrites a result's sentences with lines or events, if the history has no times. */
 export function byClock<Result extends CheckerResult>(
   result: Result,
@@ -80,7 +88,7 @@ export function byClock<Result extends CheckerResult>(
   const words = new Map<string, string>();
   const violations = result.violations.map((violation) => {
     const { claims } = violation;
-    if (claims === undefined) return violation;
+    if (claims === undefined) return withoutSeconds(violation, operations, clock);
     const worded = inWords({ ...violation, claims }, operations, clock);
     words.set(violation.sentence, worded.sentence);
     return worded;

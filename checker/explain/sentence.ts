@@ -5,7 +5,7 @@ import type { Claim } from "./claims.js";
 import { withMoments, type Clock, type Moments } from "./moments.js";
 
 /** Functions that take no input. */
-const bare: readonly string[] = ["get", "dequeue", "is-empty", "delete", "acquire", "release"];
+const bare: readonly string[] = ["get", "dequeue", "is-empty", "delete", "generate", "acquire", "release"];
 
 /** `put 9`, `cas 1→2`, `get`. */
 function named({ function: name, input }: Operation): string {

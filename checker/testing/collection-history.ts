@@ -1,4 +1,4 @@
-// Histories of sets, counters and queues, made from a real order. Tests and the benchmark use them.
+// Histories of sets, counters and queues, made from a real order.
 import type { JsonValue, Operation, Random } from "../../history/index.js";
 import type { Collection } from "../common/model.js";
 import { operation } from "./builders.js";

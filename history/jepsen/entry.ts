@@ -27,6 +27,14 @@ export function functionNamed(name: string): string {
   return knownFunction(name) ?? name;
 }
 
+/** Whether the file marks it as a read at the end of the test. */
+export function isFinal({ fields }: Entry): boolean {
+  return (
+    short(fields.get("final?") ?? fields.get("final") ?? null) === "true" ||
+    /final/i.test(short(fields.get("f") ?? null))
+  );
+}
+
 export const entryTypes = ["invoke", "ok", "fail", "info"] as const satisfies readonly Entry["type"][];
 
 export function isEntryType(name: string | null): name is Entry["type"] {

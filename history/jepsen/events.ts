@@ -10,7 +10,7 @@ import { transactionFunction, type MicroOperation } from "../transactions/micro-
 import type { Call, Calls, Part } from "./calls.js";
 import { Counted } from "./counted.js";
 import { drainsIn, type Answers } from "./drain.js";
-import type { Entry } from "./entry.js";
+import { isFinal, type Entry } from "./entry.js";
 import { isTransaction } from "./keyed.js";
 import { errorOf, outcomeOf, requireKeys, requireNote, statedBy } from "./stated.js";
 import { stepsOfCall, stepsOfEntry } from "./steps.js";
@@ -137,6 +137,7 @@ class Builder {
       function: functionOf(entry, entry),
       key,
       input: meaning?.input ?? null,
+      ...(entry.function === "get" && isFinal(entry) ? { phase: "final-read" } : {}),
     };
   }
 

@@ -14,6 +14,7 @@ import { readColumns, type Columns } from "./columns.js";
 import { functionNamed, type Entry } from "./entry.js";
 import { eventsOf } from "./events.js";
 import { keysApart } from "./keyed.js";
+import { asLog } from "./log.js";
 import { entryOfMap } from "./maps.js";
 import { asAdd, withElements } from "./stated.js";
 
@@ -32,7 +33,8 @@ export function readJepsen(text: string, format: JepsenFormat, options: ReadOpti
     format === "edn" || format === "json"
       ? readMaps(text, format, options)
       : { ...readColumns(text, format === "jepsen-log"), warnings: [] };
-  return documentOf({ ...read, entries: withFunctions(read.entries, options) }, format, options);
+  const entries = withFunctions(read.entries, options);
+  return documentOf({ ...read, entries: options.model === "offset-log" ? asLog(entries) : entries }, format, options);
 }
 
 function documentOf(read: Entries, format: JepsenFormat, options: ReadOptions): HistoryDocument {

@@ -43,7 +43,14 @@ export function statedBy({ call, completion }: Call, model: string): Stated {
 
 function answerIn(form: Edn, name: string, model: string): JsonValue {
   // The elements of a set are read as a list, in whatever order.
-  if (name === "get" && form.kind === "set" && isSet(model)) return form.items.map(ednToJson);
+  if (name === "get" && form.kind === "set" && (isSet(model) || model === "monotonic"))
+    return form.items.map(ednToJson);
+  // Maelstrom records the whole reply.
+  const echo =
+    name === "echo" && form.kind === "map"
+      ? form.entries.find(([field]) => /^(?::echo|"echo")$/.test(short(field)))
+      : undefined;
+  if (echo !== undefined) return ednToJson(echo[1]);
   return (name === "cas" ? comparisonIn(form) : undefined) ?? ednToJson(form);
 }
 

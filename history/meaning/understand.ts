@@ -49,6 +49,9 @@ export function understand(all: readonly Stated[], how: Understanding): readonly
   return meanings;
 }
 
+/** Functions whose answer counts, also where it equals their input. */
+const mayRepeat: ReadonlySet<string> = new Set(["echo", "send", "poll"]);
+
 const shown = (value: JsonValue | undefined): string => jsonToEdn(value ?? null).slice(0, 60);
 const refusal = ({ place }: Stated, problem: string) => new MalformedHistory(problem, place);
 const valueOf = (extras: readonly Extra[], wanted: string) => extras.find(([name]) => name === wanted)?.[1];
@@ -89,7 +92,8 @@ class Reader {
     if (answering.includes(name)) return this.#read(stated);
     if (writing.has(name)) return this.#write(stated);
     // A user's model may know this function.
-    const own = valueOf(stated.answered, "minos/output") ?? (same(answer, input) ? null : answer);
+    const own =
+      valueOf(stated.answered, "minos/output") ?? (same(answer, input) && !mayRepeat.has(name) ? null : answer);
     return { input, outcome, output: outcome === "ok" ? own : null };
   }
 
