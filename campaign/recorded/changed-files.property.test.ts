@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { isNightly } from "../../test/testing/cases.js";
 import { judgeChangedFile, readers } from "./testing/changed-file.js";
 
-const count = isNightly ? 100_000 : 80;
+const count = isNightly ? 100_000 : 120;
 
 test.each(Object.keys(readers) as (keyof typeof readers)[])(
   `%s: ${count} changed histories get no wrong verdict, and a harmless field changes none`,

@@ -207,6 +207,13 @@ class Reader {
       name === "cas" && answered.some(([field, value]) => roleOf(field) === "success" && value === false);
     if (isDenied || (name === "cas" && reasonIn(stated.error ?? "") === "mismatch")) return mismatch(input, answered);
     this.#requireSuccess(stated);
+    return this.#acknowledged(stated, input, repeats, isLock);
+  }
+
+  /** A write that ends with ok. `repeats`: its answer says nothing new. */
+  #acknowledged(stated: Stated, input: JsonValue, repeats: boolean, isLock: boolean): Meaning {
+    const { function: name, outcome, answer = null, answered } = stated;
+    const { writeAnswer } = this.how;
     // Under the name of a result, or in place of the value, `false` may say that nothing was written.
     const [denying] =
       answered.find(([field, value]) => {
