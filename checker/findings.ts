@@ -4,8 +4,8 @@ import { createHash } from "node:crypto";
 import type { JsonValue, Operation } from "../history/index.js";
 import { completed } from "./common/complete-result.js";
 import type { Observed } from "./common/judge-input.js";
-import { canonical, fieldOf, listOf } from "./common/values.js";
-import { resultOf, type CheckerResult, type Result, type Verdict } from "./common/verdict.js";
+import { canonical, fieldOf, grouped, listOf } from "./common/values.js";
+import { resultOf, type CheckerResult, type Result, type Verdict, type Violation } from "./common/verdict.js";
 
 /** Of each checker. The run's verdict.json has all. */
 const keptAtMost = 20;
@@ -25,20 +25,21 @@ export function findingsOf(verdict: Verdict, operations: readonly Operation[], r
     results: results.map(({ checker, valid, violations, unknown }) => ({
       checker,
       valid,
-      violations: violations
-        .slice(0, keptAtMost)
-        .map(({ class: name, sentence, key, operations: shown, timeNs, fingerprint }) => ({
-          class: name,
-          sentence,
-          key,
-          operations: shown,
-          timeNs,
-          fingerprint,
-        })),
+      violations: briefly(violations),
       unknown: unknown.slice(0, keptAtMost),
     })),
   };
   return JSON.parse(JSON.stringify(findings)) as JsonValue;
+}
+
+/** The first violation of each kind, without its proof. */
+function briefly(violations: readonly Violation[]) {
+  const firsts = [...grouped(violations, ({ fingerprint }) => fingerprint).values()].flatMap((same) =>
+    same.slice(0, 1),
+  );
+  return firsts.slice(0, keptAtMost).map(({ class: name, checker, sentence, key, operations, timeNs, fingerprint }) => {
+    return { class: name, by: checker, sentence, key, operations, timeNs, fingerprint };
+  });
 }
 
 /** What the checkers of a stored history must know of its run. A file may hold anything. */
@@ -62,9 +63,13 @@ export function resultsIn(findings: JsonValue, operations: readonly Operation[])
     );
     // `completed` trusts nothing in a result.
     const result = { valid, violations, unknown } as unknown as Result;
-    return completed(typeof checker === "string" ? checker : "recorded", result, operations);
+    const whole = completed(nameIn(checker), result, operations);
+    const by = (at: number): string => nameIn(fieldOf(listOf(violations)[at], "by"));
+    return { ...whole, violations: whole.violations.map((violation, at) => ({ ...violation, checker: by(at) })) };
   });
 }
+
+const nameIn = (name: JsonValue | undefined): string => (typeof name === "string" ? name : "recorded");
 
 /** Adds to the results of a stored history what only its run could find. */
 export function withRecorded(
