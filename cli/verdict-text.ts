@@ -1,4 +1,5 @@
 // Formats a verdict for the terminal.
+import { asWritten } from "../history/index.js";
 import { canaryOf } from "../lies/index.js";
 import type { Run } from "../run/index.js";
 import { measureWords, type MeasureBound, type MeasureId, type Verdict, type Violation } from "../checker/index.js";
@@ -43,7 +44,7 @@ export function violationTitle(
 ): string {
   const name = counterexample?.name ?? formal;
   if (name !== formal) return `${paint(name)} (${formal})`;
-  return key === null ? paint(name) : `${paint(name)} (key ${JSON.stringify(key)})`;
+  return key === null ? paint(name) : `${paint(name)} (key ${asWritten(key)})`;
 }
 
 /** Shown even without a bound, because they are the best indicators of test strength. */

@@ -86,7 +86,7 @@ describe("Jepsen's transactions", () => {
       const document = readTransactions(Buffer.from(text));
       return document === null || document instanceof Error
         ? String(document)
-        : whole(document.history) + document.warnings.join();
+        : whole(document.history) + document.warnings.join() + document.history.placeOf?.(2);
     };
     const pieces = [
       "",
@@ -111,6 +111,13 @@ describe("Jepsen's transactions", () => {
       "ä",
       "\0",
       "4294967297",
+      "123456789012345678",
+      ":status :aborted ",
+      ":a :fail ",
+      ":error nil ",
+      ":a [[:w 1 1]] ",
+      ":node [[:w 1 1]] ",
+      "\n",
     ];
     const random = createRandom(1);
     const texts = Array.from({ length: cases(1000) }, (_, seed) => {

@@ -176,6 +176,10 @@ export class JepsenPairing {
   }
 
   #kindOfTime(): [TransactionHistory["time"], ...warnings: string[]] {
+    if (!this.#hasCalls && this.#hasLateClient && this.order === undefined)
+      throw new MalformedHistory(
+        "the times of a process run backwards: say --order lines if the lines are in the order of events, or sort them by time",
+      );
     if (!this.#hasCalls) return ["none", "there are no calls (:type :invoke), so real time is unknown"];
     const hasTimes = !this.#lacksTime && this.clock.hasUnit && this.clock.nowNs > this.#firstNs;
     if (this.clock.lateCount === 0) return [hasTimes ? "nanoseconds" : "order"];

@@ -1,19 +1,30 @@
 // Tells the scanner which fields it may pass over. The general parser judges all others.
 import { parseEdn } from "../edn/parse.js";
-import type { Entry } from "../jepsen/entry.js";
+import { entryTypes, type Entry } from "../jepsen/entry.js";
 import { isOtherTime } from "../jepsen/maps.js";
 import { contradicts } from "../jepsen/transaction-fields.js";
-import { roleOf } from "../meaning/fields.js";
+import { roleOf, type Role } from "../meaning/fields.js";
 import * as ascii from "./ascii.js";
 import type { JepsenEvent } from "./jepsen-event.js";
 
 /** A file may have any number of different fields. */
 const mostRemembered = 1000;
+const mostNames = 16;
 const holdsSteps = /^\[[\s,]*\[[\s,]*[":]+(?:r|w|append)[\s",]/;
 
 const isDigit = (byte = 0): boolean => byte >= ascii.zero && byte <= ascii.nine;
 
+interface Name {
+  readonly name: string;
+  readonly role: Role | null;
+  readonly isTime: boolean;
+  /** The field's last value, and the types of events in which that matters. */
+  value: string;
+  mattersIn: readonly Entry["type"][];
+}
+
 export class OtherFields {
+  readonly #names: Name[] = [];
   /** By the text of a field: the types of events in which it matters. */
   readonly #matters = new Map<string, readonly Entry["type"][]>();
   /** For each field of the current event: where its name and its value begin and end. */
@@ -46,26 +57,50 @@ export class OtherFields {
     const { bytes } = this;
     const ranges = this.#ranges;
     for (let at = 0; at < this.#size; at += 4) {
-      const from = ranges[at] ?? 0;
-      const name = bytes.toString("latin1", from + 1, (ranges[at + 1] ?? 0) - Number(bytes[from] === ascii.quote));
-      const role = roleOf(name);
-      const isList = bytes[ranges[at + 2] ?? 0] === ascii.openVector;
-      if (!hasTime && isOtherTime(name)) return false;
-      if (!isList && (role === "harmless" || (role === "error" && type !== "ok"))) continue;
-      // Such values may all differ, so their answers are not worth remembering.
-      if (role === null && isDigit(bytes[ranges[at + 2] ?? 0])) continue;
-      if (this.#typesOf(name, bytes.toString("latin1", ranges[at + 2], ranges[at + 3])).includes(type)) return false;
+      const valueFrom = ranges[at + 2] ?? 0;
+      const valueTo = ranges[at + 3] ?? 0;
+      const known = this.#nameAt(ranges[at] ?? 0, ranges[at + 1] ?? 0);
+      const { name, role, isTime } = known;
+      if (isTime && !hasTime) return false;
+      if (bytes[valueFrom] !== ascii.openVector) {
+        if (role === "harmless" || (role === "error" && type !== "ok")) continue;
+        if (role === null && isDigit(bytes[valueFrom])) continue;
+      }
+      if (!this.#has(known.value, valueFrom, valueTo)) {
+        known.value = bytes.toString("latin1", valueFrom, valueTo);
+        known.mattersIn = this.#typesOf(name, known.value);
+      }
+      if (known.mattersIn.includes(type)) return false;
     }
     return true;
   }
 
+  /** Compares bytes, because a string for each field slows a large file by a third. */
+  #has(text: string, from: number, to: number): boolean {
+    if (text.length !== to - from) return false;
+    for (let at = from; at < to; at++) if (this.bytes[at] !== text.charCodeAt(at - from)) return false;
+    return true;
+  }
+
+  #nameAt(start: number, end: number): Name {
+    const from = start + 1;
+    const to = this.bytes[start] === ascii.quote ? end - 1 : end;
+    for (const known of this.#names) if (this.#has(known.name, from, to)) return known;
+    const name = this.bytes.toString("latin1", from, to);
+    const known = { name, role: roleOf(name), isTime: isOtherTime(name), value: "", mattersIn: [] };
+    if (this.#names.length < mostNames) this.#names.push(known);
+    return known;
+  }
+
   #typesOf(name: string, value: string): readonly Entry["type"][] {
-    if (holdsSteps.test(value)) return ["invoke", "ok", "fail", "info"];
+    if (holdsSteps.test(value)) return entryTypes;
+    // Only a word or a number tells an outcome.
+    if (roleOf(name) === null && value.startsWith("[")) return [];
     const text = `${name} ${value}`;
     let types = this.#matters.get(text);
     if (types === undefined) {
       const [form] = parseEdn(value, this.syntax).forms;
-      types = (["ok", "fail"] as const).filter((type) => form === undefined || contradicts(type, name, form));
+      types = entryTypes.filter((type) => form === undefined || contradicts(type, name, form));
       if (this.#matters.size < mostRemembered) this.#matters.set(text, types);
     }
     return types;

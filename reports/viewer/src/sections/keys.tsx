@@ -1,4 +1,5 @@
 // Each key's verdict, what it cost, and for a valid one the order that explains every answer.
+import { asWritten } from "../../../../history/canonical.js";
 import { useMemo, useState } from "preact/hooks";
 import type { JsonValue } from "../../../../history/index.js";
 import { byName } from "../../../order.js";
@@ -9,7 +10,7 @@ import { Section, State, Table } from "../parts.js";
 import type { Viewed } from "../view.js";
 
 const validityRank = ({ valid }: KeyRow): number => (valid === false ? 0 : valid === "unknown" ? 1 : 2);
-const keyText = (key: JsonValue): string => (typeof key === "string" ? key : JSON.stringify(key));
+const keyText = (key: JsonValue): string => (typeof key === "string" ? key : asWritten(key));
 const byKey = (a: KeyRow, b: KeyRow): number => byName(keyText(a.key), keyText(b.key));
 
 const linearizationPage = 200;

@@ -1,4 +1,5 @@
 // The section "Why": the counterexample, a sentence for each arrow, and nearby operations.
+import { asWritten } from "../../../../history/canonical.js";
 import { useMemo, useState } from "preact/hooks";
 import type { Violation } from "../../../../checker/index.js";
 import { around, jumpToTimeline, OperationsTable } from "../around.js";
@@ -54,7 +55,7 @@ function One({ run, store, violation, place }: Viewed & { readonly violation: Vi
           {violation.key !== null && counterexample === undefined && (
             <>
               {" "}
-              on key <span class="value">{key.slice(0, 200)}</span>
+              on key <span class="value">{asWritten(violation.key).slice(0, 200)}</span>
             </>
           )}
           {violation.timeNs !== null && <span class="muted"> at {seconds(violation.timeNs)}</span>}
@@ -106,7 +107,7 @@ function One({ run, store, violation, place }: Viewed & { readonly violation: Vi
               run={run}
               store={store}
               rows={nearby}
-              caption={`Around it${violation.key === null ? "" : ` on key ${key.slice(0, 200)}`}: its operations are numbered`}
+              caption={`Around it${violation.key === null ? "" : ` on key ${asWritten(violation.key).slice(0, 200)}`}: its operations are numbered`}
               marked={numbers}
             />
           </details>
