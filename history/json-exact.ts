@@ -2,7 +2,7 @@
 // - a duplicate field, where the last one would win;
 // - a number that a double cannot hold, so that two numbers could become equal;
 // - nesting that would overflow the stack later.
-import { doubleOf, exactNumber } from "./edn/exact-number.js";
+import { doubleOf, exactNumber } from "./exact-number.js";
 
 /** Deeper values than this are refused. */
 const maxJsonDepth = 200;

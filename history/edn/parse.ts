@@ -5,7 +5,7 @@ import { countWhile } from "../count-while.js";
 import type { TextPlace } from "../document.js";
 import { MalformedHistory } from "../malformed.js";
 import { guardLimits } from "../read-file.js";
-import { doubleOf, exactNumber } from "./exact-number.js";
+import { doubleOf, exactNumber } from "../exact-number.js";
 
 interface Placed {
   /** Offset in the text. */

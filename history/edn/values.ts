@@ -1,7 +1,7 @@
 // Converts between EDN forms and JSON values. Forms that JSON lacks (keywords, sets, ratios, big
 // integers, …) become `{"edn": "<canonical text>"}`, and are written back as that text.
 import type { JsonValue } from "../operation.js";
-import { exactNumber } from "./exact-number.js";
+import { exactNumber } from "../exact-number.js";
 import { parseEdn, type Edn } from "./parse.js";
 
 /** Functions whose completion carries an answer. The others only repeat their input. */

@@ -1,5 +1,5 @@
 // The database's version numbers of values. Those of hybrid clocks have more digits than a double.
-import { exactNumber } from "../edn/exact-number.js";
+import { exactNumber } from "../exact-number.js";
 import { MalformedHistory } from "../malformed.js";
 import { grown } from "./column.js";
 import { digitsOf, type Version } from "./micro-operation.js";
@@ -17,7 +17,7 @@ export class Versions {
     const rounded = this.#upTo(value);
     const known = rounded[value] ?? NaN;
     if (!Number.isNaN(known) && (known !== version || this.#digits[value] !== undefined)) {
-      const [one, other] = [this.#exactly(value), digits ?? exactNumber(String(version as number))];
+      const [one, other] = [this.#exactly(value), digits ?? exactNumber(JSON.stringify(version))];
       if (one !== other) throw new MalformedHistory(`one value of a key has two versions, ${one} and ${other}`);
       return;
     }
