@@ -20,26 +20,20 @@ describe("the checkers", () => {
     ]);
   });
 
-  test.each(["queue", "unordered-queue"])("of a %s too", (model) => {
+  test.each(["queue", "unordered-queue"])("of a %s need no second one", (model) => {
     const events = smallRun([{ ...put("k", 1, 0), function: "enqueue" }]);
     expect(names(judged(events, { checker: linearizable(model), initial: [] }))).toEqual([
       "linearizability",
-      "queue",
       ...always,
     ]);
   });
 
-  test("of a set or a counter include its own checker and monotonic reads", () => {
+  test("of a set or a counter need no second one", () => {
     const set = smallRun([add("a", 0), get("k", ["a"], 2)]);
-    expect(names(judged(set, { checker: linearizable("set"), initial: [] }))).toEqual([
-      "linearizability",
-      "set",
-      "monotonic",
-      ...always,
-    ]);
+    expect(names(judged(set, { checker: linearizable("set"), initial: [] }))).toEqual(["linearizability", ...always]);
     const counter = smallRun([add(2, 0), get("k", 2, 2)]);
     const verdict = judged(counter, { checker: linearizable("counter"), initial: 0 });
-    expect(names(verdict)).toEqual(["linearizability", "counter", "monotonic", ...always]);
+    expect(names(verdict)).toEqual(["linearizability", ...always]);
     expect(verdict.valid).toBe(true);
   });
 
@@ -269,12 +263,6 @@ describe("violations", () => {
     );
     expect(reported(two)).toContain("value from nowhere of y");
     expect(reported(two).filter((one) => one === "read of a failed write of y")).toHaveLength(1);
-    // Two checkers that find different things on one key are both heard.
-    const both = smallRun([{ ...add("a", 0) }, get("k", ["a"], 2), get("k", [], 4)]);
-    expect(
-      new Set(judged(both, { checker: linearizable("set"), initial: [] }).violations.map(({ checker }) => checker))
-        .size,
-    ).toBe(2);
   });
 
   test("with evidence from the log come first", () => {

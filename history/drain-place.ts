@@ -8,11 +8,15 @@ export type DrainPlace = {
   readonly drain: number;
   /** A dequeue with a smaller place came first. One that finds nothing came last. */
   readonly place: number;
+  /** The client that drained. Each dequeue has a process of its own. */
+  readonly client?: number;
 };
 
 /** Null for any other input. */
 export function drainPlaceOf(input: JsonValue): DrainPlace | null {
   if (input === null) return null;
   const [drain, place] = [fieldOf(input, "drain"), fieldOf(input, "place")];
-  return typeof drain === "number" && typeof place === "number" ? { drain, place } : null;
+  if (typeof drain !== "number" || typeof place !== "number") return null;
+  const client = fieldOf(input, "client");
+  return typeof client === "number" ? { drain, place, client } : { drain, place };
 }

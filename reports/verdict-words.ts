@@ -35,8 +35,10 @@ export function meaningOf({ valid, unknown, counts, checkers, summary, strength 
   const under = faults === 0 ? "" : ` under ${faults} ${faults === 1 ? "fault" : "faults"}`;
   const own = checkers.flatMap(({ sentence }) => sentence ?? []);
   const level = isolationOf({ checkers })?.level;
+  const isWhole = checkers.every(({ proved }) => proved === undefined);
+  const holds = isWhole ? "are consistent" : "pass a check that is weaker than linearizability";
   const claim =
-    level === undefined ? `operations${on}${under} are consistent` : `transactions${under} satisfy the level ${level}`;
+    level === undefined ? `operations${on}${under} ${holds}` : `transactions${under} satisfy the level ${level}`;
   return [`${counts.operations} ${claim}.`, ...own].join(" ");
 }
 

@@ -105,3 +105,9 @@ test("the repeat command is escaped for the shell and for vitest's patterns", ()
   expect(quoted("store/a b's")).toBe(`'store/a b'\\''s'`);
   expect(quotedPattern("a (b) $c")).toBe(String.raw`'a \(b\) \$c'`);
 });
+
+test("toBeLinearizable does not pass on a weaker proof", () => {
+  const add = (amount: number) => ({ process: amount, function: "add", input: amount, callNs: 0, returnNs: null });
+  const history = [add(2), add(5), { process: 0, function: "get", input: null, output: 3, callNs: 1, returnNs: 2 }];
+  expect(() => expect(history).toBeLinearizable("counter", { budget: { configurations: 1 } })).toThrow(/only proved/);
+});

@@ -54,12 +54,16 @@ export function matchLinearizable(
   isNot: boolean,
 ): Matched {
   const name = typeof model === "string" ? model : model.name;
-  const result = judged(received, (operations, given) =>
-    checkLinearizability(operations, model, {
+  const result = judged(received, (operations, given) => {
+    const found = checkLinearizability(operations, model, {
       initial: options.initial ?? initialOf(given),
       ...(options.budget === undefined ? {} : { budget: options.budget }),
-    }),
-  );
+    });
+    // A weaker property is not what this matcher asserts.
+    return found.proved === undefined
+      ? found
+      : unknown({ code: "budget", sentence: `the search did not end; it is only proved that ${found.proved}` });
+  });
   return matched(`be linearizable by ${name}`, result, isNot);
 }
 

@@ -16,7 +16,8 @@ function named({ function: name, input }: Operation): string {
 
 /** `put 9 by process 1 (n2)`. */
 export function subject(operation: Operation): string {
-  const { process, node } = operation;
+  const { function: name, input, node } = operation;
+  const process = (name === "dequeue" ? drainPlaceOf(input)?.client : undefined) ?? operation.process;
   return `${named(operation)} by process ${process}${node === null ? "" : ` (${node})`}`;
 }
 

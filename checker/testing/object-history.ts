@@ -170,3 +170,27 @@ export function meant(operation: Operation): string | null {
 export const saw = (operation: Operation, value: JsonValue): boolean => seenBy(operation).includes(canonical(value));
 export const isOver = (one: Operation, before: Operation): boolean =>
   one.outcome === "ok" && (one.returnNs ?? Infinity) < before.callNs;
+
+/** At least `count` messages are missing, and the dequeues of unknown outcome cannot have taken them all. */
+export function exceeds(
+  missing: number,
+  { operation, count, unknown }: Readonly<Record<"operation" | "count" | "unknown", number>>,
+  object: ObjectHistory,
+): boolean {
+  const begun = object.begunBy(object.until(object.at(operation)));
+  const open = begun.filter((one) => one.function === "dequeue" && one.outcome === "info").length;
+  return open <= unknown && unknown < count && count <= missing;
+}
+
+/** Every addition that surely or possibly counts by an answer, its own included. */
+export function boundOf({ operations, reported }: ObjectHistory, answer: Operation, bound: "least" | "most"): number {
+  let sum = typeof reported.initial === "number" ? reported.initial : 0;
+  for (const one of operations) {
+    const { function: name, input, outcome, callNs, returnNs } = one;
+    if (name !== "add" || outcome === "fail" || typeof input !== "number") continue;
+    const surely = one === answer || (returnNs ?? Infinity) < answer.callNs;
+    const perhaps = surely || callNs <= (answer.returnNs ?? Infinity);
+    if (surely || (perhaps && input > 0 === (bound === "most"))) sum += input;
+  }
+  return sum;
+}

@@ -6,7 +6,17 @@ import type { Claim } from "../explain/claims.js";
 import { describeClaims } from "../explain/sentence.js";
 import { canonical, fieldOf } from "../common/values.js";
 import type { Violation, ViolationClass } from "../common/verdict.js";
-import { type JudgedHistory, ObjectHistory, effectOf, seenBy, meant, saw, isOver } from "./object-history.js";
+import {
+  type JudgedHistory,
+  ObjectHistory,
+  boundOf,
+  exceeds,
+  effectOf,
+  seenBy,
+  meant,
+  saw,
+  isOver,
+} from "./object-history.js";
 
 /** What is untrue about a violation, or null. */
 export function untruthOf(violation: Violation, reported: JudgedHistory): string | null {
@@ -315,30 +325,6 @@ const truths: Truths = {
   "log repeats": () => false,
   "log agrees": () => false,
 };
-
-/** At least `count` messages are missing, and the dequeues of unknown outcome cannot have taken them all. */
-function exceeds(
-  missing: number,
-  { operation, count, unknown }: Readonly<Record<"operation" | "count" | "unknown", number>>,
-  object: ObjectHistory,
-): boolean {
-  const begun = object.begunBy(object.until(object.at(operation)));
-  const open = begun.filter((one) => one.function === "dequeue" && one.outcome === "info").length;
-  return open <= unknown && unknown < count && count <= missing;
-}
-
-/** Every addition that surely or possibly counts by an answer, its own included. */
-function boundOf({ operations, reported }: ObjectHistory, answer: Operation, bound: "least" | "most"): number {
-  let sum = typeof reported.initial === "number" ? reported.initial : 0;
-  for (const one of operations) {
-    const { function: name, input, outcome, callNs, returnNs } = one;
-    if (name !== "add" || outcome === "fail" || typeof input !== "number") continue;
-    const surely = one === answer || (returnNs ?? Infinity) < answer.callNs;
-    const perhaps = surely || callNs <= (answer.returnNs ?? Infinity);
-    if (surely || (perhaps && input > 0 === (bound === "most"))) sum += input;
-  }
-  return sum;
-}
 
 type Classes = {
   readonly [Name in ViolationClass]?: (object: ObjectHistory, says: ReadonlySet<Claim["says"]>) => boolean;

@@ -3,6 +3,7 @@
 import type { DrainPlace } from "../drain-place.js";
 import { printEdn } from "../edn/values.js";
 import type { Edn } from "../edn/parse.js";
+import type { JsonValue } from "../operation.js";
 import type { Calls, Call } from "./calls.js";
 import { itemsIn, type Entry } from "./entry.js";
 
@@ -11,8 +12,9 @@ export type Answers = readonly ({ readonly input: DrainPlace; readonly output: E
 
 const nil: Edn = { at: 0, kind: "nil" };
 
-/** A drain that failed took nothing. It is not among the results. */
-export function drainsIn({ parts }: Calls): ReadonlyMap<Call["call"], Answers> {
+/** A drain that failed took nothing. It is not among the results. `initial`: the elements of each queue at first. */
+export function drainsIn({ parts }: Calls, initial: JsonValue = null): ReadonlyMap<Call["call"], Answers> {
+  if (!parts.some(({ entry }) => entry.function === "drain")) return new Map();
   const calls = parts.flatMap(({ entry, operation }) => (entry.type === "invoke" ? (operation ?? []) : []));
   const drains = new Map<Entry, Answers>();
   const unfinished: Entry[] = [];
@@ -21,21 +23,21 @@ export function drainsIn({ parts }: Calls): ReadonlyMap<Call["call"], Answers> {
     const value = completion?.value ?? null;
     // A drain that broke off may list what it had got by then.
     const items = itemsIn(value, "vector", "list", "set");
-    const drain = drains.size;
+    const whose = { drain: drains.size, client: call.process ?? 0 };
     const answers = (items ?? [])
       .filter(({ kind }) => kind !== "nil")
       .map((output, at) => ({
-        input: { drain, place: value?.kind === "set" ? 0 : at },
+        input: { ...whose, place: value?.kind === "set" ? 0 : at },
         output,
       }));
     if (completion?.type === "ok" && value !== null)
-      answers.push({ input: { drain, place: answers.length }, output: nil });
+      answers.push({ input: { ...whose, place: answers.length }, output: nil });
     else unfinished.push(call);
     drains.set(call, answers);
   }
   const left = unfinished.length === 0 ? null : leftIn(calls, drains);
   for (const call of unfinished) {
-    const count = Math.max(1, left?.get(textOf(call.key)) ?? 0);
+    const count = Math.max(1, (left?.get(textOf(call.key)) ?? 0) + (Array.isArray(initial) ? initial.length : 0));
     drains.set(call, [...(drains.get(call) ?? []), ...Array.from({ length: count }, () => null)]);
   }
   return drains;

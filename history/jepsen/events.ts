@@ -27,7 +27,7 @@ export interface Events {
 /** Throws MalformedHistory. */
 export function eventsOf(calls: Calls, times: readonly TimeNs[], how: Understanding, keyed: Reading["keyed"]): Events {
   const meanings = meaningsOf(calls, how, keyed);
-  const builder = new Builder(calls);
+  const builder = new Builder(calls, drainsIn(calls, how.initial));
   /** By process: the meaning of its open operation. */
   const open = new Map<number | null, Meaning | null>();
   let called = 0;
@@ -94,8 +94,11 @@ class Builder {
   readonly #drains: ReadonlyMap<Entry, Answers>;
   /** The processes of each drain's dequeues. */
   readonly #processes = new Map<Entry, readonly number[]>();
-  constructor(readonly calls: Calls) {
-    this.#drains = drainsIn(calls);
+  constructor(
+    readonly calls: Calls,
+    drains: ReadonlyMap<Entry, Answers>,
+  ) {
+    this.#drains = drains;
   }
 
   eventsOf({ entry, process, operation }: Part, meaning: Meaning | null, time: TimeNs): readonly HistoryEvent[] {

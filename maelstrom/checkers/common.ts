@@ -22,7 +22,7 @@ export const shownAtMost = 5;
 export const answered = (operations: readonly Operation[], name: string): readonly Operation[] =>
   operations.filter((one) => one.function === name && one.outcome === "ok");
 
-export const nodeOf = ({ node }: Operation): string => node ?? "a node";
+export const nodeOf = ({ node, process }: Operation): string => node ?? `process ${process}`;
 export const endOf = ({ returnNs, callNs }: Operation): string => seconds(returnNs ?? callNs);
 
 /** A violation that concerns no single key. */

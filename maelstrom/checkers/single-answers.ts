@@ -24,7 +24,7 @@ export function checkUniqueIds({ operations }: ProgramRun): CheckerResult {
     const first = owners.get(id);
     if (first === undefined) owners.set(id, one);
     if (first === undefined || (repeats += 1) > shownAtMost) continue;
-    const isOneNode = first.node === one.node;
+    const isOneNode = nodeOf(first) === nodeOf(one);
     const why = isOneNode
       ? "A node must never repeat an id."
       : "Ids must differ between nodes, too: the node's name can be a part of them.";

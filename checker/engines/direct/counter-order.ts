@@ -60,7 +60,8 @@ export function orderOfCounter(
   let point: Point | null = { total: start, answers: [], adds: [], nextAnswer: 0, nextAdd: 0, used: [], placed: [] };
   let furthest = { point, length: -1, work: 0 };
   const allowed = 4 * workOfDeadEnd + workOfOperation * steps.length;
-  while (areEqual || moves.work < Math.min(allowed, furthest.work + workOfDeadEnd)) {
+  const hasWorkLeft = (): boolean => areEqual || moves.work < Math.min(allowed, furthest.work + workOfDeadEnd);
+  while (hasWorkLeft()) {
     if (point !== null) {
       for (const { position } of point.placed) order.push(position);
       const rest = moves.restAfter(point);
@@ -187,7 +188,8 @@ class Moves {
   *#choices(free: readonly Step[], gap: number, untilNs: number): Generator<Choice> {
     const waiting: Choice[] = this.sign * gap < 0 ? [] : [{ next: 0, missing: gap, untilNs, passed: [], taken: null }];
     const lastWork = this.work + workOfChoices + free.length;
-    for (let choice = waiting.pop(); choice !== undefined && this.work++ < lastWork; choice = waiting.pop()) {
+    for (let choice = waiting.pop(); choice !== undefined; choice = waiting.pop()) {
+      if (this.work++ >= lastWork) return;
       const { missing, untilNs: limitNs, passed, taken } = choice;
       const [add, next] = [free[choice.next], choice.next + 1];
       if (add === undefined || (missing === 0 && this.sign !== 0)) {

@@ -25,6 +25,7 @@ export function judgeCounter(operations: readonly Operation[], initial: JsonValu
   const found =
     (beyond === undefined ? null : named(beyond, operations, start)) ??
     (sign === 0 ? null : (fellBehind(steps, seen, sign) ?? overlap(seen, sign))) ??
+    offTheGrid(seen, start, amounts) ??
     (isExact ? unexplained(tried.stuck) : null);
   const proved = sign === 0 ? withinBounds : `${withinBounds}, and none falls behind an earlier answer`;
   return refuted(found === null ? [] : [found]) ?? { kind: "undecided", proved };
@@ -91,6 +92,15 @@ function fellBehind(steps: readonly Step[], seen: readonly Step[], sign: number)
     return { kind: "behind", name, operations, claims: [claim] };
   }
   return null;
+}
+
+const divisorOf = (one: number, other: number): number => (other === 0 ? Math.abs(one) : divisorOf(other, one % other));
+
+/** Finds a total that no sum of the amounts gives, because they have a common divisor. */
+function offTheGrid(seen: readonly Step[], start: number, amounts: ReadonlySet<number>): Found | null {
+  const divisor = [...amounts].reduce(divisorOf, 0) || 1;
+  const odd = seen.find(({ operation }) => (Number(operation.output) - start) % divisor !== 0);
+  return odd === undefined ? null : unexplained([odd]);
 }
 
 /** Finds an answer inside the range that another addition says it crossed. */

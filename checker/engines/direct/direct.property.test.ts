@@ -9,6 +9,8 @@ import { checkLinearizability } from "../../linearizability/linearizability.js";
 import { collectionHistory, type CollectionShape } from "../../testing/collection-history.js";
 import { untruthOf } from "../../testing/true-claims.js";
 
+const sorted = (items: readonly JsonValue[]): string => items.map(String).toSorted().join();
+
 /** The states after an operation. A counter is a list of one number. */
 function after(model: Collection, state: readonly number[], one: Operation): readonly (readonly number[])[] {
   const { function: name, output } = one;
@@ -19,7 +21,7 @@ function after(model: Collection, state: readonly number[], one: Operation): rea
     const total = (state[0] ?? 0) + input;
     return maySay(total) ? [[total]] : [];
   }
-  if (name === "get") return says(null) || listOf(output).toSorted().join() === state.toSorted().join() ? [state] : [];
+  if (name === "get") return says(null) || sorted(listOf(output)) === sorted(state) ? [state] : [];
   const rest = state.filter((element) => element !== input);
   if (name === "contains") return says(state.includes(input)) ? [state] : [];
   if (name === "add") return maySay(!state.includes(input)) ? [[...rest, input]] : [];
@@ -86,7 +88,7 @@ test.each<[string, Kind, isExact: boolean]>([
   ["a counter that adds one", { model: "counter", amounts: [1, 1, 1, 0] }, true],
   ["a counter that subtracts two", { model: "counter", amounts: [-2] }, true],
   ["a counter that grows", { model: "counter", amounts: [1, 2, 3] }, false],
-  ["a counter with both signs", { model: "counter", amounts: [1, 2, -1, -3] }, false],
+  ["a counter with both signs", { model: "counter", amounts: [1, 2, 4, -2] }, false],
   ["a queue", { model: "queue" }, true],
   ["an unordered queue", { model: "unordered-queue" }, true],
   ["a queue with equal values", { model: "queue", values: 3 }, false],

@@ -24,8 +24,22 @@ test.each<[string, Parameters<typeof long>[0]]>([
   expect([valid, keys[0]?.engine, proved]).toEqual([true, "no-search", undefined]);
 });
 
+test.each<[Parameters<typeof long>[0], wrong: Operation["output"], name: string]>([
+  [{ model: "set", readShare: 0.005 }, [], "lost write"],
+  [{ model: "counter", amounts: [1, 2, 3] }, 1, "lost write"],
+  [{ model: "queue" }, 777_777, "value from nowhere"],
+  [{ model: "unordered-queue", readShare: 0.2 }, null, "lost write"],
+])("a wrong last answer in a long history of %j has a small counterexample", (shape, output, name) => {
+  const right = long(shape);
+  const last = right.findLast(({ input, outcome }) => input === null && outcome === "ok");
+  const operations = right.map((one) => (one === last ? { ...one, output } : one));
+  const [violation] = checkLinearizability(operations, shape.model, noSearch).violations;
+  expect([violation?.class, violation?.culprit]).toEqual([name, last?.index]);
+  expect(violation?.operations.length).toBeLessThanOrEqual(10);
+});
+
 test("a verdict that proves less than linearizability says so, and a search still refutes a short history", () => {
-  const odd = timedHistory([1, "add", 2, null, 0, null], [2, "add", 4, null, 0, null], [3, "get", null, 3, 1, 2]);
+  const odd = timedHistory([1, "add", 2, null, 0, null], [2, "add", 5, null, 0, null], [3, "get", null, 3, 1, 2]);
   expect(checkLinearizability(odd, "counter", { initial: null }).valid).toBe(false);
   const verdict = judge({
     mode: "history",

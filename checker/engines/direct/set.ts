@@ -144,15 +144,13 @@ function placeMember(member: Member, wait: Wait | null, read: Read | undefined, 
   /** The add that puts it in, the last `contains` that misses it, and the first answer that proves it. */
   let [adder, misser, prover]: (Step | undefined)[] = [];
   for (const step of steps) {
-    const { function: name, output } = step.operation;
-    const isAnswered = step.endNs < Infinity;
-    if (name === "contains" && output === false) {
+    if (isMiss(step)) {
       if (misser === undefined || step.callNs > misser.callNs) misser = step;
       placed.push({ position: step.position, timeNs: step.callNs });
       continue;
     }
     if (step.endNs < (prover?.endNs ?? Infinity)) prover = step;
-    if (name === "contains" || (isAnswered && output === false)) continue;
+    if (!mayPutIn(step)) continue;
     if (saysNew(step) && (isInitial || saysNew(adder))) return unexplained([adder, step]);
     if (adder === undefined || saysNew(step) || (!saysNew(adder) && step.callNs < adder.callNs)) adder = step;
   }
@@ -166,13 +164,15 @@ function placeMember(member: Member, wait: Wait | null, read: Read | undefined, 
     return wait === null || latest?.callNs === timeNs ? unexplained([latest, prover]) : skipped(wait, prover);
   if (adder !== undefined) placed.push({ position: adder.position, timeNs });
   for (const step of steps) {
-    const isMiss = step.operation.function === "contains" && step.operation.output === false;
-    if (step !== adder && !isMiss && step.endNs < Infinity)
+    if (step !== adder && !isMiss(step) && step.endNs < Infinity)
       placed.push({ position: step.position, timeNs: Math.max(timeNs, step.callNs) });
   }
   return latest ?? null;
 }
 
+const isMiss = ({ operation }: Step): boolean => operation.function === "contains" && operation.output === false;
+const mayPutIn = ({ operation: { function: name, outcome, output } }: Step): boolean =>
+  name === "add" && (outcome === "info" || output !== false);
 const saysNew = (add: Step | undefined): boolean => add?.operation.outcome === "ok" && add.operation.output === true;
 
 /** A read shows an element, but not one that was there before. */
