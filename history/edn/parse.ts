@@ -69,10 +69,12 @@ export class EdnTorn extends MalformedHistory {
 /**
  * Parses all top-level forms. Sets `torn` if the text ends inside one. Throws MalformedHistory.
  * JSON is read leniently: a colon counts as white space, like a comma in EDN.
+ * `keep` gets each form with its number, and returns what the result holds in its place.
  */
 export function parseEdn(
   text: string,
   syntax: "edn" | "json" = "edn",
+  keep: (form: Edn, count: number) => Edn = (form) => form,
 ): { readonly forms: readonly Edn[]; readonly torn: EdnTorn | null } {
   const parser = new Parser(text, syntax === "json");
   const forms: Edn[] = [];
@@ -83,7 +85,7 @@ export function parseEdn(
       from = parser.offset;
       const form = parser.next(0);
       if (form === null) return { forms, torn: null };
-      forms.push(form);
+      forms.push(keep(form, forms.length));
     } catch (error) {
       if (error instanceof EdnTorn) return { forms, torn: new EdnTorn(error.problem, parser.placeOf(from), from) };
       throw error;
@@ -361,8 +363,9 @@ class Parser {
 }
 
 function numberOf(at: number, token: string): Edn | null {
+  if (/^[1-9]\d{0,14}$/.test(token)) return { at, kind: "number", text: token, value: Number(token) };
   const text = token.replace(/^\+/, "");
   if (!/^-?(?:(?:0|[1-9]\d*)(?:N|(?:\.\d*)?(?:[eE][+-]?\d+)?M?)|0[xX][\da-fA-F]+|\d+\/0*[1-9]\d*)$/.test(text))
     return null;
-  return { at, kind: "number", text, value: /^\d{1,15}$/.test(text) ? Number(text) : doubleOf(exactNumber(text)) };
+  return { at, kind: "number", text, value: text === "0" ? 0 : doubleOf(exactNumber(text)) };
 }

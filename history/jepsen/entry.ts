@@ -18,7 +18,7 @@ export interface Entry {
   readonly error: string | null;
   /** The recorded time, from any origin. A bigint counts nanoseconds. A number has no known unit. */
   readonly time: bigint | number | null;
-  /** Anything else that a map holds, by name. */
+  /** Anything else that a map holds, by name. It may also repeat the fields above. */
   readonly fields: ReadonlyMap<string, Edn>;
   readonly place: TextPlace;
 }

@@ -4,7 +4,7 @@ import type { Edn } from "../edn/parse.js";
 import { printEdn } from "../edn/values.js";
 import { MalformedHistory } from "../malformed.js";
 import { plainName, type FieldMeaning } from "../meaning/fields.js";
-import { functionNamed, isEntryType, short, untag, type Entry } from "./entry.js";
+import { functionNamed, isEntryType, isFinal, short, untag, type Entry } from "./entry.js";
 import { isTransaction } from "./keyed.js";
 import { guardLimits } from "../read-file.js";
 
@@ -49,6 +49,18 @@ export function entryOfMap(
     fields,
     place: placeOf(form),
   };
+}
+
+const taken: ReadonlySet<string> = new Set(["type", "process", "value", "time", "index"]);
+const noFields: Entry["fields"] = new Map();
+
+/** Drops the fields that the entry already holds. They take most of the memory of a long history. */
+export function lean(entry: Entry): Entry {
+  let fields: Map<string, Edn> | null = null;
+  for (const [name, form] of entry.fields)
+    if (!taken.has(name) && (name !== "f" || (entry.function === "get" && isFinal(entry))))
+      (fields ??= new Map()).set(name, form);
+  return { ...entry, fields: fields ?? noFields };
 }
 
 /** Indexes fields by name, and removes a namespace that all of them share. */

@@ -1,6 +1,6 @@
 // Reads Jepsen's histories and similar files: history.edn, history.txt, jepsen.log and JSON.
 import type { Doubt, HistoryDocument, ReadOptions, TextPlace } from "../document.js";
-import { readForms } from "../edn/forms.js";
+import { readItems } from "../edn/forms.js";
 import { ednToJson } from "../edn/values.js";
 import { MalformedHistory, orMalformed } from "../malformed.js";
 import { meaningsByName } from "../meaning/fields.js";
@@ -15,7 +15,7 @@ import { functionNamed, type Entry } from "./entry.js";
 import { eventsOf } from "./events.js";
 import { keysApart } from "./keyed.js";
 import { asLog } from "./log.js";
-import { entryOfMap } from "./maps.js";
+import { entryOfMap, lean } from "./maps.js";
 import { asAdd, withElements } from "./stated.js";
 
 export type JepsenFormat = "edn" | "json" | "jepsen-txt" | "jepsen-log";
@@ -114,21 +114,24 @@ function withFunctions(entries: readonly Entry[], { functions }: ReadOptions): r
 }
 
 function readMaps(text: string, syntax: "edn" | "json", { fields, order }: ReadOptions): Entries {
-  const { forms, placeOf, torn, warnings } = readForms(text, syntax);
   const meanings = meaningsByName(fields);
-  const entries = forms.map((form) => entryOfMap(form, placeOf, undefined, meanings));
-  const gap = order === "times" ? null : gapIn(entries);
+  const { items, torn, warnings } = readItems(text, syntax, (form, placeOf) => {
+    const entry = entryOfMap(form, placeOf, undefined, meanings);
+    const index = entry.fields.get("index");
+    return { entry: lean(entry), index: index?.kind === "number" ? index.value : null };
+  });
+  const entries = items.map(({ entry }) => entry);
+  const gap = order === "times" ? null : gapIn(items);
   return { entries, leftOut: [], torn, warnings: gap === null ? warnings : [...warnings, gap] };
 }
 
 /** Warns about a gap in the indices. Throws MalformedHistory if they do not ascend. */
-function gapIn(entries: readonly Entry[]): string | null {
+function gapIn(items: readonly { readonly entry: Entry; readonly index: number | null }[]): string | null {
   let last: number | null = null;
   let gap: string | null = null;
-  for (const { fields, place } of entries) {
-    const field = fields.get("index");
-    if (field?.kind !== "number" || field.value === null || field.value < 0) continue;
-    const index = field.value;
+  for (const { entry, index } of items) {
+    if (index === null || index < 0) continue;
+    const { place } = entry;
     if (last !== null && index <= last)
       throw new MalformedHistory(`:index ${index} follows :index ${last}; it must ascend`, place);
     if (last !== null && index > last + 1)
