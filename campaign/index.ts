@@ -81,3 +81,4 @@ export { wilson } from "./bisect/rates.js";
 export { readFailure } from "./bisect/failure.js";
 export { Repository, short, type Commit } from "./bisect/repository.js";
 export { engineNames, jobOf, textFor, type EngineName, type JobRequest } from "./jobs/engines.js";
+export { timeIsUp } from "./record/session.js";

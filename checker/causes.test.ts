@@ -5,6 +5,7 @@ import { linearizable } from "./built-in.js";
 import { causes, type Cause } from "./common/causes.js";
 import type { Result } from "./common/verdict.js";
 import { judge, type JudgeInput } from "./judge.js";
+import { withoutSymptoms } from "./strength/diagnosis.js";
 import { wholeRun } from "./testing/run-events.js";
 
 const run = wholeRun({ operations: 240, unknownShare: 0 });
@@ -283,4 +284,11 @@ test("a short wait, or one under a fault on that node, does not excuse an unavai
   const limit = { type: "fault", time: endNs + 1, fault: 2, stage: "requested", kind: "limit-cpu", spec: {} } as const;
   const events = [...servingNothing.events, { ...limit, targets: ["n2"], evidence: null }];
   expect(judged(starving({ ...servingNothing, events })).violations[0]?.class).toBe("unavailable");
+});
+
+test.each<[string, Change]>([
+  ["leaves many operations open", failing((_, at) => inLoad(at) && at % 3 === 0, () => "the client gave no answer", "info")],
+  ["does not say when it calls", { interrupted: "a client answered `ok` and never called `hooks.called()`" }],
+])("a client that %s is named as the cause", (_, change) => {
+  expect(withoutSymptoms(judged(change).unknown).map(({ cause }) => cause)).toEqual(["client-broke-contract"]);
 });

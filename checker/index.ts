@@ -58,3 +58,4 @@ export * from "./transactions/result.js";
 export * from "./check-transactions.js";
 export { adviceOf, causeOf, causes, doubt, type Cause } from "./common/causes.js";
 export { withCommonestError } from "./common/errors.js";
+export { withoutSymptoms } from "./strength/diagnosis.js";

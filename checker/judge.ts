@@ -234,7 +234,9 @@ function doubtsOf(run: Recorded): readonly UnknownReason[] {
 function troubleOf(input: Observed): readonly UnknownReason[] {
   const reasons: UnknownReason[] = [];
   const { interrupted = null } = input;
-  if (interrupted !== null) reasons.push({ code: "interrupted", sentence: `the run was cut short: ${interrupted}` });
+  // The run loop ends a run whose client leaves it without the time of a call.
+  const cause = interrupted?.startsWith("a client ") === true ? "client-broke-contract" : "cut-short";
+  if (interrupted !== null) reasons.push(doubt(cause, `the run was cut short: ${interrupted}`, "interrupted"));
   for (const event of input.events) {
     if (event.type !== "runner") continue;
     if (event.what === "interrupted" && interrupted === null)

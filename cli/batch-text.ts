@@ -1,15 +1,6 @@
 // The summary of a campaign or a hunt, printed and written: shared by their commands and `minos merge`.
 import { join, resolve } from "node:path";
-import {
-  canaryLines,
-  confidenceLines,
-  missingShardsSentence,
-  sentenceOf,
-  summaryPage,
-  wordOf,
-  type Summary,
-  type SummaryRow,
-} from "../campaign/index.js";
+import { canaryLines, confidenceLines, missingShardsSentence, sentenceOf, summaryPage, timeIsUp, wordOf, type Summary, type SummaryRow } from "../campaign/index.js";
 import { exitCodes, formatDuration, makeFolder, writeJson, writeText } from "../run/index.js";
 import type { Terminal } from "./terminal.js";
 
@@ -22,8 +13,9 @@ const isNotable = ({ exit_code: code, error }: Pick<SummaryRow, "exit_code" | "e
 
 /** Prints the summary. With a `directory`, it also writes `summary.json` and `summary.html` there. */
 export function printSummary(summary: Summary, directory: string | null, terminal: Terminal): void {
-  const { results, canary, missing_shards: missing } = summary;
+  const { results, canary, stopped, missing_shards: missing } = summary;
   terminal.out(`\n${sentenceOf(summary)}, in ${formatDuration(summary.elapsed_ms)}`);
+  if (stopped !== null && stopped !== timeIsUp && stopped !== "interrupted") terminal.out(`stopped  ${stopped}`);
   if (missing.length > 0) terminal.out(missingShardsSentence(missing));
   for (const row of summary.hunt === null ? results : results.filter(isNotable).slice(0, shownOfHunt)) {
     const { exit_code: code, starved_before: starved } = row;

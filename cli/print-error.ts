@@ -27,15 +27,16 @@ export function printError(error: unknown, terminal: CommandTerminal): ExitCode 
   terminal.status("");
   terminal.err(`${colors.red("minos:")} ${message}`);
   if (hint !== null) terminal.err(colors.dim(hint));
-  if (error instanceof ClusterError && error.logTail.length > 0) {
+  const logTail = error instanceof ClusterError ? error.logTail.slice(-20) : [];
+  if (logTail.length > 0) {
     terminal.err("the end of the node's log:");
-    for (const line of error.logTail.slice(-20)) terminal.err(`  ${visible(line)}`);
+    for (const line of logTail) terminal.err(`  ${visible(line)}`);
   }
   if (code !== "usage" && process.env["MINOS_DEBUG"] !== undefined) terminal.err(inspect(error));
   const isUnknown = code === "module" || code === "system" || code === "machine";
   const verdict = isUnknown
     ? { valid: "unknown", unknown: [{ ...doubt("cut-short", message), advice: hint ?? undefined }] }
     : {};
-  terminal.fail({ ...verdict, error: { code, message, hint } });
+  terminal.fail({ ...verdict, error: { code, message, hint, ...(logTail.length === 0 ? {} : { log_tail: logTail }) } });
   return exitCode;
 }

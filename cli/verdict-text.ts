@@ -13,7 +13,7 @@ export function verdictWord(verdict: Verdict, colors: Terminal["colors"]): strin
   return colors.bold(colors.yellow("? unknown"));
 }
 
-export function printVerdict(verdict: Verdict, terminal: Terminal): void {
+export function printVerdict(verdict: Verdict, terminal: Terminal, advice = verdict.unknown[0]?.advice): void {
   const { colors } = terminal;
   const isolation = isolationOf(verdict);
   const headline =
@@ -32,6 +32,7 @@ export function printVerdict(verdict: Verdict, terminal: Terminal): void {
   // Reasons for "unknown" are noise next to a violation. The verdict file keeps them.
   if (verdict.valid !== false) {
     for (const reason of verdict.unknown) terminal.out(`  ${colors.yellow(reason.code)}: ${reason.sentence}`);
+    if (advice !== undefined) terminal.out(`  next: ${advice}`);
   }
   for (const warning of verdict.warnings) terminal.out(`  ${colors.yellow("warning")}: ${warning}`);
   if (isolation !== undefined) for (const line of ["", ...levelLines(isolation)]) terminal.out(line);

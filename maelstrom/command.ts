@@ -22,11 +22,14 @@ type Texts =
   | "timeLimit"
   | "recoveryTime";
 type MoreTexts = "nemesis" | "nemesisInterval" | "latency" | "latencyDist" | "loss" | "topology" | "availability";
+type Advised = "recoveryBound" | "keys" | "operationTimeout" | "checkerTime" | "checkerMemory";
+
+/** The advice of an unknown verdict names options of `minos run`, so they must work here too. */
+const ofAdvice = (flags: string): Option => new Option(flags, "as for minos run").hideHelp();
 
 interface MaelstromWords extends Readonly<
-  Partial<Record<Texts | MoreTexts | "consistencyModels" | "keyCount", string>>
+  Partial<Record<Texts | MoreTexts | Advised | "consistencyModels" | "keyCount", string>>
 > {
-  readonly recoveryBound?: string;
   readonly serviceMemory?: string;
   readonly maxTxnLength?: number;
   readonly maxWritesPerKey?: number;
@@ -52,7 +55,11 @@ export function register(minos: Command, { numberOption, run }: CommandHost): vo
     .option("--rate <n>", "requests per second, all clients together (default: 50)")
     .option("--time-limit <seconds>", "how long clients send requests (default: 5)")
     .option("--recovery-time <seconds>", "how long nodes get to converge before the final reads (default: 10)")
-    .addOption(new Option("--recovery-bound <duration>", "the name that Minos's advice uses").hideHelp())
+    .addOption(ofAdvice("--recovery-bound <duration>"))
+    .addOption(ofAdvice("--keys <n>"))
+    .addOption(ofAdvice("--operation-timeout <duration>"))
+    .addOption(ofAdvice("--checker-time <duration>"))
+    .addOption(ofAdvice("--checker-memory <MiB>"))
     .option("--nemesis <faults>", "faults, separated by commas: partition, latency, packet-loss, pause, kill")
     .option(
       "--nemesis-interval <seconds>",
@@ -184,7 +191,10 @@ function requestOf(
     rate: Number(words.rate) === 0 ? "0.1" : words.rate,
     timeLimit: withUnit(words.timeLimit),
     recoveryBound: withUnit(words.recoveryBound ?? words.recoveryTime),
-    keys: words.keyCount,
+    keys: words.keys ?? words.keyCount,
+    operationTimeout: words.operationTimeout,
+    checkerTime: words.checkerTime,
+    checkerMemory: words.checkerMemory,
     isolation: definition !== undefined && hasTransactions(definition) ? levelOf(words.consistencyModels) : undefined,
     set: settings.length === 0 ? undefined : settings.join(","),
   };

@@ -28,6 +28,8 @@ export const nameOf = (violation: Violation): string => violation.counterexample
 /** The headline of a verdict without a violation. */
 export function meaningOf({ valid, unknown, counts, checkers, summary, strength }: Verdict): string {
   const [first] = unknown;
+  if (first?.cause === "client-broke-contract" && valid === "unknown")
+    return "The client broke its contract: the run says nothing about the system.";
   if (valid !== true) return first === undefined ? summary : meanings[first.code];
   const keys = Math.max(0, ...checkers.map((checker) => checker.keys?.length ?? 0));
   const on = keys === 0 ? "" : ` on ${keys} ${keys === 1 ? "key" : "keys"}`;

@@ -69,7 +69,7 @@ On this page you look up why a run proves nothing, and what to do about it.
 npx minos run --on simulation --keys 500 --rate 20 --seed 1    # exit code 2: too many keys for the load
 \`\`\`
 
-The line \`why\` names the cause, and \`next\` says what removes it. Each further cause gets a line \`also\`.
+The line \`why\` names the cause, and \`next\` says what removes it. Each further cause that does not follow from it gets a line \`also\`.
 A cause in this table can bring about those below it, so Minos names the highest one first.
 In \`verdict.json\` and \`--json\`, each reason of a run has its \`cause\`, and the first one has \`advice\`.
 

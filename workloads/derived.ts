@@ -1,15 +1,7 @@
 // Derives the history of sets, counters and locks from the operations on the store. A derived
 // operation keeps the index of the store operation that decided it, so violations point into the
 // run.
-import {
-  all,
-  linearizable,
-  resultOf,
-  type Checker,
-  type CheckerResult,
-  type UnknownReason,
-  type Violation,
-} from "../checker/index.js";
+import { all, doubt, linearizable, resultOf, type Checker, type CheckerResult, type UnknownReason, type Violation } from "../checker/index.js";
 import type { JsonValue, Operation, Outcome } from "../history/index.js";
 import type { Transition } from "./objects.js";
 
@@ -75,6 +67,6 @@ export function judgeDerived(
     .flatMap((result) => result.violations)
     .map((violation) => ({ ...violation, key: keyOf(violation.key) }));
   const unknown: readonly UnknownReason[] =
-    done > 0 ? [] : [{ code: "nothing-to-judge", sentence: `${workload}: no ${what} was acknowledged` }];
+    done > 0 ? [] : [doubt("function-fails", `${workload}: no ${what} was acknowledged`, "nothing-to-judge")];
   return { ...resultOf(workload, violations, details, unknown), sentence };
 }

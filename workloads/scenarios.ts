@@ -76,7 +76,7 @@ function judgeChains(
       }
     } else if (answered.length === 0) {
       const sentence = `${checker}: ${step.function} of key ${JSON.stringify(step.key)} was never answered (${tries.length} tries).`;
-      unknown.push({ code: "nothing-to-judge", sentence });
+      unknown.push(doubt("function-fails", sentence, "nothing-to-judge"));
     }
   }
   return resultOf(checker, violations, undefined, unknown);

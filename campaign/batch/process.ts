@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { exitCodeOf, exitCodes, frozenNote, packageInfo, type ExitCode } from "../../run/index.js";
-import type { RunSummary } from "./run-summary.js";
+import { withLastWords, type RunSummary } from "./run-summary.js";
 
 export interface ProcessOrder {
   /** The options of `minos run`, without `--json`. */
@@ -87,7 +87,7 @@ export function summaryOfAnswer({ code, document, stderrTail }: Answer, duration
     duration_ms: Math.round(durationMs),
     summary,
   });
-  const failed = [rest.error?.message, rest.error?.hint].filter(Boolean).join("; ");
+  const failed = [withLastWords(rest.error?.message ?? "", rest.error?.log_tail), rest.error?.hint].filter(Boolean).join("; ");
   if (valid !== undefined && code === exitCodeOf({ valid })) return { valid, ...ended(code, rest.summary ?? failed) };
   const lastLine = stderrTail.trim().split("\n").at(-1) || "it said nothing";
   const error = rest.error ?? { message: `its process ended with ${code ?? "a signal"} and no verdict: ${lastLine}` };

@@ -1,5 +1,5 @@
 // Finds out why a run did too little. A missed floor is a symptom; the errors of the operations name its cause.
-import { brokenContractIn, type Operation } from "../../history/index.js";
+import { brokenContractIn, type CountedReason, type Operation } from "../../history/index.js";
 import { adviceOf, causeOf, causesFirst, doubt, type Cause } from "../common/causes.js";
 import { commonestError } from "../common/errors.js";
 import { startOfPhase } from "../common/events.js";
@@ -32,6 +32,23 @@ const ofSlowNodes: ReadonlySet<Cause> = new Set([
   "leader-kept",
   "faults-met-no-load",
 ]);
+
+const lacksOfAnswers: ReadonlySet<Cause> = new Set([
+  "client-broke-contract",
+  "runner-starved",
+  "nodes-starved",
+  "operations-time-out",
+  "operations-fail",
+]);
+
+/** Leaves out the reasons that only follow from the first one. */
+export function withoutSymptoms(reasons: readonly UnknownReason[]): readonly UnknownReason[] {
+  const [first] = reasons.map(causeOf);
+  if (first === undefined || !lacksOfAnswers.has(first)) return reasons;
+  const follows = (cause: Cause): boolean =>
+    symptoms.has(cause) || cause === "clients-busy" || (first === "client-broke-contract" && cause.startsWith("operations-"));
+  return reasons.filter((reason) => !follows(causeOf(reason)));
+}
 
 const endOf = (events: Recorded["events"]): number => {
   const last = events.at(-1);
@@ -77,6 +94,10 @@ function causesBehind(reasons: readonly UnknownReason[], run: Recorded): readonl
     const cause = timeOut.test(error.reason) ? "operations-time-out" : "operations-fail";
     found.push(doubt(cause, sentence, unanswered === operations.length ? "nothing-to-judge" : "weak"));
   }
+  // Whatever a client throws or leaves open after its call is of unknown outcome.
+  const open = has((cause) => cause === "unknown-outcomes") ? commonestError(operations.filter(({ outcome }) => outcome === "info")) : null;
+  const isExplained = found.some(({ code }) => code === "starved") || has((cause) => lacksOfAnswers.has(cause));
+  if (open !== null && brokenContractIn(open.reason) !== null && !isExplained) found.push(blamingClient(open, operations));
   const note = events.find((event) => event.type === "runner" && event.what === "dropped-arrivals");
   const dropped = note?.type === "runner" ? (numberIn(note.detail, "count") ?? 0) : 0;
   if (dropped > operations.length) {
@@ -97,6 +118,8 @@ export function brokenClient(operations: readonly Operation[]): UnknownReason | 
       ? operations.filter((one) => one.error !== null && brokenContractIn(one.error) === "answered")
       : operations,
   );
-  if (error === null || brokenContractIn(error.reason) === null) return null;
-  return doubt("client-broke-contract", `${error.reason} (${error.count} of ${operations.length} operations)`);
+  return error === null || brokenContractIn(error.reason) === null ? null : blamingClient(error, operations);
 }
+
+const blamingClient = ({ reason, count }: CountedReason, operations: readonly Operation[]): UnknownReason =>
+  doubt("client-broke-contract", `${reason} (${count} of ${operations.length} operations)`);
