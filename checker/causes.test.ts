@@ -287,7 +287,14 @@ test("a short wait, or one under a fault on that node, does not excuse an unavai
 });
 
 test.each<[string, Change]>([
-  ["leaves many operations open", failing((_, at) => inLoad(at) && at % 3 === 0, () => "the client gave no answer", "info")],
+  [
+    "leaves many operations open",
+    failing(
+      (_, at) => inLoad(at) && at % 3 === 0,
+      () => "the client gave no answer",
+      "info",
+    ),
+  ],
   ["does not say when it calls", { interrupted: "a client answered `ok` and never called `hooks.called()`" }],
 ])("a client that %s is named as the cause", (_, change) => {
   expect(withoutSymptoms(judged(change).unknown).map(({ cause }) => cause)).toEqual(["client-broke-contract"]);

@@ -24,7 +24,7 @@ describe("a summary without a violation", () => {
     );
     const twice = smallRun(valid, [runnerEvent(9, "proxy-died", "exit 1")]);
     expect(judged(twice, { interrupted: "Ctrl-C" }).summary).toBe(
-      "Unknown (and 1 more reasons): interrupted: the run was cut short: Ctrl-C.",
+      'Unknown (and 1 more reasons): infrastructure: the proxy died in mid-run: "exit 1".',
     );
   });
 });
@@ -42,8 +42,8 @@ describe("the reason for an incomplete run", () => {
     // The caller's reason overrides the recorded one.
     expect(run([cut], { interrupted: "a violation" })).toEqual(["interrupted: the run was cut short: a violation"]);
     expect(run([cut, died, end])).toEqual([
-      'interrupted: the run was cut short: {"signal":"SIGINT"}',
       'infrastructure: the proxy died in mid-run: {"code":137}',
+      'interrupted: the run was cut short: {"signal":"SIGINT"}',
     ]);
     expect(run([runnerEvent(9, "note", "interrupted"), end])).toEqual([]);
     expect(reasons(judged(simple))).toEqual([]);
@@ -62,7 +62,7 @@ describe("the reason for an incomplete run", () => {
       "interrupted: the load was ended when a violation was seen",
     ]);
     const whole = judged(run, { ...weak, endedByViolation: false });
-    expect(whole.unknown.map(({ code }) => code)).toEqual(["weak", "vacuous", "vacuous", "vacuous"]);
+    expect(whole.unknown.map(({ code }) => code)).toEqual(["vacuous", "vacuous", "vacuous", "weak"]);
   });
 
   test("without a single answer there is nothing to judge", () => {

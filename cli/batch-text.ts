@@ -1,6 +1,16 @@
 // The summary of a campaign or a hunt, printed and written: shared by their commands and `minos merge`.
 import { join, resolve } from "node:path";
-import { canaryLines, confidenceLines, missingShardsSentence, sentenceOf, summaryPage, timeIsUp, wordOf, type Summary, type SummaryRow } from "../campaign/index.js";
+import {
+  canaryLines,
+  confidenceLines,
+  missingShardsSentence,
+  sentenceOf,
+  summaryPage,
+  timeIsUp,
+  wordOf,
+  type Summary,
+  type SummaryRow,
+} from "../campaign/index.js";
 import { exitCodes, formatDuration, makeFolder, writeJson, writeText } from "../run/index.js";
 import type { Terminal } from "./terminal.js";
 

@@ -1,7 +1,15 @@
 // The closing lines of a run: verdict, load, blind spots, report, and how to repeat it. A valid run
 // takes at most eight lines. Any other run first says what happened and what to do next.
 import { quoted, spotsOfStatuses } from "../run/index.js";
-import { adviceOf, causeOf, formatErrors, grouped, withoutSymptoms, type FaultSpan, type Verdict } from "../checker/index.js";
+import {
+  adviceOf,
+  causeOf,
+  formatErrors,
+  grouped,
+  withoutSymptoms,
+  type FaultSpan,
+  type Verdict,
+} from "../checker/index.js";
 import { blindSpots } from "../nemesis/index.js";
 import { figuresOf, isolationOf, meaningOf } from "../reports/index.js";
 import { counterexampleLines, levelLines } from "./isolation-text.js";
@@ -91,10 +99,12 @@ function documentedLines({ violations }: Verdict): readonly string[] {
 
 /** Each cause gets one line, so that none hides behind another. The report has all reasons. */
 function unknownLines({ verdict, faults }: EndOfRun, word: string): readonly string[] {
-  const [first, ...others] = [...grouped(withoutSymptoms(verdict.unknown), causeOf).values()].flatMap(([reason, ...alike]) => {
-    const more = alike.length === 0 ? "" : ` (and ${alike.length} more of this kind)`;
-    return reason === undefined ? [] : { why: `${reason.brief ?? reason.sentence}${more}`, next: adviceOf(reason) };
-  });
+  const [first, ...others] = [...grouped(withoutSymptoms(verdict.unknown), causeOf).values()].flatMap(
+    ([reason, ...alike]) => {
+      const more = alike.length === 0 ? "" : ` (and ${alike.length} more of this kind)`;
+      return reason === undefined ? [] : { why: `${reason.brief ?? reason.sentence}${more}`, next: adviceOf(reason) };
+    },
+  );
   return [
     ...folded(word, meaningOf(verdict)),
     ...(first === undefined ? [] : [...folded("why", first.why), ...folded("next", first.next)]),

@@ -135,7 +135,8 @@ function asClient<T>(machine: Machine, code: () => T): T {
 function isEffect(effect: DeterministicClientEffect | undefined): boolean {
   if (effect?.type === "complete")
     return outcomes.includes((effect.reply as ClientReply | undefined)?.outcome as never);
-  if (effect?.type === "wake") return !Number.isNaN(Number(effect.atMs));
+  // Neither NaN nor a missing time compares.
+  if (effect?.type === "wake") return effect.atMs >= -Infinity;
   return effect?.type === "send" || effect?.type === "connect" || effect?.type === "disconnect";
 }
 
@@ -201,7 +202,7 @@ export class SimulatedClient {
     if (this.#closed) return;
     const { machine } = this.connections;
     const effects = asClient(machine, () => this.#core.handle(event, machine.monotonicMs));
-    if (!Array.isArray(effects as unknown) || !effects.every(isEffect))
+    if (!Array.isArray(effects) || !effects.every(isEffect))
       throw broken(
         `${brokenContract.answered} \`${errorText(effects).slice(0, 200)}\`, which is not a list of effects`,
       );

@@ -1,7 +1,16 @@
 // Derives the history of sets, counters and locks from the operations on the store. A derived
 // operation keeps the index of the store operation that decided it, so violations point into the
 // run.
-import { all, doubt, linearizable, resultOf, type Checker, type CheckerResult, type UnknownReason, type Violation } from "../checker/index.js";
+import {
+  all,
+  doubt,
+  linearizable,
+  resultOf,
+  type Checker,
+  type CheckerResult,
+  type UnknownReason,
+  type Violation,
+} from "../checker/index.js";
 import type { JsonValue, Operation, Outcome } from "../history/index.js";
 import type { Transition } from "./objects.js";
 

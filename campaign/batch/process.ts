@@ -87,7 +87,9 @@ export function summaryOfAnswer({ code, document, stderrTail }: Answer, duration
     duration_ms: Math.round(durationMs),
     summary,
   });
-  const failed = [withLastWords(rest.error?.message ?? "", rest.error?.log_tail), rest.error?.hint].filter(Boolean).join("; ");
+  const failed = [withLastWords(rest.error?.message ?? "", rest.error?.log_tail), rest.error?.hint]
+    .filter(Boolean)
+    .join("; ");
   if (valid !== undefined && code === exitCodeOf({ valid })) return { valid, ...ended(code, rest.summary ?? failed) };
   const lastLine = stderrTail.trim().split("\n").at(-1) || "it said nothing";
   const error = rest.error ?? { message: `its process ended with ${code ?? "a signal"} and no verdict: ${lastLine}` };

@@ -12,7 +12,12 @@ export interface RunSummary {
   /** Absent: the run came to no verdict. */
   readonly valid?: Validity;
   /** Set if the run itself failed. The code `hung` means that it did not end. */
-  readonly error?: { readonly code?: string; readonly message: string; readonly hint?: string | null; readonly log_tail?: readonly string[] };
+  readonly error?: {
+    readonly code?: string;
+    readonly message: string;
+    readonly hint?: string | null;
+    readonly log_tail?: readonly string[];
+  };
   readonly seed?: number;
   readonly counts?: { readonly ok: number; readonly fail: number; readonly info: number };
   readonly violations?: readonly SeenViolation[];
@@ -52,14 +57,18 @@ export const classesOf = ({ violations = [] }: Pick<RunSummary, "violations">): 
 /** Adds the line of a node's log that most likely says why it ended. A log may hold control characters. */
 export function withLastWords(message: string, logTail: readonly string[] = []): string {
   const line = logTail.findLast((one) => /error|fatal|panic|exception/i.test(one)) ?? logTail.at(-1);
-  return line === undefined ? message : `${message}: ${line.replaceAll(/\p{Cc}/gu, " ").trim().slice(0, 200)}`;
+  return line === undefined
+    ? message
+    : `${message}: ${line
+        .replaceAll(/\p{Cc}/gu, " ")
+        .trim()
+        .slice(0, 200)}`;
 }
 
 /** What an error leaves of a run. Only a crash of Minos needs its stack. */
 export function summaryOfError(thrown: unknown) {
   const { code, exitCode, message: said } = failureOf(moduleErrorOf(thrown) ?? thrown);
   const lastWords = thrown instanceof ClusterError ? thrown.logTail : [];
-  const message =
-    code === "crash" && thrown instanceof Error ? (thrown.stack ?? said) : withLastWords(said, lastWords);
+  const message = code === "crash" && thrown instanceof Error ? (thrown.stack ?? said) : withLastWords(said, lastWords);
   return { exit_code: exitCode, summary: message, error: { code, message } };
 }

@@ -142,7 +142,12 @@ export async function performRuns(
     if (hasFound(record) || (isHunt && isGivenUp(run))) break;
   }
   if (signal.aborted) return "interrupted";
-  return stopped ?? ([...works.values()].includes(false) ? "a run came to no verdict, and other seeds may fail for the same cause" : null);
+  return (
+    stopped ??
+    ([...works.values()].includes(false)
+      ? "a run came to no verdict, and other seeds may fail for the same cause"
+      : null)
+  );
 }
 
 /** A shard whose runs crash is given up in this attempt, so that the last step need not wait for it. */

@@ -46,7 +46,9 @@ export function withoutSymptoms(reasons: readonly UnknownReason[]): readonly Unk
   const [first] = reasons.map(causeOf);
   if (first === undefined || !lacksOfAnswers.has(first)) return reasons;
   const follows = (cause: Cause): boolean =>
-    symptoms.has(cause) || cause === "clients-busy" || (first === "client-broke-contract" && cause.startsWith("operations-"));
+    symptoms.has(cause) ||
+    cause === "clients-busy" ||
+    (first === "client-broke-contract" && cause.startsWith("operations-"));
   return reasons.filter((reason) => !follows(causeOf(reason)));
 }
 
@@ -95,9 +97,12 @@ function causesBehind(reasons: readonly UnknownReason[], run: Recorded): readonl
     found.push(doubt(cause, sentence, unanswered === operations.length ? "nothing-to-judge" : "weak"));
   }
   // Whatever a client throws or leaves open after its call is of unknown outcome.
-  const open = has((cause) => cause === "unknown-outcomes") ? commonestError(operations.filter(({ outcome }) => outcome === "info")) : null;
+  const open = has((cause) => cause === "unknown-outcomes")
+    ? commonestError(operations.filter(({ outcome }) => outcome === "info"))
+    : null;
   const isExplained = found.some(({ code }) => code === "starved") || has((cause) => lacksOfAnswers.has(cause));
-  if (open !== null && brokenContractIn(open.reason) !== null && !isExplained) found.push(blamingClient(open, operations));
+  if (open !== null && brokenContractIn(open.reason) !== null && !isExplained)
+    found.push(blamingClient(open, operations));
   const note = events.find((event) => event.type === "runner" && event.what === "dropped-arrivals");
   const dropped = note?.type === "runner" ? (numberIn(note.detail, "count") ?? 0) : 0;
   if (dropped > operations.length) {

@@ -1,6 +1,19 @@
 // What the checkers of Maelstrom's workloads share.
 import type { Operation } from "../../history/index.js";
-import { doubt, grouped, isCalledIn, seconds, startOfPhase, violationAt, type FaultSpan, type Figure, type Recorded, type UnknownReason, type Violation, type ViolationClass } from "../../checker/index.js";
+import {
+  doubt,
+  grouped,
+  isCalledIn,
+  seconds,
+  startOfPhase,
+  violationAt,
+  type FaultSpan,
+  type Figure,
+  type Recorded,
+  type UnknownReason,
+  type Violation,
+  type ViolationClass,
+} from "../../checker/index.js";
 
 export type ProgramRun = Pick<Recorded, "events" | "operations" | "faults" | "nodes">;
 
@@ -52,7 +65,14 @@ export function finalReadsOf(run: ProgramRun) {
   const all = nodes ?? [...new Set(operations.map(nodeOf))];
   const unread = all.filter((node) => !reads.some((read) => nodeOf(read) === node));
   const doubts: readonly UnknownReason[] =
-    unread.length === 0 ? [] : [{ ...doubt("final-reads-missing", `no final read was answered by ${unread.join(", ")}`), advice: "let each node answer the final reads; minos trace shows what it got and sent" }];
+    unread.length === 0
+      ? []
+      : [
+          {
+            ...doubt("final-reads-missing", `no final read was answered by ${unread.join(", ")}`),
+            advice: "let each node answer the final reads; minos trace shows what it got and sent",
+          },
+        ];
   return { reads, doubts };
 }
 

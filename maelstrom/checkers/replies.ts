@@ -6,7 +6,18 @@ import {
   type JsonValue,
   type Operation,
 } from "../../history/index.js";
-import { doubt, grouped, listOf, numberIn, resultOf, withCommonestError, type CheckerResult, type Recorded, type UnknownReason, type Violation } from "../../checker/index.js";
+import {
+  doubt,
+  grouped,
+  listOf,
+  numberIn,
+  resultOf,
+  withCommonestError,
+  type CheckerResult,
+  type Recorded,
+  type UnknownReason,
+  type Violation,
+} from "../../checker/index.js";
 import { endOf, faultBetween, mistake, nodeOf, latencyOf, type ProgramRun } from "./common.js";
 
 function textIn(detail: JsonValue, name: string): string {
@@ -99,7 +110,11 @@ export function checkReplies(
     const { violation, isCalm } = example;
     const isOwed = model === "echo" || (same.every(isSilent) && !needAgreement.includes(model));
     if (isCalm && isOwed) violations.push(violation);
-    else if (same.every(isSilent)) doubts.push({ ...doubt("operations-time-out", violation.sentence, "nothing-to-judge"), advice: `let the nodes answer each ${name}; minos trace shows where one gets stuck` });
+    else if (same.every(isSilent))
+      doubts.push({
+        ...doubt("operations-time-out", violation.sentence, "nothing-to-judge"),
+        advice: `let the nodes answer each ${name}; minos trace shows where one gets stuck`,
+      });
     else if (isCalm)
       warnings.push(
         `${same.filter(isSilent).length} of ${same.length} requests of one type got no reply. ${violation.sentence}`,
@@ -108,10 +123,15 @@ export function checkReplies(
   for (const [name, same] of byFunction) {
     const refused = same.find((one) => !isSilent(one));
     if (endedByViolation || refused === undefined || same.some(({ outcome }) => outcome === "ok")) continue;
-    doubts.push(doubt("function-fails", `no ${name} succeeded; ${nodeOf(refused)} answered with ${refused.error ?? "an error"}`));
+    doubts.push(
+      doubt("function-fails", `no ${name} succeeded; ${nodeOf(refused)} answered with ${refused.error ?? "an error"}`),
+    );
   }
   if (!endedByViolation && byFunction.get(transactionFunction)?.some(readsForeignWrite) === false)
-    doubts.push({ ...doubt("no-observation", "no transaction read what another one wrote", "vacuous"), advice: "let a transaction see what earlier ones wrote; if it does, use fewer keys or raise --rate" });
+    doubts.push({
+      ...doubt("no-observation", "no transaction read what another one wrote", "vacuous"),
+      advice: "let a transaction see what earlier ones wrote; if it does, use fewer keys or raise --rate",
+    });
   const owed = operations.filter((one) => one.outcome === "ok" || !metStoppedNode(run, one));
   const others = owed.filter(({ outcome }) => outcome !== "ok");
   const [first] = others;
