@@ -16,7 +16,7 @@ const node = (name: string): string => resolve(`test/maelstrom-nodes/${name}.mjs
 const challenge6b = "--node-count 2 --concurrency 2n --time-limit 20 --rate 1000 --consistency-models read-uncommitted";
 
 test.each([
-  // With nine nodes, one that reads an old value is certain in practice.
+  // Eight nodes ask seq-kv for the last additions of n0, and it shows each of them an old value most of the time.
   ["seq-counter", "-w g-counter --node-count 9 --rate 300 --time-limit 2", /acknowledged additions make/],
   [
     "same-value",

@@ -23,6 +23,8 @@ import type { Calls } from "../cluster/calls.js";
 export interface ProgramLoad {
   readonly source: (random: Random) => TaskSource;
   readonly readShare: number;
+  /** The load ends with a few of these requests, all through the first node. */
+  readonly endsWith?: ClientRequest;
   /** Default: none. */
   readonly finalReads?: WorkloadRun["finalReads"];
 }
@@ -67,12 +69,38 @@ export function programWorkload(
   const table = [...options, ...shapeOptions, { ...burstOption, default: overlaps ? 2 : 1 }];
   const head = { ...about, functions: Object.keys(calls), checker: explained(about.checker), floors };
   const workload = generatedWorkload(head, table, (beginning) => {
-    const { source, readShare, finalReads: last = () => finalReads([], [], 0) } = begin(beginning);
+    const { source, readShare, endsWith, finalReads: last = () => finalReads([], [], 0) } = begin(beginning);
     const allWrite = { ...beginning, options: { ...beginning.options, allThreadsWrite: true } };
     const load = new TaskLoad(source, allWrite, about.name, readShare, beginning.own("burst"));
-    return { load, keys: () => [], finalReads: last };
+    return {
+      load: endsWith === undefined ? load : endingWith(endsWith, load, beginning.options),
+      keys: () => [],
+      finalReads: last,
+    };
   });
   return { ...workload, calls, timeoutMs, needsTopology, converges };
+}
+
+/** With more, a node that polls seq-kv now and then would stay behind much more often than in Maelstrom. */
+const lastRequests = 4;
+
+/**
+ * Only the last writes can be missing from an old view, and Maelstrom's load ends with some by chance.
+ * They belong to the load, because a request after the heal could make up for a lost message.
+ */
+function endingWith(request: ClientRequest, load: Generator, options: WorkloadOptions): Generator {
+  const { timeLimitMs, ratePerS, nodes } = options;
+  const fromMs = timeLimitMs - Math.min(timeLimitMs / 10, (lastRequests * 1000) / ratePerS);
+  return {
+    next(context) {
+      if (context.nowMs < fromMs) return load.next(context);
+      const freeThreads = context.freeThreads.filter((thread) => thread % nodes.length === 0);
+      const step = load.next({ ...context, freeThreads });
+      return step.type === "operation" ? { ...step, operation: { ...step.operation, ...request } } : step;
+    },
+    update: (update) => load.update(update),
+    droppedArrivals: () => load.droppedArrivals?.() ?? 0,
+  };
 }
 
 /** Maelstrom's `--max-writes-per-key`. Public commands give millions, so that no key is ever replaced. */

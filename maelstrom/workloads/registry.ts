@@ -73,6 +73,7 @@ const counterFrom = (least: number, name: string, description: string) =>
     ({ options }) => ({
       source: (random) => ({ read: () => once("get"), write: () => once("add", random.integer(least, 4)) }),
       readShare: 0.5,
+      endsWith: once("add", 1).first,
       finalReads: readsAfterPause(options),
     }),
   );

@@ -44,6 +44,11 @@ test.each(["g-counter", "pn-counter", "g-set", "broadcast"])(
   },
 );
 
+test("the load of a counter ends with additions through one node, which the others have yet to learn", () => {
+  const last = drive(create("g-counter").load).filter(({ intendedMs }) => intendedMs >= 4_960);
+  expect(new Set(last.map((one) => [one.function, one.input, one.thread % 2].join()))).toEqual(new Set(["add,1,0"]));
+});
+
 test.each([
   ["g-set", "add", true],
   ["broadcast", "broadcast", false],
