@@ -145,7 +145,7 @@ function placeMember(member: Member, wait: Wait | null, read: Read | undefined, 
   let [adder, misser, prover]: (Step | undefined)[] = [];
   for (const step of steps) {
     if (isMiss(step)) {
-      if (misser === undefined || step.callNs > misser.callNs) misser = step;
+      misser = lastCalled(misser, step);
       placed.push({ position: step.position, timeNs: step.callNs });
       continue;
     }
@@ -158,7 +158,7 @@ function placeMember(member: Member, wait: Wait | null, read: Read | undefined, 
   if (isInitial) adder = undefined;
   else if (read === undefined && prover === undefined) return null;
   else if (adder === undefined) return unexplained([read ?? prover]);
-  const latest = adder !== undefined && misser !== undefined && misser.callNs > adder.callNs ? misser : adder;
+  const latest = adder && lastCalled(misser, adder);
   const timeNs = Math.max(latest?.callNs ?? -Infinity, wait?.step.callNs ?? -Infinity);
   if (prover !== undefined && prover.endNs < timeNs)
     return wait === null || latest?.callNs === timeNs ? unexplained([latest, prover]) : skipped(wait, prover);
@@ -170,6 +170,8 @@ function placeMember(member: Member, wait: Wait | null, read: Read | undefined, 
   return latest ?? null;
 }
 
+const lastCalled = (one: Step | undefined, other: Step): Step =>
+  one !== undefined && one.callNs > other.callNs ? one : other;
 const isMiss = ({ operation }: Step): boolean => operation.function === "contains" && operation.output === false;
 const mayPutIn = ({ operation: { function: name, outcome, output } }: Step): boolean =>
   name === "add" && (outcome === "info" || output !== false);
