@@ -1,5 +1,5 @@
 // The closing lines of a run: verdict, load, blind spots, report, and how to repeat it. A valid run
-// takes at most eight lines. Any other run first says what happened and what to do next.
+// takes about eight lines. Any other run first says what happened and what to do next.
 import { quoted, spotsOfStatuses } from "../run/index.js";
 import {
   adviceOf,

@@ -2,8 +2,9 @@
 // has applied last, and Linux lets Minos read that from the process's memory.
 import { closeSync, openSync, readFileSync, readSync } from "node:fs";
 import { messageOf } from "../history/index.js";
-import { libraryName } from "./fake-clock.js";
 import { allTcpSockets, readText, socketInodes } from "./os/index.js";
+
+const libraryName = "/libfaketime";
 
 /** A process of a node that listens on a port. Wrappers, such as a shell, do not. */
 export interface Server {

@@ -1,4 +1,5 @@
 // Finds out before the load whether the clock of a real node can be moved, by moving it a little.
+import { readlinkSync } from "node:fs";
 import { setTimeout as elapse } from "node:timers/promises";
 import { messageOf } from "../history/index.js";
 import { allOrFirstError } from "./all-or-first-error.js";
@@ -65,6 +66,9 @@ async function tryClock(one: ClockOfNode, signal: AbortSignal): Promise<void> {
     const [cause] = (await serversOf(one)).flatMap((server) => whyOutOfReach(server) ?? []);
     return refuseClocks(`on ${node}, ${cause?.why ?? otherwise}`, cause?.advice ?? reportClock);
   };
+  // The trial of the library has shown only that Node.js can bear its flaws.
+  if (clock.isAsInstalled && (await serversOf(one)).some(({ pid }) => readlinkSync(`/proc/${pid}/exe`) !== process.execPath))
+    throw refuseClocks("the run's folder is mounted noexec, so nodes cannot load a harmless copy of libfaketime", "name another place with --store");
   const first = await one.reported();
   const aheadMs = ({ wallMs, monotonicMs }: ClockReading): number => wallMs - monotonicMs;
   const beforeMs = first === undefined ? 0 : aheadMs(first);

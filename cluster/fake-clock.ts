@@ -3,7 +3,7 @@
 //
 // The monotonic clock and timers are unaffected, as when a real machine's time is set. The
 // machine's own clock never changes.
-import { chmod, readFile, rename, writeFile } from "node:fs/promises";
+import { access, chmod, constants, readFile, rename, rm, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { faketimeEnvironment, harmless } from "./faketime.js";
 import type { ClockTrouble } from "./parts.js";
@@ -12,7 +12,7 @@ import type { ClockTrouble } from "./parts.js";
 const driftStepMs = 50;
 
 /** The name of the node's copy of the library. */
-export const libraryName = "libfaketime-of-minos.so";
+const libraryName = "libfaketime-of-minos.so";
 
 export class NodeClock {
   readonly #path: string;
@@ -23,6 +23,8 @@ export class NodeClock {
   #hasLibrary = false;
   /** The offset that was asked for last. */
   offsetMs = 0;
+  /** The directory is mounted `noexec`, so the node gets the installed library, with its flaws. */
+  isAsInstalled = false;
 
   /** `library`: the installed one. `directory` gets its copy and the offset. */
   constructor(
@@ -47,6 +49,11 @@ export class NodeClock {
     const path = join(this.directory, libraryName);
     await writeFile(path, harmless(await readFile(this.library)));
     await chmod(path, 0o755);
+    await access(path, constants.X_OK).catch(async () => {
+      this.isAsInstalled = true;
+      await rm(path);
+      await symlink(this.library, path);
+    });
     await this.#write(0);
     this.#hasLibrary = true;
   }
@@ -72,6 +79,12 @@ export class NodeClock {
         return this.#write(trouble.offsetMs);
       }
     }
+  }
+
+  /** Removes the shared memory that the installed library leaves behind when a process is killed. */
+  async forget(pid: number): Promise<void> {
+    const names = this.isAsInstalled ? [`faketime_shm_${pid}`, `sem.faketime_sem_${pid}`] : [];
+    await Promise.all(names.map((name) => rm(join("/dev/shm", name), { force: true })));
   }
 
   stop(): void {

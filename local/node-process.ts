@@ -338,6 +338,7 @@ export class NodeProcess {
   }
 
   async #reportExit(incarnation: Incarnation): Promise<void> {
+    await this.clock?.forget(incarnation.record.pid);
     const logTail = await this.log.tail();
     this.options.emit({ type: "exited", node: this.node, ...howItEnded(incarnation), logTail });
     // Do not wait, because a long log takes long to read.

@@ -27,6 +27,7 @@ import { expectValid } from "../test/testing/verdicts.js";
 import { catalogue } from "./catalogue.js";
 import { asRegisters } from "./common/as-registers.js";
 import { entry as etcd } from "./etcd/index.js";
+import { faultRefusalsOf } from "./faults.js";
 import { describeInstalled } from "./testing/installed.js";
 
 const patiently = { withinMs: 120_000, everyMs: 200 };
@@ -123,6 +124,8 @@ function describeCluster(system: System): void {
 
 const killOf = (target: object, at_ms = 1_000) => [{ kind: "kill", target, at_ms, for_ms: 1_000, glitch: true }];
 
+const jump = { ...killOf({ by: "name", nodes: ["n1"] })[0], kind: "clock-jump", offset_ms: -86_400_000 };
+
 const ownFields: Readonly<Record<string, object>> = {
   // Galera breaks the stronger levels without any fault.
   galera: { settings: "isolation=read-committed", faults: killOf({ by: "name", nodes: ["n3"] }) },
@@ -139,7 +142,7 @@ const ownFields: Readonly<Record<string, object>> = {
 };
 
 /** Kills a node, if possible a follower, and brings it back. No system may go wrong by that. */
-async function runsValid(name: string, on: string): Promise<void> {
+async function runsValid(name: string, on: string, more: object = {}): Promise<void> {
   const cwd = temporaryFolder();
   const plan = {
     time_limit_ms: "8s",
@@ -151,6 +154,7 @@ async function runsValid(name: string, on: string): Promise<void> {
     // Some followers serve no client.
     floors: { ...patientFloors, operations_per_node: 0 },
     ...ownFields[name],
+    ...more,
   };
   writeFileSync(join(cwd, "plan.json"), JSON.stringify(plan));
   expectValid(
@@ -164,6 +168,8 @@ for (const entry of isNightly ? await catalogue() : [etcd]) {
   const { name } = entry;
   await describeInstalled(entry, name, () => {
     test("`minos run` is valid when a node dies and returns", () => runsValid(name, "local"));
+    if (isNightly && faultRefusalsOf(name)["clock-jump"]?.local === null)
+      test("`minos run` is valid when a node's clock jumps", () => runsValid(name, "local", { faults: [jump] }));
     if (isNightly) describe("on a cluster", async () => describeCluster(await systemNamed(name)));
   });
   if (entry.server.whyOnlyLocal !== undefined) continue;
