@@ -32,26 +32,28 @@ export const faketimeEnvironment = (library: string, offsetFile: string): Readon
 });
 
 /**
- * Version 0.9.10 takes each deadline of these functions for a time of day, though programs mostly give
- * them one of the monotonic clock. So each `time.sleep` of Python 3.11 fails.
+ * The library takes each deadline of these functions for a time of day, though programs mostly give
+ * them one of the monotonic clock. While a clock is moved, such a timer fires at once or never.
  */
-const harmful = ["clock_nanosleep", "timerfd_settime", "timerfd_gettime", "timer_settime", "timer_gettime"];
+const timers = ["timerfd_settime", "timerfd_gettime", "timer_settime", "timer_gettime"];
 
 /**
- * A copy of the library that leaves sleeps and timers to the C library. No setting does that, so the
- * copy exports these functions under other names.
+ * A copy of the library that leaves these functions to the C library. No setting does that, so the
+ * copy exports them under other names.
  */
 export function harmless(library: Buffer): Buffer {
   const copy = Buffer.from(library);
-  for (const name of harmful) {
+  // Versions before 0.9.11 lack this setting. They also spoil `clock_nanosleep`, and so Python's `time.sleep`.
+  const isOld = !copy.includes("FAKETIME_DISABLE_SHM");
+  for (const name of isOld ? [...timers, "clock_nanosleep"] : timers) {
     // The names of symbols precede all other texts of the file.
     const at = copy.indexOf(`${name}\0`);
     if (at !== -1) copy.write("X", at);
   }
-  // Before FAKETIME_DISABLE_SHM, only an invalid name keeps it from making shared memory. That would
-  // outlive a killed node, and end a node that becomes another user.
+  // Only an invalid name keeps them from making shared memory. That would outlive a killed node, and
+  // end a node that becomes another user.
   const semaphore = copy.indexOf("/faketime_sem_%ld");
-  if (semaphore !== -1 && !copy.includes("FAKETIME_DISABLE_SHM")) copy.write("/faketime/", semaphore);
+  if (isOld && semaphore !== -1) copy.write("/faketime/", semaphore);
   return copy;
 }
 

@@ -119,7 +119,9 @@ with exit code 254 and the reason, in these cases:
 - Tests cover nodes in JavaScript, Java and Python, also behind a shell script.
 - libfaketime 0.9.10 breaks [Python's sleep](../findings/faketime-python-sleep.sh) and
   [Java's timed waits](../findings/faketime-java-waits.sh). So nodes get a copy of it that leaves sleeps
-  and timers alone. A deadline of \`clock_nanosleep\` or of a timer that is a time of day therefore
-  follows the machine's clock.
+  and timers alone.
+- A few calls take a deadline as a time of day: \`timerfd\`, \`pthread_cond_clockwait\`, and before 0.9.11
+  \`clock_nanosleep\`. Such a deadline follows the machine's clock, so during a fault it comes early or late by
+  the offset. Minos does not detect that. Deadlines on the monotonic clock are right.
 `;
 }

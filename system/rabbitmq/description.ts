@@ -5,7 +5,7 @@ import { connect } from "node:net";
 import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { findProgram, type Launch, type NodeContext, type Program, type System } from "../../cluster/index.js";
-import { usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
+import { untriedClock, usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { programOf } from "../common/releases.js";
 import { declareQueue, rabbitMqClient } from "./client.js";
 import { homeOf, serverScript } from "./installation.js";
@@ -17,6 +17,7 @@ export function describeRabbitMq(entry: CatalogueEntry, release: Release): Syste
   const cookie = randomUUID();
   return {
     ...usualFields(entry, release),
+    cannotTake: { clock: untriedClock, "disk-full": "RabbitMQ takes no message with less than 50 MB free, and such a disk has 32 MB" },
     functions: ["enqueue", "dequeue", "is-empty"],
     peerAddressing: "per-observer",
     ports: { client: 5672, peer: 25672, admin: 15672 },
