@@ -67,8 +67,14 @@ async function tryClock(one: ClockOfNode, signal: AbortSignal): Promise<void> {
     return refuseClocks(`on ${node}, ${cause?.why ?? otherwise}`, cause?.advice ?? reportClock);
   };
   // The trial of the library has shown only that Node.js can bear its flaws.
-  if (clock.isAsInstalled && (await serversOf(one)).some(({ pid }) => readlinkSync(`/proc/${pid}/exe`) !== process.execPath))
-    throw refuseClocks("the run's folder is mounted noexec, so nodes cannot load a harmless copy of libfaketime", "name another place with --store");
+  if (
+    clock.isAsInstalled &&
+    (await serversOf(one)).some(({ pid }) => readlinkSync(`/proc/${pid}/exe`) !== process.execPath)
+  )
+    throw refuseClocks(
+      "the run's folder is mounted noexec, so nodes cannot load a harmless copy of libfaketime",
+      "name another place with --store",
+    );
   const first = await one.reported();
   const aheadMs = ({ wallMs, monotonicMs }: ClockReading): number => wallMs - monotonicMs;
   const beforeMs = first === undefined ? 0 : aheadMs(first);

@@ -68,6 +68,7 @@ export interface CatalogueEntry<S extends Settings = Settings> {
 
 /** Reasons for `cannotTake`. */
 export const untriedClock = "no test shows that the system runs with libfaketime";
+export const logOfEtcd = "etcd reserves 64 MB for its log, and such a disk has 32 MB";
 export const clockOfGo = "the system is a Go program, which asks the kernel for the time without libfaketime";
 
 /** The fields that all descriptions of the catalogue begin with: one group, and keys that start absent. */

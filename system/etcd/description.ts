@@ -1,6 +1,6 @@
 // How Minos starts etcd, and what it may expect of it.
 import type { DocumentedWeakness, NodeContext, System } from "../../cluster/index.js";
-import { clockOfGo, lossClasses, usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
+import { clockOfGo, logOfEtcd, lossClasses, usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { programOf } from "../common/releases.js";
 import { etcdClient } from "./client.js";
 import type { EtcdSettings } from "./index.js";
@@ -11,7 +11,7 @@ export function describeEtcd(entry: CatalogueEntry, release: Release, settings: 
   const program = programOf(entry, release, { command: ["/usr/local/bin/etcd"] });
   return {
     ...usualFields(entry, release),
-    cannotTake: { clock: clockOfGo, "disk-full": "etcd reserves 64 MB for its log, and such a disk has 32 MB" },
+    cannotTake: { clock: clockOfGo, "disk-full": logOfEtcd },
     functions: ["get", "put", "cas"],
     // A member's id is a hash of its address, so all members must know it by the same one.
     peerAddressing: "shared",

@@ -8,7 +8,14 @@ import {
   type System,
 } from "../../cluster/index.js";
 import { textOf } from "../common/asker.js";
-import { lostTransactionClasses, usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
+import {
+  logOfEtcd,
+  lostTransactionClasses,
+  untriedClock,
+  usualFields,
+  type CatalogueEntry,
+  type Release,
+} from "../common/entry.js";
 import { installedReleases } from "../common/releases.js";
 import { retry } from "../common/retry.js";
 import { asker, createTable, sqlClient, sqlFunctions, type Ask } from "../common/sql.js";
@@ -41,6 +48,7 @@ export async function describePatroni(
   const nodeAt = new Map<unknown, NodeName>();
   return {
     ...usualFields(entry, release),
+    cannotTake: { clock: untriedClock, "disk-full": logOfEtcd },
     functions: sqlFunctions,
     // Each node publishes its addresses in etcd.
     peerAddressing: "shared",

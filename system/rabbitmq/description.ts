@@ -17,7 +17,10 @@ export function describeRabbitMq(entry: CatalogueEntry, release: Release): Syste
   const cookie = randomUUID();
   return {
     ...usualFields(entry, release),
-    cannotTake: { clock: untriedClock, "disk-full": "RabbitMQ takes no message with less than 50 MB free, and such a disk has 32 MB" },
+    cannotTake: {
+      clock: untriedClock,
+      "disk-full": "RabbitMQ takes no message with less than 50 MB free, and such a disk has 32 MB",
+    },
     functions: ["enqueue", "dequeue", "is-empty"],
     peerAddressing: "per-observer",
     ports: { client: 5672, peer: 25672, admin: 15672 },
