@@ -50,17 +50,19 @@ function violationOf(checker: string, finding: Finding | Violation, all: readonl
   const { class: name, sentence, operations = [], fingerprint = `${name}/${checker}` } = finding;
   const last = all[operations.at(-1) ?? -1];
   const { key = last?.key ?? null, timeNs = last?.returnNs ?? last?.callNs ?? null } = finding;
-  const atNs = timeNs === null || !Number.isFinite(Number(timeNs)) ? null : Number(timeNs);
   return {
     class: name,
     checker,
     sentence,
     key: storable(key),
     operations,
-    timeNs: atNs,
-    fingerprint: `${fingerprint}`,
+    timeNs: timeOf(timeNs),
+    fingerprint: storable(fingerprint),
   };
 }
+
+/** `process.hrtime.bigint()` gives no number. */
+const timeOf = (time: unknown): number | null => (time !== null && Number.isFinite(Number(time)) ? Number(time) : null);
 
 const isText = (value: unknown): boolean => typeof value === "string" && value !== "";
 const isListOf = <Item>(list: readonly Item[], isItem: (item: Item | null) => boolean): boolean =>
