@@ -288,6 +288,12 @@ export interface System {
   readonly onlyLeaderServes?: boolean;
   /** It promises that all replicas serve and catch up within the recovery bound after its faults. Default: true. */
   readonly owesRecovery?: boolean;
+  /**
+   * Local nodes run without capabilities, and only their user may enter their data directory. If Minos
+   * is root, they run as user 65534 (docs/security.md). Where that is impossible, `if-possible` stays
+   * root and says so, and `never-root` refuses to boot. Default: nodes have all rights of Minos.
+   */
+  readonly confined?: "if-possible" | "never-root";
   /** Judges a promise that it makes under every workload. */
   readonly checker?: Checker;
   /** Returns why the system cannot run in this size, or null. A simulation passes the `settings` of its plan. */

@@ -48,7 +48,8 @@ export function nodeContext(system: System, addresses: Addresses, settings: Sett
   };
 }
 
-const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
+/** One word for /bin/sh. */
+export const quotedForShell = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
 
 /**
  * One command that starts the companions and then becomes the main program.
@@ -58,7 +59,7 @@ export function withCompanions(main: readonly string[], companions: readonly (re
   if (companions.length === 0) return main;
   const starts = companions.map(
     (words, index) =>
-      `(${words.map(quoted).join(" ")}; echo "minos: companion ${index + 1} ended with code $?"; kill -KILL $$) &`,
+      `(${words.map(quotedForShell).join(" ")}; echo "minos: companion ${index + 1} ended with code $?"; kill -KILL $$) &`,
   );
   return ["/bin/sh", "-c", `${starts.join(" ")} exec "$@"`, "sh", ...main];
 }

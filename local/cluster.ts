@@ -74,7 +74,8 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
       if (this.stage === "torn-down") throw new ClusterError("the cluster was torn down while it booted");
       await member.start();
     }
-    return { proxy: server.description, proxy_api: server.api, node: process.version };
+    const [rights] = [...this.realNodes.values()].flatMap(({ warning }) => warning ?? []);
+    return { proxy: server.description, proxy_api: server.api, node: process.version, ...(rights && { rights }) };
   }
 
   clientAddress(node: NodeName): Address {
@@ -136,6 +137,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
         place: index + 1,
         ports: Object.values(system.ports).map((port) => ports.listen(node, port).port),
         launch,
+        confined: system.confined,
         directory,
         log: this.followLog(node),
         registration: this.#registration,

@@ -12,8 +12,10 @@ export async function writeConfiguration(directory: string, files: Launch["files
       throw new ClusterError(`the configuration file ${path} lies outside of the data directory`);
     if (once && existsSync(target)) continue;
     await mkdir(dirname(target), { recursive: true });
+    // A node may have fewer rights than Minos, so Minos follows no link that it has put here.
+    await rm(target, { force: true });
     // A power cut must not leave an empty file that is never written again.
-    await writeFile(target, content, { flush: once });
+    await writeFile(target, content, { flag: "wx", flush: once });
   }
 }
 

@@ -15,7 +15,9 @@ import {
   type OperatingSystem,
   type ProcessObservation,
   type ProcessFacts,
+  type System,
 } from "../cluster/index.js";
+import { confine, type Confinement } from "./confine.js";
 import { keepFiles, putBack, readFiles, writeConfiguration, writeDamage } from "./disk.js";
 import { endsWithin, howItEnded, incarnationOf, isOutlived, type Incarnation } from "./incarnation.js";
 import { markOf } from "./marks.js";
@@ -32,6 +34,7 @@ export interface NodeProcessOptions {
   readonly ports: readonly number[];
   readonly os: OperatingSystem;
   readonly launch: Launch;
+  readonly confined: System["confined"];
   /** `<run>/nodes/<n>`: holds `data` and `log.txt`. */
   readonly directory: string;
   readonly log: LogFollower;
@@ -58,6 +61,7 @@ export class NodeProcess {
   readonly clock: NodeClock | null;
   readonly #processes: NodeProcesses;
   #current: Incarnation | null = null;
+  #confinement: Confinement | null = null;
   #unmarked: number[] = [];
   #starting = false;
   #destroyed = false;
@@ -81,6 +85,11 @@ export class NodeProcess {
     return this.#current?.record.pid ?? null;
   }
 
+  /** Null unless the node keeps more rights than its system asks for. */
+  get warning(): string | null {
+    return this.#confinement?.warning ?? null;
+  }
+
   async pids(how: "known" | "search"): Promise<readonly number[]> {
     if (how === "search" && this.#processes.knownPids().length > 0) await this.#processes.search();
     return this.#processes.knownPids();
@@ -94,8 +103,10 @@ export class NodeProcess {
     try {
       await this.#untilGone();
       await this.options.disk?.check();
-      await mkdir(this.dataDirectory, { recursive: true });
+      // The files of a confined node may hold passwords.
+      await mkdir(this.dataDirectory, { recursive: true, mode: this.options.confined === undefined ? 0o777 : 0o700 });
       await writeConfiguration(this.dataDirectory, this.options.launch.files);
+      this.#confinement ??= await this.#confine();
       await this.options.disk?.beforeStart();
       await this.clock?.prepare();
       await this.#adopt(await this.#spawn());
@@ -250,6 +261,11 @@ export class NodeProcess {
     return this.#current;
   }
 
+  async #confine(): Promise<Confinement | null> {
+    const { confined: how, launch, directory, disk } = this.options;
+    return how === undefined ? null : confine({ how, launch, directory, enter: disk?.enter ?? [] });
+  }
+
   #spawn(): Promise<ChildProcess> {
     const { launch, node, registration, directory, place } = this.options;
     return spawnNode({
@@ -258,6 +274,7 @@ export class NodeProcess {
       directory,
       logPath: this.log.path,
       enter: this.options.disk?.enter ?? [],
+      confinement: this.#confinement,
       mark: markOf(registration.token, place),
       environment: registration.environment(place),
     });

@@ -8,15 +8,14 @@ import { PassThrough } from "node:stream";
 import { promisify } from "node:util";
 import {
   findProgram,
+  hasCapability,
   keeperCommand,
   LoopDisk,
   messageOf,
-  readText,
   whyNoKeeper,
   type LoopDiskOptions,
 } from "../cluster/index.js";
 
-const capSysAdmin = 1n << 21n;
 const copyWithinMs = 60_000;
 
 /** Why this process cannot cut the power of local nodes; null if it can. */
@@ -24,8 +23,7 @@ export function whyNoPowerCuts(): string | null {
   const lack = whyNoKeeper(["unshare", "nsenter"]);
   if (lack !== null) return lack;
   if (process.getuid?.() !== 0) return "only root can mount a disk for each node; use sudo, or --on docker";
-  const rights = BigInt(`0x${/^CapEff:\s*(\w+)/m.exec(readText("/proc/self/status") ?? "")?.[1] ?? 0}`);
-  if ((rights & capSysAdmin) === 0n)
+  if (!hasCapability("SYS_ADMIN"))
     return "this root may not mount disks: it lacks CAP_SYS_ADMIN, as in most containers";
   return existsSync("/dev/loop-control") ? null : "this machine has no loop devices (/dev/loop-control)";
 }

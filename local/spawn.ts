@@ -3,6 +3,7 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { delimiter, join, resolve } from "node:path";
 import { ClusterError, isProgram, withCompanions, withoutImage, type Launch, type NodeName } from "../cluster/index.js";
+import type { Confinement } from "./confine.js";
 import { markedCommand, type Mark } from "./marks.js";
 
 export interface SpawnOptions {
@@ -16,6 +17,8 @@ export interface SpawnOptions {
   readonly logPath: string;
   /** Words before the command, which run it in another mount namespace. */
   readonly enter: readonly string[];
+  /** Default: the node has the rights of Minos. */
+  readonly confinement?: Confinement | null;
 }
 
 /** The only inherited variables. NODE_OPTIONS and the like must not change the tested system. */
@@ -23,18 +26,24 @@ const inherited = ["PATH", "HOME", "LANG", "TZ", "TMPDIR"];
 
 /** Resolves when the process runs. The system may still fail to start. */
 export async function spawnNode(options: SpawnOptions): Promise<ChildProcess> {
-  const { launch, node, directory, logPath, mark } = options;
+  const { launch, node, directory, logPath, mark, confinement = null } = options;
   const main = commandOf(node, launch);
   const companions = (launch.companions ?? []).map((companion) => commandOf(node, companion));
-  const environment: NodeJS.ProcessEnv = { ...launch.environment, ...options.environment };
+  const environment: NodeJS.ProcessEnv = { ...confinement?.environment, ...launch.environment, ...options.environment };
   for (const name of inherited) if (!(name in environment)) environment[name] = process.env[name];
   // The wrapping shell would report a missing program only in the log.
   for (const [file] of [main, ...companions])
     if (!canRun(file, directory, environment["PATH"] ?? ""))
       throw new ClusterError(`${node}: ${file} could not be started: no such program, or it may not be run`);
+  const before = [...options.enter, ...(confinement?.words ?? [])];
+  if (confinement !== null && environment["LD_PRELOAD"] !== undefined) {
+    // The library is for the node. Loaded earlier, libfaketime would make files that only root may open.
+    before.push("/bin/sh", "-c", 'export LD_PRELOAD="$0"; exec "$@"', environment["LD_PRELOAD"]);
+    delete environment["LD_PRELOAD"];
+  }
   const log = openSync(logPath, "a");
   try {
-    const [command, words] = markedCommand(mark, [...options.enter, ...withCompanions(main, companions)]);
+    const [command, words] = markedCommand(mark, [...before, ...withCompanions(main, companions)]);
     // Detached, so that Ctrl-C reaches only Minos, which heals and saves before it ends nodes.
     const child = spawn(command, words, {
       cwd: directory,

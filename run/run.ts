@@ -154,9 +154,9 @@ export class RunFolder {
     this.environment = describeEnvironment(this.input, report, provenance);
     writeJson(this.directory.environmentFile, this.environment);
     observer.note(`${plan.nodes} nodes up in ${(report.bootMs / 1000).toFixed(1)} s`);
-    const { nodes_run_in: image, settings } = report.details;
+    const { nodes_run_in: image, settings, rights } = report.details;
     if (image !== undefined) observer.note(`they run in ${image}`);
-    if (settings !== undefined) observer.note(settings);
+    for (const note of [settings, rights]) if (note !== undefined) observer.note(note);
   }
 
   /** The history's clock has just started. Returns where the history goes. */

@@ -107,6 +107,14 @@ function residentLimitOf(pid: number): bigint | null {
   return limit === undefined ? null : BigInt(limit);
 }
 
+const capabilityBits = { SYS_PTRACE: 19n, SYS_ADMIN: 21n };
+
+/** Whether this process has a capability of Linux now. */
+export function hasCapability(name: keyof typeof capabilityBits): boolean {
+  const all = BigInt(`0x${/^CapEff:\s*(\w+)/m.exec(readText("/proc/self/status") ?? "")?.[1] ?? 0}`);
+  return ((all >> capabilityBits[name]) & 1n) === 1n;
+}
+
 export interface TcpSocket {
   readonly state: "listening" | "established" | "other";
   /** As the kernel writes them: hexadecimal, `0100007F` is 127.0.0.1. */

@@ -80,6 +80,7 @@ export const usualFields = ({ name }: Pick<CatalogueEntry, "name">, { version }:
     initialValue: null,
     filesToCollect: [],
     wipedNodeMayRejoin: false,
+    confined: "if-possible",
     groupOfKey: () => 0,
     cannotTake: { clock: untriedClock },
   }) satisfies Partial<System>;

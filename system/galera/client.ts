@@ -1,5 +1,6 @@
 // MariaDB's connector on one node. The server's configuration sets the isolation level.
 import { createConnection } from "mariadb";
+import { password } from "../common/password.js";
 import type { Dialect, Rows } from "../common/sql.js";
 import { doubtingConflicts } from "./doubted-conflicts.js";
 import { errors } from "./errors.js";
@@ -10,6 +11,7 @@ export const dialect: Dialect = {
   async driver(socket, address) {
     const connection = await createConnection({
       user: "minos",
+      password,
       database: "minos",
       rowsAsArray: true,
       permitRedirect: false,

@@ -16,6 +16,7 @@ export function describeGalera(entry: CatalogueEntry, release: Release, settings
     String((await ask(address, "SHOW STATUS LIKE 'wsrep_local_state_comment'", signal))[0]?.[1]);
   return {
     ...usualFields(entry, release),
+    confined: "never-root",
     functions: sqlFunctions,
     peerAddressing: "shared",
     // A node that returns gets the missing transactions (IST), or a snapshot of all data (SST).

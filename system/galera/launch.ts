@@ -3,8 +3,9 @@ import { realpathSync } from "node:fs";
 import { dirname } from "node:path";
 import type { Launch, NodeContext } from "../../cluster/index.js";
 import { textOf } from "../common/asker.js";
+import { password } from "../common/password.js";
 import { createTable } from "../common/sql.js";
-import { unprivileged } from "../common/unprivileged.js";
+import { shellScript } from "../common/shell-script.js";
 import type { GaleraSettings } from "./index.js";
 
 /**
@@ -26,10 +27,10 @@ fi
 mkdir -p mariadb
 exec "$@"`;
 
-/** The user has no password, so it gets no rights outside of its database. */
+/** The user gets no rights outside of its database. All other users log in only through the socket. */
 const setup = `FLUSH PRIVILEGES;
 CREATE DATABASE minos;
-CREATE USER minos;
+CREATE USER minos IDENTIFIED BY '${password}';
 GRANT ALL ON minos.* TO minos;
 USE minos;
 ${createTable};
@@ -67,7 +68,7 @@ function relay(context: NodeContext, portName: string): Pick<Launch, "program" |
 export function launch(server: string, settings: GaleraSettings, context: NodeContext): Launch {
   const { node, nodes, dataDirectory } = context;
   return {
-    ...unprivileged(script, [server, `--defaults-file=${dataDirectory}/my.cnf`]),
+    ...shellScript(script, [server, `--defaults-file=${dataDirectory}/my.cnf`], [server]),
     companions: [relay(context, "peer"), relay(context, "increment")],
     environment: {
       DATA: dataDirectory,

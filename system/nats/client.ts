@@ -3,11 +3,13 @@ import { jetstream, JetStreamApiCodes, JetStreamApiError, type StreamAPI } from 
 import { Kvm, type KV } from "@nats-io/kv";
 import { connect, type NatsConnection } from "@nats-io/transport-node";
 import { libraryClient, type Address, type Client, type JsonValue } from "../../cluster/index.js";
+import { password } from "../common/password.js";
 import { retry } from "../common/retry.js";
 import { errors } from "./errors.js";
 import { perform, type Key } from "./register.js";
 import type { Reads } from "./settings.js";
 
+export const user = "minos";
 const bucketName = "minos";
 /** Above the longest time limit of an operation, so that only Minos ends a wait. */
 const libraryTimeoutMs = 120_000;
@@ -16,6 +18,8 @@ const connectTimeoutMs = 5_000;
 const dial = ({ host, port }: Address): Promise<NatsConnection> =>
   connect({
     servers: `${host}:${port}`,
+    user,
+    pass: password,
     reconnect: false,
     ignoreClusterUpdates: true,
     noAsyncTraces: true,

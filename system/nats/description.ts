@@ -2,8 +2,9 @@
 import { withLimit, type NodeContext, type System } from "../../cluster/index.js";
 import { textOf } from "../common/asker.js";
 import { clockOfGo, usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
+import { password } from "../common/password.js";
 import { programOf } from "../common/releases.js";
-import { createBucket, natsClient } from "./client.js";
+import { createBucket, natsClient, user } from "./client.js";
 import { weaknessesOf, type NatsSettings } from "./settings.js";
 
 const bootTimeoutMs = 45_000;
@@ -34,7 +35,6 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
     },
     documentedWeaknesses: weaknessesOf(settings),
     crashPatterns: [/^panic: /, /^fatal error: /, /\[FTL\]/],
-    filesToCollect: [configurationFile],
     electsLeaders: true,
     refuses(nodes, replication) {
       if (settings.sync_interval === "always" && version.localeCompare("2.10", "en", { numeric: true }) < 0)
@@ -56,15 +56,19 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
 
 function configuration(context: NodeContext, { sync_interval }: NatsSettings): string {
   const { node, listen, peers, dataDirectory, clusterId } = context;
+  // In seconds. The default of 2 would close connections that a fault only delays.
+  const authorization = { user, password, timeout: 600 };
   const options = {
     server_name: node,
     listen: textOf(listen.client),
+    authorization,
     http: textOf(listen.admin),
     jetstream: { store_dir: dataDirectory, ...(sync_interval === "always" && { sync_interval }) },
     cluster: {
       name: clusterId,
       listen: textOf(listen.peer),
-      routes: [...peers.values()].map((peer) => `nats-route://${textOf(peer)}`),
+      authorization,
+      routes: [...peers.values()].map((peer) => `nats-route://${user}:${password}@${textOf(peer)}`),
       // Servers pass this address on and dial it. The real one would lead around the proxies.
       advertise: "127.0.0.1:1",
     },

@@ -49,6 +49,7 @@ export async function describePatroni(
   return {
     ...usualFields(entry, release),
     cannotTake: { clock: untriedClock, "disk-full": logOfEtcd },
+    confined: "never-root",
     functions: sqlFunctions,
     // Each node publishes its addresses in etcd.
     peerAddressing: "shared",

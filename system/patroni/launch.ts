@@ -2,8 +2,9 @@
 import { existsSync } from "node:fs";
 import { namesIn, type Launch, type NodeContext } from "../../cluster/index.js";
 import { textOf } from "../common/asker.js";
-import { unprivileged } from "../common/unprivileged.js";
-import { memberArgs } from "../etcd/member.js";
+import { password } from "../common/password.js";
+import { shellScript } from "../common/shell-script.js";
+import { memberArgs, urlOf } from "../etcd/member.js";
 import { superuser } from "../postgresql/client.js";
 import { initdbOptions, installationOf, parameters } from "../postgresql/server.js";
 import type { PatroniSettings } from "./index.js";
@@ -14,10 +15,23 @@ export type Programs = Readonly<Record<"patroni" | "postgres" | "etcd", string>>
 /** How long the primary's key in etcd lasts. Patroni's default is 30 s. */
 export const leaseS = 6;
 
-/** Patroni 3.0.2 exits if its member of etcd does not know the cluster's version yet. */
+/**
+ * etcd holds the settings of PostgreSQL, so the first node gives it a password before any Patroni
+ * starts. Patroni 3.0.2 exits if its member of etcd does not know the cluster's version yet.
+ */
 const script = `
+ask() { echo "$2" | curl --silent --noproxy '*' --max-time 2 --data @- "$ETCD/v3/auth/$1" || :; }
+login='{"name":"root","password":"'$PATRONI_ETCD3_PASSWORD'"}'
+export PATRONI_POSTGRESQL_PGPASS="\${TMPDIR:-/tmp}/pgpass"
 while :; do
-  case $(curl --silent --max-time 2 "$VERSION_URL") in *'"etcdcluster":"3.'[1-9]*) exec "$@" ;; esac
+  case $(curl --silent --noproxy '*' --max-time 2 "$ETCD/version") in *'"etcdcluster":"3.'[1-9]*)
+    case $FOUNDS$(ask authenticate "$login") in
+      *'"token"'*) exec "$@" ;;
+      true*'not enabled'*)
+        { ask user/add "$login"; ask role/add '{"name":"root"}'; } >/dev/null
+        { ask user/grant '{"user":"root","role":"root"}'; ask enable '{}'; } >/dev/null ;;
+    esac
+  esac
   sleep 0.5
 done`;
 
@@ -32,7 +46,7 @@ export function launch(programs: Programs, settings: PatroniSettings, context: N
 
   const path = "patroni.yml";
   return {
-    ...unprivileged(
+    ...shellScript(
       script,
       [programs.patroni, `${context.dataDirectory}/${path}`],
       [...needs, ...pythonFolders(), programs.patroni, "curl", "sleep"],
@@ -40,10 +54,15 @@ export function launch(programs: Programs, settings: PatroniSettings, context: N
     companions: [{ program: { kind: "executable", path: programs.etcd }, args: etcdArgs(context) }],
     environment: {
       PATRONI_SUPERUSER_USERNAME: superuser.username,
-      PATRONI_SUPERUSER_PASSWORD: superuser.password,
+      PATRONI_SUPERUSER_PASSWORD: password,
       PATRONI_REPLICATION_USERNAME: "replicator",
-      PATRONI_REPLICATION_PASSWORD: superuser.password,
-      VERSION_URL: `http://${textOf(context.listenOn("etcdClient"))}/version`,
+      PATRONI_REPLICATION_PASSWORD: password,
+      PATRONI_RESTAPI_USERNAME: "minos",
+      PATRONI_RESTAPI_PASSWORD: password,
+      PATRONI_ETCD3_USERNAME: "root",
+      PATRONI_ETCD3_PASSWORD: password,
+      ETCD: urlOf(context.listenOn("etcdClient")),
+      FOUNDS: String(context.node === context.nodes[0]),
       PYTHONDONTWRITEBYTECODE: "1",
       HOME: context.dataDirectory,
       LANG: "C",
@@ -103,6 +122,8 @@ function etcdArgs(context: NodeContext): readonly string[] {
     ...memberArgs(context, { peer: "etcdPeer", clients: ["etcdClient"] }),
     // Otherwise a member that returns forces an election.
     "--pre-vote",
+    // The password is random, so a costly hash would only delay each login.
+    "--bcrypt-cost=4",
     "--log-level=error",
   ];
 }

@@ -1,15 +1,15 @@
 // node-postgres on one node.
-import { randomUUID } from "node:crypto";
 import { Client } from "pg";
 import type { KnownError } from "../../cluster/index.js";
+import { password } from "../common/password.js";
 import type { Dialect, Driver } from "../common/sql.js";
 import type { Isolation } from "./isolation.js";
 
 /** A superuser can run programs, so the password must be secret. */
-export const superuser = { username: "postgres", password: randomUUID() };
+export const superuser = { username: "postgres", password };
 
 export const driver: Driver = async (socket, address) => {
-  const { username: user, password } = superuser;
+  const user = superuser.username;
   const client = new Client({ ...address, user, password, database: "postgres", ssl: false, stream: () => socket });
   const warnings: string[] = [];
   // The pending query gets the same error.

@@ -2,7 +2,7 @@
 import { withLimit, type DocumentedWeakness, type Launch, type NodeContext, type System } from "../../cluster/index.js";
 import { lostTransactionClasses, usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { asker, createTable, sqlClient, sqlFunctions } from "../common/sql.js";
-import { unprivileged } from "../common/unprivileged.js";
+import { shellScript } from "../common/shell-script.js";
 import { dialectOf, driver, superuser } from "./client.js";
 import type { PostgresqlSettings } from "./index.js";
 import { allowedAnomalies, promisedLevels } from "./isolation.js";
@@ -15,6 +15,7 @@ export function describePostgresql(entry: CatalogueEntry, release: Release, sett
   const ask = asker(driver);
   return {
     ...usualFields(entry, release),
+    confined: "never-root",
     functions: sqlFunctions,
     peerAddressing: "per-observer",
     // Nothing listens for peers.
@@ -70,7 +71,7 @@ function launch(
   const { bin, needs } = installationOf(server);
   const { host, port } = listen.client;
   return {
-    ...unprivileged(script, flagsOf({ ...parameters, synchronous_commit, listen_addresses: host, port }), needs),
+    ...shellScript(script, flagsOf({ ...parameters, synchronous_commit, listen_addresses: host, port }), needs),
     environment: {
       BIN: bin,
       PGDATA: `${dataDirectory}/postgresql`,

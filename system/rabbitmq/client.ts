@@ -10,6 +10,7 @@ import {
   type Connection,
   type JsonValue,
 } from "../../cluster/index.js";
+import { password } from "../common/password.js";
 import { errors } from "./errors.js";
 
 /** The only queue. It has the name of a workload's first key. */
@@ -28,14 +29,16 @@ export async function declareQueue(address: Address, replicas: number, signal: A
     .finally(() => connection.close());
 }
 
-async function open({ host, port }: Address, signal: AbortSignal): Promise<QueueConnection> {
+export const loginAt = ({ host, port }: Address) => ({ hostname: host, port, username: "guest", password });
+
+async function open(address: Address, signal: AbortSignal): Promise<QueueConnection> {
   // The library's own `close` waits for the node. This signal destroys the socket.
   const socket = new AbortController();
   const close = (): void => socket.abort();
   signal.addEventListener("abort", close);
   try {
     const options = { noDelay: true, signal: socket.signal };
-    const connection = await connect({ hostname: host, port }, options);
+    const connection = await connect(loginAt(address), options);
     connection.on("error", close);
     const channel = await connection.createConfirmChannel();
     channel.on("error", close).on("close", close);

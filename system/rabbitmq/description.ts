@@ -1,11 +1,11 @@
 // How Minos starts and observes RabbitMQ. README.md gives the reasons.
-import { randomUUID } from "node:crypto";
 import { realpathSync } from "node:fs";
 import { connect } from "node:net";
 import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { findProgram, type Launch, type NodeContext, type Program, type System } from "../../cluster/index.js";
 import { untriedClock, usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
+import { password } from "../common/password.js";
 import { programOf } from "../common/releases.js";
 import { declareQueue, rabbitMqClient } from "./client.js";
 import { homeOf, serverScript } from "./installation.js";
@@ -13,8 +13,6 @@ import { bootExpression, moduleName, moduleSource } from "./node-module.js";
 
 export function describeRabbitMq(entry: CatalogueEntry, release: Release): System {
   const program = programOf(entry, release, { command: [serverScript], ...hostFiles(release) });
-  // The cookie allows running code in a node, so it must be secret.
-  const cookie = randomUUID();
   return {
     ...usualFields(entry, release),
     cannotTake: {
@@ -45,7 +43,7 @@ export function describeRabbitMq(entry: CatalogueEntry, release: Release): Syste
     crashPatterns: [/^BOOT FAILED/],
     electsLeaders: true,
     refuses: (nodes, replication) => (nodes === replication ? null : "the queue has a replica on every node"),
-    launch: (context) => launch(program, cookie, context),
+    launch: (context) => launch(program, context),
     async setUp(clients, signal) {
       const [first] = clients.values();
       if (first !== undefined) await declareQueue(first, clients.size, signal);
@@ -74,13 +72,13 @@ function hostFiles({ path }: Release): { readonly path?: string; readonly needs?
 /** The host is only a part of the name: `node-module.ts` knows the addresses. */
 const erlangName = (node: string): string => `${node}@localhost`;
 
-function launch(program: Program, cookie: string, context: NodeContext): Launch {
+function launch(program: Program, context: NodeContext): Launch {
   const { node, listen, peers, dataDirectory } = context;
   const addresses = [...peers, [node, listen.peer] as const, ["admin", listen.admin] as const];
   return {
     program,
     args: [
-      ["-noinput", "-nocookie", "-epmd_module", moduleName],
+      ["-noinput", "-epmd_module", moduleName],
       // RabbitMQ asks the standard module for its own port. With this flag, that needs no epmd.
       ["-erl_epmd_port", String(listen.peer.port)],
       ["-kernel", "inet_dist_use_interface", `{${listen.peer.host.replaceAll(".", ",")}}`],
@@ -89,7 +87,7 @@ function launch(program: Program, cookie: string, context: NodeContext): Launch 
     ].flat(),
     environment: {
       ...Object.fromEntries(addresses.map(([name, { host, port }]) => [`MINOS_ADDRESS_${name}`, `${host}:${port}`])),
-      MINOS_COOKIE: cookie,
+      MINOS_PASSWORD: password,
       HOME: dataDirectory,
       ERL_CRASH_DUMP_SECONDS: "0",
       // The script becomes the VM and leaves the boot to us. Otherwise it hides the exit code.

@@ -3,7 +3,7 @@ import { expect } from "vitest";
 import { invokeClient, partOf, type JsonValue } from "../../cluster/index.js";
 import { until } from "../../cluster/testing/until.js";
 import { describeErrors, type ErrorScene, type Writes } from "../testing/errors.js";
-import { declareQueue, queueName, rabbitMqClient } from "./client.js";
+import { declareQueue, loginAt, queueName, rabbitMqClient } from "./client.js";
 import { entry } from "./index.js";
 
 const patiently = { withinMs: 120_000, everyMs: 200 };
@@ -27,8 +27,7 @@ const messages: Writes = {
 };
 
 async function atLeader<T>({ cluster, leader }: ErrorScene, use: (channel: Channel) => Promise<T>): Promise<T> {
-  const { host, port } = cluster.clientAddress(leader);
-  const connection = await connect({ hostname: host, port });
+  const connection = await connect(loginAt(cluster.clientAddress(leader)));
   try {
     return await use(await connection.createChannel());
   } finally {

@@ -11,8 +11,14 @@ export const moduleSource = `-module(${moduleName}).
 boot() ->
     % Each minute RabbitMQ starts another VM, only to make that start epmd.
     os:putenv("ERL_FLAGS", "-start_epmd false -dist_listen false -nocookie +S 1"),
+    % The cookie allows running code in a node, so it must hold from the first connection on.
+    Password = list_to_binary(os:getenv("MINOS_PASSWORD")),
+    file:delete(".erlang.cookie"),
+    ok = file:write_file(".erlang.cookie", Password),
+    ok = file:change_mode(".erlang.cookie", 8#400),
     {ok, _} = net_kernel:start([list_to_atom(os:getenv("RABBITMQ_NODENAME")), shortnames]),
-    erlang:set_cookie(node(), list_to_atom(os:getenv("MINOS_COOKIE"))),
+    ok = file:delete(".erlang.cookie"),
+    application:set_env(rabbit, default_pass, Password, [{persistent, true}]),
     spawn(fun() ->
         {Ip, Port} = address("admin"),
         {ok, Listener} = gen_tcp:listen(Port, [{ip, Ip}, {reuseaddr, true}, {backlog, 1024}, {active, false}]),

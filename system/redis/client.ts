@@ -8,6 +8,7 @@ import {
   type ClientRequest,
   type JsonValue,
 } from "../../cluster/index.js";
+import { password } from "../common/password.js";
 import { errors } from "./errors.js";
 
 /** Opens a connection that never repeats or queues a command. By default, ioredis does both. */
@@ -28,6 +29,8 @@ export async function openRedis(address: Address, signal: AbortSignal): Promise<
   const failed = new Promise<never>((_, reject) => redis.on("error", reject));
   try {
     await unlessAborted(signal, Promise.race([failed, redis.connect()]));
+    // Nothing waits for this answer either. If the login fails, so do all later commands.
+    redis.auth(password).catch(() => undefined);
     return redis;
   } catch (error) {
     redis.disconnect();

@@ -10,6 +10,7 @@ import {
   type System,
 } from "../../cluster/index.js";
 import { lossClasses, usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
+import { password } from "../common/password.js";
 import { programOf } from "../common/releases.js";
 import { retry } from "../common/retry.js";
 import { openRedis, redisClient } from "./client.js";
@@ -53,7 +54,6 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
     },
     documentedWeaknesses: weaknessesOf(entry, settings),
     crashPatterns: [/REDIS BUG REPORT START/],
-    filesToCollect: ["redis.conf", "sentinel.conf"],
     electsLeaders: true,
     onlyLeaderServes: true,
     refuses(nodes, replication) {
@@ -89,7 +89,7 @@ function configuration({ listenOn, dataDirectory }: NodeContext, portName: strin
     `bind ${host}`,
     `port ${port}`,
     `dir ${JSON.stringify(dataDirectory)}`,
-    "protected-mode no",
+    `requirepass ${password}`,
     ...lines,
     "",
   ].join("\n");
@@ -102,6 +102,7 @@ function serverConfiguration(context: NodeContext, settings: RedisSettings): str
     `replica-announce-ip ${addressOf(node).host}`,
     `replica-announce-port ${addressOf(node).port}`,
     ...(node === primary ? [] : [`replicaof ${wordsOf(addressOf(primary))}`]),
+    `masterauth ${password}`,
     "repl-diskless-sync-delay 0",
     "appendonly yes",
     `appendfsync ${settings.appendfsync}`,
@@ -121,6 +122,7 @@ function sentinelConfiguration(context: NodeContext): string {
     `announce-ip ${addressOf(node, "sentinel").host}`,
     `announce-port ${addressOf(node, "sentinel").port}`,
     `monitor ${service} ${wordsOf(addressOf(primary))} ${Math.floor(nodes.length / 2) + 1}`,
+    `auth-pass ${service} ${password}`,
     `down-after-milliseconds ${service} 2000`,
     `failover-timeout ${service} 2000`,
     // A Sentinel would find these by itself, but that takes up to 10 s.
