@@ -89,7 +89,7 @@ export function createTerminal(json: boolean, options: TerminalOptions = {}): Co
 }
 
 /** Document fields that may contain commands. */
-const commandFields: ReadonlySet<string> = new Set(["again", "command", "hint", "next", "rerun"]);
+const commandFields: ReadonlySet<string> = new Set(["advice", "again", "bisect", "command", "hint", "next", "rerun"]);
 
 /** The output of --json: one complete document. */
 function jsonOutput(

@@ -1,11 +1,9 @@
 // Removes the leftovers of runs whose owner died, for example by kill -9 or a power loss.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { operatingSystem, ownerLives, removeDeadFolders, sendSignal, type CleanReport } from "../cluster/index.js";
-import { lives, readOwnerFile, removeDeadClaims, storedRuns, survivorsOf, type ChildRecord } from "./registry.js";
-
-const goneWithinMs = 5_000;
-const pollMs = 20;
+import { operatingSystem, ownerLives, removeDeadFolders, type CleanReport } from "../cluster/index.js";
+import { readOwnerFile, removeDeadClaims, storedRuns, survivorsOf } from "./registry.js";
+import { describeChild, killSurvivors } from "./run-processes.js";
 
 /**
  * Kills the processes of dead owners' runs, and removes their records, port claims and temporary
@@ -25,13 +23,9 @@ export async function cleanLocal(): Promise<CleanReport> {
       kept.push(`${name}: its owner, process ${record.owner.pid}, lives`);
       continue;
     }
-    const survivors = survivorsOf(record);
-    for (const survivor of survivors) sendSignal(survivor, "SIGKILL");
-    const stubborn = await waitUntilGone(survivors);
-    removed.push(
-      ...survivors.filter((child) => !stubborn.includes(child)).map((child) => `${name}: ${describe(child)}`),
-    );
-    failed.push(...stubborn.map((child) => `${name}: ${describe(child)} did not go`));
+    const { killed, stubborn } = await killSurvivors(record, operatingSystem);
+    removed.push(...killed.map((child) => `${name}: ${describeChild(child)}`));
+    failed.push(...stubborn.map((child) => `${name}: ${describeChild(child)} did not go`));
     if (stubborn.length > 0) continue;
     const ownerFile = join(record.directory, "owner.json");
     // The directory may have been used by another run since.
@@ -50,17 +44,4 @@ export function abandonedRuns(): readonly string[] {
   return storedRuns().flatMap(({ record }) =>
     record !== null && !ownerLives(record.owner) && survivorsOf(record).length > 0 ? [record.runId] : [],
   );
-}
-
-const describe = (child: ChildRecord): string => `${child.what}, process ${child.pid}`;
-
-async function waitUntilGone(children: readonly ChildRecord[]): Promise<readonly ChildRecord[]> {
-  const deadline = performance.now() + goneWithinMs;
-  let left = children;
-  while (left.length > 0 && performance.now() < deadline) {
-    await new Promise((resolve) => setTimeout(resolve, pollMs));
-    const table = await operatingSystem.processes(left.map(({ pid }) => pid));
-    left = left.filter((child) => lives(child, table));
-  }
-  return left;
 }

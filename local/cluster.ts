@@ -13,7 +13,7 @@ import {
   type OperatingSystem,
   peerPortsOf,
   RealCluster,
-  sendSignal,
+  reportingFailure,
   withoutImage,
 } from "../cluster/index.js";
 import {
@@ -30,7 +30,7 @@ import { Callers } from "./callers.js";
 import { dropKept } from "./disk.js";
 import { NodeProcess } from "./node-process.js";
 import { PrivateDisk } from "./private-disk.js";
-import { RunRegistration } from "./registry.js";
+import { RunProcesses } from "./run-processes.js";
 import { Switchboard } from "./switchboard.js";
 
 /** See `SystemTiming`. */
@@ -50,12 +50,15 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
     onError: (error) => this.emit({ type: "proxy-died", detail: `callers cannot be identified: ${String(error)}` }),
   });
   #ports: PortPlan | null = null;
-  #registration: RunRegistration | null = null;
+  #registration: RunProcesses | null = null;
   #proxyServer: RunningProxyServer | null = null;
 
   constructor(private readonly options: LocalClusterOptions) {
     super(options, refusalsOf(options));
-    this.#os = options.os ?? operatingSystem;
+    // Without a look at its processes, Minos can neither inject a fault nor notice a crash.
+    this.#os = reportingFailure(options.os ?? operatingSystem, (detail) =>
+      this.emit({ type: "error", detail, endsRun: true }),
+    );
     this.#callers = new Callers(this.#os, (how) =>
       Promise.all([...this.realNodes].map(async ([node, one]) => [node, await one.pids(how)] as const)),
     );
@@ -104,13 +107,10 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
     this.#proxyServer = null;
     await proxyServer?.stop();
     await this.proxies?.close();
+    const leftBehind = (await this.#registration?.end()) ?? [];
     await Promise.all([...this.realNodes.values()].map(({ dataDirectory }) => dropKept(dataDirectory)));
     await this.closeLoopDisks();
-    const table = await this.#os.processes();
-    const leftBehind = this.#registration?.survivors(table).map(({ what, pid }) => `${what}, process ${pid}`) ?? [];
-    process.removeListener("exit", this.#killAtExit);
     if (leftBehind.length === 0) {
-      this.#registration?.close();
       this.#registration = null;
       this.#ports?.release();
     }
@@ -119,8 +119,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
 
   async #prepare(): Promise<void> {
     const { system, runId, nodes } = this.options;
-    this.#registration = new RunRegistration(runId, resolve(this.options.directory));
-    process.on("exit", this.#killAtExit);
+    this.#registration = new RunProcesses(runId, resolve(this.options.directory), this.#os);
     const ports = await planPorts(system, nodes);
     this.#ports = ports;
     for (const [index, node] of nodes.entries()) {
@@ -187,9 +186,4 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
     });
     return server;
   }
-
-  /** Kills all children synchronously, for the exit handler. */
-  readonly #killAtExit = (): void => {
-    for (const child of this.#registration?.survivors(this.#os.processesSync()) ?? []) sendSignal(child, "SIGKILL");
-  };
 }

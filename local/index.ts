@@ -4,6 +4,6 @@
 export { abandonedRuns, cleanLocal } from "./clean.js";
 export { removeDeadDrafts } from "./drafts.js";
 export { createLocalCluster } from "./cluster.js";
-export { withDescendants } from "./marks.js";
+export { markedCommand, markOf, withDescendants } from "./marks.js";
 export { leasePorts } from "./ports.js";
-export { RunRegistration } from "./registry.js";
+export { RunProcesses } from "./run-processes.js";

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
 import {
   ClusterError,
+  sendSignal,
   type ClusterEvent,
   type DamagedFile,
   type DiskFile,
@@ -23,7 +24,8 @@ import { endsWithin, howItEnded, incarnationOf, isOutlived, type Incarnation } f
 import { markOf } from "./marks.js";
 import { NodeProcesses, type NodeSight } from "./node-processes.js";
 import type { PrivateDisk } from "./private-disk.js";
-import type { ChildRecord, RunRegistration } from "./registry.js";
+import type { ChildRecord } from "./registry.js";
+import type { RunProcesses } from "./run-processes.js";
 import { spawnNode } from "./spawn.js";
 
 export interface NodeProcessOptions {
@@ -38,7 +40,7 @@ export interface NodeProcessOptions {
   /** `<run>/nodes/<n>`: holds `data` and `log.txt`. */
   readonly directory: string;
   readonly log: LogFollower;
-  readonly registration: RunRegistration;
+  readonly registration: RunProcesses;
   /** Null: the node reads the machine's clock, and no fault can change that. */
   readonly clock: NodeClock | null;
   /** Null: its data are on the machine's disk. */
@@ -133,13 +135,14 @@ export class NodeProcess {
     const { registration, emit, node } = this.options;
     const { pid } = child;
     if (pid === undefined) throw new ClusterError(`${node} could not be started`);
+    registration.holdGroup(child);
     let record: ChildRecord;
     try {
       if (this.#destroyed) throw new ClusterError(`${node} was torn down while it started`);
       // A program that ends at once may be gone before ps sees it. Its exit is still reported.
       record = registration.add(node, (await this.#processes.begin(pid)) ?? { pid, startTime: "gone" });
     } catch (error) {
-      child.kill("SIGKILL");
+      if (child.exitCode === null && child.signalCode === null) sendSignal({ pid: -pid }, "SIGKILL");
       throw error;
     }
     this.#current = this.#watch(child, record);
@@ -246,9 +249,10 @@ export class NodeProcess {
   async destroy(): Promise<void> {
     this.#destroyed = true;
     this.clock?.stop();
-    // A start that is under way ends before this look.
-    const sight = this.#current === null && !this.#starting ? null : await this.#processes.look();
+    // A start that is under way ends before this search. If the search fails, the cluster kills the node's group.
+    const sight = this.#current === null && !this.#starting ? null : await this.#processes.search().catch(() => null);
     const current = this.#current;
+    if (current !== null && sight === null) current.endRequested = "SIGKILL";
     if (current !== null && sight !== null && sight.state !== "exited") {
       this.#requestEnd(current, "SIGKILL", sight.living);
       await endsWithin(current, signalGraceMs);

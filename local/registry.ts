@@ -96,33 +96,32 @@ export class RunRegistration {
     if (this.#children.delete(pid)) this.#write();
   }
 
-  /** Recorded children that still live, and anything else that carries the token. */
-  survivors(table: ProcessTable): readonly ChildRecord[] {
-    return survivorsOf(this.#record(), table);
-  }
-
   close(): void {
     for (const path of this.#paths) rmSync(path, { force: true });
   }
 
-  #record(): RunRecord {
+  protected record(): RunRecord {
     const { runId, token, directory } = this;
     return { version: 1, runId, token, owner: this.#owner, directory, children: [...this.#children.values()] };
   }
 
   #write(): void {
-    const text = `${JSON.stringify(this.#record(), null, 2)}\n`;
+    const text = `${JSON.stringify(this.record(), null, 2)}\n`;
     for (const path of this.#paths) writeWhole(path, text, { durable: false, mode: 0o600 });
   }
 }
 
-/** The living processes of a run: recorded ones, marked ones, and their descendants. */
-export function survivorsOf(record: RunRecord, table = operatingSystem.processesSync()): readonly ChildRecord[] {
-  const known = record.children.filter((child) => lives(child, table));
+/** The living processes of a run: recorded ones, marked ones, and their descendants. With `node`, only its mark counts. */
+export function survivorsOf(
+  record: RunRecord,
+  table = operatingSystem.processesSync(),
+  node?: number,
+): readonly ChildRecord[] {
+  const known = [...new Map(record.children.filter((child) => lives(child, table)).map((one) => [one.pid, one])).values()];
   const { run } = markOf(record.token);
   const ours = withDescendants(
     takeCensus(table).processes.filter(({ pid }) => pid !== process.pid),
-    ({ pid, mark }) => mark?.run === run || known.some((child) => child.pid === pid),
+    ({ pid, mark }) => (mark?.run === run && mark.node === (node ?? mark.node)) || known.some((child) => child.pid === pid),
   );
   const unrecorded = ours
     .filter(({ pid }) => !known.some((child) => child.pid === pid))
@@ -130,7 +129,7 @@ export function survivorsOf(record: RunRecord, table = operatingSystem.processes
   return [...known, ...unrecorded.filter((child) => lives(child, table))];
 }
 
-export function lives(child: ChildRecord, table: ProcessTable): boolean {
+function lives(child: ChildRecord, table: ProcessTable): boolean {
   const facts = table.factsOf(child.pid);
   return facts !== null && facts.state !== "exited" && facts.startTime === child.startTime;
 }

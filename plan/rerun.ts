@@ -2,6 +2,7 @@
 import { relative } from "node:path";
 import { quoted, type Origin, type Plan, type PreparedTest, type Provenance } from "../run/index.js";
 import { allowingCode } from "./foreign-plan.js";
+import { readPlanFields } from "./plan-file.js";
 import { givenKnobs, type PlanRequest } from "./request.js";
 import { knobs, type KnobName, type KnobValue } from "./run-flags.js";
 import { isPath } from "./systems.js";
@@ -52,6 +53,18 @@ export function rerunLine(plan: Plan, provenance: Provenance | null, planFile: s
     return [`--${flag} ${quoted(name === "system" && isPath(word) ? shortPath(word) : word)}`];
   });
   return ["minos run", ...words].join(" ");
+}
+
+/** The command that repeats the stored run in this folder. */
+export function rerunOfStored(folder: string): string {
+  const planFile = `${folder}/plan.json`;
+  const command = `minos run --plan ${quoted(planFile)}`;
+  try {
+    return allowingCode(command, readPlanFields(planFile));
+  } catch {
+    // The command says what is wrong with its plan.
+    return command;
+  }
 }
 
 /** Makes a path relative if it is below the working directory. */

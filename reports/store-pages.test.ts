@@ -83,6 +83,7 @@ test("an empty list says whether the store is empty or no run matches", () => {
 
 const page = (more: Partial<ListedRun>) => ({
   run: run("a/1", more),
+  again: "minos run --plan store/a/1/plan.json",
   violations: [],
   unknown: [],
   warnings: [],

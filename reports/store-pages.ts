@@ -114,13 +114,15 @@ function pager(filter: RunFilter, at: number, pages: number): Content {
 
 export interface RunPage {
   readonly run: ListedRun;
+  /** The command that repeats the run, in the folder in which the server was started. */
+  readonly again: string;
   readonly violations: readonly { readonly class: string; readonly sentence: string }[];
   readonly unknown: readonly { readonly sentence: string }[];
   readonly warnings: readonly string[];
   readonly files: readonly { readonly path: string; readonly bytes: number }[];
 }
 
-export function runPage({ run, violations, unknown, warnings, files }: RunPage): string {
+export function runPage({ run, again, violations, unknown, warnings, files }: RunPage): string {
   const { word, kind } = lookOf(run.valid);
   const list = (title: string, items: readonly string[]): Content =>
     items.length > 0 && section(title, markup`<ul>${items.map((item) => markup`<li>${item}</li>`)}</ul>`);
@@ -131,7 +133,7 @@ export function runPage({ run, violations, unknown, warnings, files }: RunPage):
       files.some(({ path }) => path === "report.html" || path === "history.jsonl") &&
         markup`<a class="button" href="${fileLink(run.id, "report.html")}">Report</a> `,
       run.campaign !== null && markup`<a href="${campaignLink(run.campaign)}">its campaign's runs</a>`,
-      markup`</p><p><code>minos run --plan ${run.id}/plan.json</code> <span class="muted">in the store's folder runs it again</span></p>`,
+      markup`</p><p><code>${again}</code> <span class="muted">runs it again</span></p>`,
     ]),
     list(
       "What broke",

@@ -38,6 +38,17 @@ test("without an installation it is the PATH's command, or the file, as short as
   expect(calledIn(project, { MINOS_COMMAND: "docker run minos" })).toBe("docker run minos");
 });
 
+test("a command that is on PATH only while npx runs is not offered", () => {
+  const folder = join(project, "node_modules", ".bin");
+  symlinkSync(program, join(folder, "minos"));
+  expect(calledIn(root, { PATH: `${folder}:/usr/bin` })).toBe("node dist/cli/main.js");
+});
+
+test("rewrites a command in colour, and the advice to ask for help", () => {
+  expect(asTyped("\u001B[2mminos clean", () => "npx minos")).toBe("\u001B[2mnpx minos clean");
+  expect(asTyped("try minos --help, or minos COMMAND --help", () => "m")).toBe("try m --help, or m COMMAND --help");
+});
+
 test("rewrites every command in a text, and leaves similar words alone", () => {
   const typed = (text: string): string => asTyped(text, () => "node a/$&/main.js");
   expect(typed("again    minos run --seed 1")).toBe("again    node a/$&/main.js run --seed 1");

@@ -30,6 +30,8 @@ export function minosCommand({ directory, environment }: Surroundings = here()):
   if (linked !== undefined && isSame(linked, program)) return "npx minos";
   const onPath = (environment["PATH"] ?? "")
     .split(delimiter)
+    // npx and npm put these on PATH only while their command runs.
+    .filter((folder) => !/node_modules[/\\]\.bin[/\\]?$/.test(folder))
     .map((folder) => join(folder, "minos"))
     .find((path) => existsSync(path));
   if (onPath !== undefined && isSame(onPath, program)) return "minos";
@@ -39,8 +41,8 @@ export function minosCommand({ directory, environment }: Surroundings = here()):
 }
 
 const commands =
-  "run|campaign|hunt|replay|bisect|check-system|check|report|trace|logs|triage|serve|systems|init|doctor|kv|maelstrom|jobs|merge|ci|clean";
-const written = new RegExp(`(?<![\\w./-]|npx )minos (?=(?:${commands})\\b)`, "g");
+  "run|campaign|hunt|replay|bisect|check-system|check|report|trace|logs|triage|serve|systems|init|doctor|kv|maelstrom|jobs|merge|ci|clean|--help|COMMAND";
+const written = new RegExp(`(?<![\\w./-](?<!\\x1b\\[[\\d;]*m)|npx )minos (?=(?:${commands})\\b)`, "g");
 
 /** Rewrites each `minos …` command in the text so that it works here. */
 export function asTyped(text: string, called: () => string = minosCommand): string {

@@ -56,10 +56,10 @@ test("a reader that stops early does not change the exit code", () => {
     expect(shell(`${program} ${words} | true; exit \${PIPESTATUS[0]}`, cwd)).toMatchObject({ code: 1, err: "" });
 });
 
-test("kv get on an unreachable node: 2, because that is no violation", async () => {
+test("kv get on an unreachable node: 254, because it is no violation, and certainly did not happen", async () => {
   const words = ["kv", "get", "k", "--address", "127.0.0.1:1", "--timeout", "100ms"];
   expect(await minos(words, { cwd: temporaryFolder() })).toMatchObject({
-    code: 2,
+    code: 254,
     out: expect.stringMatching(/^failed/),
   });
 });

@@ -57,5 +57,5 @@ test("a program is paused and killed, and both faults are confirmed without /pro
   const confirmed = history.filter((line) => line.includes('"confirmed-off"')).join();
   for (const kind of ["pause", "kill"]) expect(confirmed).toContain(`"${kind}"`);
   const calls = readFileSync(options.environment.LIKE_MACOS_LOG, "utf8").trimEnd().split("\n");
-  expect(calls.filter((call) => !/^(?:starts|blocks on) (?:node|ps|sysctl)$/.test(call))).toEqual([]);
+  expect(calls.filter((call) => !/^(?:starts|blocks on) (?:node|sh|ps|sysctl)$/.test(call))).toEqual([]);
 });

@@ -3,7 +3,7 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { basename, dirname, extname, relative, resolve, sep } from "node:path";
+import { basename, dirname, extname, join, relative, resolve, sep } from "node:path";
 import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import {
@@ -18,7 +18,8 @@ import {
 } from "../../reports/index.js";
 import { StoreIndex, storedFile } from "./store-index.js";
 import { triage } from "./triage.js";
-import { DamagedFile } from "../../run/index.js";
+import { rerunOfStored } from "../../plan/index.js";
+import { asTyped, DamagedFile } from "../../run/index.js";
 
 export interface StoreServerOptions {
   readonly store: string;
@@ -133,11 +134,12 @@ async function violationsOf({ store, index }: Context): Promise<string> {
   );
 }
 
-async function oneRun(response: ServerResponse, id: string, { index }: Context): Promise<void> {
+async function oneRun(response: ServerResponse, id: string, { store, index }: Context): Promise<void> {
   const details = await index.judgedRun(id.replace(/\/$/, ""));
   if (details === null) return notFound(response);
   const { violations = [], unknown = [], warnings = [] } = details.verdict ?? {};
-  send(response, 200, runPage({ ...details, violations, unknown, warnings }));
+  const again = asTyped(rerunOfStored(join(store, details.run.id)));
+  send(response, 200, runPage({ ...details, again, violations, unknown, warnings }));
 }
 
 async function file(response: ServerResponse, path: string, { store, index }: Context): Promise<void> {

@@ -2,6 +2,7 @@
 import { relative, resolve } from "node:path";
 import { strengthOf } from "../../checker/index.js";
 import { campaignPage, type CampaignPageRun, type PreviousCampaign } from "../../reports/index.js";
+import { asTyped } from "../../run/index.js";
 import { wordOf } from "../batch/run-summary.js";
 import { canaryRows } from "./canary-summary.js";
 import { previousCampaign } from "./previous-campaign.js";
@@ -55,7 +56,7 @@ function pageRun(row: SummaryRow, directory: string): CampaignPageRun {
   return {
     ...attemptOf(row),
     ...(state === "valid" ? { detail: "" } : {}),
-    ...(again === undefined ? {} : { again }),
+    ...(again === undefined ? {} : { again: asTyped(again) }),
     run,
     title,
     row: where.join(" "),

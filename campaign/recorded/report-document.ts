@@ -2,6 +2,7 @@
 import { basename } from "node:path";
 import type { ReadOptions } from "../../history/index.js";
 import { reportOfHistory, type ReportInput } from "../../reports/index.js";
+import { asTyped } from "../../run/index.js";
 import type { JudgedDocument } from "./judge-document.js";
 import { describeAssumed } from "./assumed.js";
 import { checkCommand } from "./check-command.js";
@@ -18,6 +19,6 @@ export function documentReport(file: string, asked: ReadOptions, judged: JudgedD
     initial: assumed.initial,
     keyed: assumed.keys !== null,
     verdict,
-    rerun: checkCommand(file, asked),
+    rerun: asTyped(checkCommand(file, asked)),
   });
 }

@@ -64,7 +64,7 @@ export const labelOf = (outcome: Outcome): string =>
 /** The command that shows a violation again; null: there is none. */
 export function againOf({ trial, outcome, replayFile }: CiResult): string | null {
   if (outcome.kind !== "violated") return null;
-  if (replayFile !== null) return allowingCode(`minos replay ${replayFile}`, outcome.good?.plan ?? {});
+  if (replayFile !== null) return allowingCode(`minos replay ${quoted(replayFile)}`, outcome.good?.plan ?? {});
   return outcome.again ?? (trial.file === null ? null : commandOfRegression(dirname(trial.file)));
 }
 

@@ -1,6 +1,6 @@
 // Runs a regression's plan on a real cluster, in a separate process.
 import { flagsOfKnownBad } from "../../plan/index.js";
-import { exitCodes } from "../../run/index.js";
+import { exitCodes, quoted } from "../../run/index.js";
 import { batch } from "../batch/batch.js";
 import { isStarved } from "../batch/parallel.js";
 import type { RunSummary } from "../batch/run-summary.js";
@@ -29,7 +29,7 @@ export async function runOnCluster(
   // A regression is part of the project, like a test.
   const words = ["--plan", planFile, "--allow-code", ...flagsOfKnownBad(knownBad), "--seed", String(seed)];
   for await (const [, run] of batch([{ words: [...words, "--store", storeRoot] }], { workers: 1, program, signal }))
-    return { outcome: outcomeOf(run, `minos run ${words.join(" ")}`), run };
+    return { outcome: outcomeOf(run, `minos run ${words.map(quoted).join(" ")}`), run };
   return { outcome: { kind: "crashed", why: "interrupted", exitCode: exitCodes.unknown }, run: {} };
 }
 

@@ -124,7 +124,7 @@ export const usualRegressions = "regressions";
 /** The command that runs only the regression in this folder. */
 export function commandOfRegression(folder: string): string {
   const root = dirname(folder) === usualRegressions ? "" : ` --regressions ${quoted(dirname(folder))}`;
-  return `minos ci${root} --only ${basename(folder)}`;
+  return `minos ci${root} --only ${quoted(basename(folder))}`;
 }
 
 /** The id of the known-bad build, or its path from the working directory. */

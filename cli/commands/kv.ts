@@ -89,8 +89,8 @@ async function perform(command: KvCommand, words: KvWords, terminal: Terminal): 
   const reply = await runKv(await shippedBuild(), address, command, words.timeout);
   terminal.out(describeKvReply(command, reply));
   terminal.document({ ...command, address, ...reply });
-  // One failed operation is no violation.
-  return reply.outcome === "ok" ? exitCodes.valid : exitCodes.unknown;
+  // A failed operation is no violation. And only one that may still happen is unknown.
+  return { ok: exitCodes.valid, fail: exitCodes.usage, info: exitCodes.unknown }[reply.outcome];
 }
 
 function addressFrom(words: KvWords): Address {

@@ -3,7 +3,8 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Command } from "commander";
 import { StoreIndex, triage, type TriageGroup } from "../../campaign/index.js";
-import { exitCodes, quoted, UsageError } from "../../run/index.js";
+import { rerunOfStored } from "../../plan/index.js";
+import { exitCodes, UsageError } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { refuseFileAsStore } from "../options.js";
 import type { Terminal } from "../terminal.js";
@@ -55,5 +56,5 @@ function printGroup(
       `  this build ${now.shown} of ${now.runs} runs, earlier ones ${before.shown} of ${before.runs}; first ${first}, last ${last}`,
     ),
   );
-  terminal.out(`  again    minos run --plan ${quoted(`${cheapest.path}/plan.json`)}`);
+  terminal.out(`  again    ${rerunOfStored(cheapest.path)}`);
 }

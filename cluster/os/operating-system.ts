@@ -1,5 +1,6 @@
 // What a local cluster needs to know from the operating system. `proc.ts` reads it from Linux's
 // /proc, and `portable.ts` asks ps and lsof.
+import { messageOf } from "../../history/index.js";
 import type { Address } from "../names.js";
 
 export interface ProcessFacts {
@@ -55,6 +56,22 @@ export interface OperatingSystem {
   ephemeralPorts(): PortRange;
   /** Opaque; changes when the machine boots. */
   bootId(): string;
+}
+
+/** The same system. Its first failure to answer also goes to `report`, as a sentence. */
+export function reportingFailure(os: OperatingSystem, report: (sentence: string) => void): OperatingSystem {
+  let isReported = false;
+  const fail = (error: unknown): never => {
+    if (!isReported) report(`Minos cannot watch its nodes, because ${messageOf(error)}`);
+    isReported = true;
+    throw error;
+  };
+  return {
+    ...os,
+    processes: (pids) => os.processes(pids).catch(fail),
+    listeners: (ports) => os.listeners(ports).catch(fail),
+    diallers: (connections) => os.diallers(connections).catch(fail),
+  };
 }
 
 /** Ignores a process that is gone or another user's. Pids are reused, so look just before. */

@@ -1,5 +1,6 @@
 // Asks ps and lsof about processes and sockets, for macOS. It also works on Linux, where we test it.
-import { execFile, execFileSync } from "node:child_process";
+import { execFile, spawnSync } from "node:child_process";
+import { setTimeout as elapse } from "node:timers/promises";
 import { ClusterError } from "../cluster.js";
 import { findProgram } from "../programs.js";
 import type { OpenSocket, OperatingSystem, ProcessFacts, ProcessTable } from "./operating-system.js";
@@ -7,9 +8,12 @@ import { batched } from "./turns.js";
 
 /** A start time must not depend on the user's language or time zone. Paths may be in UTF-8. */
 const env = { TZ: "UTC", LC_CTYPE: process.platform === "linux" ? "C.UTF-8" : "UTF-8" };
-const runOptions = { encoding: "utf8", env, timeout: 30_000, maxBuffer: 64 << 20 } as const;
+const runOptions = { encoding: "utf8", env, maxBuffer: 64 << 20 } as const;
 /** Ctrl-C reaches our children too, and Minos must still heal and end its nodes. */
-const mostTries = 3;
+const mostTries = 4;
+const retryPauseMs = 100;
+const answerWithinMs = 20_000;
+const avoidedForMs = 120_000;
 
 function pathOf(name: string): string {
   if (process.platform === "win32") throw new ClusterError("this needs Linux or macOS", "on Windows, use WSL");
@@ -19,25 +23,62 @@ function pathOf(name: string): string {
   return path;
 }
 
-function run(name: "ps" | "lsof", args: readonly string[], tries = 1): Promise<string> {
+type Tool = "ps" | "lsof" | "sysctl";
+
+/** When each program last hung. */
+const hungAtMs = new Map<Tool, number>();
+const hangs = (name: Tool): ClusterError =>
+  new ClusterError(`${name} gave no answer within ${answerWithinMs / 1000} s`, `try ${name} in a terminal`);
+
+/** Each of many waiting questions would take the whole time limit again, so they fail at once. */
+function refuseIfHung(name: Tool): void {
+  if (performance.now() - (hungAtMs.get(name) ?? -Infinity) < avoidedForMs) throw hangs(name);
+}
+
+/** The error of Node.js holds the output, and with it the environments of other programs. */
+const fails = (name: Tool, how: unknown, complaint: string): ClusterError =>
+  new ClusterError(
+    `${name} keeps failing (${complaint.trim().split("\n")[0]?.slice(0, 200) || `it ended with ${String(how)}`})`,
+    `try ${name} in a terminal`,
+  );
+
+async function run(name: Tool, args: readonly string[]): Promise<string> {
+  for (let tries = 1; ; tries += 1) {
+    refuseIfHung(name);
+    const answer = await runOnce(name, args);
+    if (typeof answer === "string") return answer;
+    if (tries === mostTries) throw answer;
+    await elapse(retryPauseMs);
+  }
+}
+
+function runOnce(name: Tool, args: readonly string[]): Promise<string | ClusterError> {
   return new Promise((resolve, reject) => {
-    execFile(pathOf(name), args, runOptions, (error, output, complaint) => {
+    const child = execFile(pathOf(name), args, runOptions, (error, output, complaint) => {
+      clearTimeout(timer);
       const foundNothing = name === "lsof" && error?.code === 1 && complaint === "";
-      if (error === null || foundNothing) resolve(output);
-      else if (tries < mostTries && error.killed !== true) resolve(run(name, args, tries + 1));
-      else reject(new ClusterError(error.message.trim()));
+      resolve(error === null || foundNothing ? output : fails(name, error.signal ?? error.code, complaint));
     });
+    // The time-out of `execFile` would wait for the end, and the kernel may hold a process for ever.
+    const timer = setTimeout(() => {
+      hungAtMs.set(name, performance.now());
+      child.kill("SIGKILL");
+      for (const stream of child.stdio) stream?.destroy();
+      child.unref();
+      reject(hangs(name));
+    }, answerWithinMs);
   });
 }
 
-function runSync(name: "ps" | "sysctl", args: readonly string[]): string {
-  const path = pathOf(name);
-  try {
-    return execFileSync(path, args, { ...runOptions, stdio: "pipe" });
-  } catch (error) {
-    // The original error holds the output, and with it the environments of other programs.
-    throw new ClusterError((error as Error).message.trim());
-  }
+function runSync(name: Tool, args: readonly string[]): string {
+  refuseIfHung(name);
+  const limit = { timeout: answerWithinMs, killSignal: "SIGKILL" } as const;
+  const { error, status, signal, stdout, stderr } = spawnSync(pathOf(name), args, { ...runOptions, ...limit });
+  if (error === undefined && status === 0) return stdout;
+  if ((error as NodeJS.ErrnoException | undefined)?.code !== "ETIMEDOUT")
+    throw fails(name, signal ?? status, error?.message ?? stderr);
+  hungAtMs.set(name, performance.now());
+  throw hangs(name);
 }
 
 function psArguments(pids?: readonly number[]): readonly string[] {

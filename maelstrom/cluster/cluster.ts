@@ -17,7 +17,7 @@ import {
   type Processes,
 } from "../../cluster/index.js";
 import { createRandom } from "../../history/index.js";
-import { RunRegistration } from "../../local/index.js";
+import { RunProcesses } from "../../local/index.js";
 import { programChecker } from "../checkers/checkers.js";
 import type { ProgramWorkload } from "../workloads/load.js";
 import { acknowledged } from "./calls.js";
@@ -56,7 +56,7 @@ export class StdioCluster implements Cluster {
   readonly #unansweredMs = new Map<string | null, number>();
   /** Events that end the run. They wait until the load begins, because only then is there a history. */
   #held: ClusterEvent[] | null = [];
-  #registration: RunRegistration | null = null;
+  #registration: RunProcesses | null = null;
   #isOver = false;
 
   constructor(
@@ -88,7 +88,7 @@ export class StdioCluster implements Cluster {
     signal.addEventListener("abort", onAbort, { once: true });
     try {
       // Windows ends the programs with Minos. Elsewhere `minos clean` must find them after a kill.
-      if (!isWindows) this.#registration = new RunRegistration(runId, resolve(directory));
+      if (!isWindows) this.#registration = new RunProcesses(runId, resolve(directory));
       for (const [at, node] of this.nodes.entries()) this.#programs.set(node, this.#createProgram(node, at + 1));
       for (const program of this.#programs.values()) await program.start();
       for (const node of this.nodes) this.#router.awaitFirstLine(node);
@@ -192,8 +192,8 @@ export class StdioCluster implements Cluster {
     const ended = await Promise.all(programs.map(([, program]) => program.destroy(killMs)));
     this.#programs.clear();
     this.#router.network.stop();
-    const leftBehind = programs.flatMap(([node], at) => (ended[at] === true ? [] : [`the process of ${node}`]));
-    if (leftBehind.length === 0) this.#registration?.close();
+    const unended = programs.flatMap(([node], at) => (ended[at] === true ? [] : [`the process of ${node}`]));
+    const leftBehind = (await this.#registration?.end()) ?? unended;
     if (programs.length > 0) this.#router.journal.write(join(this.options.directory, "trace.jsonl"));
     return { teardownMs: performance.now() - beganMs, leftBehind };
   }
@@ -240,7 +240,8 @@ export class StdioCluster implements Cluster {
       node,
       command,
       directory: join(resolve(this.options.directory), "nodes", node),
-      environment: this.#registration?.environment(place) ?? {},
+      place,
+      processes: this.#registration,
       emit: (event) => this.#onProgramEvent(event),
       onLine: (line) => {
         if (!this.#isOver) this.#router.route(node, line);

@@ -20,7 +20,7 @@ import {
   type NodeName,
   type ProcessObservation,
 } from "../../cluster/index.js";
-import { withDescendants } from "../../local/index.js";
+import { markedCommand, markOf, type RunProcesses } from "../../local/index.js";
 import { isWindows, launchOf, type Command } from "./command.js";
 
 export interface NodeProgramOptions {
@@ -28,7 +28,10 @@ export interface NodeProgramOptions {
   readonly command: Command;
   /** `<run>/nodes/<n>`: holds the log, and the working directory `data`. */
   readonly directory: string;
-  readonly environment: Readonly<Record<string, string>>;
+  /** The node's position in the cluster, from 1. */
+  readonly place: number;
+  /** Finds the processes that leave the program's group. Null on Windows, which ends them by itself. */
+  readonly processes: RunProcesses | null;
   emit(event: ClusterEvent): void;
   /** A line of standard output, without its end. */
   onLine(line: string): void;
@@ -58,6 +61,8 @@ export class NodeProgram {
   #rest = "";
   /** The processes that the last pause stopped. Only they are worth asking the system about. */
   #paused: readonly number[] = [];
+  /** The same until they go on. Afterwards their pids may become those of strangers. */
+  #stopped: readonly number[] = [];
 
   constructor(private readonly options: NodeProgramOptions) {
     const { node, directory, emit } = options;
@@ -90,17 +95,18 @@ export class NodeProgram {
   }
 
   async start(): Promise<void> {
-    const { node, command, directory, environment, emit } = this.options;
+    const { node, command, directory, place, processes, emit } = this.options;
     if (this.isRunning) throw new ClusterError(`${node} runs already`);
     await this.#life?.ended;
     const launch = launchOf(command);
     const [file, ...words] = launch.command;
+    const [marked, markedWords] = processes === null ? [file, words] : markedCommand(markOf(processes.token, place), launch.command);
     // In a group of its own, it gets no Ctrl-C, and one signal reaches all its processes.
     const how = { cwd: join(directory, "data"), detached: !isWindows, windowsHide: true };
-    const child = spawn(file, words, {
+    const child = spawn(marked, markedWords, {
       ...how,
       windowsVerbatimArguments: launch.isVerbatim,
-      env: { ...process.env, ...environment },
+      env: { ...process.env, ...processes?.environment(place) },
     });
     await once(child, "spawn").catch((error: unknown) => {
       throw new ClusterError(
@@ -108,9 +114,10 @@ export class NodeProgram {
         isWindows ? "check that it is installed, and on PATH" : "check the program's first line (#!)",
       );
     });
+    processes?.holdGroup(child);
     // A write to a dead process fails, and its exit is reported anyway.
     for (const emitter of [child, child.stdin]) emitter.on("error", () => undefined);
-    [this.#rest, this.#unsent, this.#paused] = ["", "", []];
+    [this.#rest, this.#unsent, this.#paused, this.#stopped] = ["", "", [], []];
     child.stdout.setEncoding("utf8").on("data", (text: string) => this.#read(text));
     child.stderr.on("data", (bytes: Buffer) => this.#keep(bytes));
     this.#starts += 1;
@@ -138,13 +145,15 @@ export class NodeProgram {
 
   async pause(): Promise<void> {
     const { child } = this.#living();
-    const table = await operatingSystem.processes();
-    const all = table.pids().flatMap((pid) => table.factsOf(pid) ?? []);
-    this.#paused = withDescendants(all, ({ pid }) => pid === child.pid).map(({ pid }) => pid);
+    const all = (await this.options.processes?.ofNode(this.options.place)) ?? [];
+    this.#paused = this.#stopped = all.map(({ pid }) => pid);
     signalAll(child, "SIGSTOP");
+    for (const one of all) sendSignal(one, "SIGSTOP");
   }
 
   resume(): void {
+    for (const pid of this.#stopped) sendSignal({ pid }, "SIGCONT");
+    this.#stopped = [];
     if (this.#paused.length > 0) signalAll(this.#living().child, "SIGCONT");
   }
 
@@ -187,9 +196,12 @@ export class NodeProgram {
     const life = this.#living();
     const expected = life.isEndRequested;
     if (!isWindows) signalAll(child, "SIGKILL");
+    const { node, emit, processes, place } = this.options;
+    await processes?.killNode(place).catch((error: unknown) => {
+      emit({ type: "error", detail: `${node} may have left processes behind, because ${messageOf(error)}` });
+    });
     await Promise.race([closed, elapse(lastOutputMs, undefined, { ref: false })]);
     for (const stream of child.stdio) stream?.destroy();
-    const { node, emit } = this.options;
     const logTail = expected ? [] : await readTail(this.#log.path);
     life.isOver = true;
     emit({ type: "exited", node, code: child.exitCode, signal: child.signalCode, expected, logTail });

@@ -21,7 +21,7 @@ export const leaseS = 6;
  */
 const script = `
 ask() { echo "$2" | curl --silent --noproxy '*' --max-time 2 --data @- "$ETCD/v3/auth/$1" || :; }
-login='{"name":"root","password":"'$PATRONI_ETCD3_PASSWORD'"}'
+login='{"name":"root","password":"'$PATRONI_SUPERUSER_PASSWORD'"}'
 export PATRONI_POSTGRESQL_PGPASS="\${TMPDIR:-/tmp}/pgpass"
 while :; do
   case $(curl --silent --noproxy '*' --max-time 2 "$ETCD/version") in *'"etcdcluster":"3.'[1-9]*)
@@ -59,8 +59,6 @@ export function launch(programs: Programs, settings: PatroniSettings, context: N
       PATRONI_REPLICATION_PASSWORD: password,
       PATRONI_RESTAPI_USERNAME: "minos",
       PATRONI_RESTAPI_PASSWORD: password,
-      PATRONI_ETCD3_USERNAME: "root",
-      PATRONI_ETCD3_PASSWORD: password,
       ETCD: urlOf(context.listenOn("etcdClient")),
       FOUNDS: String(context.node === context.nodes[0]),
       PYTHONDONTWRITEBYTECODE: "1",
@@ -85,7 +83,7 @@ function configuration(bin: string, { standby }: PatroniSettings, context: NodeC
     name: node,
     restapi: addresses("api"),
     // Without `use_proxies`, Patroni finds the other members and dials them around the links.
-    etcd3: { hosts: [textOf(listenOn("etcdClient"))], use_proxies: true },
+    etcd3: { hosts: [textOf(listenOn("etcdClient"))], use_proxies: true, username: "root", password },
     // A watchdog would restart the whole machine.
     watchdog: { mode: "off" },
     bootstrap: {

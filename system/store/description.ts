@@ -187,6 +187,8 @@ export async function runKv(
 
 /** A reply as one line for people: what came back, or why not. */
 export function describeKvReply(command: KvCommand, reply: ClientReply): string {
+  if (reply.outcome === "fail" && reply.error === "refused: wrong-group" && !("key" in command))
+    return `failed: the cluster has no ${"node" in command ? `node n${command.node}` : `group ${command.group}`}`;
   if (reply.outcome === "fail") return `failed: ${reply.error ?? "no reason given"}`;
   if (reply.outcome === "info") return `unknown whether it happened: ${reply.error ?? "no reason given"}`;
   const output = reply.output;
