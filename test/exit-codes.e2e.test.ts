@@ -2,10 +2,11 @@
 // write its output. A failing module exits with 2 and is named. A closed pipe changes nothing.
 import { execFileSync, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, constants, openSync, readFileSync, writeFileSync, writeSync } from "node:fs";
+import { closeSync, constants, existsSync, openSync, readFileSync, writeFileSync, writeSync } from "node:fs";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import { join, resolve } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { until } from "../cluster/testing/until.js";
 import { isNightly } from "./testing/cases.js";
 import { documentOf, minos, patientFloors, startMinos, temporaryFolder } from "./testing/minos.js";
 
@@ -63,6 +64,25 @@ test("kv get on an unreachable node: 254, because it is no violation, and certai
     out: expect.stringMatching(/^failed/),
   });
 });
+
+if (isNightly)
+  test("kv members on a node or a group that the cluster lacks: 254, because that cannot still happen", async () => {
+    const cwd = temporaryFolder();
+    const started = startMinos("run --nodes 1 --replication 1 --nemesis none --time-limit 5m".split(" "), { cwd });
+    await until("the run has addresses", () => existsSync(join(cwd, "store/latest/addresses.json")));
+    const ended = [];
+    for (const words of ["add n9", "remove n9", "list 7", "remove n1", "list"])
+      ended.push(await minos(["kv", "members", ...words.split(" ")], { cwd }));
+    started.child.kill("SIGINT");
+    await started.ended;
+    expect(ended.map(({ code, out }) => `${code} ${out.trim()}`)).toEqual([
+      "254 failed: the cluster has no node n9",
+      "254 failed: the cluster has no node n9",
+      "254 failed: the cluster has no group 7",
+      "254 failed: refused: last-member",
+      "0 epoch 0: n1",
+    ]);
+  });
 
 test("Ctrl-C during a command without its own handler is reported in the --json document", async () => {
   const silent = createServer();
