@@ -14,28 +14,31 @@ function closedFolder(parent = tmpdir()): string {
   return folder;
 }
 
-test.for([tmpdir(), "/dev/shm"])("a confined node below %s reaches its own files, and has no capability", async (at) => {
-  const [home, elsewhere, memory] = [closedFolder(at), closedFolder(), `/dev/shm/minos-${randomUUID()}`];
-  for (const folder of ["store/n1/data", "server/bin"]) mkdirSync(join(home, folder), { recursive: true });
-  symlinkSync(join(home, "store"), join(elsewhere, "link"));
-  const [directory, path] = [join(elsewhere, "link/n1"), join(home, "server/bin/serve")];
-  writeFileSync(join(home, "server/part"), "part");
-  const script = `#!/bin/sh -e
+test.for([tmpdir(), "/dev/shm"])(
+  "a confined node below %s reaches its own files, and has no capability",
+  async (at) => {
+    const [home, elsewhere, memory] = [closedFolder(at), closedFolder(), `/dev/shm/minos-${randomUUID()}`];
+    for (const folder of ["store/n1/data", "server/bin"]) mkdirSync(join(home, folder), { recursive: true });
+    symlinkSync(join(home, "store"), join(elsewhere, "link"));
+    const [directory, path] = [join(elsewhere, "link/n1"), join(home, "server/bin/serve")];
+    writeFileSync(join(home, "server/part"), "part");
+    const script = `#!/bin/sh -e
 cat "$(dirname "$0")/../part" >"$HOME/written"
 : >${memory}
 grep -E '^Cap(Inh|Prm|Eff|Amb)' /proc/self/status | cut -f2 | uniq
 [ "$(id -u)" != 0 ] && [ ! -w /etc/passwd ]`;
-  writeFileSync(path, script, { mode: 0o755 });
-  const launch = { program: { kind: "executable", path }, args: [], environment: {}, files: [] } as const;
-  const { words, environment } = await confine({ how: "never-root", launch, directory, enter: [] });
-  onTestFinished(() => rmSync(memory, { force: true }));
-  const [file, ...rest] = [...words, path];
-  const ended = spawnSync(file, rest, { env: { ...process.env, ...environment }, encoding: "utf8" });
-  expect(ended).toMatchObject({ status: 0, stderr: "", stdout: `${"0".repeat(16)}\n` });
-  expect(readFileSync(join(home, "store/n1/data/written"), "utf8")).toBe("part");
-  // A machine may forbid the namespaces. Then the node shares the machine's memory.
-  expect(existsSync(memory)).toBe(environment["TMPDIR"] !== "/dev/shm");
-});
+    writeFileSync(path, script, { mode: 0o755 });
+    const launch = { program: { kind: "executable", path }, args: [], environment: {}, files: [] } as const;
+    const { words, environment } = await confine({ how: "never-root", launch, directory, enter: [] });
+    onTestFinished(() => rmSync(memory, { force: true }));
+    const [file, ...rest] = [...words, path];
+    const ended = spawnSync(file, rest, { env: { ...process.env, ...environment }, encoding: "utf8" });
+    expect(ended).toMatchObject({ status: 0, stderr: "", stdout: `${"0".repeat(16)}\n` });
+    expect(readFileSync(join(home, "store/n1/data/written"), "utf8")).toBe("part");
+    // A machine may forbid the namespaces. Then the node shares the machine's memory.
+    expect(existsSync(memory)).toBe(environment["TMPDIR"] !== "/dev/shm");
+  },
+);
 
 test("Minos does not write a configuration through a link that the node has made", async () => {
   const folder = closedFolder();

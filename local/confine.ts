@@ -68,7 +68,8 @@ export async function confine(options: ConfineOptions): Promise<Confinement> {
         return {
           words,
           environment: { HOME: data, TMPDIR: isIsolated ? sharedMemory : data },
-          warning: user === 0 ? `nodes run as root without capabilities, and not as user ${stranger}: ${obstacle}` : null,
+          warning:
+            user === 0 ? `nodes run as root without capabilities, and not as user ${stranger}: ${obstacle}` : null,
         };
       if (user === stranger) obstacle = complaint;
     }
@@ -111,7 +112,10 @@ function wordsOf({ user, isIsolated }: Way, directory: string, files: readonly s
   // An ordinary user may mount only as the root of a user namespace. A second one undoes that role.
   const [asRoot, asBefore] =
     user === null && isIsolated
-      ? [["--map-root-user"], [pathOf("unshare"), `--map-user=${process.getuid?.()}`, `--map-group=${process.getgid?.()}`]]
+      ? [
+          ["--map-root-user"],
+          [pathOf("unshare"), `--map-user=${process.getuid?.()}`, `--map-group=${process.getgid?.()}`],
+        ]
       : [[], []];
   return [
     ...(isIsolated ? [pathOf("unshare"), ...asRoot, "--mount", "--propagation=slave", "--ipc"] : []),

@@ -117,11 +117,14 @@ export function survivorsOf(
   table = operatingSystem.processesSync(),
   node?: number,
 ): readonly ChildRecord[] {
-  const known = [...new Map(record.children.filter((child) => lives(child, table)).map((one) => [one.pid, one])).values()];
+  const known = [
+    ...new Map(record.children.filter((child) => lives(child, table)).map((one) => [one.pid, one])).values(),
+  ];
   const { run } = markOf(record.token);
   const ours = withDescendants(
     takeCensus(table).processes.filter(({ pid }) => pid !== process.pid),
-    ({ pid, mark }) => (mark?.run === run && mark.node === (node ?? mark.node)) || known.some((child) => child.pid === pid),
+    ({ pid, mark }) =>
+      (mark?.run === run && mark.node === (node ?? mark.node)) || known.some((child) => child.pid === pid),
   );
   const unrecorded = ours
     .filter(({ pid }) => !known.some((child) => child.pid === pid))

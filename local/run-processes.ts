@@ -17,7 +17,7 @@ export async function killSurvivors(record: RunRecord, os: OperatingSystem, node
   const giveUpMs = performance.now() + goneWithinMs;
   // Remembered, because a process without a mark is known only by its parent.
   const seen = new Map<number, ChildRecord>();
-  for (let emptyScans = 0; ; ) {
+  for (let emptyScans = 0; ;) {
     const children = [...(node === undefined ? record.children : []), ...seen.values()];
     const living = survivorsOf({ ...record, children }, await os.processes(), node);
     const isLate = seen.size > 0 && performance.now() > giveUpMs;

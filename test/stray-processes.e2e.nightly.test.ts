@@ -75,7 +75,7 @@ test.for([
   const started = startMinos([...words, ...patientPlan()], { cwd, environment });
   const nodes = () => processesWith(`--data ${cwd}`);
   onTestFinished(() => nodes().forEach((pid) => sendSignal({ pid }, "SIGKILL")));
-  await started.errMatches(/nodes up/);
+  await started.errMatches(/\d+ operations/);
   expect(nodes()).toHaveLength(1);
   writeFileSync(join(cwd, "broken"), "");
   await until("Minos ends", () => started.child.exitCode !== null, { withinMs: 90_000 });

@@ -100,7 +100,8 @@ export class NodeProgram {
     await this.#life?.ended;
     const launch = launchOf(command);
     const [file, ...words] = launch.command;
-    const [marked, markedWords] = processes === null ? [file, words] : markedCommand(markOf(processes.token, place), launch.command);
+    const [marked, markedWords] =
+      processes === null ? [file, words] : markedCommand(markOf(processes.token, place), launch.command);
     // In a group of its own, it gets no Ctrl-C, and one signal reaches all its processes.
     const how = { cwd: join(directory, "data"), detached: !isWindows, windowsHide: true };
     const child = spawn(marked, markedWords, {
