@@ -118,9 +118,9 @@ function wordsOf({ user, isIsolated }: Way, directory: string, files: readonly s
         ]
       : [[], []];
   return [
-    ...(isIsolated ? [pathOf("unshare"), ...asRoot, "--mount", "--propagation=slave", "--ipc"] : []),
-    ...["/bin/sh", "-ec", script.join("\n"), "sh", ...asBefore],
-    ...[pathOf("setpriv"), "--no-new-privs", "--inh-caps=-all", "--ambient-caps=-all"],
-    ...(user === null ? [] : ["--bounding-set=-all", `--reuid=${user}`, `--regid=${user}`, "--clear-groups"]),
-  ];
+    isIsolated ? [pathOf("unshare"), ...asRoot, "--mount", "--propagation=slave", "--ipc"] : [],
+    ["/bin/sh", "-ec", script.join("\n"), "sh", ...asBefore],
+    [pathOf("setpriv"), "--no-new-privs", "--inh-caps=-all", "--ambient-caps=-all"],
+    user === null ? [] : ["--bounding-set=-all", `--reuid=${user}`, `--regid=${user}`, "--clear-groups"],
+  ].flat();
 }

@@ -23,7 +23,7 @@ interface Node {
   readonly data: string;
 }
 
-const jsonAt = <T>(path: string): T => JSON.parse(readFileSync(path, "utf8")) as T;
+const jsonAt = (path: string): unknown => JSON.parse(readFileSync(path, "utf8"));
 const outcomeOf = (login: Promise<unknown>): Promise<string> => login.then(() => "accepted", String);
 
 async function answerOfRedis(address: Address): Promise<string> {
@@ -34,7 +34,7 @@ async function answerOfRedis(address: Address): Promise<string> {
 
 function answerOfPostgresql({ client }: Node): Promise<string> {
   const session = new Client({ ...client, user: "postgres", password: "postgres" });
-  return outcomeOf(session.connect().finally(() => session.end()));
+  return outcomeOf(session.connect().finally(() => void session.end()));
 }
 
 /** What each interface says to a caller who does not know the password, and what it must say. */
@@ -42,7 +42,7 @@ const strangers: Readonly<Record<string, (node: Node) => readonly (readonly [Pro
   postgresql: (node) => [[answerOfPostgresql(node), /authentication failed/]],
   patroni(node) {
     const file = join(node.data, "patroni.yml");
-    const { restapi, etcd3 } = jsonAt<{ restapi: { listen: string }; etcd3: { hosts: [string] } }>(file);
+    const { restapi, etcd3 } = jsonAt(file) as { restapi: { listen: string }; etcd3: { hosts: [string] } };
     const post = async (url: string, body: string) => (await fetch(`http://${url}`, { method: "POST", body })).text();
     return [
       [answerOfPostgresql(node), /authentication failed/],
@@ -68,7 +68,7 @@ const strangers: Readonly<Record<string, (node: Node) => readonly (readonly [Pro
 };
 
 function processesOfNodes(run: string): readonly number[] {
-  const { children } = jsonAt<{ children: { what: string; pid: number }[] }>(join(run, "owner.json"));
+  const { children } = jsonAt(join(run, "owner.json")) as { children: { what: string; pid: number }[] };
   const all = listPids().flatMap((pid) => readProcess(pid) ?? []);
   const isNode = (pid: number) => children.some((child) => child.pid === pid && /^n\d/.test(child.what));
   return withDescendants(all, ({ pid }) => isNode(pid)).map(({ pid }) => pid);
@@ -100,7 +100,7 @@ for (const entry of await catalogue()) {
       const run = await runDirectoryOf(started);
       await started.errMatches(/nodes up in/);
       await until("the run has addresses", () => existsSync(join(run, "addresses.json")));
-      const { client } = jsonAt<RunAddresses>(join(run, "addresses.json"));
+      const { client } = jsonAt(join(run, "addresses.json")) as RunAddresses;
       const data = join(run, "nodes/n1/data");
       const pids = processesOfNodes(run);
       const read = (file: string): string => pids.map((pid) => readText(`/proc/${pid}/${file}`)).join("\n");
@@ -128,7 +128,9 @@ for (const entry of await catalogue()) {
       await until("initdb has shared memory", () => processesOfNodes(run).some(hasSharedMemory), patiently);
       started.child.kill("SIGINT");
       await started.ended;
-      expect.soft(namesIn("/dev/shm").filter((file) => /^Postgre/.test(file) && !before.includes(file))).toEqual([]);
+      expect
+        .soft(namesIn("/dev/shm").filter((file) => file.startsWith("Postgre") && !before.includes(file)))
+        .toEqual([]);
       expect(namesIn(TMPDIR).filter((file) => !file.startsWith("minos-"))).toEqual([]);
     });
   });

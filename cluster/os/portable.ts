@@ -75,7 +75,7 @@ function runSync(name: Tool, args: readonly string[]): string {
   const limit = { timeout: answerWithinMs, killSignal: "SIGKILL" } as const;
   const { error, status, signal, stdout, stderr } = spawnSync(pathOf(name), args, { ...runOptions, ...limit });
   if (error === undefined && status === 0) return stdout;
-  if ((error as NodeJS.ErrnoException | undefined)?.code !== "ETIMEDOUT")
+  if (error === undefined || !("code" in error) || error.code !== "ETIMEDOUT")
     throw fails(name, signal ?? status, error?.message ?? stderr);
   hungAtMs.set(name, performance.now());
   throw hangs(name);
