@@ -5,8 +5,9 @@
 #   bash docker/prepare.sh [--browser] [--systems | --system NAME] [--kubernetes] [--bin-dir DIRECTORY]
 #
 #   --browser     also Chromium, for the tests of the report
-#   --systems     also the real systems that `minos systems` lists, without starting their services
-#   --system      also this one of them, such as etcd; it may be repeated
+#   --systems     also the real systems that `minos systems` lists, without starting their services,
+#                 and a JDK, Go and gcc, for the nightly tests of clock faults
+#   --system      also this one system, such as etcd; it may be repeated
 #   --kubernetes  also kubernetes-validate, for the tests of `minos jobs kubernetes`
 #   --bin-dir     where toxiproxy-server and kubernetes-validate go (default: ~/.local/bin)
 set -euo pipefail
@@ -20,11 +21,15 @@ go_wanted=1.23
 bin_dir=$HOME/.local/bin
 browser=no
 systems=()
+compilers=no
 kubernetes=no
 while [ $# -gt 0 ]; do
   case $1 in
     --browser) browser=yes ;;
-    --systems) systems+=("$here"/../system/*/index.ts) ;;
+    --systems)
+      systems+=("$here"/../system/*/index.ts)
+      compilers=yes
+      ;;
     --system)
       grep -qs debianPackages "$here/../system/${2:-}/index.ts" ||
         { echo "prepare: --system needs a name that \`minos systems\` lists, such as etcd" >&2; exit 254; }
@@ -172,6 +177,21 @@ prepare_kubernetes_validate() {
   ln -sf "$home/bin/kubernetes-validate" "$bin_dir/kubernetes-validate"
 }
 
+# The nodes in test/clock-nodes need them on PATH. cgo also needs the headers of the C library.
+prepare_compilers() {
+  local found
+  have javac || install_packages default-jdk-headless
+  if ! have gcc || [ ! -e /usr/include/stdlib.h ]; then install_packages gcc libc6-dev; fi
+  if have go || [ -x "$bin_dir/go" ]; then return; fi
+  if found=$(newest_go); then
+    mkdir -p "$bin_dir"
+    ln -sf "${found#* }" "$bin_dir/go"
+    say "linked $bin_dir/go to ${found#* }"
+  else
+    install_packages golang-go
+  fi
+}
+
 prepare_engine
 have ss || install_packages iproute2
 # The tests also run local clusters the way that macOS does.
@@ -198,6 +218,7 @@ if [ ${#systems[@]} != 0 ]; then
   done
   [ ${#missing[@]} = 0 ] || install_without_starting "${missing[@]}"
 fi
+if [ "$compilers" = yes ]; then prepare_compilers; fi
 if [ "$kubernetes" = yes ]; then prepare_kubernetes_validate; fi
 prepare_toxiproxy
 

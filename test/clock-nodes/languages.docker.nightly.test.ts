@@ -1,4 +1,5 @@
-// A clock fault is confirmed and harms no correct node, or it is refused before the load. It needs a JDK and Go.
+// A clock fault is confirmed and harms no correct node, or it is refused before the load.
+// It needs a JDK, Go and gcc: `docker/prepare.sh --systems` installs them.
 import { expect, test } from "vitest";
 import { UsageError } from "../../cluster/index.js";
 import { docker } from "../../docker/backend.js";
