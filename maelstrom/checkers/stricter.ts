@@ -1,4 +1,4 @@
-// Where Minos convicts a program that Maelstrom may pass. docs/maelstrom.md lists the same differences.
+// Where Minos finds a violation and Maelstrom may not. docs/maelstrom.md lists the same differences.
 // Source: Maelstrom at commit cb7f072, with Jepsen 0.3.7 and Elle.
 import { fieldOf, type Operation } from "../../history/index.js";
 import { isRefusedCas, listOf, stepsIn, type Violation } from "../../checker/index.js";

@@ -77,7 +77,7 @@ function restsOnInfo({ class: name, transactions }: Counterexample, broken: Isol
   return name === "G0" && broken === "read-uncommitted" && transactions.some(({ outcome }) => outcome === "info");
 }
 
-/** `info` includes the case `fail`, so it never convicts where `fail` does not. */
+/** `info` includes the case `fail`, so it breaks no level that `fail` keeps. */
 function tryFailures(random: Random, sample: Sample, { levels }: TransactionResult): void {
   if (sample.transactions.every(({ outcome }) => outcome !== "info")) return;
   const transactions = sample.transactions.map((one): Transaction =>
@@ -85,7 +85,7 @@ function tryFailures(random: Random, sample: Sample, { levels }: TransactionResu
   );
   const failed = judgeTransactions(historyOf({ ...sample, transactions })).levels;
   for (const one of isolationLevels)
-    assert.ok(levels[one] !== false || failed[one] === false, `info convicts at ${one}, and fail does not`);
+    assert.ok(levels[one] !== false || failed[one] === false, `info breaks ${one}, and fail does not`);
 }
 
 /** The verifier judges the whole history as the oracle does, and confirms no part of a valid one. */
