@@ -95,6 +95,7 @@ const provenAfter = 10;
 /**
  * The few faults of a long run that found no target or showed no effect, and that it can do without.
  * Among hundreds there is nearly always one, and the others show more than any short run.
+ * A fault that may still be on is never among them, and neither is a kind that has stopped working.
  */
 export function dispensable(faults: readonly FaultSpan[]): readonly FaultSpan[] {
   const worked = grouped(
@@ -102,8 +103,12 @@ export function dispensable(faults: readonly FaultSpan[]): readonly FaultSpan[] 
     ({ kind }) => kind,
   );
   const missed = faults.filter((fault) => fault.confirmedOn === null && !struckNothing(fault));
-  if (missed.length > faults.length / missOneIn) return [];
-  return missed.filter(({ kind }) => (worked.get(kind)?.length ?? 0) >= provenAfter);
+  if (missed.length > faults.filter((fault) => !struckNothing(fault)).length / missOneIn) return [];
+  return missed.filter(({ kind, requested, confirmedOff }) => {
+    const proofs = worked.get(kind) ?? [];
+    const missedSince = missed.filter((one) => one.kind === kind && one.fault > (proofs.at(-1)?.fault ?? 0));
+    return proofs.length >= provenAfter && missedSince.length <= 1 && (requested === null || confirmedOff !== null);
+  });
 }
 
 function seriesOf(stage: FaultEvent | undefined): string | null {

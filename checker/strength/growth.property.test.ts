@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import type { HistoryEvent } from "../../history/index.js";
 import { isNightly } from "../../test/testing/cases.js";
-import type { FaultSpan } from "../common/faults.js";
+import { dispensable, type FaultSpan } from "../common/faults.js";
 import type { Measure } from "../common/measure.js";
 import { judge } from "../judge.js";
 import { checkLinearizability } from "../linearizability/linearizability.js";
@@ -91,4 +91,15 @@ test("a long run may miss one in fifty faults, but no kind that never worked", (
   });
   for (const verdict of [judgedWith(20, ["kill"]), judgedWith(60, ["kill", "kill"]), judgedWith(60, ["pause"])])
     expect(verdict.valid).toBe("unknown");
+});
+
+test.each<[string, Partial<FaultSpan>, readonly number[], readonly number[]]>([
+  ["for a few faults without an effect", { confirmedOn: null }, [50, 51, 199], [50, 51, 199]],
+  ["for no fault that may still be on", { confirmedOn: null, confirmedOff: null }, [50], []],
+  ["for no fault that began and did not end", { confirmedOff: null }, [50], []],
+  ["for no kind that has stopped working", { confirmedOn: null }, [198, 199], []],
+])("a long run is excused %s", (_, change, changed, expected) => {
+  const worked = { kind: "kill", targets: ["n1"], requested: 1, confirmedOn: 2, confirmedOff: 3 };
+  const faults = Array.from({ length: 200 }, (__, fault) => ({ fault, ...worked, ...(changed.includes(fault) && change) }));
+  expect(dispensable(faults as unknown as readonly FaultSpan[]).map(({ fault }) => fault)).toEqual(expected);
 });
