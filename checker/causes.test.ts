@@ -272,6 +272,12 @@ test("starved nodes are the cause of a run that did not settle, and leave a good
   expect(judged(starving({ events: run.events })).valid).toBe(true);
 });
 
+test("a cause does not make a run weak that has no floors", () => {
+  const { unknown } = judged({ ...failing((_, at) => at > 20, () => "timed out"), floors: {} });
+  expect(unknown[0]?.cause).toBe("operations-time-out");
+  expect(unknown.map(({ code }) => code)).not.toContain("weak");
+});
+
 test("starved nodes never hide a wrong answer", () => {
   const { events } = wholeRun({ operations: 240, bug: "stale-reads" });
   const endedNs = Math.max(...events.map((event) => ("time" in event ? event.time : 0)));

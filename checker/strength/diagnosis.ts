@@ -57,11 +57,16 @@ const endOf = (events: Recorded["events"]): number => {
   return last === undefined || last.type === "header" ? 0 : last.time;
 };
 
-/** Names the nodes that starved while a bound ran out at `timeNs`, or null. Without a bound, the whole run counts. */
+/**
+ * Names the nodes that starved while a bound ran out at `timeNs`, or null. Without a bound, the wait
+ * for the final reads counts, or else the whole run.
+ */
 export function starvedBefore(timeNs: number | null, run: Recorded): string | null {
   const { recoveryBoundMs: boundMs, events } = run;
-  if (boundMs === undefined || timeNs === null) return starvedNodes(run, 0, endOf(events));
-  return starvedNodes(run, timeNs - boundMs * 1e6, timeNs);
+  if (boundMs !== undefined && timeNs !== null) return starvedNodes(run, timeNs - boundMs * 1e6, timeNs);
+  const waitNs = startOfPhase(events, "final-read") ?? Infinity;
+  const inWait = timeNs !== null && timeNs > waitNs ? starvedNodes(run, waitNs, timeNs) : null;
+  return inWait ?? starvedNodes(run, 0, endOf(events));
 }
 
 const timeOut = /time[ds]?[ _-]?out|deadline|no answer|no reply/i;
@@ -89,12 +94,14 @@ function causesBehind(reasons: readonly UnknownReason[], run: Recorded): readonl
     if (starved !== null) found.push(doubt("nodes-starved", starved));
   }
   if (!has((cause) => symptoms.has(cause))) return found;
+  // A cause only explains. It must not turn a small run, which `minos ci` accepts, into a weak one.
+  const lack = reasons.some(({ code }) => code === "weak") ? "weak" : "vacuous";
   const unanswered = operations.filter(({ outcome }) => outcome !== "ok").length;
   const error = commonestError(operations);
   if (error !== null && unanswered > operations.length / 2) {
     const sentence = `${unanswered} of ${operations.length} operations did not succeed; ${error.words}`;
     const cause = timeOut.test(error.reason) ? "operations-time-out" : "operations-fail";
-    found.push(doubt(cause, sentence, unanswered === operations.length ? "nothing-to-judge" : "weak"));
+    found.push(doubt(cause, sentence, unanswered === operations.length ? "nothing-to-judge" : lack));
   }
   // Whatever a client throws or leaves open after its call is of unknown outcome.
   const open = has((cause) => cause === "unknown-outcomes")
@@ -107,7 +114,7 @@ function causesBehind(reasons: readonly UnknownReason[], run: Recorded): readonl
   const dropped = note?.type === "runner" ? (numberIn(note.detail, "count") ?? 0) : 0;
   if (dropped > operations.length) {
     const sentence = `${dropped} of ${dropped + operations.length} operations were never sent, because all clients were busy`;
-    found.push(doubt("clients-busy", sentence));
+    found.push(doubt("clients-busy", sentence, lack));
   }
   return found;
 }

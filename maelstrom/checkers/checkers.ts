@@ -8,22 +8,11 @@ import { checkEcho, checkUniqueIds } from "./single-answers.js";
 import { whyStricter, type Judged } from "./stricter.js";
 import { checkWriteCycles } from "./write-cycles.js";
 
-/** No delay explains these, so a starved machine does not excuse them. */
-const wrongAtAnyTime = /\/(?:stranger|refused|forgotten|not kept)$/;
-
-const boundByTime =
-  (check: Checker["check"]): Checker["check"] =>
-  (run) => {
-    const result = check(run);
-    const isWrong = result.violations?.some(({ fingerprint = "" }) => wrongAtAnyTime.test(fingerprint));
-    return isWrong === true ? result : { ...result, isBoundByTime: true };
-  };
-
 export const programCheckers = {
   echo: { name: "echo", model: "echo", check: checkEcho },
   uniqueIds: { name: "unique-ids", model: "unique-ids", check: checkUniqueIds },
-  eventualSet: { name: "convergence", model: "eventual-set", check: boundByTime(checkEventualSet) },
-  eventualCounter: { name: "convergence", model: "eventual-counter", check: boundByTime(checkEventualCounter) },
+  eventualSet: { name: "convergence", model: "eventual-set", check: checkEventualSet },
+  eventualCounter: { name: "convergence", model: "eventual-counter", check: checkEventualCounter },
   offsetLog: { name: "offset-log", model: "offset-log", check: checkOffsetLog },
 } satisfies Record<string, Checker>;
 
@@ -76,7 +65,7 @@ export const programChecker = (
   all(
     protocol,
     ...(model === "rw-register" ? [writeCycles] : []),
-    { name: "replies", check: boundByTime((run) => checkReplies({ ...run, model }, settings.availability)) },
+    { name: "replies", check: (run) => ({ ...checkReplies({ ...run, model }, settings.availability), isBoundByTime: true }) },
     { name: "messages", check: (run) => measureMessages({ ...run, model }, settings["link-faults-left-out"]) },
   );
 

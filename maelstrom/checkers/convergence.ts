@@ -78,8 +78,12 @@ export function checkEventualSet(run: ProgramRun): CheckerResult {
   const isWhole = lost.length === 0 && doubts.length === 0;
   const figures = isWhole ? latencyOf("stable latency", latencies) : [];
   const sentence = `In the end, every node holds all ${owed.length} values.`;
-  return { ...resultOf(checker, [...strangers, ...lost], {}, doubts), sentence, figures };
+  const isWrong = strangers.length > 0 || losses.some(({ fingerprint }) => fingerprint.endsWith("/forgotten"));
+  return { ...resultOf(checker, [...strangers, ...lost], {}, doubts), sentence, figures, ...boundUnless(isWrong) };
 }
+
+/** A starved machine excuses what is late. It never excuses an answer that no delay explains. */
+const boundUnless = (isWrong: boolean) => (isWrong ? {} : ({ isBoundByTime: true } as const));
 
 /** In the order of their additions. */
 function elementsOf(adds: readonly Operation[]): ReadonlyMap<string | number, Element> {
@@ -190,7 +194,7 @@ export function checkEventualCounter(run: ProgramRun): CheckerResult {
   const sums = subsetSums(open.map(({ input }) => Number(input)));
   const isPossible = (read: Operation): boolean =>
     read.callNs > lastAddNs
-      ? sums.some(([least, most]) => least <= Number(read.output) - total && Number(read.output) - total <= most)
+      ? isAmong(sums, Number(read.output) - total)
       : checkCounter([...adds, read], 0).valid !== false;
   const wrong = firstOfEachNode(reads.filter((read) => !isPossible(read)));
   const violations = wrong.map((read) => {
@@ -208,19 +212,26 @@ export function checkEventualCounter(run: ProgramRun): CheckerResult {
     );
   });
   const sentence = `In the end, the nodes read ${[...new Set(reads.map(({ output }) => show(output)))].join(" or ")}.`;
-  return { ...resultOf(checker, violations, {}, doubts), sentence };
+  // A node that lags shows the sum of some additions. They are many, so they get fewer ranges.
+  const amounts = [...acknowledged, ...open].map(({ input }) => Number(input));
+  const partial = wrong.length === 0 ? null : subsetSums(amounts, rangesAtMost / 100);
+  const isWrong = partial !== null && reads.some(({ output }) => !isAmong(partial, Number(output)));
+  return { ...resultOf(checker, violations, {}, doubts), sentence, ...boundUnless(isWrong) };
 }
+
+const isAmong = (ranges: ReturnType<typeof subsetSums>, sum: number): boolean =>
+  ranges.some(([least, most]) => least <= sum && sum <= most);
 
 /** Amounts such as the powers of three have more sums than fit in memory. Then only the bounds count. */
 const rangesAtMost = 100_000;
 
 /** The sums of all subsets, as ascending closed ranges. */
-function subsetSums(amounts: readonly number[]): readonly (readonly [least: number, most: number])[] {
+function subsetSums(amounts: readonly number[], limit = rangesAtMost): readonly (readonly [least: number, most: number])[] {
   let ranges: [number, number][] = [[0, 0]];
   for (const amount of amounts) {
     const moved = ranges.map(([least, most]): [number, number] => [least + amount, most + amount]);
     const both = [...ranges, ...moved].sort(([one], [other]) => one - other);
-    const gap = both.length > rangesAtMost ? Infinity : 1;
+    const gap = both.length > limit ? Infinity : 1;
     ranges = [];
     for (const range of both) {
       const last = ranges.at(-1);
@@ -239,6 +250,10 @@ function whyMiscounted(
   isPossible: (read: Operation) => boolean,
 ): readonly [string, string] {
   const [value, total] = [Number(read.output), sumOf(adds)];
+  const openGains = sumOf(open.filter(({ input }) => Number(input) > 0));
+  const gains = sumOf(adds.filter(({ input }) => Number(input) > 0)) + openGains;
+  if (value > gains)
+    return ["twice", "Some additions count twice. A merge must give the same result when it is repeated."];
   const own = (one: Operation): number => sumOf(adds.filter(({ node }) => node === one.node));
   if (firstOfEachNode(reads).length > 1 && reads.every((one) => one.output === own(one)))
     return ["not merged", "Each node shows only the additions of its own clients: the counts are not merged."];
@@ -252,12 +267,8 @@ function whyMiscounted(
       "behind",
       "Another read has the right total, so this one missed an update, read an old value, or needs more time (--recovery-time).",
     ];
-  const openGains = sumOf(open.filter(({ input }) => Number(input) > 0));
   if (value <= total + openGains && value >= total + sumOf(open) - openGains)
     return ["in part", "An addition must count in full or not at all."];
-  const gains = sumOf(adds.filter(({ input }) => Number(input) > 0)) + openGains;
-  if (value > gains)
-    return ["twice", "Some additions count twice. A merge must give the same result when it is repeated."];
   if (gains > total + openGains && value > total)
     return [
       "subtractions",

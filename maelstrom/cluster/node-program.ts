@@ -147,7 +147,8 @@ export class NodeProgram {
   async pause(): Promise<void> {
     const { child } = this.#living();
     const all = (await this.options.processes?.ofNode(this.options.place)) ?? [];
-    this.#paused = this.#stopped = all.map(({ pid }) => pid);
+    // A program may hide its marks, and must go on all the same.
+    this.#paused = this.#stopped = [...new Set([...this.pids, ...all.map(({ pid }) => pid)])];
     signalAll(child, "SIGSTOP");
     for (const one of all) sendSignal(one, "SIGSTOP");
   }
