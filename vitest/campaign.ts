@@ -75,7 +75,8 @@ function attachmentOf({ seed, report }: RunSummary): RunAttachment | null {
 export function whyNotValid(run: RunSummary): readonly string[] | null {
   const { valid, summary, unknown = [], stderr_tail: tail } = run;
   if (run.exit_code === exitCodes.usage) return [`minos did not run: ${summary}`];
-  if (valid === undefined) return [`minos crashed: ${summary}`, String(tail)];
+  if (valid === undefined)
+    return [`${run.exit_code === exitCodes.unknown ? "no verdict" : "minos crashed"}: ${summary}`, String(tail)];
   if (valid === "unknown")
     return [`unknown: ${summary}`, ...unknown.map(({ code, sentence }) => `  ${code}: ${sentence}`)];
   return valid ? null : [`violation: ${classesOf(run).join(", ")}`, summary];

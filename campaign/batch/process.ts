@@ -21,12 +21,16 @@ export interface ProcessOptions {
 interface Answer {
   /** Null: the process did not start, or a signal ended it. */
   readonly code: number | null;
+  /** The signal that ended it. */
+  readonly signal?: NodeJS.Signals | null;
   /** Null: it printed none. */
   readonly document: Partial<RunSummary> | null;
   readonly stderrTail: string;
 }
 
 const tailLength = 4000;
+/** A person or the kernel sends these. A process that fails by itself ends with SIGABRT or SIGSEGV. */
+const fromOutside: readonly unknown[] = ["SIGKILL", "SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT"];
 
 /** Performs a command of `minos` with `--json`. The signal ends it as Ctrl-C does. */
 export function askMinos(words: readonly string[], options: ProcessOptions): Promise<Answer> {
@@ -52,11 +56,11 @@ export function askMinos(words: readonly string[], options: ProcessOptions): Pro
       });
     const onAbort = (): void => void child.kill("SIGINT");
     signal?.addEventListener("abort", onAbort, { once: true });
-    const end = (code: number | null, error = ""): void => {
+    const end = (code: number | null, by: NodeJS.Signals | null, error = ""): void => {
       signal?.removeEventListener("abort", onAbort);
-      resolve({ code, document: parseDocument(out), stderrTail: err + error });
+      resolve({ code, signal: by, document: parseDocument(out), stderrTail: err + error });
     };
-    child.once("error", (error) => end(null, String(error))).once("close", (code) => end(code));
+    child.once("error", (error) => end(null, null, String(error))).once("close", (code, by) => end(code, by));
     if (child.pid !== undefined) onStart?.(child.pid);
   });
 }
@@ -79,7 +83,7 @@ export async function runInProcess({ words }: ProcessOrder, options: ProcessOpti
 }
 
 /** A missing document, or an exit code that contradicts it, means a crash. Then no verdict counts. */
-export function summaryOfAnswer({ code, document, stderrTail }: Answer, durationMs: number): RunSummary {
+export function summaryOfAnswer({ code, signal, document, stderrTail }: Answer, durationMs: number): RunSummary {
   const { valid, ...rest } = document ?? {};
   const ended = (exitCode: ExitCode, summary: string) => ({
     ...rest,
@@ -91,8 +95,12 @@ export function summaryOfAnswer({ code, document, stderrTail }: Answer, duration
     .filter(Boolean)
     .join("; ");
   if (valid !== undefined && code === exitCodeOf({ valid })) return { valid, ...ended(code, rest.summary ?? failed) };
+  if (fromOutside.includes(signal)) {
+    const message = `its process was ended from outside by ${signal}: by a person, or for lack of memory`;
+    return { ...ended(exitCodes.unknown, message), error: { code: "killed", message }, stderr_tail: stderrTail };
+  }
   const lastLine = stderrTail.trim().split("\n").at(-1) || "it said nothing";
-  const error = rest.error ?? { message: `its process ended with ${code ?? "a signal"} and no verdict: ${lastLine}` };
+  const error = rest.error ?? { message: `its process ended with ${code ?? signal ?? "a signal"} and no verdict: ${lastLine}` };
   const isRefused = document !== null && valid === undefined && code === exitCodes.usage;
   const otherwise = rest.error?.code === "interrupted" && code === exitCodes.unknown ? code : exitCodes.crash;
   return { ...ended(isRefused ? exitCodes.usage : otherwise, error.message), error, stderr_tail: stderrTail };

@@ -1,7 +1,7 @@
 // Makes runs in worker threads. A thread keeps its system loaded, and takes one plan after another.
 import type { Worker } from "node:worker_threads";
 import { startWorker } from "../../history/index.js";
-import { isVirtualBackend } from "../../plan/index.js";
+import { isModule, isVirtualBackend, patchFileOf } from "../../plan/index.js";
 import { exitCodes, type Plan } from "../../run/index.js";
 import type { Build } from "./build.js";
 import type { RunSummary } from "./run-summary.js";
@@ -36,8 +36,10 @@ export class Threads {
     const worker = this.#idle.pop() ?? this.#start();
     const send = (message: ToThread, port = worker): void => port.postMessage(message);
     const startedMs = performance.now();
+    // An endless loop in a user's code is no fault of Minos.
+    const hasForeignCode = isModule(plan.system) || patchFileOf(plan) !== null;
     const failed = (code: string, message: string): RunSummary => ({
-      exit_code: exitCodes.crash,
+      exit_code: code === "hung" && hasForeignCode ? exitCodes.unknown : exitCodes.crash,
       duration_ms: Math.round(performance.now() - startedMs),
       summary: message,
       seed: plan.seed,

@@ -98,7 +98,7 @@ async function settle({ record, program, note }: Surroundings): Promise<void> {
   const cleaned = await askMinos(["clean"], { program });
   for (const thing of (cleaned.document?.["removed"] ?? []) as readonly string[]) note(`removed ${thing}`);
   for (const { run, name, attempts, openPid, final, last } of begun) {
-    const crashed = last?.exit_code === exitCodes.crash || last?.error?.code === "machine";
+    const crashed = last?.exit_code === exitCodes.crash || ["machine", "killed"].includes(last?.error?.code ?? "");
     // The violation of a lie says nothing about the system.
     if (final || isLie(header, run) || (openPid === null && !crashed && attempts > 0)) continue;
     const left = await violationLeft(join(folder.directory, name), program);

@@ -95,11 +95,12 @@ export function registerReplay(program: Command, session: Session): void {
     });
     session.exitCode = exitCodeOf(verdict);
     if (identical || system.buildHash !== plan.build || changed !== undefined) return;
-    // The same build must give the same bytes. Without a user's code, anything else is a bug of Minos.
-    if (!isModule(plan.system) && patchFileOf(plan) === null) session.exitCode = exitCodes.crash;
-    else {
-      terminal.err("the system is not deterministic, or a file that it imports has changed");
-      session.exitCode = combineExitCodes([session.exitCode, exitCodes.unknown]);
-    }
+    // The build's hash covers the system, and not the simulator or the file.
+    terminal.err(
+      isModule(plan.system) || patchFileOf(plan) !== null
+        ? "the system is not deterministic, a file that it imports has changed, or another version of Minos made the file"
+        : "another version of Minos made the file, or it was edited; if neither is true, report a bug of Minos",
+    );
+    session.exitCode = combineExitCodes([session.exitCode, exitCodes.unknown]);
   });
 }
