@@ -273,7 +273,13 @@ test("starved nodes are the cause of a run that did not settle, and leave a good
 });
 
 test("a cause does not make a run weak that has no floors", () => {
-  const { unknown } = judged({ ...failing((_, at) => at > 20, () => "timed out"), floors: {} });
+  const { unknown } = judged({
+    ...failing(
+      (_, at) => at > 20,
+      () => "timed out",
+    ),
+    floors: {},
+  });
   expect(unknown[0]?.cause).toBe("operations-time-out");
   expect(unknown.map(({ code }) => code)).not.toContain("weak");
 });

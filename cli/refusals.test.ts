@@ -1,5 +1,7 @@
 // A command that cannot do what it is asked says why, with exit code 254, before it starts anything.
 import { expect, test } from "vitest";
+import { readReplayFile } from "../campaign/index.js";
+import { systemNamed } from "../plan/index.js";
 import { folderWith } from "./testing/perform.js";
 
 test.each([
@@ -40,7 +42,8 @@ test.each([
     "run --on simulation --nodes 1 --replication 1 --nemesis kill,partition",
     "partition: the cluster cannot do it: a single node",
   ],
-  ["run --on simulation --time-limit 1s", "raise --time-limit to at least"],
+  ["run --on simulation --time-limit 1s", "by default a run has faults (standard), but a load of 1000 ms has no room"],
+  ["run --on simulation --workload scenario-1 --nemesis kill --time-limit 1s", "asks for faults (kill)"],
   ["run --on simulation --plan empty.yaml", "its schedule is empty"],
   ["hunt --time-limit 100ms", "no room for a fault"],
   ["campaign small.yaml --dry-run", "a single node"],
@@ -57,4 +60,12 @@ test("the time limit that a refusal names has room for a fault", async () => {
   const dry = (limit: string) => minos("campaign", "--on", "simulation", "--time-limit", limit, "--dry-run");
   const [, limit = ""] = /at least (\d+s)/.exec((await dry("1s")).err) ?? [];
   expect((await dry(limit)).code).toBe(0);
+});
+
+test("a replay that gives another history is unknown, and no crash", async () => {
+  const file = readReplayFile("system/store/regressions/m13/replay.json");
+  const plan = { ...file.plan, settings: undefined, build: (await systemNamed("store")).buildHash };
+  const { minos } = folderWith({ "replay.json": JSON.stringify({ ...file, plan }) });
+  const { code, err } = await minos("replay", "replay.json");
+  expect([code, err]).toEqual([2, expect.stringContaining("another version of Minos")]);
 });

@@ -119,6 +119,7 @@ export class Execution {
       for (const thing of teardown.leftBehind) recording.note(`left behind: ${thing}`);
       release?.();
     }
+    const planned = plan.nemesis.faults.length;
     return {
       ...loaded,
       ...teardown,
@@ -126,8 +127,8 @@ export class Execution {
       samples: this.#watch.samples,
       workload: this.#run,
       decisions: this.#decisions,
-      /** Faults that must be confirmed. */
-      faults: this.#executor?.tally?.faults ?? plan.nemesis.faults.length,
+      /** Faults that must be confirmed. An executor that may skip faults must not skip them all. */
+      faults: Math.max(this.#executor?.tally?.faults ?? planned, Math.min(1, planned)),
       /** Faults that found no target; `faults` does not count them. */
       skippedFaults: this.#executor?.tally?.skipped ?? 0,
       checker: this.cluster.checker,

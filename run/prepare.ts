@@ -51,11 +51,13 @@ export async function prepare(test: Test): Promise<PreparedTest> {
   const nemesis = test.nemesis ?? usualNemesis(system, own);
   const drawn = orRefusal(() => drawSchedule(nemesis, seed, limits));
   // Otherwise the run would be valid under faults that never were.
-  if (drawn.length === 0 && nemesis.name !== "none" && own?.length !== 0)
+  if (drawn.length === 0 && nemesis.name !== "none") {
+    const asks = test.nemesis === undefined ? "by default a run has faults" : "the plan asks for faults";
     throw new UsageError(
-      `the plan asks for faults (${nemesis.name}), but ${orRefusal(() => whyNoFaults(nemesis, seed, limits))}`,
+      `${asks} (${nemesis.name}), but ${orRefusal(() => whyNoFaults(nemesis, seed, limits))}`,
       "--nemesis none runs without faults",
     );
+  }
   const { needsBursts, ...floors } = floorsOf({ ...test, system, nemesis }, options, replication, drawn);
   const onViolation = test.onViolation ?? system.defaults?.on_violation ?? "end";
   const plan: Plan = {
@@ -97,7 +99,7 @@ function withKindsOf({ system, nemesis }: Test): System {
 }
 
 function usualNemesis({ defaults }: System, own: Parameters<typeof schedule>[0] | undefined): Nemesis {
-  const name = defaults?.nemesis ?? "standard";
+  const name = own?.length === 0 ? "none" : (defaults?.nemesis ?? "standard");
   return own === undefined ? orRefusal(() => faults(...name.split(","))) : { ...schedule(own), name };
 }
 

@@ -100,7 +100,9 @@ export function summaryOfAnswer({ code, signal, document, stderrTail }: Answer, 
     return { ...ended(exitCodes.unknown, message), error: { code: "killed", message }, stderr_tail: stderrTail };
   }
   const lastLine = stderrTail.trim().split("\n").at(-1) || "it said nothing";
-  const error = rest.error ?? { message: `its process ended with ${code ?? signal ?? "a signal"} and no verdict: ${lastLine}` };
+  const error = rest.error ?? {
+    message: `its process ended with ${code ?? signal ?? "a signal"} and no verdict: ${lastLine}`,
+  };
   const isRefused = document !== null && valid === undefined && code === exitCodes.usage;
   const otherwise = rest.error?.code === "interrupted" && code === exitCodes.unknown ? code : exitCodes.crash;
   return { ...ended(isRefused ? exitCodes.usage : otherwise, error.message), error, stderr_tail: stderrTail };

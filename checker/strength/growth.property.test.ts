@@ -100,6 +100,10 @@ test.each<[string, Partial<FaultSpan>, readonly number[], readonly number[]]>([
   ["for no kind that has stopped working", { confirmedOn: null }, [198, 199], []],
 ])("a long run is excused %s", (_, change, changed, expected) => {
   const worked = { kind: "kill", targets: ["n1"], requested: 1, confirmedOn: 2, confirmedOff: 3 };
-  const faults = Array.from({ length: 200 }, (__, fault) => ({ fault, ...worked, ...(changed.includes(fault) && change) }));
+  const faults = Array.from({ length: 200 }, (__, fault) => ({
+    fault,
+    ...worked,
+    ...(changed.includes(fault) && change),
+  }));
   expect(dispensable(faults as unknown as readonly FaultSpan[]).map(({ fault }) => fault)).toEqual(expected);
 });

@@ -72,7 +72,7 @@ export function registerHunt(program: Command, session: Session): void {
     .addOption(
       numberOption("--least-completed <n>", "count a valid run as void if it answered fewer operations", [0], 0),
     )
-    .addOption(numberOption("--least-faults <n>", "count a valid run as void if it confirmed fewer faults", [0], 0))
+    .addOption(numberOption("--least-faults <n>", "count a valid run as void if it confirmed fewer faults", [0], 1))
     .option(
       "--shard <i/n>",
       "run only part i of n of the seeds; needs --seed and --runs; `minos merge` joins the parts",

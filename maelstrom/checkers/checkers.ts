@@ -65,7 +65,10 @@ export const programChecker = (
   all(
     protocol,
     ...(model === "rw-register" ? [writeCycles] : []),
-    { name: "replies", check: (run) => ({ ...checkReplies({ ...run, model }, settings.availability), isBoundByTime: true }) },
+    {
+      name: "replies",
+      check: (run) => ({ ...checkReplies({ ...run, model }, settings.availability), isBoundByTime: true }),
+    },
     { name: "messages", check: (run) => measureMessages({ ...run, model }, settings["link-faults-left-out"]) },
   );
 

@@ -226,7 +226,10 @@ const isAmong = (ranges: ReturnType<typeof subsetSums>, sum: number): boolean =>
 const rangesAtMost = 100_000;
 
 /** The sums of all subsets, as ascending closed ranges. */
-function subsetSums(amounts: readonly number[], limit = rangesAtMost): readonly (readonly [least: number, most: number])[] {
+function subsetSums(
+  amounts: readonly number[],
+  limit = rangesAtMost,
+): readonly (readonly [least: number, most: number])[] {
   let ranges: [number, number][] = [[0, 0]];
   for (const amount of amounts) {
     const moved = ranges.map(([least, most]): [number, number] => [least + amount, most + amount]);

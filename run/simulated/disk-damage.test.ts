@@ -94,6 +94,11 @@ test("damage beyond a minority of a group is skipped", async () => {
   expect([hunted.run.faults, hunted.run.skippedFaults, hunted.verdict.valid]).toEqual([1, 2, true]);
 });
 
+test("a run whose faults were all skipped is unknown", async () => {
+  const { run, verdict } = await runWith([faultOf("wipe-disk", "n9")], "swarm");
+  expect([run.skippedFaults, verdict.unknown[0]?.cause]).toEqual([1, "fault-not-begun"]);
+});
+
 test("seeds draw damage from a stream of its own, with every kind, and most draw none", async () => {
   const input = { groups: 2, timeLimitMs: 10_000, electionTimeoutMs: 500 };
   const all = Array.from({ length: 300 }, (_, seed) => drawDamage({ seed, ...input }));
