@@ -106,7 +106,7 @@ async function settle({ record, program, note }: Surroundings): Promise<void> {
       openPid !== null
         ? "was under way"
         : crashed
-          ? last.exit_code === exitCodes.crash
+          ? last?.exit_code === exitCodes.crash
             ? "crashed"
             : "failed"
           : "is missing from the record";
