@@ -75,7 +75,7 @@ test.each([
   ["overlap on different keys", [["r x, a x 1", "r y, a y 1"], ["r x 1, r y 1"]], "no committed transaction"],
   ["have one step", [["r x", "a x 1"], ["r x 1"]], "no committed transaction"],
   ["commit no write", [["r x, r y", "fail a x 1"], ["r x"]], 'key "x" has no completed write'],
-  ["leave a key unread in the end", [conflict, ["r y"]], "the final reads are incomplete"],
+  ["leave a key unread in the end", [conflict, ["r x 1"], ["r y"]], "the final reads are incomplete"],
 ])("a run whose transactions %s is vacuous", (_, rounds, reason) => {
   expect(judge(runOf(rounds)).summary).toContain(`Unknown: vacuous: ${reason}`);
 });

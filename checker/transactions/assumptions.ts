@@ -28,8 +28,38 @@ export function whyUnusable(facts: Facts): UnknownReason | null {
   if (!transactionOf.some((transaction) => history.outcome[transaction] === outcomeCodes.ok))
     return { code: "nothing-to-judge", sentence: "no transaction with a read or a write is known to have committed" };
   // Writes alone can break a level only through their version numbers.
-  if (history.isWrite.includes(0) || ordersTwoWriters(facts)) return null;
-  return { code: "nothing-to-judge", sentence: "no committed transaction has a read, so no anomaly can show" };
+  const hasRead = history.isWrite.includes(0);
+  if ((hasRead && !missesAllWrites(facts)) || ordersTwoWriters(facts)) return null;
+  const when = history.time === "none" ? "that another one writes" : "after a write to it has begun";
+  return {
+    code: "nothing-to-judge",
+    sentence: `no committed transaction ${hasRead ? `reads a key ${when}` : "has a read"}, so no anomaly can show`,
+    advice: "end the test with a read of each key that is repeated until it succeeds",
+  };
+}
+
+/** Whether some write may have happened, and no read could have shown any. */
+function missesAllWrites({ history, transactionOf }: Facts): boolean {
+  const { isWrite, key, outcome, callNs, returnNs, time } = history;
+  if (isWrite.some((writes, step) => writes === 0 && lastValueOf(history, step) >= 0)) return false;
+  // Transactions are in the order of their calls, so a key's first write begins first.
+  const firstWrite = new Int32Array(history.keyCount).fill(-1);
+  const secondWriter = firstWrite.slice();
+  for (const [step, own] of key.entries()) {
+    const [writer = 0, first = -1] = [transactionOf[step], firstWrite[own]];
+    if (isWrite[step] === 0 || outcome[writer] === outcomeCodes.fail) continue;
+    if (first === -1) firstWrite[own] = step;
+    else if (secondWriter[own] === -1 && transactionOf[first] !== writer) secondWriter[own] = writer;
+  }
+  const couldShow = (own: number, step: number): boolean => {
+    const [reader = 0, first = -1] = [transactionOf[step], firstWrite[own]];
+    if (isWrite[step] === 1 || first === -1) return false;
+    if (first < step) return true;
+    // A read cannot show a later write of its own transaction.
+    const writer = (transactionOf[first] === reader ? secondWriter[own] : transactionOf[first]) ?? -1;
+    return writer >= 0 && (time === "none" || (callNs[writer] ?? 0) <= (returnNs[reader] ?? 0));
+  };
+  return firstWrite.some((step) => step >= 0) && !key.some(couldShow);
 }
 
 /** Whether two committed transactions give version numbers to their writes of one key. */

@@ -166,6 +166,8 @@ test("a counterexample keeps only the steps that matter, with their true answers
 test.each([
   ["fail: a x 1 | info: a x 2", "no transaction with a read or a write is known to have committed"],
   ["a x 1 | fail: r x 1 | info: r x 1", "no committed transaction has a read"],
+  ["0-1: r x | 2-3: a x 1", "no committed transaction reads a key after a write to it has begun"],
+  ["0-1: r x, w x 1 | 2-3: w x 2 | 4-5: r y", "no committed transaction reads a key after a write to it has begun"],
   ["fail: a x 1 | a x 1", "appended 1 to x twice: in transaction 0 of client 0 and in transaction 1 of client 1"],
   ["0-1: w x 1 | 2-3: w x | 4-5: r x", "transaction 1 of client 1 wrote the initial value null to x"],
 ])("%s is unusable", async (text, sentence) => {
@@ -173,3 +175,8 @@ test.each([
   expect([result.class, new Set(Object.values(result.levels))]).toEqual(["unusable", new Set(["unknown"])]);
   expect(result.unknown[0]?.sentence).toContain(sentence);
 });
+
+test.each(["0-2: r x | 1-3: a x 1", "0-2: r x, w x 1 | 1-3: w x 2", "fail: a x 1 | r x", "r x"])(
+  "%s has an observation",
+  async (text) => expect((await checkTransactions(written(text))).valid).toBe(true),
+);

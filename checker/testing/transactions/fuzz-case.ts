@@ -33,7 +33,8 @@ export function smallCase(seed: number, mostTransactions = 5): TransactionResult
   const level = random.pick(isolationLevels);
   return describingFailure(`seed ${seed}, ${level}`, sample, (history) => {
     const all = judgeTransactions(history);
-    assert.equal(all.class === "unusable", !observes(sample));
+    if (all.class === "unusable" && observes(sample)) assertShowsNothing(sample);
+    else assert.equal(all.class === "unusable", !observes(sample));
     if (all.class === "unusable") return all;
     // Registers that break causality may not show which session guarantee is at fault.
     const holds = (one: IsolationLevel) =>
@@ -70,6 +71,13 @@ function observes({ transactions }: Sample): boolean {
   return (
     committed.some(({ steps }) => steps.some(({ isWrite }) => !isWrite)) || new Set(numbered).size < numbered.length
   );
+}
+
+/** Reads that miss all writes leave a history unjudged. That must hide no answer and no violation. */
+function assertShowsNothing(sample: Sample): void {
+  const steps = sample.transactions.flatMap((one) => (one.outcome === "ok" ? one.steps : []));
+  assert.ok(steps.every(({ isWrite, values }) => isWrite || values.length === 0), "a read shows a value");
+  for (const level of isolationLevels) assert.ok(satisfies(sample, level), `a violation of ${level} is not judged`);
 }
 
 /** A cycle of writes through an `info` is an aborted read if that transaction failed. */
