@@ -35,6 +35,9 @@ const big = "9007199254740993";
 
 describe("Jepsen's operations", () => {
   test.for<Row>([
+    ...['"no messages in queue"', '"queue jobs is empty"', "{:type :empty}"].map(
+      (error): Row => [`${error} is an answer`, edn("enqueue 1 -> ok 1", `dequeue nil -> fail nil, :error ${error}`), false, queue],
+    ),
     ["a chosen element counts", edn("add nil -> ok 7", read("#{}")), false, { model: "set" }],
     [
       "a chosen value may be unknown",
@@ -170,6 +173,8 @@ const etcd = (op: number, arg1: number, output: object) =>
     { ok: false, exists: false, value: 0, unknown: false, ...output },
   ] as const;
 
+const failedPut = porcupine(put(1, { Status: "ok" }), put(2, { Status: "failed" }), get(2));
+
 describe("Porcupine's operations", () => {
   test.for<Row>([
     ["a number is not guessed against the data", deleted, /--function 2=delete/],
@@ -204,6 +209,12 @@ describe("Porcupine's operations", () => {
     ],
     ["a missing key is an answer", porcupine(put("a", { Err: "OK" }), get({ Value: "", Err: "ErrNoKey" })), false],
     ["a rejected put did not happen", porcupine(put(1, { Status: "rejected" }), get({ Value: 1, Status: 200 })), false],
+    ["a put that failed and is read can mean two things", failedPut, /--field Status=success .* --field Status=error/],
+    ["it may not have happened", failedPut, false, { fields: { Status: "success" } }],
+    ["or have had no answer", failedPut, true, { fields: { Status: "error" } }],
+    ["that does not matter if no read shows it", porcupine(put(1), put(2, { Status: "FAILURE" }), get(1)), true],
+    ["a time-out says which it is", porcupine(put(1, { Status: "failed", Err: "timeout" }), get(1)), true],
+    ["an error may say that it committed", porcupine(put(1, { Err: "Committed" }), get(null)), false],
     ["any other error may have", porcupine(put(1, { Ok: false, Err: "ErrWrongLeader" }), get(1)), true],
     ["an unknown status is asked about", porcupine(put(1, { Status: "fine" }), get(1)), /--field Status=/],
     [

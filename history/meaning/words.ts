@@ -17,19 +17,22 @@ export type Reason = "success" | "empty" | "absent" | "mismatch" | "refused" | "
 /** The first match counts. "empty response" and "retries exhausted" say nothing about a queue. */
 const reasons: readonly (readonly [Reason, RegExp])[] = [
   ["success", /^(?:|ok|okay|success(?:ful)?|succeeded|done|acked|ack|stored|nil|null|none|noerr(?:or)?|0|2\d\d)$/],
+  ["success", /^(?:committed|applied|written|completed|(?:status|code|result|200)(?:ok|success))$/],
   [
     "empty",
     /^(?:(?:the)?queue(?:is|was)?)?(?:empty|exhausted|drained)(?:queue)?$|^no(?:more|such)?(?:message|element|item|job)s?(?:available|left)?$/,
   ],
+  ["empty", /^no(?:more)?(?:message|element|item|job)s?(?:available|left)?in(?:the)?queue|^nothingto(?:dequeue|pop)$/],
+  ["empty", /^(?:the)?queue.{1,40}(?:is|was)empty$|^(?:type|error|reason)(?:queue)?(?:empty|exhausted)(?:queue)?$/],
   ["absent", /^(?:key)?(?:notfound|(?:does)?notexists?|absent)$|^no(?:such)?key$|^404$/],
   [
     "unknown",
-    /time[ds]?out|deadline|maybe|unknown|indeterminate|ambiguous|uncertain|^(?:info|pending|failed|failure|error|5\d\d)$/,
+    /time[ds]?out|deadline|maybe|unknown|indeterminate|ambiguous|uncertain|cancel|^(?:info|pending|failed|failure|error|5\d\d)$/,
   ],
   ["mismatch", /mismatch|notmatch|precondition|notequal|^(?:bad|wrong)?version$|^(?:cas|compare)fail|^412$/],
   [
     "refused",
-    /^(?:con(?:nection|n)?|permission|access)?(?:refused|rejected|denied|aborted|notapplied|notstored|fail)$/,
+    /^(?:con(?:nection|n)?|permission|access)?(?:refused|rejected|denied|abort(?:ed)?|roll(?:ed)?back|notapplied|notstored|fail)$/,
   ],
 ];
 
@@ -66,4 +69,9 @@ export function flagOf(value: JsonValue): boolean | null {
   if (typeof value === "boolean") return value;
   const word = (typeof value === "number" ? String(value) : (wordOf(value) ?? "")).replace(/^:/, "").toLowerCase();
   return /^(?:true|yes|1)$/.test(word) ? true : /^(?:false|no|0)$/.test(word) ? false : null;
+}
+
+/** A bare "failed" may mean that the operation did not happen, or only that it got no answer. */
+export function saysFailed(value: JsonValue): boolean {
+  return /^:?fail(?:ed|ure)$/i.test(wordOf(value) ?? "");
 }

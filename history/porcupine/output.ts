@@ -4,7 +4,7 @@ import type { TextPlace } from "../document.js";
 import { ednToJson } from "../edn/values.js";
 import { MalformedHistory } from "../malformed.js";
 import { askAbout, plainName, roleOf } from "../meaning/fields.js";
-import { flagOf, reasonOf, type Reason } from "../meaning/words.js";
+import { flagOf, reasonOf, saysFailed, type Reason } from "../meaning/words.js";
 import type { JsonValue } from "../operation.js";
 import { jsonOf, take, type Field, type Fields, type Names, type Recorded } from "./record.js";
 
@@ -15,6 +15,8 @@ export interface Answered {
   /** What its errors and statuses say. */
   readonly reason: Reason;
   readonly error: string | null;
+  /** The name of a status that says "failed", if no other field says whether the operation may have happened. */
+  readonly failedIn: string | null;
   /** A flag such as `Ok`, which may mean "it succeeded", "it was found" or "it swapped". `isTold`: the user says the first. */
   readonly success: { readonly name: string; readonly isSet: boolean; readonly isTold: boolean } | null;
   readonly found: boolean | null;
@@ -30,11 +32,16 @@ export function answeredBy({ output, others: beside, place }: Recorded, names: N
   let error: string | null = null;
   let success: Answered["success"] = null;
   let found: boolean | null = null;
+  let failed: Field | null = null;
   for (const fields of [others, beside])
     for (const [name, field] of fields) {
       const role = roleOf(name);
       let said: Reason = "success";
-      if (role === "error" || role === "status") said = reasonIn(field, role, place);
+      const word = field.form.kind === "string" ? field.form.value : "";
+      if (role === "status" && saysFailed(word)) failed = field;
+      else if (role === "success" && word !== "" && flagOf(word) === null)
+        said = saysFailed(word) ? "refused" : reasonIn(field, "status", place);
+      else if (role === "error" || role === "status") said = reasonIn(field, role, place);
       else if (role === "unknown" || role === "failure" || role === "missing")
         said = field.form.kind !== "number" && isSet(field, place) === true ? flagged[role] : "success";
       else if (role === "found") found = isSet(field, place) ?? found;
@@ -50,7 +57,9 @@ export function answeredBy({ output, others: beside, place }: Recorded, names: N
       error =
         field.form.kind === "string" ? field.form.value : `${field.name}: ${JSON.stringify(ednToJson(field.form))}`;
     }
-  return { value, version, reason, error, success, found, others };
+  const answered = { value, version, reason, error, failedIn: null, success, found, others };
+  if (failed === null || reason !== "success") return answered;
+  return { ...answered, reason: "unknown", error: `${failed.name}: failed`, failedIn: failed.name };
 }
 
 const flagged = { unknown: "unknown", failure: "refused", missing: "absent" } as const;

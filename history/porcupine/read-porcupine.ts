@@ -51,8 +51,8 @@ export function readPorcupine(text: string, options: ReadOptions): HistoryDocume
   const hasAppends = all.some(({ asked }) => asked.function === "append");
   const model = options.model ?? (hasAppends ? "kv-append" : "cas-register");
   const statements = new Statements(all, options.writeAnswer === "result");
-  const understood = (emptyRead: "absent" | "failed"): readonly Understood[] => {
-    const stated = all.map((one) => statements.of(one, emptyRead));
+  const understood = (emptyRead: "absent" | "failed", failed: "fail" | "info"): readonly Understood[] => {
+    const stated = all.map((one) => statements.of(one, emptyRead, failed));
     const meanings = understand(stated, { ...options, model, failedCas: "unknown-reason" });
     return all.flatMap(({ record, asked, answered: { error } }, at) => {
       const meaning = meanings[at] ?? null;
@@ -80,14 +80,32 @@ export function readPorcupine(text: string, options: ReadOptions): HistoryDocume
       warnings,
     };
   };
-  const strict = understood(options.emptyRead ?? "absent");
+  const strict = understood(options.emptyRead ?? "absent", "fail");
   const emptyRead = options.emptyRead === undefined ? statements.firstEmptyRead : null;
   const versions = versionsIn(all, strict);
-  if (emptyRead === null && versions.length === 0) return documentOf(strict);
+  const failed = all.find(({ asked, answered }) => answered.failedIn !== null && asked.function !== "get");
+  if (emptyRead === null && failed === undefined && versions.length === 0) return documentOf(strict);
   // One reading demands the least, and the other the most. If they agree, so do all between them.
   const other = () => orMalformed(() => documentOf([...strict, ...versions]));
-  const doubt = { ...doubtOf(emptyRead, versions.length > 0), other };
-  return { ...documentOf(emptyRead === null ? strict : understood("failed")), doubt };
+  const doubts = [
+    ...(failed === undefined ? [] : [doubtOfFailure(failed)]),
+    ...(emptyRead === null && versions.length === 0 ? [] : [doubtOf(emptyRead, versions.length > 0)]),
+  ];
+  const problem = doubts.map((one) => one.problem).join("; and ");
+  const doubt = { problem, choices: doubts.flatMap(({ choices }) => choices), other };
+  const isStrict = emptyRead === null && failed === undefined;
+  return { ...documentOf(isStrict ? strict : understood(options.emptyRead ?? "failed", "info")), doubt };
+}
+
+function doubtOfFailure({ record, answered }: Parsed): Omit<Doubt, "other"> {
+  const name = answered.failedIn ?? "";
+  return {
+    problem: `line ${record.place.line}: "${name}" says that an operation failed, and the verdict depends on what that means: say --field ${name}=success if it did not happen, or --field ${name}=error if it may have`,
+    choices: [
+      { when: "it did not happen", options: { fields: { [name]: "success" } } },
+      { when: "it may have happened", options: { fields: { [name]: "error" } } },
+    ],
+  };
 }
 
 function doubtOf(emptyRead: Parsed | null, hasVersions: boolean): Omit<Doubt, "other"> {

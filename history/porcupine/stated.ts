@@ -45,13 +45,14 @@ export class Statements {
     this.#isBlankAbsent = hasNoText && !writesBlank && !has("append");
   }
 
-  of(one: Parsed, emptyRead: "absent" | "failed"): Stated {
+  /** `failed` is the outcome of an operation whose status says only "failed". */
+  of(one: Parsed, emptyRead: "absent" | "failed", failed: "fail" | "info"): Stated {
     guardLimits();
     const { record, asked, answered } = one;
     const { function: name } = asked;
     const [outcome, answer] =
       record.returned === null || answered.reason === "unknown"
-        ? (["info", undefined] as const)
+        ? ([record.returned === null || answered.failedIn === null ? "info" : failed, undefined] as const)
         : isRead(name)
           ? this.#read(one, emptyRead)
           : this.#write(one);
