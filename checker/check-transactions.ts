@@ -18,7 +18,7 @@ import {
   type TransactionHistory,
   type TransactionModel,
 } from "../history/index.js";
-import { initialOf, operationsIn, requireJson, type GivenHistory } from "./given-history.js";
+import { initialOf, operationsIn, requireJson, requireKnownOptions, type GivenHistory } from "./given-history.js";
 import type { BudgetLimits } from "./common/budget.js";
 import { isolationLevels } from "./common/isolation.js";
 import { judgeLevelByLevel, unusableResult } from "./transactions/judge-transactions.js";
@@ -89,9 +89,7 @@ export async function checkTransactions(
 ): Promise<TransactionResult> {
   const { signal, onProgress } = options;
   signal?.throwIfAborted();
-  // An ignored `isolation` would judge a weaker system at the strongest level.
-  const [unknown] = Object.keys(options).filter((name) => !optionNames.includes(name));
-  if (unknown !== undefined) throw new Error(`unknown option "${unknown}"; known are ${optionNames.join(", ")}`);
+  requireKnownOptions(options, optionNames);
   let history: TransactionHistory;
   try {
     history = columnsOf(given, options);

@@ -10,10 +10,12 @@ import type { BudgetLimits } from "./common/budget.js";
 import type { DefinedModel, FunctionTable } from "./models/define-model.js";
 import type { EngineName } from "./engines/engine.js";
 import {
+  asJson,
   initialOf,
   isDocument,
   operationsIn,
   requireJson,
+  requireKnownOptions,
   type GivenHistory,
   type RecordedOperation,
 } from "./given-history.js";
@@ -64,7 +66,7 @@ const sliceMs = 20;
  * - "unknown", if a budget ran out, the history is malformed or can mean two things, or no answer
  *   could have contradicted the model.
  *
- * Rejects if the model's name is unknown, the signal aborts, or your model throws. It also rejects
+ * Rejects if the name of the model or of an option is unknown, the signal aborts, or your model throws. It also rejects
  * if the verifier refutes an engine's answer, which is a bug in Minos.
  */
 export function check<State, Functions extends FunctionTable<Functions>>(
@@ -82,6 +84,7 @@ export async function check(
   model: string | AnyModel,
   options: CheckOptions = {},
 ): Promise<LinearizabilityResult> {
+  requireKnownOptions(options, ["initial", "budget", "engine", "signal", "onProgress", "explainMs"]);
   const history = given as GivenHistory;
   const result = await checkReading(history, model, options);
   const doubt = isDocument(history) ? history.doubt : undefined;
@@ -115,8 +118,9 @@ async function checkReading(
     configurations: 0,
   };
   const onVisited = (configurations: number): void => void (totals.configurations += configurations);
-  const initial = options.initial ?? initialOf(history);
-  const judging = judgeKeyByKey(operations, chosen, { ...options, initial, budget: { ...options.budget, onVisited } });
+  const initial = asJson(options.initial ?? initialOf(history));
+  const budget = { ...options.budget, onVisited, isChosen: options.budget?.timeMs !== undefined };
+  const judging = judgeKeyByKey(operations, chosen, { ...options, initial, budget });
   for (let sliceBeganMs = performance.now(); ;) {
     const step = judging.next();
     if (step.done === true)

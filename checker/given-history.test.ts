@@ -31,6 +31,7 @@ test.each([
   [NaN, "NaN"],
   [[undefined], "undefined"],
   [cycle, "a cycle"],
+  [{ [Symbol("a")]: 1 }, "a field that is named by a symbol"],
 ])("a value that is not JSON is named, wherever it is: %#", async (value, found) => {
   const sentence = expect.stringContaining(`must hold only JSON values, and holds ${found}`) as string;
   expect(await answer([done(0, "put", value, null), done(1, "get", null, 1)])).toEqual(sentence);
@@ -43,6 +44,7 @@ test.each([
   [{ input: undefined }, /`input` of a put is undefined/],
   [{ outcome: "OK" }, /`outcome` must be "ok", "fail" or "info", found OK/],
   [{ error: "timed out" }, /its field `error` says otherwise/],
+  [{ status: "rolled back" }, /its field `status` says otherwise/],
   [{ ok: false }, /its field `ok` says otherwise/],
   [{ type: "fail" }, /its field `type` says otherwise/],
   [{ output: { previous: null, success: false } }, /no model judges the field "success"/],
@@ -74,4 +76,16 @@ test("a file that can mean two things gets no verdict that only one of them has"
   const lines = [line("invoke", "write", "1", 1), line("ok", "write", "1", 8), line("invoke", "read", "nil", 2)];
   const document = readHistory([...lines, line("ok", "read", "nil", 3)].join("\n"));
   expect(await answer(document as never)).toMatch(/--order times/);
+});
+
+test("an undefined field is a field that is left out", async () => {
+  const put = done(0, "put", { a: 1, b: undefined }, null);
+  expect(await answer([put, done(1, "get", null, { a: 1 })])).toBe(true);
+  expect(await answer([put, done(1, "get", null, { b: undefined })])).toBe(false);
+});
+
+test("what is no history is named, and a misspelt option is not passed over", async () => {
+  expect(await answer(readHistory("{:type") as never)).toMatch(/^line 1/);
+  expect(await answer(new Set() as never)).toMatch(/^a history is an array/);
+  await expect(check([], "register", { initialValue: 0 } as never)).rejects.toThrow('option "initialValue"');
 });

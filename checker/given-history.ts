@@ -62,6 +62,12 @@ export function initialOf(history: GivenHistory): JsonValue {
   return first !== undefined && "type" in first && first.type === "header" ? first.initial : null;
 }
 
+/** An ignored option, such as `isolation` or `initialValue`, could accuse a correct system. Throws Error. */
+export function requireKnownOptions(options: object, names: readonly string[]): void {
+  const unknown = Object.keys(options).find((name) => !names.includes(name));
+  if (unknown !== undefined) throw new Error(`unknown option "${unknown}"; known are ${names.join(", ")}`);
+}
+
 /** Throws MalformedHistory. */
 export function requireJson(value: unknown, place: string): void {
   const found = notJsonIn(value);
@@ -70,7 +76,10 @@ export function requireJson(value: unknown, place: string): void {
 
 /** The operations of a history in any accepted form. Throws MalformedHistory. */
 export function operationsIn(history: GivenHistory, model?: AnyModel): readonly Operation[] {
+  if (history instanceof Error) throw new MalformedHistory(history.message);
   if (isDocument(history)) {
+    if (!Array.isArray(history.operations))
+      throw new MalformedHistory("a history is an array of operations or of events, or the result of `readHistory`");
     if (history.reading.keyed !== "unclear" || model === undefined) return history.operations;
     throw new MalformedHistory(
       "its values are pairs: read it with `keyed: true` if each is [key value], or with `keyed: false`",
@@ -107,6 +116,14 @@ function asAnswer(operation: Operation, model: string): Operation {
   return isNil ? { ...operation, output: nothingIn(model) } : operation;
 }
 
+const hasUndefined = (value: unknown): boolean =>
+  value === undefined || (typeof value === "object" && value !== null && Object.values(value).some(hasUndefined));
+
+/** A value that `notJsonIn` has passed, without its undefined fields. */
+export function asJson(value: unknown): JsonValue {
+  return (hasUndefined(value) ? JSON.parse(JSON.stringify(value ?? null)) : value) as JsonValue;
+}
+
 const needed = ["process", "function", "callNs", "returnNs"] as const;
 const optional = ["index", "key", "input", "output", "outcome", "error", "node", "callEvent", "returnEvent"];
 const known: ReadonlySet<string> = new Set([...needed, ...optional]);
@@ -137,8 +154,9 @@ class Given {
     if (problem !== null) throw this.#bad(index, problem);
     if (type === "invoke") this.#lookForKey(extrasOf(fields, ofEvents), fields["process"]);
     this.#values(fields, index, type === "invoke", type === "ok");
-    const input = type === "invoke" ? { input: fields["input"] ?? null } : {};
-    return { ...event, key: fields["key"] ?? null, ...input } as HistoryEvent;
+    const input = type === "invoke" ? { input: asJson(fields["input"]) } : {};
+    const output = type === "ok" && "output" in fields ? { output: asJson(fields["output"]) } : {};
+    return { ...event, key: asJson(fields["key"]), ...input, ...output } as HistoryEvent;
   }
 
   /** Fills in the fields that a user's history may omit. */
@@ -179,9 +197,9 @@ class Given {
       returnEvent,
       process,
       function: name,
-      key,
-      input: recorded.input ?? null,
-      output: outcome === "ok" && "output" in recorded ? (recorded.output ?? null) : null,
+      key: asJson(key),
+      input: asJson(recorded.input),
+      output: outcome === "ok" && "output" in recorded ? asJson(recorded.output) : null,
       outcome,
       callNs,
       returnNs: outcome === "info" ? null : returnNs,

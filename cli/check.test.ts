@@ -44,6 +44,15 @@ test("a folder's packed history is found, and the options that a refusal names s
   expect(await minos(...words, "--field", "data=stuff")).toMatchObject({ code: 254 });
 });
 
+test("what is not proved to be linearizable is never called plainly valid", async () => {
+  const line = (type: string, process: number, rest: string) => `{:type :${type}, :process ${process}, :f :${rest}}\n`;
+  const adds = line("invoke", 0, "add, :value 2") + line("invoke", 1, "add, :value 5");
+  const { minos } = folderWith({ "odd.edn": adds + line("invoke", 2, "read") + line("ok", 2, "read, :value 3") });
+  const { out } = await minos("check", "odd.edn", "--model", "counter", "--configurations", "1", "--explain");
+  expect(out).toContain("✓ valid by a weaker check");
+  expect(out).toContain("the object: valid by a weaker check");
+});
+
 test("one command detects and judges files of every format", async () => {
   const { minos } = folderWith({
     "ours.jsonl": jsonl(7),

@@ -52,9 +52,10 @@ function text(value: JsonValue): string {
 function printKeys({ keys }: CheckerResult, { out }: Terminal): void {
   if (keys === undefined || keys.length === 0) return;
   out("");
-  for (const { key, valid, engine, operations, durationMs } of keys.slice(0, shownKeys)) {
+  for (const { key, valid, engine, operations, durationMs, linearization, reason } of keys.slice(0, shownKeys)) {
     const name = key === null ? "the object" : `key ${text(key)}`;
-    const word = valid === "unknown" ? "unknown" : valid ? "valid" : "violation";
+    const holds = linearization === null && reason !== null ? "valid by a weaker check" : "valid";
+    const word = valid === "unknown" ? "unknown" : valid ? holds : "violation";
     out(`  ${name}: ${word}, ${operations} operations, ${engine}, ${durationMs.toFixed(1)} ms`);
   }
   if (keys.length > shownKeys) out(`  and ${keys.length - shownKeys} more keys`);

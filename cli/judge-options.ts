@@ -29,7 +29,7 @@ export interface JudgeWords extends Omit<Asked, "initial" | "fields" | "function
   readonly function?: NonNullable<Asked["functions"]>;
   readonly initial?: { readonly value: JsonValue };
   readonly engine?: EngineName;
-  readonly timeBudget: number;
+  readonly timeBudget?: number;
   readonly memoryBudget: number;
   readonly configurations: number;
 }
@@ -93,7 +93,7 @@ export function withJudgeOptions(command: Command): Command {
     .addOption(
       new Option("--engine <name>", "the engine to judge with (default: chosen for each key)").choices(engineNames),
     )
-    .addOption(durationOption("--time-budget <duration>", `time limit for each file; ${beyond}`, "60s"))
+    .addOption(durationOption("--time-budget <duration>", `time limit for each file; ${beyond} (default: 60s)`))
     .addOption(numberOption("--memory-budget <MiB>", `limit of heap growth for each file; ${beyond}`, [1], 1024))
     .addOption(
       numberOption("--configurations <n>", `limit of configurations searched for each key; ${beyond}`, [1], 20_000_000),
@@ -111,7 +111,7 @@ function pairs(isKnown: (meaning: string) => boolean, example: string) {
 
 export interface JudgeSettings {
   readonly reading: Asked;
-  readonly budget: Required<BudgetLimits>;
+  readonly budget: Required<BudgetLimits> & { readonly isChosen: boolean };
   readonly engine: EngineName | null;
 }
 
@@ -126,7 +126,7 @@ export function judgeSettings(words: JudgeWords): JudgeSettings {
   };
   return {
     reading: initial === undefined ? asked : { ...asked, initial: initial.value },
-    budget: { timeMs, memoryMb, configurations },
+    budget: { timeMs: timeMs ?? 60_000, memoryMb, configurations, isChosen: timeMs !== undefined },
     engine,
   };
 }

@@ -8,7 +8,8 @@ import { counterexampleLines, levelLines } from "./isolation-text.js";
 import type { Terminal } from "./terminal.js";
 
 export function verdictWord(verdict: Verdict, colors: Terminal["colors"]): string {
-  if (verdict.valid === true) return colors.bold(colors.green("✓ valid"));
+  const isWeaker = verdict.checkers.some(({ proved }) => proved !== undefined);
+  if (verdict.valid === true) return colors.bold(colors.green(isWeaker ? "✓ valid by a weaker check" : "✓ valid"));
   if (verdict.valid === false) return colors.bold(colors.red("✗ VIOLATION"));
   return colors.bold(colors.yellow("? unknown"));
 }

@@ -35,9 +35,12 @@ const big = "9007199254740993";
 
 describe("Jepsen's operations", () => {
   test.for<Row>([
-    ...['"no messages in queue"', '"queue jobs is empty"', "{:type :empty}"].map(
-      (error): Row => [`${error} is an answer`, edn("enqueue 1 -> ok 1", `dequeue nil -> fail nil, :error ${error}`), false, queue],
-    ),
+    ...['"no messages in queue"', '"queue jobs is empty"', "{:type :empty}"].map((error): Row => [
+      `${error} is an answer`,
+      edn("enqueue 1 -> ok 1", `dequeue nil -> fail nil, :error ${error}`),
+      false,
+      queue,
+    ]),
     ["a chosen element counts", edn("add nil -> ok 7", read("#{}")), false, { model: "set" }],
     [
       "a chosen value may be unknown",

@@ -46,7 +46,8 @@ export function checkDelivery(
     const found = phantoms.slice(0, shownAtMost);
     const loss = lossOf(messages, own, nodes);
     const doubts: UnknownReason[] = [];
-    if (loss !== null && "code" in loss) doubts.push({ ...loss, sentence: `queue ${show(key)} ${loss.sentence}` });
+    if (loss !== null && "code" in loss)
+      doubts.push({ ...loss, sentence: `${key === null ? "the queue" : `queue ${show(key)}`} ${loss.sentence}` });
     else if (loss !== null) found.push(loss);
     const proved = violationsOf("delivery", found, own);
     violations.push(...proved);

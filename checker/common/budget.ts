@@ -16,6 +16,8 @@ export type BudgetName = "time" | "memory" | "configurations";
 export interface WatchedLimits extends BudgetLimits {
   /** Called periodically with the number of configurations visited since the last call. */
   readonly onVisited?: ((configurations: number) => void) | undefined;
+  /** The user has chosen the time, so a search with little hope may use all of it. */
+  readonly isChosen?: boolean | undefined;
 }
 
 /** Thrown by `Budget.spend`; engines turn it into an unknown. */
@@ -102,6 +104,7 @@ export class Budget {
         memoryMb: Math.min(limits.memoryMb ?? this.#limits.memoryMb, this.#limits.memoryMb),
         configurations: Math.min(limits.configurations ?? this.#limits.configurations, this.#limits.configurations),
         onVisited: this.given.onVisited,
+        isChosen: this.given.isChosen,
       },
       this.nowMs,
       this.heapBytes,
@@ -112,6 +115,10 @@ export class Budget {
   #limit(): number {
     this.#heapLimit ??= Math.min(this.heapLimit, heapLimitFor(this.#limits.memoryMb, this.heapBytes()));
     return this.#heapLimit;
+  }
+
+  get isChosen(): boolean {
+    return this.given.isChosen === true;
   }
 
   get spent(): number {

@@ -121,7 +121,7 @@ export function judgeOperations(
 }
 
 /** A history up to one of these sizes gets the whole budget for its search. */
-const searchedInFull = { operations: 300, unknown: 16 };
+const searchedInFull = { operations: 300, unknown: 16, operationsIfChosen: 10_000 };
 /** A longer search among so many unknown operations hardly ever ends. */
 const shortSearch = { configurations: 1_000_000, timeMs: 3_000 };
 
@@ -140,7 +140,8 @@ function judgeCollection(
     return { engine: "no-search", answer: { valid: false, stuck: null, found: direct.found } };
   if (asked !== null) throw new EngineDoesNotApply(`no-search proves only that ${direct.proved}`);
   const unknown = operations.filter(({ function: name, outcome }) => outcome === "info" && name !== "get").length;
-  const isSmall = operations.length <= searchedInFull.operations || unknown <= searchedInFull.unknown;
+  const most = budget.isChosen ? searchedInFull.operationsIfChosen : searchedInFull.operations;
+  const isSmall = operations.length <= most || unknown <= searchedInFull.unknown;
   const allowed = isSmall ? budget : budget.part(shortSearch);
   onEngine("wing-gong");
   try {

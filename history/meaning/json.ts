@@ -13,6 +13,8 @@ export function notJsonIn(value: unknown, depth = 0): string | null {
   const prototype: unknown = Object.getPrototypeOf(value);
   if (!isList && prototype !== null && Object.getPrototypeOf(prototype) !== null)
     return `an instance of ${value.constructor.name}`;
+  if (Object.getOwnPropertySymbols(value).some((name) => Object.prototype.propertyIsEnumerable.call(value, name)))
+    return "a field that is named by a symbol";
   for (const part of isList ? (value as readonly unknown[]) : Object.values(value)) {
     // An undefined field is a field that is left out.
     const found = part === undefined && !isList ? null : notJsonIn(part, depth + 1);

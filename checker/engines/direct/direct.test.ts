@@ -1,7 +1,9 @@
 // What the direct checks say about histories that no search could judge. The property test proves their verdicts.
 import { expect, test } from "vitest";
 import { createRandom, readHistory, type Operation } from "../../../history/index.js";
+import { tickAtEachLook } from "../../../test/testing/clock.js";
 import { linearizable } from "../../built-in.js";
+import { check } from "../../check.js";
 import { judge } from "../../judge.js";
 import { checkLinearizability } from "../../linearizability/linearizability.js";
 import { collectionHistory, type CollectionShape } from "../../testing/collection-history.js";
@@ -51,6 +53,22 @@ test("a verdict that proves less than linearizability says so, and a search stil
     /^Valid: 3 operations on 1 key pass a check that is weaker than linearizability. Linearizability is not proved, .* Minos proved that each answer lies between/,
   );
   expect(verdict.checkers[0]).toMatchObject({ proved: expect.stringContaining("each answer lies between") as string });
+});
+
+test("a search with little hope goes on for as long as the caller has asked", async () => {
+  const history = timedHistory(
+    ...Array.from({ length: 20 }, (_, at): Row => [10 + at, "add", at === 0 ? 1001 : 2 * at, null, 0, null]),
+    ...Array.from({ length: 300 }, (_, at): Row => [1, "add", 2, null, at + 1, at + 1.5]),
+    [2, "get", null, 641, 400, 401],
+  );
+  tickAtEachLook(10);
+  const spentMs = async (budget: { timeMs?: number }) => {
+    const { proved, keys } = await check(history, "counter", { budget });
+    expect(proved).toBeDefined();
+    return keys[0]?.durationMs;
+  };
+  expect(await spentMs({})).toBeLessThan(4_000);
+  expect(await spentMs({ timeMs: 8_000 })).toBeGreaterThan(7_000);
 });
 
 const put = (value: number): Row => [1, "enqueue", value, null, value, value + 0.5];

@@ -76,7 +76,10 @@ function observes({ transactions }: Sample): boolean {
 /** Reads that miss all writes leave a history unjudged. That must hide no answer and no violation. */
 function assertShowsNothing(sample: Sample): void {
   const steps = sample.transactions.flatMap((one) => (one.outcome === "ok" ? one.steps : []));
-  assert.ok(steps.every(({ isWrite, values }) => isWrite || values.length === 0), "a read shows a value");
+  assert.ok(
+    steps.every(({ isWrite, values }) => isWrite || values.length === 0),
+    "a read shows a value",
+  );
   for (const level of isolationLevels) assert.ok(satisfies(sample, level), `a violation of ${level} is not judged`);
 }
 
