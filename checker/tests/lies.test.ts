@@ -190,15 +190,15 @@ describe("lies of the harness", () => {
     }
   });
 
-  test("a torn line read as ok: the answer on it does not count, even where it parses", () => {
+  test("a torn line read as ok: the answer on it does not count, wherever it was cut", () => {
     const events = simulateRegister({ ...load, seed: 1, operations: 50 });
     const last = events.findLastIndex((event) => event.type === "ok" && event.function === "get");
     const answer = events[last] as CompleteEvent;
     const before = events.slice(0, last).map(formatEvent).join("");
-    // Cut in the middle of a number: 12 for 1234 would be a wrong answer, and a whole line without
-    // its newline may be one.
-    for (const torn of [formatEvent({ ...answer, output: 1 }).trimEnd(), formatEvent(answer).slice(0, -7)]) {
-      const document = readHistory(before + torn);
+    // A cut in the middle of a number would give a wrong answer: 12 for 1234.
+    const whole = formatEvent({ ...answer, output: 1234 }).trimEnd();
+    for (let length = 1; length < whole.length; length += 1) {
+      const document = readHistory(before + whole.slice(0, length));
       if (document instanceof MalformedHistory) throw document;
       expect(document.torn).not.toBeNull();
       const cut = document.operations.find(
