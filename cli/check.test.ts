@@ -2,7 +2,7 @@
 import { readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { documentOf } from "../test/testing/minos.js";
 import { tickAtEachLook } from "../test/testing/clock.js";
 import { folderWith } from "./testing/perform.js";
@@ -186,9 +186,11 @@ test("minos report shows any history that check reads, judged with the same opti
     out: `${join(cwd, "etcd-bad.log.html")}\n${join(cwd, "picture.svg")}\n`,
   });
   expect(readFileSync(join(cwd, "picture.svg"), "utf8")).toContain("again:");
+  vi.stubEnv("MINOS_COMMAND", "my-minos");
+  onTestFinished(() => void vi.unstubAllEnvs());
   const words = ["queue.edn", "--model", "queue", "--html", "q.html", "--json"] as const;
   expect(documentOf(await report(...words))).toMatchObject({ valid: true, report: join(cwd, "q.html") });
-  expect(readFileSync(join(cwd, "q.html"), "utf8")).toContain("minos check queue.edn --model queue");
+  expect(readFileSync(join(cwd, "q.html"), "utf8")).toContain("my-minos check queue.edn --model queue");
   expect(await report("broken.edn")).toMatchObject({ code: 2, err: expect.stringContaining("line 1") as string });
   expect(await report("missing.edn")).toMatchObject({ code: 254 });
 });

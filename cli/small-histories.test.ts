@@ -25,11 +25,14 @@ test.each(rowsOf("public-reports"))("minos check %s %s exits with %s", async (fi
   expect(answer).toMatchObject({ exit: Number(exit), printed: expect.stringContaining(word) as string });
 });
 
-test.each(rowsOf("readers"))("minos check %s %s exits with one of %s", async (file, options = "", exits = "", word = "") => {
-  const answer = await check(`readers/${file}`, options.split(" ").filter(Boolean));
-  expect(exits.split(",").map(Number)).toContain(answer.exit);
-  expect(answer.printed).toContain(word);
-});
+test.each(rowsOf("readers"))(
+  "minos check %s %s exits with one of %s",
+  async (file, options = "", exits = "", word = "") => {
+    const answer = await check(`readers/${file}`, options.split(" ").filter(Boolean));
+    expect(exits.split(",").map(Number)).toContain(answer.exit);
+    expect(answer.printed).toContain(word);
+  },
+);
 
 test.each(rowsOf("unknown-outcomes"))(
   "minos check %s exits with %s, for a %s, and does not say: %s",

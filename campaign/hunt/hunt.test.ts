@@ -1,5 +1,5 @@
 // The records of a hunt's workers add up to the hunt of one worker, and a gap is never valid.
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { ExitCode } from "../../run/exit-code.js";
 import { StoreIndex } from "../browse/store-index.js";
 import { openRuns, performSession } from "../record/session.js";
@@ -93,7 +93,9 @@ test("the store lists a hunt's progress and violations while its workers run", a
   shard(1, [ran(0), ran(2, 1)]);
   const index = new StoreIndex(store);
   expect(await index.campaigns()).toMatchObject([{ valid: false, progress: { done: 2, of: 9 } }]);
-  expect(await index.livePage("hunts/night")).toContain("minos hunt --seed 12");
+  vi.stubEnv("MINOS_COMMAND", "my-minos");
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(await index.livePage("hunts/night")).toContain("my-minos hunt --seed 12");
 });
 
 test("a killed hunt is not listed as valid", async () => {

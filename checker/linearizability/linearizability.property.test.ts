@@ -11,7 +11,7 @@ import { verifyCore } from "../verifier/verifier-core.js";
 import { registerSpecification, verifyLinearization } from "../verifier/verifier.js";
 import { cases } from "../../test/testing/cases.js";
 
-const histories = cases(25_000);
+const histories = cases(25_000, 1_200);
 
 describe("tiny random histories", () => {
   test(`${histories} of them are judged as brute force judges them, and certified`, () => {

@@ -4,7 +4,7 @@ import { cases } from "../../test/testing/cases.js";
 import { databaseCase, smallCase } from "../testing/transactions/fuzz-case.js";
 
 test("the checker and the verifier judge small histories as a run of every order does", () => {
-  const classes = new Set(Array.from({ length: cases(10_000) }, (_, seed) => smallCase(seed).class));
+  const classes = new Set(Array.from({ length: cases(10_000, 500) }, (_, seed) => smallCase(seed).class));
   expect(classes.size).toBeGreaterThanOrEqual(18);
 });
 

@@ -9,9 +9,9 @@ import { withBug } from "../../system/index.js";
 
 // The controls look like planted bugs but are harmless.
 test.each([
-  ["the store as shipped", null, cases(40)],
-  ["control C1", "C1", cases(20)],
-  ["control C2", "C2", cases(20)],
+  ["the store as shipped", null, cases(40, 2)],
+  ["control C1", "C1", cases(20, 1)],
+  ["control C2", "C2", cases(20, 1)],
 ])("%s breaks no rule and recovers under the swarm, and some faults took hold", async (_, mutant, seeds) => {
   const system = await systemNamed("store", { settings: withBug("", mutant) });
   const deterministic = await deterministicOf(system);

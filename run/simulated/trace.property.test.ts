@@ -72,7 +72,7 @@ const groupsOf = ({ run }: JudgedSimulation): ReadonlyMap<string, readonly strin
 
 test("no rule convicts the store as shipped under the swarm", async () => {
   let decisions = 0;
-  for (let seed = 1; seed <= (isNightly ? 40 : 2); seed += 1) {
+  for (let seed = 1; seed <= cases(40, 2); seed += 1) {
     const hunted = await traced(null, seed);
     const events = hunted.trace.events();
     const found = findBreaches(events, groupsOf(hunted)).map(({ rule, steps }) => `${rule}: ${steps.at(-1)?.text}`);

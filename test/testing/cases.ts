@@ -4,9 +4,9 @@
 export const isNightly = process.env["MINOS_NIGHTLY"] === "1";
 
 /**
- * The number of cases to try: all at night, otherwise the first tenth. Taking the first ones gives
+ * The number of cases to try: all at night, otherwise the first `byDay`. Taking the first ones gives
  * a seed the same meaning in both.
  */
-export function cases(atNight: number): number {
-  return isNightly ? atNight : Math.ceil(atNight / 10);
+export function cases(atNight: number, byDay = Math.ceil(atNight / 10)): number {
+  return isNightly ? atNight : byDay;
 }
