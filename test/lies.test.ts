@@ -150,10 +150,14 @@ describe("lies of the command", () => {
     ["a run that says nothing and exits 0", "process.exit(0)"],
     ["a run that found a violation and exits 0", "console.log(JSON.stringify({ valid: false })); process.exit(0)"],
     ["a run that says unknown and exits 0", 'console.log(JSON.stringify({ valid: "unknown" })); process.exit(0)'],
-    ["a run that is killed", 'console.log(JSON.stringify({ valid: true })); process.kill(process.pid, "SIGKILL")'],
   ])("the campaign treats a swallowed exit code as a crash: %s", async (_, script) => {
     const { exit_code: exitCode } = await resultOf(script);
     expect(exitCode).toBe(exitCodes.crash);
+  });
+
+  test("a run that is killed is unknown, whatever it has printed", async () => {
+    const run = await resultOf('console.log(JSON.stringify({ valid: true })); process.kill(process.pid, "SIGKILL")');
+    expect([run.exit_code, run.valid]).toEqual([exitCodes.unknown, undefined]);
   });
 
   test("a run whose exit code and verdict agree is accepted", async () => {

@@ -34,7 +34,7 @@ test("a group without a leader before the first fault is a violation: unavailabl
   expect(run.violations[0]?.sentence).toContain("had no leader that its members agree on 15000 ms after boot");
   expect(verdict.valid).toBe(false);
   expect(verdict.violations.map((violation) => violation.class)).toContain("unavailable");
-  expect(run.faults).toBe(0);
+  expect(run.events.filter(({ type }) => type === "fault")).toEqual([]);
 });
 
 test("without invariants the run fails with an error", async () => {
