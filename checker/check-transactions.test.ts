@@ -129,3 +129,9 @@ test.skipIf(!existsSync(folder))("the recorded histories get their known verdict
     ]).toEqual(row);
   }
 });
+
+test("a transaction without steps gives its past to no other client", async () => {
+  const [first, reader] = withoutTimes("w x 1, w y 2 | r y, w x 5");
+  const history = [first, reader, { process: first?.process, steps: [] }];
+  expect((await checkTransactions(history as never, { level: "causal" })).valid).toBe(true);
+});

@@ -7,6 +7,7 @@ import {
   foundQueueEmpty,
   KeySuspects,
   MalformedHistory,
+  messageOf,
   misplaced,
   nothingIn,
   notJsonIn,
@@ -15,6 +16,7 @@ import {
   operationsOf,
   outcomes,
   takesValue,
+  unclearDequeue,
   type Extra,
   type Fields,
   type HistoryDocument,
@@ -177,6 +179,7 @@ class Given {
     const isRead = reads.includes(name);
     const problem =
       (outcome === "ok" ? againstSuccess(fields, extras) : null) ??
+      (outcome === "fail" ? unclearDequeue(fields, known) : null) ??
       (outcome === "fail" || name === "get" || name === "dequeue" ? null : this.#misplaced("input", fields, extras)) ??
       (outcome === "ok" && (isRead || !("output" in fields)) ? misplaced("output", fields["output"], extras) : null);
     if (problem !== null) throw this.#bad(index, problem);
@@ -192,7 +195,8 @@ class Given {
     return {
       index: own,
       node,
-      error,
+      // A caller may pass what it has caught.
+      error: error === null || typeof error === "string" ? error : messageOf(error),
       callEvent,
       returnEvent,
       process,

@@ -16,3 +16,12 @@ test.each(Object.keys(readers) as (keyof typeof readers)[])(
   },
   900_000,
 );
+
+test.each([
+  ["jepsen-log", 96_738],
+  ["jsonl", 54_641],
+  ["check(events)", 40_811],
+  ["check(operations)", 34_052],
+] as const)("%s: a failed dequeue that says empty in an unusual way is used or refused", async (reader, number) => {
+  await expect(judgeChangedFile(reader, number)).resolves.not.toBe(true);
+});

@@ -58,10 +58,21 @@ export function contradictionIn(event: Fields): string | null {
     return takesValue.has(String(event["function"]))
       ? misplaced("input", event["input"], extrasOf(event, ofEvents))
       : null;
+  if (type === "fail") return unclearDequeue(event, ofEvents);
   if (type !== "ok") return null;
   const extras = extrasOf(event, ofEvents);
   const isRead = answering.includes(String(event["function"]));
   return againstSuccess(event, extras) ?? (isRead ? misplaced("output", event["output"], extras) : null);
+}
+
+/** The problem of a failed dequeue that may have found the queue empty, but does not say so in `error`. Or null. */
+export function unclearDequeue(failed: Fields, known: ReadonlySet<string>): string | null {
+  if (failed["function"] !== "dequeue") return null;
+  const { error = null } = failed;
+  if (error !== null && typeof error !== "string") return "the `error` of a failed dequeue must be a text";
+  const saysEmpty = ([, value]: Extra): boolean => typeof value === "string" && reasonIn(value) === "empty";
+  const [name] = extrasOf(failed, known).find(saysEmpty) ?? [];
+  return name === undefined ? null : `\`${name}\` says that the queue was empty; move it to \`error\`, or remove it`;
 }
 
 /** Whether a dequeue failed because the queue was empty. To the models of queues, that is an answer. */

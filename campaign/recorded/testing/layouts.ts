@@ -110,7 +110,7 @@ function jepsenSteps([call, end, from, to]: Pair, kind: Kind, isLog: boolean): r
     if (outcome === "fail" && f === "cas" && isLog && end?.["error"] === undefined)
       return [{ ...step, input: call["value"] ?? null, output: false, outcome: "ok" }];
     if (outcome === "fail")
-      return [f === "dequeue" && /empty/.test(JSON.stringify(end)) ? { ...step, outcome: "ok" } : step];
+      return [f === "dequeue" && /empty/i.test(JSON.stringify(end)) ? { ...step, outcome: "ok" } : step];
     if (isRead(f)) return [answer === undefined ? { ...step, outcome: "info" } : { ...step, output: answer }];
     const isAnswer = outcome === "ok" && answer === false;
     // In place of the value, an operation of unknown outcome may have its reason.

@@ -56,6 +56,8 @@ class Past {
     const { firstStep, key } = replay.history;
     const isStepwise = this.sees === "earlier sources";
     if (!isStepwise) this.#addSources(session, reader);
+    // A transaction without steps must leave nothing pending for the next session.
+    this.#seePending(session, reader, horizon);
     for (let step = firstStep[reader] ?? 0; step < (firstStep[reader + 1] ?? 0); step++) {
       if (isStepwise) this.#addSourcesOfStep(session, step);
       this.#seePending(session, reader, horizon);
