@@ -137,7 +137,8 @@ const endOf = (step: Step, name: string, random: Random): Row =>
 function ownSteps(row: Row, outcome: Outcome, call: number, end: number, kind: Kind): readonly Step[] {
   const f = functionsOf[kind].find((name) => name === row["function"]);
   const step = { process: 0, f: f ?? "", key: null, input: null, output: null, outcome, call, end };
-  if (outcome === "fail") return [f === "dequeue" && row["error"] === "empty" ? { ...step, outcome: "ok" } : step];
+  const isEmptyQueue = f === "dequeue" && /^"empty"$/i.test(JSON.stringify(row["error"] ?? null));
+  if (outcome === "fail") return [isEmptyQueue ? { ...step, outcome: "ok" } : step];
   if (f === undefined) return [];
   const { key, input, output } = row;
   const pair = [fieldOf(input, "expected"), fieldOf(input, "new")].filter((value) => value !== undefined);
@@ -153,7 +154,9 @@ function ownSteps(row: Row, outcome: Outcome, call: number, end: number, kind: K
         : [output];
   // An add to a set may answer that the element was there.
   const isKnown = kind === "set" && f === "add" && output === false;
-  const outputs = outcome === "ok" && (isRead(f) || f === "cas" || isKnown) ? answers : [null];
+  // An add to a counter may answer the new total.
+  const isTotal = kind === "counter" && f === "add" && typeof output === "number";
+  const outputs = outcome === "ok" && (isRead(f) || f === "cas" || isKnown || isTotal) ? answers : [null];
   const ends: readonly Outcome[] =
     !isRead(f) && !isKnown && output === false && outcome === "ok" ? ["ok", "fail"] : [outcome];
   return (key === undefined ? anyKey(kind) : [key]).flatMap((one) =>

@@ -59,7 +59,8 @@ export function isLinearizable(kind: Kind, steps: readonly Step[]): boolean {
       const isSetRead = kind === "set" && step.f === "get" && Array.isArray(seen);
       const fits = isSetRead ? asSet(itemsOf(seen)) === asSet(itemsOf(answer)) : same(seen, answer);
       const isSilent = step.f === "add" && step.output === null;
-      if (step.outcome === "ok" && !fits && !isSilent) return false;
+      const isTotal = kind === "counter" && step.f === "add" && step.output === state;
+      if (step.outcome === "ok" && !fits && !isSilent && !isTotal) return false;
       return search(
         left.filter((other) => other !== step),
         { ...states, [key]: state },
