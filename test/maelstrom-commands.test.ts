@@ -51,7 +51,7 @@ test.each([
   expect((await planOf(`-w txn-rw-register --consistency-models ${models}`)).isolation).toBe(level);
 });
 
-test("levels of which none implies the others are refused", async () => {
+test("a list of levels is refused unless one level implies all others", async () => {
   await expect(planOf("-w txn-list-append --consistency-models serializable,causal")).rejects.toThrow("name one");
 });
 
