@@ -3,7 +3,7 @@
 // Each row feeds a generated history of one key to the code that watches a real run. One of its last
 // reads is wrong. The clock skips the pauses, and the checks take the processor time that they need.
 import { linearizable } from "../checker/index.js";
-import type { HistoryEvent } from "../history/index.js";
+import { History, type HistoryEvent } from "../history/index.js";
 import { watchPrefix } from "../run/index.js";
 import { eventsOf, registerHistory, type RegisterHistoryOptions } from "./checker-histories.js";
 import { quantile } from "./results.js";
@@ -26,7 +26,7 @@ function measure(options: RegisterHistoryOptions, slowdown: number): string {
   // With few values, an old one may be right again.
   const output = options.values === "unique" ? (readFrom(options.operations - 500)?.output ?? null) : -1;
   if (wrong !== undefined) operations[wrong.index] = { ...wrong, output };
-  const events: HistoryEvent[] = [];
+  const history = new History();
   const checksMs: number[] = [];
   const state: { listener?: (event: HistoryEvent) => void; timer?: { atNs: number; look: () => void }; end?: string } =
     {};
@@ -35,7 +35,7 @@ function measure(options: RegisterHistoryOptions, slowdown: number): string {
   watchPrefix({
     checkers: [linearizable("cas-register")],
     known: { initial: null },
-    recorder: { events, subscribe: (listener) => ((state.listener = listener), () => undefined) },
+    recorder: { history, subscribe: (listener) => ((state.listener = listener), () => undefined) },
     clock: { now, at: (atNs, look) => ((state.timer = { atNs, look }), () => undefined) },
     isVirtual: false,
     onViolation: () => (state.end = `${((now() - (wrong?.returnNs ?? NaN)) / 1e9).toFixed(2)} s`),
@@ -43,7 +43,7 @@ function measure(options: RegisterHistoryOptions, slowdown: number): string {
   });
   for (const event of eventsOf(operations)) {
     if ("time" in event) eventNs = event.time;
-    events.push(event);
+    history.append(event);
     state.listener?.(event);
     const { timer } = state;
     if (timer === undefined || timer.atNs > eventNs) continue;
@@ -58,8 +58,8 @@ function measure(options: RegisterHistoryOptions, slowdown: number): string {
   const lastMs = checksMs.pop() ?? 0;
   const cells = [
     `${options.values}, ${100 * options.unknownShare} % unknown`,
-    Math.round(events.length / 2).toLocaleString("en"),
-    Math.round(events.length / 2 / (eventNs / 1e9)).toLocaleString("en"),
+    Math.round(history.events.length / 2).toLocaleString("en"),
+    Math.round(history.events.length / 2 / (eventNs / 1e9)).toLocaleString("en"),
     state.end ?? "not seen",
     `${share.toFixed(1)} %`,
     ...[quantile(checksMs, 0.5), quantile(checksMs, 1), lastMs].map((ms) => `${ms.toFixed(1)} ms`),

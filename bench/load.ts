@@ -19,6 +19,14 @@ export interface LoadResult {
   readonly errors: number;
 }
 
+/** A load as the store's benchmark uses it. */
+export function loadOf(outstanding: number, reads: number, measureMs: number): LoadOptions {
+  return { outstanding, reads, warmUpMs: 1_000, measureMs, valueBytes: 100, keys: 1_000 };
+}
+
+/** Warms up the store's JIT and the caches of both systems, and writes every key. */
+export const warmUp: LoadOptions = { ...loadOf(200, 0.5, 3_000), warmUpMs: 0 };
+
 /** Starts a put, or a linearizable get if `value` is null. Calls back with whether it succeeded. */
 export type Operate = (key: string, value: string | null, done: (succeeded: boolean) => void) => void;
 

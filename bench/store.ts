@@ -20,7 +20,7 @@ import { readBuild, shippedBuild, storeSystem, type SystemBuild } from "../syste
 import { DirectCluster } from "./direct-cluster.js";
 import { EtcdCluster, etcdVersion } from "./etcd-cluster.js";
 import { loadEtcd } from "./etcd-load.js";
-import type { LoadOptions, LoadResult } from "./load.js";
+import { loadOf, warmUp, type LoadOptions, type LoadResult } from "./load.js";
 import { machine, writePart } from "./results.js";
 import { leaderAddress, withStore } from "./store-cluster.js";
 import { loadStore } from "./store-load.js";
@@ -60,16 +60,10 @@ const { values: flags } = parseArgs({
 
 const build = await shippedBuild();
 
-function cellOf(outstanding: number, reads: number): LoadOptions {
-  const measureMs = Number(flags.seconds) * 1_000;
-  return { outstanding, reads, warmUpMs: 1_000, measureMs, valueBytes: 100, keys: 1_000 };
-}
+const cellOf = (outstanding: number, reads: number) => loadOf(outstanding, reads, Number(flags.seconds) * 1_000);
 
 const cells = [...flags.levels.split(",").map((level) => cellOf(Number(level), 0)), cellOf(500, 0.9)];
 const nameOf = ({ outstanding, reads }: LoadOptions): string => `${reads * 100} % | ${outstanding}`;
-
-/** Warms up the store's JIT and the caches of both systems, and writes every key. */
-const warmUp: LoadOptions = { ...cellOf(200, 0.5), warmUpMs: 0, measureMs: 3_000 };
 
 /** The round with the median rate, for each subject and cell. */
 function medians(rows: readonly Row[]): readonly Row[] {

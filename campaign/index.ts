@@ -42,7 +42,7 @@ export { documentReport } from "./recorded/report-document.js";
 export { describeAssumed } from "./recorded/assumed.js";
 export { type Asked, checkCommand } from "./recorded/check-command.js";
 export { cellFlags, cellKnobs, matrixOf, parseSeeds } from "./many-runs/matrix.js";
-export { AdaptiveParallel, roomOfCluster, roomOfSimulation, isStarved } from "./batch/parallel.js";
+export { AdaptiveParallel, roomAtMaxRate, roomOfCluster, roomOfSimulation, isStarved } from "./batch/parallel.js";
 export { rebuildReport } from "./rebuild-report.js";
 export { faultsCarriedOut, realPlan, reproductionOf } from "./hunt/real-replay.js";
 export { trialsOf } from "./regressions/regression-run.js";

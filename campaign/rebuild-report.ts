@@ -56,8 +56,8 @@ export function readReport(directory: RunDirectory, checkerMsAtMost = Infinity):
   const environment = orDamage(() => readStored(directory.environmentFile, environmentSchema) as Environment);
   const rerun = rerunLine(plan, environment instanceof DamagedFile ? null : environment.knobs, directory.planFile);
   const samples = readStatuses(directory);
-  const input = reportInputOf({ directory, plan, environment, judged: { verdict, document }, samples, rerun });
-  return { ...input, plan, judgedAgain };
+  const input = reportInputOf({ directory, plan, environment, verdict, samples, rerun });
+  return { ...input, events: document.events, plan, judgedAgain };
 }
 
 /** Never valid: the checks of availability, replicas and the workload need the living run. */

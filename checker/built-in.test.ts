@@ -2,7 +2,8 @@
 import { expect, test } from "vitest";
 import { isolation } from "./built-in.js";
 import { Recorder, type JsonValue, type Outcome } from "../history/index.js";
-import { judge, type JudgeInput } from "./judge.js";
+import { judge } from "./judge.js";
+import type { WholeRun } from "./testing/run-events.js";
 
 /** `r x 1 2, a y 3` reads x as [1, 2] and appends 3 to y. */
 function stepsOf(text: string, isAnswer = false): JsonValue {
@@ -13,7 +14,7 @@ function stepsOf(text: string, isAnswer = false): JsonValue {
 }
 
 /** The transactions of a round overlap. The last round has the final reads. */
-function runOf(rounds: readonly (readonly string[])[], level = "strict-serializable"): JudgeInput {
+function runOf(rounds: readonly (readonly string[])[], level = "strict-serializable"): WholeRun["input"] {
   let [nowNs, clients] = [0, 0];
   const about = { model: "list-append", initial: null };
   const header = {
@@ -52,7 +53,7 @@ function runOf(rounds: readonly (readonly string[])[], level = "strict-serializa
   };
   return {
     mode: "run",
-    events: recorder.events,
+    events: recorder.history.eventList(),
     checker: isolation("planned"),
     initial: null,
     ...layout,

@@ -1,5 +1,5 @@
 // The checkers that a workload can choose from.
-import { transactionFunction, transactionModels, type Operation, type TransactionModel } from "../history/index.js";
+import { transactionFunction, transactionModels, type TransactionModel } from "../history/index.js";
 import { checkDelivery } from "./checkers/delivery.js";
 import { checkDurability } from "./checkers/durability.js";
 import { checkFailedButSeen } from "./checkers/failed-but-seen.js";
@@ -9,31 +9,41 @@ import { attemptsOf, leaderChanges, startOfPhase } from "./common/events.js";
 import { composed, resultsOf, type Checker } from "./common/checker.js";
 import { isolationLevels, type IsolationLevel } from "./common/isolation.js";
 import type { Recorded } from "./common/judge-input.js";
+import { keysIn } from "./common/keys.js";
 import type { AnyModel } from "./common/model.js";
+import { circumstancesOf, sequencesOf } from "./common/packed-run.js";
 import { canonical } from "./common/values.js";
-import type { CheckerResult, Result, Violation } from "./common/verdict.js";
+import type { CheckerResult, KeyResult, Result, Violation } from "./common/verdict.js";
 import { GrowingHistory } from "./linearizability/growing-history.js";
 import { checkLinearizability, type LinearizabilityResult } from "./linearizability/linearizability.js";
 import * as models from "./models/index.js";
 import { measureCorruptions } from "./strength/corruptions.js";
 
-const failedButSeen: Checker = {
-  name: "failed-but-seen",
-  check: ({ operations, initial }) => checkFailedButSeen(operations, initial),
-};
-
-/** The functions of each built-in model, and checkers that need no search and so outlast the search's budget. */
-const ofModel = new Map<AnyModel, readonly [functions: readonly string[], ...further: readonly Checker[]]>([
-  [models.register, [["get", "put"], failedButSeen]],
-  [models.casRegister, [["get", "put", "cas"], failedButSeen]],
-  [models.kv, [["get", "put", "cas", "delete"], failedButSeen]],
-  [models.kvAppend, [["get", "put", "append"]]],
-  [models.queue, [["enqueue", "dequeue"]]],
-  [models.unorderedQueue, [["enqueue", "dequeue"]]],
-  [models.set, [["add", "remove", "contains", "get"]]],
-  [models.counter, [["add", "get"]]],
-  [models.mutex, [["acquire", "release"]]],
+/** The functions of each built-in model. */
+const ofModel = new Map<AnyModel, readonly string[]>([
+  [models.register, ["get", "put"]],
+  [models.casRegister, ["get", "put", "cas"]],
+  [models.kv, ["get", "put", "cas", "delete"]],
+  [models.kvAppend, ["get", "put", "append"]],
+  [models.queue, ["enqueue", "dequeue"]],
+  [models.unorderedQueue, ["enqueue", "dequeue"]],
+  [models.set, ["add", "remove", "contains", "get"]],
+  [models.counter, ["add", "get"]],
+  [models.mutex, ["acquire", "release"]],
 ]);
+
+/** These models also get a check that needs no search, and so outlasts the search's budget. */
+const withFailedButSeen: readonly AnyModel[] = [models.register, models.casRegister, models.kv];
+
+/** It leaves out the keys that have a verified linearization, because no failed write shows there. */
+const failedButSeen = (judged: readonly KeyResult[]): Checker => ({
+  name: "failed-but-seen",
+  check(run) {
+    const proved = new Set(judged.flatMap(({ key, linearization }) => (linearization === null ? [] : canonical(key))));
+    const doubted = keysIn(sequencesOf(run).operations).filter(({ key }) => !proved.has(canonical(key)));
+    return checkFailedButSeen(doubted, run.initial);
+  },
+});
 
 /** A copy such as `{ ...checker, check }` has no model, or `minos check` would skip the new code and say valid. */
 const withModel = (model: string | undefined, checker: Checker): Checker =>
@@ -46,27 +56,33 @@ const withModel = (model: string | undefined, checker: Checker): Checker =>
  */
 export function linearizable(model: string | AnyModel): Checker {
   const chosen = models.resolveModel(model);
-  const [functions, ...withoutSearch] = ofModel.get(chosen) ?? [];
+  const functions = ofModel.get(chosen);
   const name = "linearizability";
   const measured = (run: Recorded): CheckerResult => {
     const result = search(run, chosen);
-    return result.valid === true ? { ...result, measures: measureCorruptions(run, chosen, result.keys) } : result;
+    if (result.valid !== true) return result;
+    const input = { ...circumstancesOf(run), operations: sequencesOf(run).operations };
+    return { ...result, measures: measureCorruptions(input, chosen, result.keys) };
   };
-  const growing = new WeakMap<readonly Operation[], GrowingHistory>();
+  const growing = new WeakMap<object, GrowingHistory>();
   return withModel(ofModel.has(chosen) ? chosen.name : undefined, {
     name,
     question: `whether the answers are linearizable for the model \`${chosen.name}\``,
     functions,
-    checkPrefix({ operations, initial, budget }) {
-      const history = growing.get(operations) ?? new GrowingHistory(chosen, initial);
+    checkPrefix(run) {
+      const { operations } = sequencesOf(run);
+      const history = growing.get(operations) ?? new GrowingHistory(chosen, run.initial);
       growing.set(operations, history);
-      return history.check(operations, budget);
+      return history.check(operations, run.budget);
     },
     check(run) {
       const searched = resultsOf({ name, check: measured }, run);
-      // The further checkers would misread operations that the model rejects.
+      // The further checker would misread operations that the model rejects.
       const isRejected = searched.some(({ unknown }) => unknown.some(({ code }) => rejections.includes(code)));
-      const further = isRejected ? [] : withoutSearch;
+      const further =
+        isRejected || !withFailedButSeen.includes(chosen)
+          ? []
+          : [failedButSeen(searched.flatMap(({ keys = [] }) => keys))];
       const proved = searched.flatMap(({ violations }) => violations);
       return composed([
         ...searched,
@@ -79,13 +95,14 @@ export function linearizable(model: string | AnyModel): Checker {
 const rejections: readonly string[] = ["malformed", "checker-threw"];
 
 function search(run: Recorded, model: AnyModel): LinearizabilityResult {
-  const { events, operations, initial, budget, engine, logs = null, isUnsettled = false } = run;
+  const { initial, budget, engine, logs = null, isUnsettled = false } = run;
+  const { operations, events, others } = sequencesOf(run);
   return checkLinearizability(operations, model, {
     initial,
     attemptsOf: (operation) => attemptsOf(events, operation),
-    leaderChangesNs: leaderChanges(events).map(({ time }) => time),
+    leaderChangesNs: leaderChanges(others).map(({ time }) => time),
     // The final reads wait for the system to settle.
-    settledNs: isUnsettled ? null : startOfPhase(events, "final-read"),
+    settledNs: isUnsettled ? null : startOfPhase(others, "final-read"),
     logOnKey: logs === null || isUnsettled ? undefined : (key) => logs.onKey(key),
     budget,
     engine,

@@ -46,7 +46,7 @@ const noting = (
   detail: JsonValue,
   timeNs = endNs + 1,
 ) => ({ type: "runner", time: timeNs, what, detail }) as const;
-const withEvent = (event: HistoryEvent): Change => ({ events: [...run.events, event] });
+const withEvent = (...more: readonly HistoryEvent[]) => ({ events: [...run.events, ...more] });
 const withFloors = (floors: JudgeInput["floors"]): Change => ({ floors: { ...run.input.floors, ...floors } });
 
 /** Replaces one stage of the faults, and drops their later ones. */
@@ -188,6 +188,14 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
     /5000 of \d+ operations were never sent/,
     /lower --rate/,
   ],
+  "runner-busy": [
+    {
+      ...withEvent(noting("dropped-arrivals", { count: 5000 }), noting("lag", { busy_share: 0.97 })),
+      ...withFloors({ completed_operations: 1000 }),
+    },
+    /Minos itself was the limit: it was busy for 97 % of the load, and it sent \d+ of 5\d+ operations/,
+    /--rate max/,
+  ],
   "keys-untouched": [{ keys: ["k0", "k9"], finalReads: false }, /"k9" has no completed write/, /lower --keys/],
   "no-observation": [
     { events: run.events.filter((event) => !("process" in event)), keys: [], groups: [] },
@@ -268,7 +276,7 @@ test.each<[string, (at: number) => string, string]>([
 
 test("starved nodes are the cause of a run that did not settle, and leave a good run valid", () => {
   const unsettled = withEvent(noting("not-settled", { nodes: ["n2"], groups: [], waited_ms: 5000 }));
-  expect(judged(starving({ events: unsettled.events ?? [] })).unknown[0]?.cause).toBe("nodes-starved");
+  expect(judged(starving({ events: unsettled.events })).unknown[0]?.cause).toBe("nodes-starved");
   expect(judged(starving({ events: run.events })).valid).toBe(true);
 });
 

@@ -3,7 +3,7 @@
 import type { JsonValue, Operation } from "../history/index.js";
 import { Budget, BudgetExhausted, type BudgetLimits } from "./common/budget.js";
 import { EngineDoesNotApply, judgeOperations, type EngineName } from "./engines/engine.js";
-import { refusedOperation, smallestFirst, splitByKey, type KeyHistory } from "./common/keys.js";
+import { refusedOperation, smallestFirst, splitByKey, type KeySequence } from "./common/keys.js";
 import { indicesOf, linearizationCheck } from "./linearizability/linearizability.js";
 import { resolveModel } from "./models/index.js";
 import type { AnyModel } from "./common/model.js";
@@ -35,7 +35,7 @@ export function decide(operations: readonly Operation[], model: string | AnyMode
   const chosen = resolveModel(model);
   const budget = new Budget(options.budget);
   let verify: ReturnType<typeof linearizationCheck> | null = null;
-  const decideKey = (key: KeyHistory, prepared: OneKey | null): Decision => {
+  const decideKey = (key: KeySequence, prepared: OneKey | null): Decision => {
     try {
       const { engine, answer } = judgeOperations(key.operations, chosen, initial, budget, asked, undefined, prepared);
       if (answer.valid) {

@@ -1,10 +1,9 @@
 // What a run has found, in the last line of its history. A run also judges statuses, logs, floors and
 // a user's code, which no history holds. With its findings, a stored history gets the run's verdict.
-import { createHash } from "node:crypto";
-import type { JsonValue, Operation } from "../history/index.js";
+import { digestOf, type JsonValue, type Operation, type Sequence } from "../history/index.js";
 import { completed } from "./common/complete-result.js";
 import type { Observed } from "./common/judge-input.js";
-import { canonical, fieldOf, grouped, listOf } from "./common/values.js";
+import { fieldOf, grouped, listOf } from "./common/values.js";
 import { resultOf, type CheckerResult, type Result, type Verdict, type Violation } from "./common/verdict.js";
 
 /** Of each checker. The run's verdict.json has all. */
@@ -13,7 +12,7 @@ const keptAtMost = 20;
 type Circumstances = Pick<Observed, "nodes" | "onlyLeaderServes" | "interrupted">;
 
 /** The findings of a run about these operations. They hold no measured duration, so a seed repeats them. */
-export function findingsOf(verdict: Verdict, operations: readonly Operation[], run: Circumstances): JsonValue {
+export function findingsOf(verdict: Verdict, operations: Sequence<Operation>, run: Circumstances): JsonValue {
   const said = new Set(verdict.checkers.flatMap(({ unknown }) => unknown.map(({ sentence }) => sentence)));
   const deeper = verdict.unknown.filter(({ sentence }) => !said.has(sentence));
   const results = [...verdict.checkers, ...(deeper.length === 0 ? [] : [resultOf("diagnosis", [], undefined, deeper)])];
@@ -54,7 +53,7 @@ export function circumstancesIn(findings: JsonValue): Circumstances {
 }
 
 /** The results of the run's checkers. Null if they are missing, or are about other operations. */
-export function resultsIn(findings: JsonValue, operations: readonly Operation[]): readonly CheckerResult[] | null {
+export function resultsIn(findings: JsonValue, operations: Sequence<Operation>): readonly CheckerResult[] | null {
   const results = listOf(fieldOf(findings, "results"));
   if (results.length === 0 || fieldOf(findings, "operationsSha256") !== digestOf(operations)) return null;
   return results.map((one) => {
@@ -91,11 +90,4 @@ export function withRecorded(
     return again.length >= named(recorded, one).length && one.unknown.every(({ code }) => code === "budget");
   };
   return [...kept, ...recorded.filter((one) => !isRepeated(one))];
-}
-
-function digestOf(operations: readonly Operation[]): string {
-  const hash = createHash("sha256");
-  for (const { process, function: name, key, input, output, outcome, callNs, returnNs } of operations)
-    hash.update(canonical([process, name, key, input, output, outcome, callNs, returnNs]));
-  return hash.digest("hex");
 }

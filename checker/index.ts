@@ -7,6 +7,7 @@ export { atLeastOnceQueue, isolation, linearizable, monotonicReads } from "./bui
 export { all, composed, demandChecker, resultsOf, type Checker } from "./common/checker.js";
 export { seconds } from "./explain/moments.js";
 export { CertificateMismatch } from "./common/certificate.js";
+export { growingRun } from "./common/packed-run.js";
 export { isCalledIn, startOfPhase } from "./common/events.js";
 export { faultSpans, type FaultSpan } from "./common/faults.js";
 export { answers as describeAnswers } from "./explain/sentence.js";

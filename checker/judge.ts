@@ -1,12 +1,12 @@
 // Composes every checker into one verdict: false > unknown > true.
-import { MalformedHistory, messageOf, operationsOf, type HistoryEvent, type Operation } from "../history/index.js";
+import { History, MalformedHistory, messageOf, type HistoryEvent } from "../history/index.js";
 import { checkAcknowledged } from "./checkers/acknowledged.js";
 import { checkAgreement } from "./checkers/agreement.js";
 import { checkAvailability } from "./checkers/availability.js";
 import { checkBallots } from "./checkers/ballots.js";
 import { checkCatchUp } from "./checkers/catch-up.js";
 import { checkCrashes } from "./checkers/crash.js";
-import { keysOf } from "./common/access.js";
+import { touchedKeys } from "./common/access.js";
 import { causesFirst, doubt, type Cause } from "./common/causes.js";
 import { all, resultsOf, type Checker } from "./common/checker.js";
 import { checkStats } from "./checkers/stats.js";
@@ -14,12 +14,13 @@ import { decidedLogs, type DecidedLogs } from "./checkers/decided-logs.js";
 import { byClock } from "./explain/in-words.js";
 import { startOfPhase } from "./common/events.js";
 import { dispensable, faultSpans } from "./common/faults.js";
-import type { Observed, Recorded } from "./common/judge-input.js";
+import type { Observed } from "./common/judge-input.js";
+import { finishedRun, type PackedRun } from "./common/packed-run.js";
 import { countErrors } from "./common/errors.js";
 import { withRecorded } from "./findings.js";
 import { nothingAnswered } from "./linearizability/observation.js";
 import { notSettled } from "./checkers/not-settled.js";
-import { brokenClient, diagnosed, starvedBefore } from "./strength/diagnosis.js";
+import { brokenClient, diagnosed, hasAnswer, runnerAsLimit, starvedBefore } from "./strength/diagnosis.js";
 import { isStarved } from "./strength/runner-lag.js";
 import { measureStrength, weaknesses } from "./strength/test-strength.js";
 import { vacuities } from "./strength/vacuity.js";
@@ -28,7 +29,6 @@ import type { Measure } from "./common/measure.js";
 import { headlineOf, worstFirst } from "./common/worst-first.js";
 import {
   composeValidity,
-  countsOf,
   notJudged,
   reasonWith,
   resultOf,
@@ -41,7 +41,8 @@ import {
   type Violation,
 } from "./common/verdict.js";
 
-export interface JudgeInput extends Observed {
+export interface JudgeInput extends Omit<Observed, "events"> {
+  readonly events: readonly HistoryEvent[] | History;
   /** The workload's checker, such as `linearizable("cas-register")`. */
   readonly checker: Checker;
   /** The checkers of the system and of the cluster. */
@@ -57,29 +58,37 @@ export interface JudgeInput extends Observed {
  * A checker that throws makes the verdict unknown. Only CertificateMismatch propagates, because
  * then no verdict is reliable.
  */
-export function judge({ checker, others = [], seenLive = null, recorded = [], ...given }: JudgeInput): Verdict {
-  const input = withoutRefused(given);
-  const { events, mode } = input;
-  let operations: readonly Operation[];
+export function judge({
+  checker,
+  others = [],
+  seenLive = null,
+  recorded = [],
+  events: told,
+  ...given
+}: JudgeInput): Verdict {
+  let history: History;
   try {
-    operations = operationsOf(events);
+    history = told instanceof History ? told : History.of(told);
   } catch (error) {
     const code = error instanceof MalformedHistory ? "malformed" : "checker-threw";
-    return notJudged({ code, sentence: messageOf(error) }, input);
+    return notJudged({ code, sentence: messageOf(error) }, given);
   }
+  const input = withoutRefused({ ...given, history, faults: faultSpans(history.others) });
+  const [{ mode }, events] = [input, history.others];
   const logs = logsOf(input);
-  const unsettled = notSettled(events, operations);
-  const run: Recorded = { ...input, operations, faults: faultSpans(events), logs, isUnsettled: unsettled !== null };
+  const unsettled = notSettled(history);
+  const run: PackedRun = { ...input, logs, isUnsettled: unsettled !== null };
   // A run has checkers of its user, and none may change what the others see.
   if (mode === "run") freezeDeeply({ ...run, logs: null });
+  const resultsOn = (one: Checker): readonly CheckerResult[] => resultsOf(one, finishedRun(run));
   const whole = all(
     checker,
     { name: "crash", check: () => checkCrashes(events) },
     ...(mode === "run" ? checkersOfReplicas(run, logs) : []),
     ...others.filter((one) => one !== undefined),
-    { name: "stats", check: () => checkStats(operations, events) },
+    { name: "stats", check: () => checkStats(history) },
   );
-  const found = withoutContradiction(resultsOf(whole, run), seenLive);
+  const found = withoutContradiction(resultsOn(whole), seenLive);
   // For a run that ended early, report the cause and not each floor that it missed.
   const early = input.endedByViolation === true || troubleOf(input).length > 0;
   let strength: readonly Measure[] = [];
@@ -87,12 +96,12 @@ export function judge({ checker, others = [], seenLive = null, recorded = [], ..
     strength = [...measureStrength(run), ...found.flatMap(({ measures = [] }) => measures)];
     return doubtsOnly(early ? [] : weaknesses(strength, run));
   };
-  const client = mode === "run" ? brokenClient(operations) : null;
+  const client = mode === "run" ? brokenClient(history) : null;
   const checkVacuity = (): Result => doubtsOnly([client ?? [], doubtsOf(run), unsettled ?? []].flat());
   const fresh = [
     ...found.map(withoutMeasures),
-    ...resultsOf({ name: "strength", check: checkStrength }, run),
-    ...resultsOf({ name: "vacuity", check: checkVacuity }, run),
+    ...resultsOn({ name: "strength", check: checkStrength }),
+    ...resultsOn({ name: "vacuity", check: checkVacuity }),
   ]
     // A group is not to blame for missing answers if the machine or the client is.
     .map((result) => {
@@ -102,7 +111,7 @@ export function judge({ checker, others = [], seenLive = null, recorded = [], ..
       if (waits[0] != null && !waits.includes(null)) return excused(result, "nodes-starved", waits[0]);
       return client === null ? result : excused(result, "no-observation", "a broken client shows nothing of a group");
     })
-    .map((result) => byClock(result, operations, input.clock));
+    .map((result) => byClock(result, history, input.clock));
   const checkers = withRecorded(fresh, recorded);
   const valid = composeValidity(checkers.map((result) => result.valid));
   const violations = worstFirst(checkers.flatMap((result) => result.violations));
@@ -116,7 +125,7 @@ export function judge({ checker, others = [], seenLive = null, recorded = [], ..
     unknown,
     warnings: [
       ...(input.warnings ?? []),
-      ...warningsOf(events),
+      ...warningsOf(history),
       ...missedFaults(run),
       ...(logs?.gaps ?? []),
       ...unverified(violations),
@@ -125,9 +134,15 @@ export function judge({ checker, others = [], seenLive = null, recorded = [], ..
     checkers,
     strength,
     cannotSee: input.cannotSee ?? (mode === "history" ? unseenInHistories : []),
-    counts: countsOf(operations),
-    errors: countErrors(operations),
+    counts: countsIn(history),
+    errors: countErrors(history),
   };
+}
+
+function countsIn(history: History): Verdict["counts"] {
+  const counts = { operations: history.length, ok: 0, fail: 0, info: 0 };
+  for (let index = 0; index < history.length; index++) counts[history.outcome(index)] += 1;
+  return counts;
 }
 
 export const unseenInHistories: readonly string[] = [
@@ -140,7 +155,7 @@ const distinct = (reasons: readonly UnknownReason[]): UnknownReason[] => [
   ...new Map(reasons.map((reason) => [reason.sentence, reason])).values(),
 ];
 
-/** A checker that convicts a prefix and not the whole history is wrong in one of them. */
+/** A checker that rejects a prefix and not the whole history is wrong in one of them. */
 function withoutContradiction(found: readonly CheckerResult[], seen: Violation | null): readonly CheckerResult[] {
   if (seen === null || found.some(({ checker, valid }) => checker === seen.checker && valid !== true)) return found;
   const sentence = `the ${seen.checker} checker saw a violation during the run, but none in the whole history: ${seen.sentence}`;
@@ -165,9 +180,9 @@ const starved = "the machine had too little time to blame a group for taking lon
 const unseen = "not seen again, but the system had not settled";
 
 /** Excludes nodes that correctly refuse to serve. They owe no service, reads or log. */
-function withoutRefused(input: Observed): Observed {
+function withoutRefused(input: PackedRun): PackedRun {
   const refused = new Set(
-    input.events.flatMap((event) => (event.type === "node" && event.what === "refused" ? [event.node] : [])),
+    input.history.others.flatMap((event) => (event.type === "node" && event.what === "refused" ? [event.node] : [])),
   );
   if (refused.size === 0) return input;
   const { nodes, groups } = input;
@@ -181,14 +196,14 @@ function withoutRefused(input: Observed): Observed {
   };
 }
 
-function logsOf({ decisions, groups, groupOfKey }: Observed): DecidedLogs | null {
+function logsOf({ decisions, groups, groupOfKey }: PackedRun): DecidedLogs | null {
   if (decisions === undefined || groups === undefined || groupOfKey === undefined) return null;
   return decidedLogs(decisions, groups, groupOfKey);
 }
 
 /** The checks of availability and of the replicas, where their data exists. */
-function checkersOfReplicas(run: Recorded, logs: DecidedLogs | null): readonly Checker[] {
-  const { groups, groupOfKey, recoveryBoundMs: boundMs, decisions, statuses, events, operations, faults } = run;
+function checkersOfReplicas(run: PackedRun, logs: DecidedLogs | null): readonly Checker[] {
+  const { groups, groupOfKey, recoveryBoundMs: boundMs, decisions, statuses, history, faults } = run;
   const checkers: Checker[] = [];
   const add = (name: string, check: () => Result, bound: Pick<Result, "isBoundByTime"> = {}): void =>
     void checkers.push({ name, check: () => ({ ...check(), ...bound }) });
@@ -196,11 +211,11 @@ function checkersOfReplicas(run: Recorded, logs: DecidedLogs | null): readonly C
   if (groups !== undefined && boundMs !== undefined && endsProperly(run) && troubleOf(run).length === 0) {
     const bound = { isBoundByTime: true } as const;
     if (groupOfKey !== undefined)
-      add("availability", () => checkAvailability({ events, operations, groups, groupOfKey, boundMs, faults }), bound);
+      add("availability", () => checkAvailability({ history, groups, groupOfKey, boundMs, faults }), bound);
     if (statuses !== undefined)
       add(
         "catch-up",
-        () => checkCatchUp({ statuses, groups, quietSinceNs: startOfPhase(events, "quiet"), boundMs }),
+        () => checkCatchUp({ statuses, groups, quietSinceNs: startOfPhase(history.others, "quiet"), boundMs }),
         bound,
       );
   }
@@ -209,7 +224,7 @@ function checkersOfReplicas(run: Recorded, logs: DecidedLogs | null): readonly C
   if (statuses !== undefined) add("ballots", () => checkBallots(statuses));
   if (logs !== null)
     add("acknowledged", () => {
-      const result = checkAcknowledged(operations, logs);
+      const result = checkAcknowledged(history, logs);
       return run.isUnsettled === true ? excused(result, "not-settled", unseen) : result;
     });
   return checkers;
@@ -220,10 +235,9 @@ const doubtsOnly = (unknown: readonly UnknownReason[]): Result => ({
   unknown,
 });
 
-function doubtsOf(run: Recorded): readonly UnknownReason[] {
+function doubtsOf(run: PackedRun): readonly UnknownReason[] {
   const trouble = troubleOf(run);
-  if (!run.operations.some(({ outcome }) => outcome === "ok"))
-    return [...trouble, { code: "nothing-to-judge", sentence: nothingAnswered }];
+  if (!hasAnswer(run.history)) return [...trouble, { code: "nothing-to-judge", sentence: nothingAnswered }];
   if (run.mode === "history" || trouble.length > 0) return trouble;
   if (run.endedByViolation === true)
     return [{ code: "interrupted", sentence: "the load was ended when a violation was seen" }];
@@ -231,13 +245,13 @@ function doubtsOf(run: Recorded): readonly UnknownReason[] {
 }
 
 /** The reasons why a run is incomplete. */
-function troubleOf(input: Observed): readonly UnknownReason[] {
+function troubleOf(input: PackedRun): readonly UnknownReason[] {
   const reasons: UnknownReason[] = [];
   const { interrupted = null } = input;
   // The run loop ends a run whose client leaves it without the time of a call.
   const cause = interrupted?.startsWith("a client ") === true ? "client-broke-contract" : "cut-short";
   if (interrupted !== null) reasons.push(doubt(cause, `the run was cut short: ${interrupted}`, "interrupted"));
-  for (const event of input.events) {
+  for (const event of input.history.others) {
     if (event.type !== "runner") continue;
     if (event.what === "interrupted" && interrupted === null)
       reasons.push(reasonWith("cut-short", "the run was cut short", textOf(event.detail)));
@@ -251,10 +265,10 @@ function troubleOf(input: Observed): readonly UnknownReason[] {
 
 const textOf = (detail: unknown): string => (typeof detail === "string" ? detail : JSON.stringify(detail));
 
-const endsProperly = ({ events }: Observed): boolean => startOfPhase(events, "end") !== null;
+const endsProperly = ({ history }: PackedRun): boolean => startOfPhase(history.others, "end") !== null;
 
-function warningsOf(events: readonly HistoryEvent[]): string[] {
-  return events.flatMap((event) => {
+function warningsOf(history: History): string[] {
+  return history.others.flatMap((event) => {
     if (event.type === "node" && event.what === "refused") {
       const reason = fieldOf(event.detail, "reason");
       return [
@@ -265,13 +279,14 @@ function warningsOf(events: readonly HistoryEvent[]): string[] {
     const dropped = event.what === "dropped-arrivals" ? fieldOf(event.detail, "count") : undefined;
     if (dropped !== undefined)
       return [
-        `${JSON.stringify(dropped)} arrivals found every client busy and were dropped: load that was owed and not given`,
+        runnerAsLimit(history) ??
+          `${JSON.stringify(dropped)} arrivals found every client busy and were dropped: load that was owed and not given`,
       ];
     return [`cluster error at ${(event.time / 1e9).toFixed(3)} s: ${JSON.stringify(event.detail)}`];
   });
 }
 
-function missedFaults({ faults }: Recorded): string[] {
+function missedFaults({ faults }: PackedRun): string[] {
   const missed = dispensable(faults).map(({ fault, kind }) => `${fault} (${kind})`);
   if (missed.length === 0) return [];
   return [
@@ -288,7 +303,7 @@ function unverified(violations: readonly Violation[]): string[] {
 }
 
 function summarise(
-  { operations, faults }: Recorded,
+  { history, faults }: PackedRun,
   valid: Validity,
   violations: readonly Violation[],
   unknown: readonly UnknownReason[],
@@ -300,13 +315,13 @@ function summarise(
     const more = unknown.length > 1 ? ` (and ${unknown.length - 1} more reasons)` : "";
     return `Unknown${more}: ${reason.code}: ${reason.sentence}.`;
   }
-  const keys = new Set(operations.flatMap(keysOf).map((key) => JSON.stringify(key))).size;
+  const keys = touchedKeys(history).length;
   const confirmed = faults.filter(({ confirmedOn }) => confirmedOn !== null).length;
   const under = confirmed === 0 ? "" : ` under ${confirmed} faults`;
   const level = results.find((result) => result.level !== undefined)?.level;
   const isWhole = results.every(({ proved }) => proved === undefined);
   const holds = isWhole ? "are consistent" : "pass a check that is weaker than linearizability";
   const [what, claim] = level === undefined ? ["operations", holds] : ["transactions", `satisfy ${level}`];
-  const whole = `Valid: ${operations.length} ${what} on ${keys} ${keys === 1 ? "key" : "keys"}${under} ${claim}.`;
+  const whole = `Valid: ${history.length} ${what} on ${keys} ${keys === 1 ? "key" : "keys"}${under} ${claim}.`;
   return [whole, ...results.flatMap(({ sentence }) => sentence ?? [])].join(" ");
 }

@@ -6,6 +6,7 @@ import { folderWith } from "./testing/perform.js";
 
 test.each([
   ["run --on simulation --on-violation freeze", "minos replay"],
+  ["run --on simulation --rate max", "--rate max: in virtual time"],
   ["run --on-violation melt", '"melt"; use end, continue, or freeze'],
   ["run --freeze-for 5m", "goes with --on-violation freeze"],
   ["run --on simulation --nemesis power-cut", "already loses what was not synced"],

@@ -33,7 +33,7 @@ export interface Cluster extends Partial<Parts> {
    */
   boot(signal: AbortSignal): Promise<BootReport>;
   onEvent(listener: (event: ClusterEvent) => void): void;
-  /** The address of the node's client proxy. It stays the same across restarts. */
+  /** Where clients reach the node. It stays the same across restarts. */
   clientAddress(node: NodeName): Address;
   /** The address of the node's admin port. Faults do not affect it. */
   adminAddress(node: NodeName): Address;

@@ -5,6 +5,9 @@
 // This folder also holds the helpers that they share.
 export * from "./all-or-first-error.js";
 export * from "./ask-status.js";
+export * from "./asking/asker.js";
+export * from "./asking/get-json.js";
+export * from "./asking/open-socket.js";
 export * from "./backend.js";
 export * from "./capabilities.js";
 export * from "./client.js";

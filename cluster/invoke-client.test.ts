@@ -1,7 +1,7 @@
 // Shows that the outcome is honest if a client throws, hangs or gives an invalid answer.
 import { expect, test, vi } from "vitest";
 import type { Client, ClientHooks, ClientReply } from "./client.js";
-import { invokeClient } from "./invoke-client.js";
+import { invokeClient, OpenInvocation } from "./invoke-client.js";
 
 const asked = { function: "put", key: "x", input: 1, timeoutMs: 500 };
 
@@ -75,11 +75,13 @@ test("a client that never answers is given up a second after its time-out, and c
 });
 
 test("a client that is closed and says nothing is given up a second later, however long its time-out", async () => {
-  const closing = new AbortController();
   const client: Client = { invoke: () => new Promise(() => undefined), close: () => undefined };
   const stamps = { called: () => undefined, returned: () => undefined };
-  const pending = invokeClient(async () => client, { ...asked, timeoutMs: 60_000 }, stamps, closing.signal);
-  closing.abort();
+  const replies: ClientReply[] = [];
+  const open = new OpenInvocation(stamps, (reply) => replies.push(reply));
+  void open.start(async () => client, { ...asked, timeoutMs: 60_000 });
+  open.clientClosed();
   await vi.advanceTimersByTimeAsync(1_000);
-  expect(await pending).toMatchObject({ outcome: "info", error: "the client was closed and gave no answer" });
+  expect(replies).toMatchObject([{ outcome: "info", error: "the client was closed and gave no answer" }]);
+  expect(vi.getTimerCount()).toBe(0);
 });

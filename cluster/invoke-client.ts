@@ -11,59 +11,75 @@ export const neverCalled =
 /** Extra time beyond a client's time-out, for busy machines. */
 const graceMs = 1_000;
 
-/**
- * Runs one operation and never rejects.
- * `connect` returns a new or existing client. `closed` aborts if the client is closed early.
- */
-export async function invokeClient(
+/** Runs one operation and never rejects. `connect` returns a new or existing client. */
+export function invokeClient(
   connect: () => Promise<Client>,
   invocation: ClientInvocation,
   hooks: ClientHooks,
-  closed?: AbortSignal,
 ): Promise<ClientReply> {
-  let isCalled = false;
-  let isOver = false;
-  const guarded: ClientHooks = {
-    called() {
+  return new Promise((resolve) => void new OpenInvocation(hooks, resolve).start(connect, invocation));
+}
+
+/** One operation under way. It calls `done` exactly once, and never before `start` has returned. */
+export class OpenInvocation {
+  #isCalled = false;
+  #isOver = false;
+  #timer: NodeJS.Timeout | undefined;
+  readonly #guarded: ClientHooks = {
+    called: () => {
       // A request sent now would belong to no operation.
-      if (isOver) throw new Error("this operation is over: nothing may be sent for it any more");
-      isCalled = true;
-      hooks.called();
+      if (this.#isOver) throw new Error("this operation is over: nothing may be sent for it any more");
+      this.#isCalled = true;
+      this.hooks.called();
     },
-    returned() {
-      if (!isOver) hooks.returned();
+    returned: () => {
+      if (!this.#isOver) this.hooks.returned();
     },
     // Answers to copies may come at any time.
-    repeated: (what) => hooks.repeated?.(what),
+    repeated: (what) => this.hooks.repeated?.(what),
   };
-  const { timeoutMs } = invocation;
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<ClientReply>((resolve) => {
-    const error = `${brokenContract.late} within its time-out of ${timeoutMs} ms`;
-    timer = setTimeout(() => resolve(reply("info", error)), timeoutMs + graceMs);
-    closed?.addEventListener(
-      "abort",
-      () => {
-        clearTimeout(timer);
-        timer = setTimeout(() => resolve(reply("info", "the client was closed and gave no answer")), graceMs);
-      },
-      { once: true },
-    );
-  });
-  const answered = async (): Promise<ClientReply> => {
+
+  constructor(
+    private readonly hooks: ClientHooks,
+    private readonly done: (reply: ClientReply) => void,
+  ) {}
+
+  /** Never rejects. */
+  async start(connect: () => Promise<Client>, invocation: ClientInvocation): Promise<void> {
+    const { timeoutMs } = invocation;
+    const late = (): void => this.#end(reply("info", `${brokenContract.late} within its time-out of ${timeoutMs} ms`));
+    this.#timer = setTimeout(late, timeoutMs + graceMs);
+    let answer: ClientReply;
     try {
-      const client = await connect();
-      return checked(await client.invoke(invocation, guarded));
+      const client = await attempt(connect);
+      answer = checked(await client.invoke(invocation, this.#guarded));
     } catch (error) {
       // If the request was sent, its outcome is unknown.
-      return reply(isCalled ? "info" : "fail", `${brokenContract.threw} \`${errorText(error)}\``);
+      answer = reply(this.#isCalled ? "info" : "fail", `${brokenContract.threw} \`${errorText(error)}\``);
     }
-  };
+    this.#end(answer);
+  }
+
+  /** Its client was closed early, and gets only a moment to answer. */
+  clientClosed(): void {
+    if (this.#isOver) return;
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.#end(reply("info", "the client was closed and gave no answer")), graceMs);
+  }
+
+  #end(answer: ClientReply): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    clearTimeout(this.#timer);
+    this.done(answer);
+  }
+}
+
+function attempt(connect: () => Promise<Client>): Promise<Client> {
   try {
-    return await Promise.race([answered(), late]);
-  } finally {
-    isOver = true;
-    clearTimeout(timer);
+    return connect();
+  } catch (error) {
+    return Promise.reject(error);
   }
 }
 
@@ -86,7 +102,10 @@ function checked(answer: Partial<ClientAnswer> | undefined): ClientReply {
   const found = notJsonIn(output);
   if (found !== null)
     return reply("info", `${brokenContract.answered} with ${found} in its output, which must hold only JSON values`);
-  if (!Number.isSafeInteger(attempts) || attempts < 0 || (systemIndex !== null && !Number.isFinite(systemIndex)))
-    return reply("info", `${brokenContract.answered} with \`attempts\` or a \`systemIndex\` that is not a number`);
+  if (!Number.isSafeInteger(attempts) || attempts < 0 || (systemIndex !== null && !Number.isSafeInteger(systemIndex)))
+    return reply(
+      "info",
+      `${brokenContract.answered} with \`attempts\` or a \`systemIndex\` that is not a whole number`,
+    );
   return { outcome, output, error: error === null ? null : errorText(error), attempts, systemIndex };
 }

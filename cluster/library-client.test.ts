@@ -69,3 +69,33 @@ test("closing the client ends a pending write as unknown", async () => {
   client.close();
   expect(await pending).toMatchObject({ outcome: "info" });
 });
+
+test.each(["during", "after"])("a listener added %s an operation never hears the time-out of another", async (when) => {
+  const heard = vi.fn<() => void>();
+  const { invoke, connection } = clientThat(async () => null);
+  await invoke();
+  let listen = (): void => undefined;
+  connection.perform.mockImplementationOnce(async (_, signal) => {
+    listen = () => signal.addEventListener("abort", heard);
+    if (when === "during") listen();
+    return null;
+  });
+  await invoke();
+  if (when === "after") listen();
+  connection.perform.mockImplementationOnce(never);
+  expect(await inVirtualTime(invoke("put", 1))).toEqual({ outcome: "info", error: "timeout" });
+  expect(connection.perform.mock.lastCall?.[1].aborted).toBe(true);
+  expect(heard).not.toHaveBeenCalled();
+});
+
+test("an operation's time limit reaches no later operation, and not the signal that opened the connection", async () => {
+  const { invoke, connection } = clientThat(async () => null);
+  for (let count = 0; count < 3; count++) await invoke("put", 5);
+  await vi.advanceTimersByTimeAsync(10);
+  connection.perform.mockImplementationOnce(never);
+  await inVirtualTime(invoke("put", 1));
+  expect(await invoke()).toEqual({ outcome: "ok", output: null });
+  const signals = connection.perform.mock.calls.map(([, signal]) => signal);
+  expect([0, 3, 4].map((place) => signals[place]?.aborted)).toEqual([false, true, false]);
+  expect(signals[1]).toBe(signals[2]);
+});

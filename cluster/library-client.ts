@@ -1,9 +1,9 @@
 // Makes an honest `Client` of a client library. It connects, keeps the time limit, calls the hooks
 // and turns errors into outcomes, so that a description only has to send requests.
+import { getEventListeners } from "node:events";
 import type { JsonValue, Outcome } from "../history/index.js";
 import { errorText } from "./ask-status.js";
 import type { Client, ClientAnswer, ClientHooks, ClientInvocation } from "./client.js";
-import { unlessAborted, withLimit } from "./limit.js";
 
 /** An error that a write can get from a system or its client library. */
 export interface KnownError {
@@ -24,7 +24,8 @@ export interface KnownError {
 export interface Connection {
   /**
    * Sends one operation and resolves with its output (docs/workloads.md).
-   * `signal` aborts at the time limit. Check it between the requests of one operation.
+   * `signal` aborts at the time limit. Check it between the requests of one operation. It says
+   * nothing once the operation has succeeded, because the next one may get the same signal.
    */
   perform(invocation: ClientInvocation, signal: AbortSignal): Promise<JsonValue>;
   /** False if the connection is known to be broken. The client then opens a new one first. */
@@ -57,51 +58,88 @@ export function libraryClient(options: LibraryClientOptions): Client {
   return new LibraryClient(options);
 }
 
+const closed = "the client was closed";
+/** A signal remembers all that `AbortSignal.any` has made of it, and no listener shows that. */
+const mostUsesOfSignal = 1_000;
+
 class LibraryClient implements Client {
-  readonly #closed = new AbortController();
+  #isClosed = false;
   #connection: Connection | null = null;
+  /** Making a signal costs more than a whole operation. So one serves until it aborts or gets a listener. */
+  #limit: AbortController | null = null;
+  #operations = 0;
+  /** Ends the open operation. */
+  #abort: ((reason: Error) => void) | null = null;
 
   constructor(private readonly options: LibraryClientOptions) {}
 
-  invoke(invocation: ClientInvocation, hooks: ClientHooks): Promise<ClientAnswer> {
-    return withLimit(this.#closed.signal, invocation.timeoutMs, async (signal) => {
-      let connection: Connection;
+  async invoke(invocation: ClientInvocation, hooks: ClientHooks): Promise<ClientAnswer> {
+    const limit = this.#takeLimit();
+    const { signal } = limit;
+    let rejectWait: (reason: Error) => void = () => undefined;
+    const inTime = <T>(promise: Promise<T>): Promise<T> =>
+      new Promise((resolve, reject) => {
+        rejectWait = reject;
+        promise.then(resolve, reject);
+        if (signal.aborted) reject(signal.reason as Error);
+      });
+    const abort = (this.#abort = (reason) => {
+      rejectWait(reason);
+      limit.abort(reason);
+    });
+    const { timeoutMs } = invocation;
+    const timer = setTimeout(() => abort(new DOMException(`not within ${timeoutMs} ms`, "TimeoutError")), timeoutMs);
+    if (this.#isClosed) abort(new Error(closed));
+    try {
+      if (this.#connection?.isOpen?.() === false) this.#disconnect();
+      let connection = this.#connection;
+      // A library may keep the signal of `open`, to end its connection with it.
+      const isShared = connection === null;
       try {
-        connection = await unlessAborted(signal, this.#open(signal));
+        connection ??= await inTime(this.#open(signal));
       } catch (error) {
         const text = errorText(error);
         return { outcome: "fail", error: `not connected: ${this.#known(text)?.name ?? text}`, attempts: 0 };
       }
       hooks.called();
       try {
-        const output = await unlessAborted(signal, connection.perform(invocation, signal));
+        const output = await inTime(connection.perform(invocation, signal));
         hooks.returned();
+        if (!isShared && !signal.aborted) this.#limit = limit;
         return { outcome: "ok", output };
       } catch (error) {
         return this.#answerTo(invocation, error, signal.aborted);
       }
-    });
+    } finally {
+      clearTimeout(timer);
+      if (this.#abort === abort) this.#abort = null;
+    }
   }
 
   close(): void {
-    this.#closed.abort(new Error("the client was closed"));
+    this.#isClosed = true;
+    this.#abort?.(new Error(closed));
     this.#disconnect();
+  }
+
+  #takeLimit(): AbortController {
+    const kept = ++this.#operations % mostUsesOfSignal === 0 ? null : this.#limit;
+    this.#limit = null;
+    return kept !== null && getEventListeners(kept.signal, "abort").length === 0 ? kept : new AbortController();
   }
 
   async #open(signal: AbortSignal): Promise<Connection> {
     signal.throwIfAborted();
-    if (this.#connection?.isOpen?.() === false) this.#disconnect();
-    if (this.#connection !== null) return this.#connection;
     const connection = await this.options.open(signal);
     // The next operation gets a late connection. Otherwise a busy machine would only ever connect.
-    if (this.#closed.signal.aborted || this.#connection !== null) connection.close();
+    if (this.#isClosed || this.#connection !== null) connection.close();
     else this.#connection = connection;
     return this.#connection ?? connection;
   }
 
   #answerTo(invocation: ClientInvocation, thrown: unknown, isLate: boolean): ClientAnswer {
     const { reads = ["get"] } = this.options;
-    const text = isLate && !this.#closed.signal.aborted ? timedOut : errorText(thrown);
+    const text = isLate && !this.#isClosed ? timedOut : errorText(thrown);
     // An error after the time limit says nothing about the request.
     const known = isLate ? undefined : this.#known(text);
     const isRefused = known?.outcome === "fail";

@@ -1,10 +1,12 @@
 // Follows a node's log. The log is a file, so that a busy or dead Minos never blocks the node.
+import { closeSync, openSync, readSync, statSync } from "node:fs";
 import { open, type FileHandle } from "node:fs/promises";
 import { StringDecoder } from "node:string_decoder";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { steadyUnixMs, type LogTimes } from "./log-times.js";
 
 const pollEveryMs = 100;
-/** Large, because each read waits on a busy runner. Small chunks fell seconds behind. */
+/** One turn of the event loop takes so much. Small chunks fell seconds behind on a busy runner. */
 const chunkBytes = 1024 * 1024;
 /** A longer line is judged by its beginning. */
 const maxLineLength = 16 * 1024;
@@ -14,8 +16,20 @@ const maxReports = 20;
 export const tailLines = 40;
 const tailBytes = 16 * 1024;
 
+const polls = new Set<() => void>();
+let timer: NodeJS.Timeout | undefined;
+
+/** All logs share one timer, because waking up costs more than looking. Returns a function that ends the polls. */
+function poll(look: () => void): () => void {
+  if (polls.size === 0) timer = setInterval(() => polls.forEach((one) => one()), pollEveryMs).unref();
+  polls.add(look);
+  return () => {
+    if (polls.delete(look) && polls.size === 0) clearInterval(timer);
+  };
+}
+
 export class LogFollower {
-  readonly #timer: NodeJS.Timeout;
+  readonly #stopPolling: () => void;
   /** Lines that Minos added to the log. They never count as a crash. */
   readonly notes = new Set<string>();
   readonly #decoder = new StringDecoder("utf8");
@@ -35,10 +49,9 @@ export class LogFollower {
     private readonly onTrouble: (detail: string) => void,
     private readonly times: LogTimes | null = null,
   ) {
-    this.#timer = setInterval(() => {
-      if (this.#reading === null) void this.catchUp();
-    }, pollEveryMs);
-    this.#timer.unref();
+    this.#stopPolling = poll(() => {
+      if (this.#reading === null && this.#hasGrown()) void this.catchUp();
+    });
   }
 
   /** Resolves when everything that was in the file at the time of the call has been looked at. */
@@ -66,30 +79,44 @@ export class LogFollower {
   }
 
   async stop(): Promise<void> {
-    clearInterval(this.#timer);
+    this.#stopPolling();
     await this.finishLine();
     this.times?.close();
   }
 
-  async #read(): Promise<void> {
-    let file: FileHandle | null = null;
+  /** An error counts as growth, so that the read reports it. */
+  #hasGrown(): boolean {
+    const lookedAtMs = steadyUnixMs();
     try {
-      file = await open(this.path, "r");
+      if ((statSync(this.path, { throwIfNoEntry: false })?.size ?? 0) > this.#offset) return true;
+    } catch {
+      return true;
+    }
+    this.#lookedAtMs = lookedAtMs;
+    return false;
+  }
+
+  /** It reads synchronously, because each step through the thread pool costs more than the read. */
+  async #read(): Promise<void> {
+    let file: number | null = null;
+    try {
+      file = openSync(this.path, "r");
       const lookedAtMs = steadyUnixMs();
-      const end = (await file.stat()).size;
+      const end = statSync(this.path).size;
       if (end > this.#offset) this.times?.grown(end, this.#lookedAtMs, steadyUnixMs());
       this.#lookedAtMs = lookedAtMs;
-      const buffer = Buffer.alloc(Math.min(chunkBytes, Math.max(0, end - this.#offset)));
+      const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, Math.max(0, end - this.#offset)));
       while (this.#offset < end) {
-        const { bytesRead } = await file.read(buffer, 0, Math.min(buffer.length, end - this.#offset), this.#offset);
+        const bytesRead = readSync(file, buffer, 0, Math.min(buffer.length, end - this.#offset), this.#offset);
         if (bytesRead === 0) break;
         this.#offset += bytesRead;
         this.#take(this.#decoder.write(buffer.subarray(0, bytesRead)));
+        if (this.#offset < end) await nextTurn();
       }
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOENT") this.onTrouble(`${this.path}: ${String(error)}`);
     } finally {
-      await file?.close();
+      if (file !== null) closeSync(file);
     }
   }
 

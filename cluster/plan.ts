@@ -48,7 +48,8 @@ export interface Plan {
   };
   readonly time_limit_ms: number;
   /** Mean arrivals per second over all threads; open loop. */
-  readonly rate_per_s: number;
+  /** `max`: as many operations as the system takes. */
+  readonly rate_per_s: number | "max";
   readonly concurrency: number;
   readonly keys: number;
   readonly operation_timeout_ms: number;

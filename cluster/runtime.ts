@@ -10,8 +10,8 @@ export interface Runtime {
   readonly nowMs: () => number;
   /** Resolves after `ms`, or when `signal` aborts. */
   readonly delay: (ms: number, signal: AbortSignal) => Promise<void>;
-  /** Asks every node for its status, again and again from now on. */
-  sample(take: (samples: readonly StatusSample[]) => void): void;
+  /** Asks every node for its status, again and again from now on. It may ask more often while `isUrgent`. */
+  sample(take: (samples: readonly StatusSample[]) => void, isUrgent?: () => boolean): void;
   /** Lets a little time pass before the load. */
   idle(): Promise<void>;
   /** Starts the history's clock, and returns it with the clients. */

@@ -56,7 +56,7 @@ test("every answer and every silence is a line with the run's time, CPU time and
       node === n2 ? Promise.reject(new Error("connect ECONNREFUSED")) : Promise.resolve(statusOf(node, n1)),
     ),
     directory,
-    everyMs: 5,
+    everyMs: () => 5,
     signal: stop.signal,
     nowNs: () => ++now,
     onSample: ({ node }) => counts.set(node, (counts.get(node) ?? 0) + 1),
@@ -80,6 +80,7 @@ test("a sample has the time of its answer, however long it takes to observe the 
   const sampler = sampleStatus({
     cluster: { ...cluster, nodes: [n1], processes: { ...cluster.processes, observe } },
     directory,
+    everyMs: () => 100,
     signal: stop.signal,
     nowNs: () => now,
     onSample: () => stop.abort(),
@@ -108,7 +109,7 @@ test("a sample names the process that answered only where it ran before and afte
       },
     },
     directory,
-    everyMs: 1,
+    everyMs: () => 1,
     signal: stop.signal,
     nowNs: () => 0,
     onSample: (sample) => samples.push(sample),
@@ -127,7 +128,7 @@ test("a node that never answers delays no other, is recorded as silent, and does
   const sampler = sampleStatus({
     cluster: clusterThat((node, signal) => (node === n2 ? never(signal) : Promise.resolve(statusOf(node, n1)))),
     directory,
-    everyMs: 10,
+    everyMs: () => 10,
     signal: stop.signal,
     nowNs: () => 0,
     onSample: ({ node }) => counts.set(node, (counts.get(node) ?? 0) + 1),
@@ -150,7 +151,7 @@ test("a file that cannot be written is reported once and stops nothing", async (
   const sampler = sampleStatus({
     cluster: clusterThat((node) => Promise.resolve(statusOf(node, n1))),
     directory,
-    everyMs: 1,
+    everyMs: () => 1,
     signal: stop.signal,
     nowNs: () => 0,
     onSample: ({ node }) => (samples += node === n1 ? 1 : 0),

@@ -1,11 +1,10 @@
 // Polls the status of every node, and writes it to `nodes/<n>/status.jsonl`.
-import { createWriteStream, mkdirSync, type WriteStream } from "node:fs";
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { finished } from "node:stream/promises";
-import { setTimeout as elapse } from "node:timers/promises";
 import { messageOf } from "../history/index.js";
 import type { Cluster } from "./cluster.js";
 import { withLimit } from "./limit.js";
+import { LimitedFile } from "./limited-file.js";
 import type { NodeName } from "./names.js";
 import type { GroupStatus, NodeStatus } from "./system.js";
 
@@ -35,8 +34,8 @@ export interface StatusSamplerOptions {
   readonly cluster: Cluster;
   /** The run's directory. */
   readonly directory: string;
-  /** Default 100. */
-  readonly everyMs?: number;
+  /** Asked before each pause. */
+  readonly everyMs: () => number;
   /** Ends the sampling. */
   readonly signal: AbortSignal;
   /** The run's clock; safe integers. */
@@ -52,33 +51,53 @@ const answerTimeoutMs = 1_000;
 /** Resolves when sampling has ended and all lines are written. Never rejects. */
 export async function sampleStatus(options: StatusSamplerOptions): Promise<void> {
   const files = options.cluster.nodes.map((node) => ({ node, file: openFile(node, options) }));
-  await Promise.all(files.map(({ node, file }) => sampleNode(node, file, options)));
+  const nextRound = roundsOf(options);
+  await Promise.all(files.map(({ node, file }) => sampleNode(node, file, nextRound, options)));
 }
 
-async function sampleNode(node: NodeName, file: WriteStream, options: StatusSamplerOptions): Promise<void> {
-  const { everyMs = 100, signal } = options;
+/** All nodes that have answered wait for the same round, because waking up costs more than asking. */
+function roundsOf({ everyMs, signal }: StatusSamplerOptions): () => Promise<void> {
+  let next: Promise<void> | null = null;
+  let [begin, beganMs] = [(): void => undefined, performance.now()];
+  signal.addEventListener("abort", () => begin(), { once: true });
+  return () =>
+    (next ??= new Promise((resolve) => {
+      const timer = setTimeout(() => begin(), Math.max(0, Math.ceil(beganMs + everyMs() - performance.now())));
+      begin = () => {
+        clearTimeout(timer);
+        [next, beganMs] = [null, performance.now()];
+        resolve();
+      };
+    }));
+}
+
+async function sampleNode(
+  node: NodeName,
+  file: LimitedFile,
+  nextRound: () => Promise<void>,
+  options: StatusSamplerOptions,
+): Promise<void> {
+  const { signal } = options;
   let before: string | null = null;
   while (!signal.aborted) {
-    const began = performance.now();
     const { observed, ...taken } = await takeSample(node, options);
     if (signal.aborted) break;
     // We know which process answered only if we saw the same one before and after.
     const sample: StatusSample = { ...taken, process: before === observed ? observed : null };
     before = observed;
-    file.write(`${JSON.stringify(sample)}\n`);
+    file.append(Buffer.from(`${JSON.stringify(sample)}\n`));
     options.onSample?.(sample);
-    const leftMs = Math.max(0, everyMs - (performance.now() - began));
-    await elapse(leftMs, undefined, { signal }).catch(() => undefined);
+    if (!signal.aborted) await nextRound();
   }
-  // The error was already reported.
-  await finished(file.end()).catch(() => undefined);
+  file.close();
 }
 
-function openFile(node: NodeName, { directory, onTrouble }: StatusSamplerOptions): WriteStream {
+function openFile(node: NodeName, { directory, onTrouble }: StatusSamplerOptions): LimitedFile {
   const folder = join(directory, "nodes", node);
   mkdirSync(folder, { recursive: true });
-  const file = createWriteStream(join(folder, "status.jsonl"), { flags: "a" });
-  file.once("error", (error) => onTrouble?.(`status of ${node}: ${error.message}`));
+  const file = new LimitedFile(join(folder, "status.jsonl"), (reason) => onTrouble?.(`status of ${node}: ${reason}`));
+  // A node that is never asked has the file too.
+  file.append(Buffer.alloc(0));
   return file;
 }
 

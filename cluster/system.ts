@@ -196,7 +196,7 @@ export interface SystemTiming {
    * again in its place. Set this if a node takes a closed connection for a dead peer.
    */
   readonly redialMs?: number;
-  /** The time between two calls of `status` for one node, at most 500. Default: 100. */
+  /** The time between two calls of `status` for one node, at most 500. Default: 250, and 100 during an election. */
   readonly statusEveryMs?: number;
 }
 
@@ -210,7 +210,7 @@ export interface PlanDefaults {
   readonly isolation?: string;
   readonly nemesis?: string;
   readonly time_limit_ms?: number;
-  readonly rate_per_s?: number;
+  readonly rate_per_s?: number | "max";
   readonly concurrency?: number;
   readonly keys?: number;
   readonly operation_timeout_ms?: number;

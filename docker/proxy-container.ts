@@ -2,7 +2,7 @@
 // of the other nodes. If its image lacks our tools, a sidecar shares its network namespace.
 import { join } from "node:path";
 import type Docker from "dockerode";
-import { ClusterError, made, withLimit, type Address } from "../cluster/index.js";
+import { ClusterError, getText, made, withLimit, type Address } from "../cluster/index.js";
 import { ask, inspect, startLimit } from "./engine.js";
 import { startHelper, type RunInEngine } from "./helper-container.js";
 import { containerUser } from "./host-files.js";
@@ -111,12 +111,8 @@ export class ProxyContainer {
     const deadline = performance.now() + apiReadyMs;
     for (;;) {
       signal.throwIfAborted();
-      const answered = await withLimit(signal, 1_000, async (limited) => {
-        const response = await fetch(`${this.api}/version`, { signal: limited });
-        await response.text();
-        return response.ok;
-      }).catch(() => false);
-      if (answered) return;
+      const askVersion = (limited: AbortSignal) => getText(this.published(apiPort), "/version", limited);
+      if ((await withLimit(signal, 1_000, askVersion).catch(() => null)) !== null) return;
       const { State } = await inspect(this.container(), "Toxiproxy");
       if (!State.Running || performance.now() > deadline) {
         const how = State.Running ? `did not answer within ${apiReadyMs} ms` : `ended with code ${State.ExitCode}`;

@@ -23,7 +23,7 @@ const say = (answer) => process.stdout.write(JSON.stringify(answer) + "\\n");
 const nowMs = () => Number(process.hrtime.bigint() / 1000n) / 1000;
 function ss(id) {
   const startedMs = nowMs();
-  execFile("ss", ["-tineHO"], { maxBuffer: ${maxAnswerBytes}, timeout: 5000 }, (error, output) =>
+  execFile("ss", ["-4tineHO"], { maxBuffer: ${maxAnswerBytes}, timeout: 5000 }, (error, output) =>
     say(error ? { id, error: String(error.message) } : { id, output, read: { startedMs, endedMs: nowMs() } }));
 }
 function dial(id, host, port) {
@@ -68,7 +68,7 @@ export class NamespaceTools {
     private readonly idleMs: number,
   ) {}
 
-  /** Output of `ss -tineHO` in the container's network namespace. */
+  /** Output of `ss -4tineHO` in the container's network namespace. */
   async ss(): Promise<SsReading> {
     const { output = "", read } = await this.#call({ run: "ss" });
     if (read === undefined) throw new Error("the socket counters came without the time of their reading");

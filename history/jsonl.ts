@@ -15,6 +15,12 @@ export function formatEvent(event: HistoryEvent): string {
   return `${JSON.stringify(event)}\n`;
 }
 
+/** The event that a line means to this model. */
+export function asMeant(event: HistoryEvent, model: string): HistoryEvent {
+  const isEmpty = event.type === "fail" && foundQueueEmpty(model, event.type, event);
+  return isEmpty ? { ...event, type: "ok", output: null } : event;
+}
+
 /** Parses and validates the events of a `history.jsonl`. Throws MalformedHistory. */
 export function readJsonLines(text: string, options: ReadOptions = {}): HistoryDocument {
   const events: HistoryEvent[] = [];
@@ -52,8 +58,7 @@ export function readJsonLines(text: string, options: ReadOptions = {}): HistoryD
         event: events.length,
       });
     last = event.time;
-    const isEmpty = event.type === "fail" && foundQueueEmpty(options.model ?? header.model, event.type, event);
-    events.push(isEmpty ? { ...event, type: "ok", output: null } : event);
+    events.push(asMeant(event, options.model ?? header.model));
   }
   if (header === null)
     throw new MalformedHistory(

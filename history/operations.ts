@@ -22,29 +22,21 @@ interface OpenCall {
  */
 export function operationsOf(events: readonly HistoryEvent[]): readonly Operation[] {
   const pairing = new Pairing();
-  pairing.catchUp(events);
+  for (const [position, event] of events.entries()) {
+    guardLimits();
+    if (event.type !== "header") pairing.take(event, position);
+  }
   return pairing.operations;
 }
 
-/** `operationsOf` for a history that still grows. */
-export class Pairing {
+class Pairing {
   /** A completion replaces its open operation. */
   readonly operations: Operation[] = [];
   readonly #open = new Map<number, OpenCall>();
   readonly #ended = new Map<number, number>();
   #lastNs: TimeNs = Number.MIN_SAFE_INTEGER;
-  #position = 0;
 
-  /** Takes the events that have come since the last call. */
-  catchUp(events: readonly HistoryEvent[]): void {
-    for (; this.#position < events.length; this.#position++) {
-      guardLimits();
-      const event = events[this.#position];
-      if (event !== undefined && event.type !== "header") this.#take(event, this.#position);
-    }
-  }
-
-  #take(event: Exclude<HistoryEvent, { readonly type: "header" }>, position: number): void {
+  take(event: Exclude<HistoryEvent, { readonly type: "header" }>, position: number): void {
     if (!Number.isSafeInteger(event.time))
       throw at(position, `time ${String(event.time)} is not a safe integer of nanoseconds`);
     if (event.time < this.#lastNs) throw at(position, `time runs backwards, from ${this.#lastNs} to ${event.time}`);

@@ -39,7 +39,7 @@ describe("the recorder", () => {
     recorder.record({ type: "phase", phase: "end" });
     const { events, torn } = readJsonLines(sink.text());
     expect(torn).toBeNull();
-    expect(events).toEqual(recorder.events);
+    expect(events).toEqual(recorder.history.eventList());
     expect(events[0]).toMatchObject({ type: "header", format: "minos-history", version: 1, run: "test-1" });
     expect(events[1]).toEqual(invoked);
     expect(events[2]).toEqual(completed);
@@ -61,7 +61,7 @@ describe("the recorder", () => {
     call(1);
     recorder.complete({ process: 1, ...ok }, recorder.ticket());
     recorder.complete({ process: 0, ...ok }, recorder.ticket());
-    const times = recorder.events.flatMap((event) => ("time" in event ? [event.time] : []));
+    const times = recorder.history.eventList().flatMap((event) => ("time" in event ? [event.time] : []));
     expect(times).toEqual([0, 1, 2, 3]);
   });
 
@@ -106,7 +106,7 @@ describe("the recorder", () => {
     room = false;
     const call = () => recorder.call({ process: 0, thread: 0, node: null, function: "get", key: null, input: null });
     expect(call).toThrow(SinkError);
-    expect(recorder.events).toHaveLength(1);
+    expect(recorder.history.eventList()).toHaveLength(1);
     room = true;
     expect(call).not.toThrow();
   });
@@ -148,6 +148,31 @@ describe("the recorder", () => {
     expect(() => recorder.record({ type: "phase", phase: "end" })).toThrow(/went back/);
   });
 
+  test("a completion reaches the file with the next event, or when the recorder closes", () => {
+    const { sink, recorder, call, ok } = setUp();
+    const outcomes = () => readJsonLines(sink.text()).operations.map(({ outcome }) => outcome);
+    call(0);
+    recorder.complete({ process: 0, ...ok });
+    // This is what a killed runner leaves.
+    expect(outcomes()).toEqual(["info"]);
+    call(0);
+    recorder.complete({ process: 0, ...ok });
+    expect(outcomes()).toEqual(["ok", "info"]);
+    recorder.close();
+    expect(outcomes()).toEqual(["ok", "ok"]);
+  });
+
+  test("a dequeue that failed on an empty queue is an answer, as it is to a reader of the file", () => {
+    const sink = new MemorySink();
+    const recorder = new Recorder({ clock: () => 0, sink, header: { ...header, model: "queue" } });
+    const about = { process: 0, function: "dequeue", key: "q" };
+    recorder.call({ ...about, thread: 0, node: null, input: null });
+    recorder.complete({ ...about, type: "fail", output: null, error: "empty" });
+    recorder.close();
+    expect(recorder.history.outcome(0)).toBe("ok");
+    expect([...recorder.history]).toEqual(readJsonLines(sink.text()).operations);
+  });
+
   test("more events than the limit are refused", () => {
     const { recorder, call } = setUp(2);
     call(0);
@@ -170,7 +195,7 @@ describe("the recorder", () => {
   test("without a sink the events are kept in memory", () => {
     const recorder = new Recorder({ clock: () => 7, sink: null, header });
     recorder.record({ type: "phase", phase: "end" });
-    expect(recorder.events.map(({ type }) => type)).toEqual(["header", "phase"]);
+    expect(recorder.history.eventList().map(({ type }) => type)).toEqual(["header", "phase"]);
   });
 
   test("a runner that stalls for 200 ms only makes operations longer", () => {
@@ -188,7 +213,7 @@ describe("the recorder", () => {
     const ticket = recorder.ticket();
     recorder.complete({ process: 1, type: "ok", function: "get", key: "k", output: null }, ticket);
     recorder.complete({ process: 0, type: "ok", function: "get", key: "k", output: null }, ticket);
-    for (const operation of operationsOf(recorder.events)) {
+    for (const operation of operationsOf(recorder.history.eventList())) {
       expect(operation.callNs).toBeLessThanOrEqual(repliedNs);
       expect(operation.returnNs).toBeGreaterThanOrEqual(repliedNs + 200_000_000);
     }

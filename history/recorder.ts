@@ -1,5 +1,6 @@
 // The only writer of a run's history. It stamps events from one monotonic clock and appends them
-// synchronously.
+// synchronously. Only a completion waits for the next event, which halves the writes. If the runner is
+// killed then, that operation is of unknown outcome.
 //
 // Times strictly increase, and recorded intervals are never too narrow. A call is written before
 // its request is sent, and a return after its reply arrives. So a stalled runner or a coarse or
@@ -14,10 +15,12 @@ import type {
   PhaseEvent,
   RunnerEvent,
 } from "./event.js";
-import type { TimeNs } from "./operation.js";
-import { formatEvent } from "./jsonl.js";
+import type { JsonValue, TimeNs } from "./operation.js";
+import { canonical } from "./canonical.js";
+import { asMeant, formatEvent } from "./jsonl.js";
 import { notJsonIn, onlyJson } from "./meaning/json.js";
 import type { AppendSink } from "./sink.js";
+import { History } from "./table/history.js";
 
 /** Returns nanoseconds since the run began. It may repeat a value, but must never go back. */
 export type MonotonicClock = () => TimeNs;
@@ -29,7 +32,12 @@ export type Ticket = { readonly timeNs: TimeNs; readonly [ticketBrand]: true };
 type Unstamped<T> = T extends { readonly time: TimeNs } ? Omit<T, "time"> : never;
 
 export type CallRecord = Omit<InvokeEvent, "type" | "time">;
-export type CompletionRecord = Unstamped<CompleteEvent>;
+export type CompletionRecord = {
+  readonly [Name in Exclude<keyof CompleteEvent, "time" | Optional>]: CompleteEvent[Name];
+} & {
+  readonly [Name in Optional]?: CompleteEvent[Name] | undefined;
+};
+type Optional = "attempts" | "error" | "systemIndex";
 /** Everything that is neither a call nor a completion. */
 export type OtherRecord = Unstamped<PhaseEvent> | Unstamped<FaultEvent> | Unstamped<NodeEvent> | Unstamped<RunnerEvent>;
 export type HeaderRecord = Omit<HeaderEvent, "type" | "format" | "version" | "clock">;
@@ -39,15 +47,28 @@ export interface RecorderOptions {
   /** Where lines are written. With null, events stay only in memory. */
   readonly sink: AppendSink | null;
   readonly header: HeaderRecord;
-  /** No more than this many events are taken; the next throws. Default 20 million. */
+  /** No more than this many events are taken; the next throws. Default `mostEvents`. */
   readonly maxEvents?: number;
+  /**
+   * Calls also wait, for 10 ms at most while events come. That saves a system call for each operation.
+   * The file of a killed runner then lacks its last calls, but is still a true beginning of the history.
+   */
+  readonly isBatched?: boolean;
 }
+
+/** The limit of one run: 25 million operations take 2 GB of memory, and 7 GB of disk. */
+export const mostEvents = 50_000_000;
 
 /** A clock of nanoseconds since this call, for real runs. */
 export function systemClock(): MonotonicClock {
-  const origin = process.hrtime.bigint();
-  return () => Number(process.hrtime.bigint() - origin);
+  const [seconds, nanoseconds] = process.hrtime();
+  return () => {
+    const now = process.hrtime();
+    return (now[0] - seconds) * 1e9 + (now[1] - nanoseconds);
+  };
 }
+
+const batchNs = 10e6;
 
 /** Thrown when a caller breaks the recorder's rules. This is not a bug in the system under test. */
 export class RecorderMisuse extends Error {
@@ -61,27 +82,30 @@ function requireJson(name: string, key: unknown, value: unknown): void {
 }
 
 export class Recorder {
+  /** All that was recorded so far, as a reader of the file gets it. Do not append to it. */
+  readonly history = new History();
   readonly #clock: MonotonicClock;
+  readonly #model: string;
   #sink: AppendSink | null;
-  readonly #events: HistoryEvent[] = [];
+  /** Lines that wait for the next write. */
+  #unwritten = "";
   readonly #maxEvents: number;
+  readonly #isBatched: boolean;
+  #writtenAtNs: TimeNs = 0;
   readonly #listeners = new Set<(event: HistoryEvent) => void>();
-  readonly #open = new Map<number, { readonly function: string; readonly clockNs: TimeNs }>();
+  readonly #open = new Map<number, { readonly function: string; readonly key: JsonValue; readonly clockNs: TimeNs }>();
   readonly #silenced = new Set<number>();
   #lastNs: TimeNs = -1;
   #lastClockNs: TimeNs = -1;
 
   constructor(options: RecorderOptions) {
     this.#clock = options.clock;
+    this.#model = options.header.model;
     this.#sink = options.sink;
-    this.#maxEvents = options.maxEvents ?? 20_000_000;
+    this.#maxEvents = options.maxEvents ?? mostEvents;
+    this.#isBatched = options.isBatched ?? false;
     const clock = { unit: "ns", origin: "run-start" } as const;
     this.#append({ type: "header", format: "minos-history", version: 1, ...options.header, clock });
-  }
-
-  /** Events so far, header first. Do not change it. */
-  get events(): readonly HistoryEvent[] {
-    return this.#events;
   }
 
   /**
@@ -98,8 +122,8 @@ export class Recorder {
     requireJson(record.function, record.key, record.input);
     const clockNs = this.#now();
     const event: InvokeEvent = { type: "invoke", time: this.#stamp(clockNs), ...record };
-    this.#append(event);
-    this.#open.set(record.process, { function: record.function, clockNs });
+    this.#append(event, this.#isBatched && clockNs - this.#writtenAtNs < batchNs);
+    this.#open.set(record.process, { function: record.function, key: record.key, clockNs });
     return event;
   }
 
@@ -119,13 +143,25 @@ export class Recorder {
     if (open.function !== record.function)
       throw new RecorderMisuse(`process ${record.process} called ${open.function} and completes ${record.function}`);
     requireJson(record.function, record.key, record.output);
+    if (open.key !== record.key && canonical(open.key) !== canonical(record.key))
+      throw new RecorderMisuse(`process ${record.process} completes an operation on another key than it called`);
     const now = this.#now();
     const returned = ticket === null ? now : ticket.timeNs;
     if (returned > now) throw new RecorderMisuse("a ticket from the future");
     if (returned < open.clockNs) throw new RecorderMisuse(`process ${record.process} was answered before it called`);
-    const { type, ...rest } = record;
-    const event: CompleteEvent = { type, time: this.#stamp(returned), ...rest };
-    this.#append(event);
+    const { type, process, function: name, key, output, attempts, error, systemIndex } = record;
+    const event: { -readonly [Name in keyof CompleteEvent]: CompleteEvent[Name] } = {
+      type,
+      time: this.#stamp(returned),
+      process,
+      function: name,
+      key,
+      output,
+    };
+    if (attempts !== undefined) event.attempts = attempts;
+    if (error !== undefined) event.error = error;
+    if (systemIndex !== undefined) event.systemIndex = systemIndex;
+    this.#append(event, true);
     this.#open.delete(record.process);
     if (record.type === "info") this.#silenced.add(record.process);
     return event;
@@ -145,14 +181,15 @@ export class Recorder {
     return () => void this.#listeners.delete(listener);
   }
 
+  /** Writes what is left, and closes the sink even if that throws SinkError. Later events stay in memory. */
   close(): void {
-    this.#sink?.close();
-  }
-
-  /** Closes the sink. Later events stay in memory. */
-  detach(): void {
-    this.close();
-    this.#sink = null;
+    const sink = this.#sink;
+    try {
+      if (this.#unwritten !== "") this.#write("");
+    } finally {
+      this.#sink = null;
+      sink?.close();
+    }
   }
 
   #now(): TimeNs {
@@ -168,12 +205,20 @@ export class Recorder {
     return Math.max(timeNs, this.#lastNs + 1);
   }
 
-  #append(event: HistoryEvent): void {
-    if (this.#events.length >= this.#maxEvents)
+  #write(line: string): void {
+    const text = this.#unwritten + line;
+    this.#unwritten = "";
+    this.#writtenAtNs = this.#lastClockNs;
+    this.#sink?.append(text);
+  }
+
+  #append(event: HistoryEvent, mayWait = false): void {
+    if (this.history.events.length >= this.#maxEvents)
       throw new RecorderMisuse(`more than ${this.#maxEvents} events in one run`);
-    this.#sink?.append(formatEvent(event));
-    if ("time" in event) this.#lastNs = event.time;
-    this.#events.push(event);
+    if (this.#sink !== null && mayWait) this.#unwritten += formatEvent(event);
+    else if (this.#sink !== null) this.#write(formatEvent(event));
+    if (event.type !== "header") this.#lastNs = event.time;
+    this.history.append(asMeant(event, this.#model));
     for (const listener of this.#listeners) listener(event);
   }
 }

@@ -1,5 +1,6 @@
 // Where the recorder's lines go. When `append` returns, the operating system has the bytes. So a
 // killed runner has recorded every request that it sent.
+import { createHash } from "node:crypto";
 import { closeSync, constants, openSync, writeSync } from "node:fs";
 import { messageOf } from "./message-of.js";
 
@@ -23,7 +24,7 @@ export interface AppendSink {
 }
 
 export interface FileSinkOptions {
-  /** The size limit of the file. Reaching it ends the run with an error. Default 2 GiB. */
+  /** The size limit of the file. Reaching it ends the run with an error. Default 16 GiB. */
   readonly maxBytes?: number;
   /** How bytes are written; tests put a full disk here. */
   readonly write?: (descriptor: number, bytes: Uint8Array, offset: number) => number;
@@ -34,6 +35,9 @@ export class FileSink implements AppendSink {
   readonly #descriptor: number;
   readonly #maxBytes: number;
   readonly #write: (descriptor: number, bytes: Uint8Array, offset: number) => number;
+  readonly #hash = createHash("sha256");
+  /** What was written and is not hashed yet. Each call of the hash costs as much as 2 KB. */
+  #unhashed: Buffer[] = [];
   #open = true;
   #failed: SinkError | null = null;
   bytesWritten = 0;
@@ -42,7 +46,7 @@ export class FileSink implements AppendSink {
     readonly path: string,
     options: FileSinkOptions = {},
   ) {
-    this.#maxBytes = options.maxBytes ?? 2 * 1024 ** 3;
+    this.#maxBytes = options.maxBytes ?? 16 * 1024 ** 3;
     this.#write = options.write ?? ((descriptor, bytes, offset) => writeSync(descriptor, bytes, offset));
     const flags = constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL | constants.O_APPEND;
     try {
@@ -77,6 +81,23 @@ export class FileSink implements AppendSink {
       this.#failed = sinkErrorOf(error, this.path, this.bytesWritten);
       throw this.#failed;
     }
+    if (this.#unhashed.push(bytes) >= 64 || bytes.length > 4096) this.#hashWritten();
+  }
+
+  /** After a failure, the file may end in a torn line. */
+  get hasFailed(): boolean {
+    return this.#failed !== null;
+  }
+
+  /** The SHA-256 of all that was appended, in hexadecimal. */
+  sha256(): string {
+    this.#hashWritten();
+    return this.#hash.copy().digest("hex");
+  }
+
+  #hashWritten(): void {
+    this.#hash.update(Buffer.concat(this.#unhashed));
+    this.#unhashed = [];
   }
 
   close(): void {

@@ -29,9 +29,13 @@ export class ReasonTally {
   readonly #kinds = new Map<string, Kind>();
   #others = 0;
   #latest: Kind | null = null;
+  #latestReason: string | null = null;
 
   /** Counts a reason, ignoring its numbers. All kinds after the fiftieth share one count. */
   add(reason: string): void {
+    // A dead node gives thousands of equal errors in a row.
+    if (reason === this.#latestReason && this.#latest !== null) return void (this.#latest.count += 1);
+    this.#latestReason = reason;
     const text = reason.replaceAll(/\s+/g, " ").trim();
     const pieces = (text.length > longestReason ? `${text.slice(0, longestReason)}…` : text).split(number);
     const name = pieces.filter((_, at) => at % 2 === 0).join("#");

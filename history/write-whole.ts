@@ -1,16 +1,23 @@
 // Replaces a file so that a reader finds the old content or the new, even after a power cut.
-import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 
 /**
  * Writes a draft, syncs it, renames it and syncs the folder. A failure removes the draft and throws.
+ * A generator gives the content in pieces.
  * `durable: false` skips the syncs, for a caller that must not wait for the disk.
  */
-export function writeWhole(path: string, content: string | Uint8Array, { durable = true, mode = 0o666 } = {}): void {
+export function writeWhole(
+  path: string,
+  content: string | Uint8Array | Generator<string | Uint8Array>,
+  { durable = true, mode = 0o666 } = {},
+): void {
   // Containers that share a folder have the same process ids.
   const draft = `${path}.${Math.random().toString(36).slice(2)}.${process.pid}.tmp`;
   try {
-    writeFileSync(draft, content, { mode });
+    const isWhole = typeof content === "string" || ArrayBuffer.isView(content);
+    writeFileSync(draft, isWhole ? content : "", { mode });
+    if (!isWhole) for (const piece of content) appendFileSync(draft, piece);
     if (durable) syncToDisk(draft);
     renameSync(draft, path);
   } catch (error) {

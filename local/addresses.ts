@@ -16,6 +16,8 @@ export interface PortPlan extends Addresses {
   /** Empty unless the system's nodes share their addresses. */
   readonly shared: readonly SharedAddress[];
   readonly proxyApi: number;
+  /** For a built-in server beside a real Toxiproxy. */
+  readonly switchboardApi: number;
   readonly release: () => void;
 }
 
@@ -25,8 +27,8 @@ export async function planPorts(system: System, nodes: readonly NodeName[]): Pro
   const shared = sharesAddresses(system) ? targets : [];
   const purposes = new Set([
     "proxy-api",
+    "switchboard-api",
     ...nodes.flatMap((node) => Object.values(system.ports).map((port) => `listen ${node} ${port}`)),
-    ...nodes.map((node) => `client-proxy ${node}`),
     ...targets.flatMap(({ node, port }) =>
       nodes.flatMap((from) => (from === node ? [] : `link ${from} ${node} ${port}`)),
     ),
@@ -52,10 +54,10 @@ export async function planPorts(system: System, nodes: readonly NodeName[]): Pro
     })),
     proxy: (role) => {
       if (role.kind === "link") return address(`link ${role.from} ${role.to} ${peerPorts[role.portIndex]}`);
-      if (role.kind === "client") return address(`client-proxy ${role.node}`);
-      throw new Error("the local cluster reaches admin ports directly");
+      throw new Error("the local cluster reaches client and admin ports directly");
     },
     proxyApi: address("proxy-api").port,
+    switchboardApi: address("switchboard-api").port,
     release: lease.release,
   };
 }

@@ -1,12 +1,9 @@
 // Finds out who opened a connection on loopback: the process that holds the calling socket.
-import type { Socket } from "node:net";
 import { batched, type NodeName, type OperatingSystem, type TcpConnection } from "../cluster/index.js";
+import type { Ends } from "../toxiproxy/index.js";
 
 /** `client`: this process. `unknown`: another program, or a caller that has closed its socket. */
 export type Caller = { readonly kind: "node"; readonly node: NodeName } | { readonly kind: "client" | "unknown" };
-
-/** The two ends of an accepted connection. */
-export type Ends = { readonly [Name in `${"remote" | "local"}${"Address" | "Port"}`]: Socket[Name] };
 
 /** The processes of each node: those that are `known`, or those that a new `search` finds. */
 export type NodePids = (how: "known" | "search") => Promise<readonly (readonly [NodeName, readonly number[]])[]>;

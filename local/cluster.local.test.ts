@@ -20,10 +20,9 @@ describe.each(Object.entries(systems).slice(0, isNightly ? undefined : 1))("with
   companionConformance(create);
 });
 
-if (isNightly && hasToxiproxyServer())
-  clusterConformance(
-    "local behind toxiproxy-server",
-    (options) => createLocalCluster({ ...options, toxiproxy: "PATH" }),
-    { leftovers },
-  );
-else if (isNightly) describe("local behind toxiproxy-server", () => test.skip("there is no toxiproxy-server on PATH"));
+if (isNightly && hasToxiproxyServer()) {
+  const create: typeof createLocalCluster = (options) => createLocalCluster({ ...options, toxiproxy: "PATH" });
+  clusterConformance("local behind toxiproxy-server", create, { leftovers });
+  clusterConformance("toxiproxy-server with shared addresses", create, { leftovers, of: sharingConformance });
+} else if (isNightly)
+  describe("local behind toxiproxy-server", () => test.skip("there is no toxiproxy-server on PATH"));

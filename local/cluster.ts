@@ -1,4 +1,4 @@
-// The local cluster: one process per node on 127.0.0.1, with all links and clients behind proxies.
+// The local cluster: one process per node on 127.0.0.1, with all links between nodes behind proxies.
 import { cp } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import {
@@ -51,7 +51,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
   });
   #ports: PortPlan | null = null;
   #registration: RunProcesses | null = null;
-  #proxyServer: RunningProxyServer | null = null;
+  readonly #servers: RunningProxyServer[] = [];
 
   constructor(private readonly options: LocalClusterOptions) {
     super(options, refusalsOf(options));
@@ -71,7 +71,13 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
       throw new ClusterError("only Linux can count the bytes of a real Toxiproxy", "use the built-in proxy");
     await this.#prepare();
     const server = await this.#startProxies();
-    await this.#switchboard.open(made(this.#ports, "ports").shared);
+    const { shared, switchboardApi } = made(this.#ports, "ports");
+    if (shared.length > 0) {
+      // A real Toxiproxy has no switchboard.
+      const carrier =
+        typeof this.options.toxiproxy === "string" ? await this.#startServer(null, switchboardApi) : server;
+      await this.#switchboard.open(shared, carrier.switchboard);
+    }
     for (const member of this.realNodes.values()) {
       signal.throwIfAborted();
       if (this.stage === "torn-down") throw new ClusterError("the cluster was torn down while it booted");
@@ -81,8 +87,9 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
     return { proxy: server.description, proxy_api: server.api, node: process.version, ...(rights && { rights }) };
   }
 
+  /** No fault strikes the link of a client, so it needs no proxy. */
   clientAddress(node: NodeName): Address {
-    return this.mesh().clientAddress(node);
+    return made(this.#ports, "ports").listen(node, this.options.system.ports.client);
   }
 
   adminAddress(node: NodeName): Address {
@@ -101,11 +108,9 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
 
   protected async remove(): Promise<readonly string[]> {
     await Promise.all([...this.realNodes.values()].map((process) => process.destroy()));
-    await this.#switchboard.close();
+    this.#switchboard.close();
     // The nodes are gone, so the proxies can end with their server.
-    const proxyServer = this.#proxyServer;
-    this.#proxyServer = null;
-    await proxyServer?.stop();
+    await Promise.all(this.#servers.splice(0).map((server) => server.stop()));
     await this.proxies?.close();
     const leftBehind = (await this.#registration?.end()) ?? [];
     await Promise.all([...this.realNodes.values()].map(({ dataDirectory }) => dropKept(dataDirectory)));
@@ -158,23 +163,28 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
     return disk;
   }
 
-  async #startProxies(): Promise<RunningProxyServer> {
-    const ports = made(this.#ports, "ports");
+  /** Starts a real Toxiproxy, or the built-in server for null. */
+  async #startServer(program: string | null, port: number): Promise<RunningProxyServer> {
     const registration = made(this.#registration, "a record");
-    const { system, toxiproxy = null } = this.options;
-    const server = await startProxyServer(toxiproxy === "PATH" ? "toxiproxy-server" : toxiproxy, {
-      port: ports.proxyApi,
+    const server = await startProxyServer(program, {
+      port,
       environment: registration.environment(),
       onDeath: (detail) => this.emit({ type: "proxy-died", detail }),
     });
-    this.#proxyServer = server;
+    this.#servers.push(server);
     const facts = (await this.#os.processes([server.pid])).factsOf(server.pid);
     if (facts === null) throw new ClusterError("the proxy server was gone before it could be recorded");
     registration.add("proxy server", facts);
+    return server;
+  }
+
+  async #startProxies(): Promise<RunningProxyServer> {
+    const ports = made(this.#ports, "ports");
+    const { system, toxiproxy = null } = this.options;
+    const server = await this.#startServer(toxiproxy === "PATH" ? "toxiproxy-server" : toxiproxy, ports.proxyApi);
     const counters = toxiproxy === null ? builtinCounters(server.api) : kernelCounters(runSsLocally);
     const nodes = this.nodes.map((name) => ({
       name,
-      client: ports.listen(name, system.ports.client),
       peerPorts: peerPortsOf(system.ports).map((port) => ports.listen(name, port)),
     }));
     this.proxies = await LinkMesh.create({

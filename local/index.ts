@@ -1,4 +1,4 @@
-// A cluster of processes on 127.0.0.1. Links and clients go through proxies; admin ports do not. It
+// A cluster of processes on 127.0.0.1. Links go through proxies; client and admin ports do not. It
 // needs only Node.js and an `OperatingSystem`. It records each process before using it, so that
 // `cleanLocal` finds the leftovers of a killed Minos.
 export { abandonedRuns, cleanLocal } from "./clean.js";

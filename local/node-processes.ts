@@ -10,7 +10,8 @@ import {
 import { takeCensus, withDescendants, type Mark, type MarkedProcess } from "./marks.js";
 
 /** How often to scan for new processes, to count their CPU time and memory. */
-const refreshMs = 5_000;
+const refreshMs = 15_000;
+const firstRefreshMs = 5_000;
 /** The limit of scans. On a busy machine, no scan may be complete. */
 const mostLooks = 10;
 
@@ -61,7 +62,8 @@ export class NodeProcesses {
       this.#endedCpuMs = 0;
       this.#isWhole = false;
       this.#hasStranger = false;
-      this.#refreshedAtMs = performance.now();
+      // Most nodes start their other processes soon.
+      this.#refreshedAtMs = performance.now() - refreshMs + firstRefreshMs;
       return first;
     });
   }

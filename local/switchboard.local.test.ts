@@ -3,8 +3,9 @@ import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
-import { nodeName, operatingSystem, portableSystem, type Address } from "../cluster/index.js";
+import { nodeName, operatingSystem, portableSystem, textOf, type Address } from "../cluster/index.js";
 import { until } from "../cluster/testing/until.js";
+import { startServer } from "../toxiproxy/testing/leased.js";
 import { Callers } from "./callers.js";
 import { leasePorts } from "./ports.js";
 import { Switchboard } from "./switchboard.js";
@@ -26,8 +27,8 @@ async function listener() {
 }
 
 /** The shared address of n1. Only a search finds the processes of n2. */
-async function scene(os = operatingSystem) {
-  const [direct, link, lease] = await Promise.all([listener(), listener(), leasePorts(1)]);
+async function scene(os = operatingSystem, isProxied = false) {
+  const [direct, link, lease, server] = await Promise.all([listener(), listener(), leasePorts(2), startServer(null)]);
   const address = { host, port: lease.ports[0] ?? 0 };
   const state = { isUntouched: true, pidsOfN2: [] as number[] };
   const callers = new Callers(os, async (how) => [[n2, how === "search" ? state.pidsOfN2 : []]]);
@@ -37,11 +38,19 @@ async function scene(os = operatingSystem) {
     onError: (error) => expect.fail(String(error)),
   });
   onTestFinished(async () => {
-    await board.close();
+    board.close();
+    await server.stop();
     lease.release();
   });
-  await board.open([{ node: n1, address, routeFrom: (caller) => (caller === n1 ? direct : link).address }]);
-  return { direct, link, address, state };
+  const proxy = { host, port: lease.ports[1] ?? 0 };
+  const post = async (path: string, body: object): Promise<void> => {
+    const response = await fetch(`${server.api}/proxies${path}`, { method: "POST", body: JSON.stringify(body) });
+    expect(response.ok, await response.text()).toBe(true);
+  };
+  if (isProxied) await post("", { name: "link", listen: textOf(proxy), upstream: textOf(link.address) });
+  const routeFrom = (caller: string): Address => (caller === n1 ? direct.address : isProxied ? proxy : link.address);
+  await board.open([{ node: n1, address, routeFrom }], server.switchboard);
+  return { direct, link, address, state, post };
 }
 
 /** Sends its standard input, and exits as soon as that or the connection ends. */
@@ -67,6 +76,23 @@ test.each(
   state.pidsOfN2.push(dial({ ...address, host: to }).pid ?? 0);
   await link.first();
   expect(direct.sockets).toEqual([]);
+});
+
+test("a proxy of the same server takes over a node's connection, with its toxics and its cut", async () => {
+  const { direct, link, address, state, post } = await scene(operatingSystem, true);
+  const dialAsN2 = () => {
+    const child = dial(address);
+    state.pidsOfN2.push(child.pid ?? 0);
+    return child;
+  };
+  await post("/link/toxics", { type: "limit_data", stream: "upstream", attributes: { bytes: 4 } });
+  dialAsN2().stdin.write("only four");
+  expect(await text(await link.first())).toBe("only");
+  const open = dialAsN2();
+  await until("a second connection", () => link.sockets[1]);
+  await Promise.all([once(open, "exit"), post("/link", { enabled: false })]);
+  await once(dialAsN2(), "exit");
+  expect([link.sockets.length, direct.sockets.length]).toEqual([2, 0]);
 });
 
 test("a client reaches the node during a cut, and gets a long answer after it has closed its own half", async () => {

@@ -1,10 +1,8 @@
 // Listens at the addresses that all nodes share, and connects each caller to its own link's proxy.
-// A thread carries the bytes. On the runner, its lag would delay heartbeats and cause elections.
-import type { Worker } from "node:worker_threads";
-import { startWorker, type Address, type NodeName } from "../cluster/index.js";
-import type { Caller, Ends } from "./callers.js";
-import { Relay } from "./relay.js";
-import type { Answer, Question } from "./switchboard-worker.js";
+// The built-in proxy server carries the bytes. On the runner, its lag would delay heartbeats and cause elections.
+import type { Address, NodeName } from "../cluster/index.js";
+import { Relay, type Ends, type SwitchboardLine } from "../toxiproxy/index.js";
+import type { Caller } from "./callers.js";
 
 export interface SharedAddress {
   readonly node: NodeName;
@@ -24,36 +22,28 @@ type Route = (caller: Caller) => Address;
 
 export class Switchboard {
   readonly #guards = new Relay();
-  #thread: Worker | null = null;
 
   constructor(private readonly options: SwitchboardOptions) {}
 
-  /** Rejects if an address is taken. */
-  async open(all: readonly SharedAddress[]): Promise<void> {
-    if (all.length === 0) return;
+  /** Rejects if an address is taken. The addresses close with the server at the end of `line`. */
+  async open(all: readonly SharedAddress[], line: SwitchboardLine): Promise<void> {
     const { identify, onError } = this.options;
     const routes = await Promise.all(all.map((shared) => this.#routeTo(shared)));
-    const thread = startWorker("switchboard-worker", import.meta.url, {
-      workerData: all.map(({ address }) => address),
-    });
-    this.#thread = thread;
-    const answer = async ({ id, index, ends }: Question): Promise<void> => {
-      const target = routes[index]?.(await identify(ends));
-      if (target !== undefined) thread.postMessage({ id, target } satisfies Answer, []);
+    const answer = async (id: number, route: Route | undefined, ends: Ends): Promise<void> => {
+      if (route !== undefined) line.send({ type: "route", id, target: route(await identify(ends)) });
     };
     await new Promise<void>((resolve, reject) => {
-      thread.once("error", reject).once("exit", () => reject(new Error("the switchboard was closed")));
-      thread.on("message", (message: Question | "listening") => {
-        if (message === "listening") resolve();
-        else answer(message).catch(onError);
+      line.onMessage((message) => {
+        if (message?.type === "caller") answer(message.id, routes[message.index], message.ends).catch(onError);
+        else if (message?.problem === null) resolve();
+        else reject(new Error(message?.problem ?? "the switchboard was closed"));
       });
+      line.send({ type: "listen", addresses: all.map(({ address }) => address) });
     });
-    thread.on("error", onError);
   }
 
-  async close(): Promise<void> {
+  close(): void {
     this.#guards.close();
-    await this.#thread?.terminate();
   }
 
   async #routeTo({ node, address, routeFrom }: SharedAddress): Promise<Route> {

@@ -115,8 +115,8 @@ test("two concurrent clusters are isolated", async () => {
   expect(await other.operateUntilOk(first, "get", "whose", null)).toMatchObject({ output: null });
   const ports = (bench: BenchCluster) => listeningOf(bench.options.runId).map(({ localPort }) => localPort);
   const [ofOne, ofOther] = [ports(one), ports(other)];
-  // Three ports of each node, six link proxies, three client proxies, the proxy server's own.
-  expect([ofOne.length, ofOther.length]).toEqual([19, 19]);
+  // Three ports of each node, six link proxies, the proxy server's own.
+  expect([ofOne.length, ofOther.length]).toEqual([16, 16]);
   expect(ofOne.filter((port) => ofOther.includes(port))).toEqual([]);
   await one.cluster.teardown();
   await other.untilReady();
@@ -126,7 +126,7 @@ test("two concurrent clusters are isolated", async () => {
 test("every port of a cluster is bound to loopback only", async () => {
   const bench = await bootBench();
   const sockets = listeningOf(bench.options.runId);
-  expect(sockets).toHaveLength(19);
+  expect(sockets).toHaveLength(16);
   expect(sockets.filter(({ localHex }) => localHex !== loopbackHex)).toEqual([]);
 });
 

@@ -55,6 +55,13 @@ export function orPerNode(type: KnobType<number>): KnobType<number | string> {
   return { ...type, schema: v.union([type.schema, perNode], isNot("a whole number")), wordOf: String };
 }
 
+/** Also accepts `max`. */
+export function orMax(type: KnobType<number>): KnobType<number | "max"> {
+  const wrong = isNot('a number or "max"');
+  const schema = v.union([type.schema, v.literal("max")], wrong);
+  return { ...type, allowed: `${type.allowed}, or max`, schema, wordOf: String };
+}
+
 /** The name of a field carries its unit, so a bare number in a file means milliseconds. */
 export const duration = (range: Range): KnobType<number> => ({
   placeholder: "duration",

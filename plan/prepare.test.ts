@@ -43,3 +43,7 @@ test.each([
   const { plan } = await prepareRun({ flags, file: null }, settings);
   expect(plan.floors.max_runner_lag_ms).toBe(lagMs);
 });
+
+test("the command repeats the highest rate", async () => {
+  expect(await lineFor({ on: "local" }, "rate_per_s: max")).toBe("minos run --on local --rate max --seed 7");
+});

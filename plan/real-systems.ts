@@ -21,7 +21,7 @@ export async function realSystem(entry: CatalogueEntry, choice: SystemChoice): P
     throw new UsageError(`${entry.name} cannot run on docker: ${entry.server.whyOnlyLocal}`, "use --on local");
   const settings = settingsOf(entry, choice.settings ?? "");
   const release = await releaseOf(entry, choice);
-  const command = installClient(entry);
+  const command = installClient(entry, settings);
   if (command !== null) throw new UsageError(`the client of ${entry.name} is not installed`, `run: ${command}`);
   return entry.describe(release, settings);
 }
@@ -72,8 +72,8 @@ export function installVersion(entry: CatalogueEntry, version: string): string {
 }
 
 /** The command that installs the missing packages of the client; null if none is missing. */
-export function installClient({ packages }: CatalogueEntry): string | null {
-  const missing = packages.filter((name) => !isInstalled(name));
+export function installClient(entry: CatalogueEntry, settings = settingsOf(entry, "")): string | null {
+  const missing = [...entry.packages, ...(entry.packagesFor?.(settings) ?? [])].filter((name) => !isInstalled(name));
   if (missing.length === 0) return null;
   const { devDependencies: tested } = JSON.parse(readFileSync(join(packageInfo().root, "package.json"), "utf8")) as {
     readonly devDependencies: Readonly<Record<string, string>>;

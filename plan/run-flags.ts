@@ -5,7 +5,7 @@ import { defaultIsolation, isolationLevelNamed, isolationLevels, whyNoLevel } fr
 import { ranges, UsageError } from "../run/index.js";
 import { lieNames } from "../lies/index.js";
 import { backendNames } from "./names.js";
-import { choice, duration, number, orPerNode, text, whole, type KnobType, type Range } from "./knob-types.js";
+import { choice, duration, number, orMax, orPerNode, text, whole, type KnobType, type Range } from "./knob-types.js";
 
 /** A knob without a default is optional, or follows from other knobs. */
 const knob = <T, Usual extends T | null>(type: KnobType<T>, usual: Usual, help: string) => ({ type, usual, help });
@@ -71,10 +71,10 @@ const table = {
     ranges.time_limit_ms,
     "how long clients load the system; the final heal and the final reads come after it",
   ),
-  rate_per_s: ranged(
-    number,
-    ranges.rate_per_s,
-    "mean number of operations per second, all clients together (open loop)",
+  rate_per_s: knob(
+    orMax(number(ranges.rate_per_s)),
+    ranges.rate_per_s.default,
+    "mean number of operations per second, all clients together (open loop); `max` sends as many as the system takes, with one open for each client thread",
   ),
   concurrency: knob(
     orPerNode(whole(ranges.concurrency)),

@@ -20,5 +20,5 @@ export async function simulateAndJudge(
 ): Promise<JudgedSimulation> {
   const test = storedTest(plan, system);
   const run = await simulate({ ...test, deterministic, trace });
-  return { plan, run, verdict: verdictOf(run, test, run.events, { corruptions: { count: 0 } }) };
+  return { plan, run, verdict: verdictOf(run, test, run.history, { corruptions: { count: 0 } }) };
 }

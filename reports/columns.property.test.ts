@@ -11,7 +11,7 @@ import {
 import { outcomes, pairs, type Operations } from "./columns.js";
 import { decodeOperations } from "./decode-operations.js";
 import { OperationsEncoder } from "./encode-operations.js";
-import { KeyPlaces, operationsByKey, readLinearization, writeLinearization } from "./linearizations.js";
+import { operationsByKey, readLinearization, writeLinearization, type KeyPlaces } from "./linearizations.js";
 import { bytesOfLetters, lettersOf } from "./letters.js";
 import { ByteReader, ByteWriter } from "./bytes.js";
 import { textLimit } from "./compact-values.js";
@@ -215,8 +215,10 @@ test("an order of a key's operations comes back, and one that mixes keys as well
       fc.boolean(),
       fc.infiniteStream(fc.nat()),
       (keys, mixed, draws) => {
-        const places = new KeyPlaces();
-        for (const key of keys) places.add(key);
+        const places: KeyPlaces = {
+          keyOf: (operation) => keys[operation] ?? null,
+          placeOf: (operation) => keys.slice(0, operation).filter((key) => key === keys[operation]).length,
+        };
         const chosen = keys.flatMap((key, operation) => (mixed || key === keys[0] ? [operation] : []));
         const order = chosen
           .map((operation) => ({ operation, by: draws.next().value ?? 0 }))

@@ -10,8 +10,26 @@ const hole = "\u0000";
 /** Longer values are cut for the page; the history file has them whole. */
 export const textLimit = 2000;
 const holesLimit = 16;
-/** Up to 15 digits and no leading zero: printed again, the number gives the same digits. */
-const number = /(?<!\d)(?:0|[1-9]\d{0,14})(?!\d)/g;
+const mostDigits = 15;
+const zero = "0".charCodeAt(0);
+
+/** Replaces each number by a hole, and adds it to `numbers`. A text with too many stays whole. */
+function templateOf(text: string, numbers: number[]): string {
+  let [template, copied] = ["", 0];
+  for (let at = 0; at < text.length; at++) {
+    const from = at;
+    let value = 0;
+    for (let digit; at < text.length && (digit = text.charCodeAt(at) - zero) >= 0 && digit <= 9; at++)
+      value = 10 * value + digit;
+    // Printed again, the number must give the same digits.
+    if (at === from || at - from > mostDigits || (at - from > 1 && text.charCodeAt(from) === zero)) continue;
+    template += text.slice(copied, from) + hole;
+    copied = at;
+    numbers.push(value);
+  }
+  if (numbers.length > holesLimit) numbers.length = 0;
+  return numbers.length === 0 ? text : template + text.slice(copied);
+}
 
 /** How many numbers of a key are remembered. As an index, this value announces a new number. */
 const remembered = 24;
@@ -66,10 +84,8 @@ export class TextWriter {
       this.#template(column, 0, place.context);
       return;
     }
-    const clean = cut(text.replaceAll(hole, "\u2400"));
-    const found = clean.match(number) ?? [];
-    const numbers = found.length <= holesLimit ? found.map(Number) : [];
-    const template = numbers.length > 0 ? clean.replace(number, hole) : clean;
+    const numbers: number[] = [];
+    const template = templateOf(cut(text.includes(hole) ? text.replaceAll(hole, "\u2400") : text), numbers);
     this.#template(column, this.templates.of(template) + 1, place.context);
     for (const value of numbers) this.#number(value, place.key);
     this.numbers += numbers.length;

@@ -36,7 +36,7 @@ function microseconds(ns: TimeNs): number {
 }
 
 function jsonText(value: JsonValue | undefined): string | null {
-  return value === undefined ? null : JSON.stringify(value);
+  return value === undefined ? null : value === null || typeof value === "number" ? `${value}` : JSON.stringify(value);
 }
 
 interface Open {
@@ -53,6 +53,7 @@ export class OperationsEncoder {
   readonly #errors = new TextWriter();
   readonly #functions = new Words();
   readonly #keys = new Words();
+  readonly #textKeys = new Map<string, number>();
   readonly #nodes = new Words();
   readonly #phases = new Words();
   readonly #lastProcess = new Map<number, number>();
@@ -93,6 +94,14 @@ export class OperationsEncoder {
     this.#lastUs = us;
   }
 
+  #keyOf(key: JsonValue): number {
+    const known = typeof key === "string" ? this.#textKeys.get(key) : undefined;
+    if (known !== undefined) return known;
+    const number = this.#keys.of(JSON.stringify(key));
+    if (typeof key === "string") this.#textKeys.set(key, number);
+    return number;
+  }
+
   #call(call: InvokeEvent): number {
     const bytes = this.#bytes;
     const numbers = this.#numbers;
@@ -116,7 +125,7 @@ export class OperationsEncoder {
     this.#lastNode.set(thread, node);
     const code = this.#functions.of(call.function);
     bytes.function.unsigned(code);
-    const key = this.#keys.of(JSON.stringify(call.key));
+    const key = this.#keyOf(call.key);
     bytes.key.unsigned(key);
     this.lastKey = key;
     const lagNs = call.intended === undefined ? null : safe(call.time, 0) - safe(call.intended, safe(call.time, 0));

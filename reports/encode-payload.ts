@@ -5,11 +5,10 @@ import { keepsBound, measureWords, type Verdict } from "../checker/index.js";
 import type { TraceDocument } from "../cluster/index.js";
 import { ByteWriter } from "./bytes.js";
 import { pairs } from "./columns.js";
-import { OperationsEncoder } from "./encode-operations.js";
 import { gatherFaults, gatherGroups, gatherMarks, gatherPhases } from "./gather.js";
-import { KeyPlaces, writeLinearization } from "./linearizations.js";
+import { writeLinearization, type KeyPlaces } from "./linearizations.js";
 import { gatherForks, gatherNodes, sinceLoad, type ReportStatusSample } from "./nodes.js";
-import { SectionPacker } from "./pack-sections.js";
+import { EventPacker, PackedHistory } from "./pack-events.js";
 import { payloadVersion, type ExactTimes, type LogExcerpt } from "./payload.js";
 import type { Payload, PayloadVerdict, RecordedFile, ReportPlan } from "./payload.js";
 import { drawTrace } from "./trace/diagram.js";
@@ -30,51 +29,34 @@ export interface ReportInput {
   readonly rerun: string;
 }
 
-/** A report's input whose events are iterated only once. */
-export type StreamedReport = Omit<ReportInput, "events"> & { readonly events: Iterable<HistoryEvent> };
+/** A report's input whose events are iterated only once, or are packed already. */
+export type StreamedReport = Omit<ReportInput, "events"> & { readonly events: Iterable<HistoryEvent> | PackedHistory };
 
-/** Sections of the payload; the columns of the operations follow from `firstColumn` on. */
+/** Sections of the payload. The columns of the operations follow them. */
 const jsonSection = 0;
 const linearizationsSection = 1;
-const firstColumn = 2;
-
-/** Events between two checks for columns that are long enough to pack. */
-const drainEvery = 1 << 14;
 
 /** Packs the operations into columns and collects the other facts that the page needs. */
-function packEvents({ events, verdict, trace }: StreamedReport, packer: SectionPacker) {
-  const encoder = new OperationsEncoder();
-  const columns = encoder.columns();
-  const places = new KeyPlaces();
-  const ordered = verdict.checkers.some(({ keys }) => keys?.some(({ linearization }) => linearization !== null));
+function packEvents({ events, verdict, trace }: StreamedReport) {
   const named = new Set(verdict.violations.flatMap(({ operations }) => operations));
+  if (events instanceof PackedHistory) return { ...events.end(), exact: events.timesOf(named), operations: [] };
+  const packer = new EventPacker();
   const exact = new Map<number, ExactTimes>();
-  const others: HistoryEvent[] = [];
   const drawn: HistoryEvent[] = [];
-  let endNs = 0;
-  let seen = 0;
   for (const event of events) {
-    if (event.type !== "header" && event.time > endNs) endNs = event.time;
-    if (event.type === "invoke" || event.type === "ok" || event.type === "fail" || event.type === "info") {
-      const operation = encoder.add(event);
-      if (trace !== undefined) drawn.push(event);
-      if (event.type === "invoke" && ordered) places.add(encoder.lastKey);
-      if (operation !== null && named.has(operation)) {
-        const before = exact.get(operation);
-        if (before === undefined) exact.set(operation, { operation, callNs: event.time, endNs: null });
-        else exact.set(operation, { ...before, endNs: event.time });
-      }
-    } else others.push(event);
-    if (++seen % drainEvery === 0) packer.drain(columns, firstColumn, false);
+    const operation = packer.add(event);
+    if (operation === null || event.type === "header") continue;
+    if (trace !== undefined) drawn.push(event);
+    if (!named.has(operation)) continue;
+    const before = exact.get(operation);
+    exact.set(
+      operation,
+      before === undefined ? { operation, callNs: event.time, endNs: null } : { ...before, endNs: event.time },
+    );
   }
-  const dictionaries = encoder.end();
-  packer.drain(columns, firstColumn, true);
   return {
-    dictionaries,
-    others,
+    ...packer.end(),
     exact: [...named].flatMap((operation) => exact.get(operation) ?? []),
-    places,
-    endNs,
     operations: pairs(drawn),
   };
 }
@@ -98,8 +80,7 @@ function splitVerdict(
 
 /** The payload in packed sections: JSON, linearizations, then the columns of the operations. */
 export function encodePayload(input: StreamedReport): Uint8Array {
-  const packer = new SectionPacker();
-  const { dictionaries, others, exact, places, endNs, operations } = packEvents(input, packer);
+  const { packer, dictionaries, others, exact, places, endNs, operations } = packEvents(input);
   const { verdict, linearizations } = splitVerdict(input.verdict, places);
   const header = others.find((event) => event.type === "header");
   const { plan } = input;

@@ -25,3 +25,4 @@ export { traceText } from "./trace/text.js";
 export { figuresOf, isolationOf, meaningOf, systemOfPlan } from "./verdict-words.js";
 export { reportOfHistory } from "./recorded-history.js";
 export type { LogExcerpt, ReportPlan } from "./payload.js";
+export { PackedHistory } from "./pack-events.js";

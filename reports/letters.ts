@@ -6,6 +6,7 @@ const bitsOfPair = 13;
 const alphabet = Array.from({ length: 0x7f - 0x21 }, (_, place) => 0x21 + place).filter(
   (code) => !"<>&".includes(String.fromCharCode(code)),
 );
+const pairMask = (1 << bitsOfPair) - 1;
 const base = alphabet.length;
 
 export function lettersOf(bytes: Uint8Array): string {
@@ -15,13 +16,13 @@ export function lettersOf(bytes: Uint8Array): string {
   let count = 0;
   const pair = (value: number): void => {
     codes[at++] = alphabet[value % base] ?? 0;
-    codes[at++] = alphabet[Math.floor(value / base)] ?? 0;
+    codes[at++] = alphabet[(value / base) | 0] ?? 0;
   };
-  for (const byte of bytes) {
-    pending |= byte << count;
+  for (let place = 0; place < bytes.length; place++) {
+    pending |= (bytes[place] ?? 0) << count;
     count += 8;
     if (count < bitsOfPair) continue;
-    pair(pending & (2 ** bitsOfPair - 1));
+    pair(pending & pairMask);
     pending >>>= bitsOfPair;
     count -= bitsOfPair;
   }

@@ -2,36 +2,19 @@
 // stored as small steps through them. The page imports this file: no Node, no DOM.
 import { ByteReader, ByteWriter } from "./bytes.js";
 
-/** Records each operation's key, and its position among the operations of that key. */
-export class KeyPlaces {
-  readonly #keyOf: number[] = [];
-  readonly #placeOf: number[] = [];
-  readonly #counts: number[] = [];
-
-  add(key: number): void {
-    const place = this.#counts[key] ?? 0;
-    this.#counts[key] = place + 1;
-    this.#keyOf.push(key);
-    this.#placeOf.push(place);
-  }
-
-  /** The key that all these operations share; null if there is none. */
-  keyOf(operations: readonly number[]): number | null {
-    const [first] = operations;
-    const key = first === undefined ? undefined : this.#keyOf[first];
-    return key !== undefined && operations.every((operation) => this.#keyOf[operation] === key) ? key : null;
-  }
-
-  placeOf(operation: number): number {
-    return this.#placeOf[operation] ?? 0;
-  }
+export interface KeyPlaces {
+  /** An operation's key; null if there is no such operation. */
+  keyOf(operation: number): number | null;
+  /** Its position among the operations of that key. */
+  placeOf(operation: number): number;
 }
 
 /** Null: the key has no order. */
 export function writeLinearization(writer: ByteWriter, order: readonly number[] | null, places: KeyPlaces): void {
   writer.signed(order?.length ?? -1);
   if (order === null) return;
-  const key = places.keyOf(order);
+  const first = places.keyOf(order[0] ?? -1);
+  const key = order.every((operation) => places.keyOf(operation) === first) ? first : null;
   writer.unsigned(key === null ? 0 : key + 1);
   let next = 0;
   for (const operation of order) {

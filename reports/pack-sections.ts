@@ -4,15 +4,15 @@ import { constants, deflateRawSync, inflateRawSync } from "node:zlib";
 import { ByteWriter } from "./bytes.js";
 import { ofLength, readSections } from "./sections.js";
 
-/** Bytes of a section that are deflated together. */
-const chunkBytes = 1 << 20;
+/** Bytes of a section that are deflated together. A run's clients wait meanwhile. */
+const chunkBytes = 1 << 17;
 
 /** The block that ends a stream. */
 const lastBlock = deflateRawSync("");
 
 /** A chunk ends with a flush, so that the next one can continue its stream. */
 function smallest(raw: Uint8Array): Uint8Array {
-  const by = (strategy: number) => deflateRawSync(raw, { level: 9, strategy, finishFlush: constants.Z_SYNC_FLUSH });
+  const by = (strategy: number) => deflateRawSync(raw, { level: 5, strategy, finishFlush: constants.Z_SYNC_FLUSH });
   const [matched, coded] = [by(constants.Z_DEFAULT_STRATEGY), by(constants.Z_HUFFMAN_ONLY)];
   return coded.length < matched.length ? coded : matched;
 }

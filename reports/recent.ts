@@ -42,21 +42,25 @@ export class Recent {
 
   /** Puts a new number first. A full list drops its least recently used number. */
   add(number: number): void {
-    this.#numbers.unshift(number);
-    if (this.#numbers.length > this.#limit) this.#numbers.pop();
+    if (this.#numbers.length < this.#limit) this.#numbers.push(number);
+    else this.#numbers[this.#limit - 1] = number;
+    this.first(this.#numbers.length - 1);
   }
 
   first(place: number): void {
     if (place === 0) return;
     const number = this.at(place);
-    this.#numbers.copyWithin(1, 0, place);
-    this.#numbers[0] = number;
+    const numbers = this.#numbers;
+    // `copyWithin` and `splice` are many times slower.
+    for (let at = place; at > 0; at--) numbers[at] = numbers[at - 1] ?? 0;
+    numbers[0] = number;
   }
 
   last(place: number): void {
     const number = this.at(place);
-    this.#numbers.splice(place, 1);
-    this.#numbers.push(number);
+    const numbers = this.#numbers;
+    for (let at = place + 1; at < numbers.length; at++) numbers[at - 1] = numbers[at] ?? 0;
+    numbers[numbers.length - 1] = number;
   }
 }
 

@@ -7,6 +7,7 @@ import { DecisionArchive, type LogReader } from "./decision-archive.js";
 const maxPages = 10_000;
 /** Fewer new decisions are not worth a request during the run. */
 const leastNew = 25;
+const leastNewInCalm = 250;
 
 /** Fetches decisions before a node trims them. A failure during the run only leaves a gap. */
 export class DecisionCollector {
@@ -25,9 +26,13 @@ export class DecisionCollector {
     if (this.runtime.inside !== undefined || status === null || this.#isOver) return;
     this.#incarnations.set(node, status.incarnation);
     if (this.#reading.has(node)) return;
-    const reads = status.groups.flatMap(({ group, decidedIndex = 0 }) =>
-      decidedIndex - this.#reader(node, group).from() < leastNew ? [] : [this.#read(node, group)],
-    );
+    const reads = status.groups.flatMap(({ group, decidedIndex = 0, snapshotIndex = Infinity }) => {
+      const reader = this.#reader(node, group);
+      if (reader.isFull()) return [];
+      const from = reader.from();
+      // A node trims only what a snapshot holds, so there is no hurry before it has one.
+      return decidedIndex - from < (snapshotIndex > from ? leastNew : leastNewInCalm) ? [] : [this.#read(node, group)];
+    });
     if (reads.length === 0) return;
     this.#reading.set(
       node,
@@ -56,6 +61,7 @@ export class DecisionCollector {
   async #read(node: NodeName, group: number): Promise<LogReader> {
     const reader = this.#reader(node, group);
     for (let page = 0; page < maxPages; page++) {
+      if (reader.isFull()) return reader;
       const asked = this.runtime.decisions(node, group, reader.from());
       // A simulated node is read in one go, because its next event may trim the log.
       const more = asked instanceof Promise ? await asked : asked;

@@ -1,6 +1,6 @@
 // Shows which pairs of a fault and an operation count as seen.
 import { expect, test } from "vitest";
-import type { HistoryEvent, JsonValue } from "../history/index.js";
+import { History, type HistoryEvent, type JsonValue } from "../history/index.js";
 import { coverageOf } from "./coverage.js";
 
 const fault = (
@@ -47,7 +47,7 @@ const events: readonly HistoryEvent[] = [
 ];
 
 test("a pair is seen where a confirmed fault was asked for while the operation was open", () => {
-  const { seen, possible } = coverageOf(events, ["get", "put", "cas"]);
+  const { seen, possible } = coverageOf(History.of(events), ["get", "put", "cas"]);
   expect(seen).toEqual(["kill of leader amid put"]);
   expect(possible).toEqual([
     "kill of leader amid cas",

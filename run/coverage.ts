@@ -1,5 +1,5 @@
 // Which faults struck which operations: pairs of a fault (kind and role) and a function.
-import { fieldOf, operationsOf, type HistoryEvent, type JsonValue } from "../history/index.js";
+import { fieldOf, type History, type JsonValue } from "../history/index.js";
 
 export interface Coverage {
   readonly seen: readonly string[];
@@ -14,23 +14,24 @@ function roleOf(spec: JsonValue): string {
 }
 
 /** Finds the pairs in which a confirmed fault was requested during an open operation. */
-export function coverageOf(events: readonly HistoryEvent[], functions: readonly string[]): Coverage {
+export function coverageOf(history: History, functions: readonly string[]): Coverage {
+  const events = history.others;
   const [seen, possible] = [new Set<string>(), new Set<string>()];
   const confirmed = new Set(
     events.flatMap((event) => (event.type === "fault" && event.stage === "confirmed-on" ? [event.fault] : [])),
   );
-  const open = operationsOf(events).map((operation) => {
-    const end = operation.returnEvent === null ? undefined : events[operation.returnEvent];
-    const untilNs = end === undefined || end.type === "header" ? Number.POSITIVE_INFINITY : end.time;
-    return { name: operation.function, fromNs: operation.callNs, untilNs };
-  });
   for (const event of events) {
     if (event.type !== "fault" || event.stage !== "requested") continue;
     const fault = `${event.kind} of ${roleOf(event.spec)}`;
     for (const name of functions) possible.add(`${fault} amid ${name}`);
     if (!confirmed.has(event.fault)) continue;
-    for (const { name, fromNs, untilNs } of open)
-      if (fromNs <= event.time && event.time <= untilNs) seen.add(`${fault} amid ${name}`);
+    // The open operations are among the latest.
+    let left = history.openBetween(event.time, event.time);
+    for (let index = history.calledBy(event.time) - 1; left > 0 && index >= 0; index--) {
+      if (history.completedNs(index) < event.time) continue;
+      seen.add(`${fault} amid ${history.function(index)}`);
+      left -= 1;
+    }
   }
   return { seen: [...seen].sort(), possible: [...possible].sort() };
 }

@@ -17,10 +17,17 @@ interface KeptLog {
 /** Reads one node's log: ask the node for the decisions after `from`, until `take` returns false. */
 export interface LogReader {
   readonly from: () => number;
+  /** The log has all that is kept of it. Ask no further. */
+  readonly isFull: () => boolean;
   readonly take: (page: readonly Decision[]) => boolean;
   /** The run is over, and the node has given all of its log. */
   readonly finish: () => void;
 }
+
+/** A decision takes about 400 bytes. Beyond this, only the hashes in the statuses compare the replicas. */
+const mostDecisions = 200_000;
+
+const isFull = ({ decisions }: Pick<KeptLog, "decisions">): boolean => decisions.length >= mostDecisions;
 
 export class DecisionArchive {
   readonly #logs = new Map<string, KeptLog>();
@@ -33,15 +40,16 @@ export class DecisionArchive {
     if (log.incarnation !== incarnation) Object.assign(log, { from: 0, incarnation });
     return {
       from: () => log.from,
+      isFull: () => isFull(log),
       take: (page) => {
         const [first, last] = [page[0], page.at(-1)];
         if (first === undefined || last === undefined || (log.from > 0 && last.index <= log.from)) return false;
         log.decisions.length = log.decisions.findLastIndex(({ index }) => index < first.index) + 1;
         for (const decision of page) log.decisions.push(decision);
         log.from = last.index;
-        return last.index > 0;
+        return last.index > 0 && !isFull(log);
       },
-      finish: () => (log.isPartial = false),
+      finish: () => (log.isPartial = isFull(log)),
     };
   }
 
@@ -53,6 +61,7 @@ export class DecisionArchive {
         group,
         decisions,
         ...(isPartial ? { isPartial } : {}),
+        ...(isFull({ decisions }) ? { isTooLong: true } : {}),
       }));
   }
 }

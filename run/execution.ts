@@ -40,7 +40,9 @@ export type Executed = Awaited<ReturnType<Execution["perform"]>>;
 
 /** Load after a violation. Later reads distinguish stale reads from lost or resurrected writes. */
 const evidenceNs = 3e9;
-const progressEveryMs = 100;
+/** Up to this rate, each call is in the file before its request leaves. */
+const unbatchedRatePerS = 1_000;
+const progressEveryMs = 250;
 const byViolation = { reason: "a violation was seen", cause: "violation" } as const;
 
 /** The state of one run under way. */
@@ -156,7 +158,10 @@ export class Execution {
       startedAt: new Date(0),
     };
     const header = { ...historyHeader(input, id, startedAt), concurrency: plan.concurrency + this.#patient };
-    const recorder = new Recorder({ clock: () => driver.now(), sink: folder?.begin() ?? null, header });
+    const isBatched = plan.rate_per_s === "max" || plan.rate_per_s > unbatchedRatePerS;
+    const recorder = new Recorder({ clock: () => driver.now(), sink: folder?.begin() ?? null, header, isBatched });
+    // Timers are events of a simulated world, and such a run waits for nothing at its end.
+    if (!this.#isVirtual) folder?.packWhile(recorder);
     recording.begin(recorder);
     const onInterrupt = (): void => {
       recording.record({ type: "runner", what: "interrupted", detail: "asked to stop" });
@@ -171,21 +176,21 @@ export class Execution {
       if (leaderless[0] !== undefined) this.#runtime.inside?.leaderless(leaderless[0]);
       await this.#runtime.drive(() => this.#phases(recorder, driver));
       // The end goes to the file with the findings, so the file of a run that is killed before has none.
-      recorder.detach();
+      recording.closeFile(recorder);
       recording.record({ type: "phase", phase: "end" });
     } finally {
       signal.removeEventListener("abort", onInterrupt);
+      recording.closeFile(recorder);
       recording.end();
-      recorder.close();
     }
-    return { bootMs: report.bootMs, events: recorder.events };
+    return { bootMs: report.bootMs, history: recorder.history };
   }
 
   async #phases(recorder: Recorder, driver: Driver): Promise<void> {
     const { plan, system, signal } = this.input;
     const { nodes } = this.cluster;
     const [recording, runtime, freeze] = [this.#recording, this.#runtime, this.#freeze];
-    const run = (this.#run = createLoad(this.input, this.#watch.groups()));
+    const run = (this.#run = createLoad(this.input, this.#watch.groups(), recording.note));
     const loop = new RunLoop({
       driver: system.wrapDriver?.(driver, plan) ?? driver,
       recorder,
@@ -233,6 +238,7 @@ export class Execution {
       recorder,
       clock: driver,
       isVirtual: on.isVirtual === true,
+      isUrgent: this.#freeze !== null,
       onGivenUp: (why) => this.#recording.note(`the run is judged only at its end from now on: ${why}`),
       onViolation: (seen) => this.#sawViolation(seen, driver),
     });

@@ -6,9 +6,12 @@ import { floorsOfPreset } from "./preset-floors.js";
 import type { Test } from "./test.js";
 
 const maxRunnerLagMs = 2000;
+/** A run with `--rate max` has the floors of a run at this rate. */
+const owedRatePerS = 100;
 
 /** The plan's floors, and whether the load must come in bursts to meet them. */
-export function floorsOf(test: Test, options: WorkloadOptions, replication: number, faults: readonly Fault[]) {
+export function floorsOf(test: Test, asked: WorkloadOptions, replication: number, faults: readonly Fault[]) {
+  const options = asked.ratePerS === Infinity ? { ...asked, ratePerS: owedRatePerS } : asked;
   const { system, on, workload, nemesis } = test;
   const isVirtual = on.isVirtual === true;
   const electsLeaders = system.electsLeaders === true;
@@ -35,7 +38,7 @@ export function floorsOf(test: Test, options: WorkloadOptions, replication: numb
     ...(!isVirtual && electsLeaders && deposingFaults > 0 ? { leaders_deposed: 1 } : {}),
     ...test.floors,
   };
-  // Bursts of two make operations overlap all the time, not only while the system stalls.
+  // Bursts of three make operations overlap all the time, not only while the system stalls.
   const needsBursts =
     workload.ownOptions.some(({ name }) => name === "burst") && Object.keys(further?.asked ?? {}).length > 0;
   return { floors, ...(further === null ? {} : { floors_not_asked: further.notAsked }), needsBursts };

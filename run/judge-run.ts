@@ -1,5 +1,5 @@
-// Judges a stored run and writes its report.
-import { appendFileSync, existsSync } from "node:fs";
+// Judges a run and writes its report.
+import { appendFileSync, existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
 import { CertificateMismatch, findingsOf, type Verdict } from "../checker/index.js";
@@ -10,7 +10,15 @@ import {
   type TraceEvent,
   type TraceHeader,
 } from "../cluster/index.js";
-import { formatEdn, messageOf, readHistory, type HistoryDocument, type HistoryEvent } from "../history/index.js";
+import {
+  formatEdn,
+  listed,
+  maxBytesOf,
+  messageOf,
+  readHistory,
+  type HistoryDocument,
+  type HistoryEvent,
+} from "../history/index.js";
 import { writeReport, type ReportInput } from "../reports/index.js";
 import { asTyped, quoted } from "./command-line.js";
 import type { Plan } from "./plan.js";
@@ -23,16 +31,11 @@ import type { Executed } from "./execution.js";
 import { isDiskFull } from "./recording.js";
 import type { RunFolder, RunInput } from "./run.js";
 import { circumstancesOf, verdictOf } from "./verdict.js";
-import { DamagedFile, orDamage, readStoredText } from "./stored-runs/damage.js";
-import { storeVerdict } from "./stored-runs/run-files.js";
-
-export interface JudgedRun {
-  readonly verdict: Verdict;
-  readonly document: HistoryDocument;
-}
+import { DamagedFile, orDamage, readStoredText, withStoredFile } from "./stored-runs/damage.js";
+import { hashOf, storeVerdict } from "./stored-runs/run-files.js";
 
 /**
- * Judges the stored history, and writes the verdict, decided logs, faults, EDN history and report.
+ * Judges the history, and writes the verdict, decided logs, faults, EDN history and report.
  * Throws ClusterError if the disk was full, because the nodes share it.
  */
 export function judgeRun(input: RunInput, folder: RunFolder, executed: Executed) {
@@ -52,36 +55,46 @@ export function judgeRun(input: RunInput, folder: RunFolder, executed: Executed)
   );
 }
 
-function judgeAndStore(input: RunInput, { directory, environment }: RunFolder, recorded: Executed) {
+/** Writing more as EDN would take longer than all else. */
+const mostOperationsInEdn = 250_000;
+
+function judgeAndStore(input: RunInput, folder: RunFolder, recorded: Executed) {
   const { plan, system, observer } = input;
+  const { directory, environment, sink } = folder;
+  const { history, samples } = recorded;
   for (const { node, decisions } of recorded.decisions)
     writeText(join(directory.path, "nodes", node, "decisions.jsonl"), jsonLines(decisions));
   observer.progress(noProgress(plan, "check"));
-  const stored = readStoredHistory(directory);
-  const end = recorded.events.slice(-1).filter(isEnd);
-  const document = { ...stored, events: [...stored.events, ...end] };
-  const { events, torn } = document;
-  const verdict = verdictOf(recorded, input, events, {
-    initial: document.initial,
+  // The verdict is about the history in memory, so the file must hold the same.
+  const stored = withStoredFile(directory.historyFile, () => hashOf(directory.historyFile));
+  if (sink?.hasFailed === false && stored.copy().digest("hex") !== sink.sha256())
+    throw new DamagedFile(directory.historyFile, "was changed while the run wrote it");
+  const verdict = verdictOf(recorded, input, history, {
     ...(plan.floors_not_asked === undefined ? {} : { floorsNotAsked: plan.floors_not_asked }),
     corruptions: { seed: plan.seed },
     nearFaultNs: 5 * system.timing.electionTimeoutMs * 1e6,
-    warnings: [
-      ...document.warnings,
-      ...(torn === null ? [] : [`line ${torn.line} of history.jsonl is torn and was dropped`]),
-    ],
   });
-  const findings = findingsOf(verdict, document.operations, circumstancesOf(recorded, input));
-  appendFileSync(directory.historyFile, jsonLines(end.map((event) => ({ ...event, findings }))));
-  writeText(directory.faultsFile, jsonLines(events.filter((event) => event.type === "fault")));
-  writeText(directory.ednFile, formatEdn(events));
-  storeVerdict(directory, verdict);
-  const judged = { verdict, document };
-  const coverage = coverageOf(events, input.workload.functions);
+  const findings = findingsOf(verdict, history, circumstancesOf(recorded, input));
+  const ends = history.others.slice(-1).filter(isEnd);
+  const lastLine = jsonLines(ends.map((event) => ({ ...event, findings })));
+  appendFileSync(directory.historyFile, lastLine);
+  writeText(directory.faultsFile, jsonLines(history.others.filter((event) => event.type === "fault")));
+  if (history.length <= mostOperationsInEdn) writeText(directory.ednFile, formatEdn(listed(history.events)));
+  else if (statSync(directory.historyFile).size <= maxBytesOf.text)
+    observer.note(
+      `a run this long gets no history.edn; to write it: minos report ${quoted(directory.path)} --edn FILE`,
+    );
+  else observer.note("a run this long gets no history.edn, and minos check and minos report cannot read it again");
+  storeVerdict(directory, verdict, stored.update(lastLine).digest("hex"));
+  const coverage = coverageOf(history, input.workload.functions);
   observer.progress(noProgress(plan, "report"));
   const rerun = input.rerun(directory.planFile);
-  const { samples } = recorded;
-  writeReport(directory.reportFile, reportInputOf({ directory, plan, environment, judged, samples, rerun }));
+  const report = reportInputOf({ directory, plan, environment, verdict, samples, rerun });
+  // The diagram of a trace needs the events themselves.
+  writeReport(directory.reportFile, {
+    ...report,
+    events: (report.trace === undefined && folder.packed) || history.events,
+  });
   return { verdict, coverage };
 }
 
@@ -100,16 +113,23 @@ export interface ReportOfRun {
   readonly directory: RunDirectory;
   readonly plan: Plan;
   readonly environment: Environment | DamagedFile | null;
-  readonly judged: JudgedRun;
+  readonly verdict: Verdict;
   readonly samples: readonly StatusSample[];
   readonly rerun: string;
 }
 
-/** Everything that a report shows, from what the run left in its directory. */
-export function reportInputOf({ directory, plan, environment, judged, samples, rerun }: ReportOfRun): ReportInput {
+/** Everything that a report shows beside the history, from what the run left in its directory. */
+export function reportInputOf({
+  directory,
+  plan,
+  environment,
+  verdict,
+  samples,
+  rerun,
+}: ReportOfRun): Omit<ReportInput, "events"> {
   const known = environment instanceof DamagedFile ? null : environment;
   const zeroMs = known?.clock_zero_unix_ms ?? null;
-  const causeNs = judged.verdict.violations.find(({ timeNs }) => timeNs !== null)?.timeNs ?? null;
+  const causeNs = verdict.violations.find(({ timeNs }) => timeNs !== null)?.timeNs ?? null;
   // Minos itself writes the logs of simulated nodes, so they add nothing.
   const logs =
     known?.virtual_time === true
@@ -124,8 +144,7 @@ export function reportInputOf({ directory, plan, environment, judged, samples, r
   return {
     plan,
     environment: known,
-    events: judged.document.events,
-    verdict: { ...judged.verdict, warnings: [...judged.verdict.warnings, ...leftOut] },
+    verdict: { ...verdict, warnings: [...verdict.warnings, ...leftOut] },
     status: samples,
     logs,
     ...(trace === null || trace instanceof DamagedFile ? {} : { trace }),

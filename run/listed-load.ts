@@ -4,7 +4,9 @@ import type { GroupLayout, NodeName } from "../cluster/index.js";
 import type { HistoryEvent, JsonValue } from "../history/index.js";
 import { finalReads, getsOf, type Generator, type PlannedOperation, type WorkloadRun } from "../workloads/index.js";
 import { workloadOptionsOf } from "./prepare.js";
+import { sparingNodes } from "./spare-nodes.js";
 import type { PreparedTest } from "./test.js";
+import { withinRoom } from "./within-room.js";
 
 export type ListedOperation = {
   /** Since the load began. */
@@ -66,13 +68,24 @@ export function parseOperations(value: JsonValue | undefined): readonly ListedOp
 }
 
 /** Creates the plan's load, from its listed operations or else from its workload. */
-export function createLoad(test: PreparedTest, groups: readonly GroupLayout[]): WorkloadRun {
+export function createLoad(
+  test: PreparedTest,
+  groups: readonly GroupLayout[],
+  note: (text: string) => void = () => undefined,
+): WorkloadRun {
   const { plan, workload } = test;
   const options = workloadOptionsOf(test, groups);
   const { [listOption]: list, [finalReadsOption]: reads, ...own } = options.own;
   const drawn = workload.create({ ...options, own }, plan.seed);
   const operations = parseOperations(list);
-  if (operations === null) return drawn;
+  const { ratePerS, nodes } = options;
+  // A script counts on its threads.
+  const spares = workload.floors === undefined && (ratePerS === Infinity || test.system.onlyLeaderServes === true);
+  if (operations === null) {
+    const load = spares ? sparingNodes(drawn.load, { nodes, ratePerS }) : drawn.load;
+    const room = { timeLimitMs: plan.time_limit_ms, onSlowed: note };
+    return withLoad(drawn, ratePerS === Infinity ? withinRoom(load, room) : load);
+  }
   const used = new Set(operations.flatMap(keysOf));
   const touched = workload.bearsKeys === true ? [...used] : drawn.keys.filter((key) => used.has(key));
   const keys = touched.length === 0 ? drawn.keys.slice(0, 1) : touched;
@@ -86,6 +99,15 @@ export function createLoad(test: PreparedTest, groups: readonly GroupLayout[]): 
     setup: drawn.setup,
   };
 }
+
+const withLoad = (run: WorkloadRun, load: Generator): WorkloadRun => ({
+  get keys() {
+    return run.keys;
+  },
+  load,
+  finalReads: (boundMs, without) => run.finalReads(boundMs, without),
+  setup: run.setup,
+});
 
 export function listedLoad(operations: readonly ListedOperation[]): Generator {
   const waiting = operations.toSorted((one, other) => one.at_ms - other.at_ms);

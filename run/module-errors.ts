@@ -4,7 +4,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { basename, dirname, relative } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { packageInfo, type Client, type System } from "../cluster/index.js";
+import { packageInfo, type Client, type ClientHooks, type System } from "../cluster/index.js";
 import { defineWorkload, type Workload, type WorkloadDefinition, type WorkloadRun } from "../workloads/index.js";
 
 /** A user's module failed. The run that it belongs to is unknown: exit code 2. */
@@ -68,8 +68,12 @@ function clientOf(module: string, client: Client): Client {
   return replaceCalls(client, (name, call) => {
     if (name !== "invoke") return named(module, call);
     // The hooks are code of Minos.
-    const asMinos = (hooks: unknown): object => replaceCalls(hooks as object, (_, hook) => named(null, hook));
-    return (invocation, hooks) => actAs(module, () => call(invocation, asMinos(hooks)));
+    const asMinos = (hooks: ClientHooks): ClientHooks => ({
+      called: () => actAs(null, () => hooks.called()),
+      returned: () => actAs(null, () => hooks.returned()),
+      repeated: (what) => actAs(null, () => hooks.repeated?.(what)),
+    });
+    return (invocation, hooks) => actAs(module, () => call(invocation, asMinos(hooks as ClientHooks)));
   });
 }
 

@@ -1,6 +1,7 @@
 // A test in code gets its defaults, and a wrong one is refused before anything starts.
 import { expect, test } from "vitest";
-import { faults, prepare, run, simulation, store, workloads, type Test } from "../library/index.js";
+import { faults, local, prepare, run, simulation, store, workloads, type Test } from "../library/index.js";
+import { parsePlanFile } from "../plan/plan-file.js";
 import { prepareRun } from "../plan/prepare.js";
 
 const usual: Test = { system: await store(), on: simulation(), workload: workloads.register, seed: 4 };
@@ -19,11 +20,22 @@ test("the test's fields win over the system's defaults, and these over those of 
   expect(plan).toMatchObject({ time_limit_ms: 30_000, nemesis: { name: "none", faults: [] } });
 });
 
+test("a test, a flag and a plan file can ask for the highest rate, which owes the floors of a low one", async () => {
+  const at = async (ratePerS: number | "max") => (await prepare({ ...usual, on: local(), load: { ratePerS } })).plan;
+  const plan = await at("max");
+  expect(plan).toEqual({ ...(await at(100)), rate_per_s: "max" });
+  expect((await prepareRun({ flags: { seed: 4, rate_per_s: "max" }, file: null })).plan).toEqual(plan);
+  expect((await prepareRun({ flags: { seed: 4 }, file: parsePlanFile("rate_per_s: max", "p") })).plan).toEqual(plan);
+});
+
 test.each<readonly [object, string]>([
   [{ faults: [] }, "test.faults: expected only the fields system, on, workload, nemesis,"],
   [{ load: { timeLimit: 5_000 } }, "test.load.timeLimit: expected only the fields timeLimitMs,"],
   [{ load: { timeLimitMs: 30 } }, "test.load.timeLimitMs: expected a number from 1000 to"],
   [{ load: { options: { bursts: 2 } } }, "bursts"],
+  [{ load: { ratePerS: "most" } }, 'test.load.ratePerS: expected a number from 0.1 to 100000, or "max"'],
+  [{ load: { ratePerS: "max" } }, "--rate max: in virtual time, no processor sets a limit"],
+  [{ load: { ratePerS: 50_000, timeLimitMs: 600_000 } }, "ask for 30000000 operations, and one run holds 22500000"],
   [{ floors: { operations: 1 } }, "test.floors.operations: expected only the fields"],
   [{ nodes: 2.5 }, "test.nodes: expected a whole number from 1 to 30"],
   [{ name: "../elsewhere" }, "test.name: expected lower-case letters"],

@@ -19,6 +19,7 @@ import { UsageError } from "./exit-code.js";
 import { floorsOf } from "./floors.js";
 import type { Plan } from "./plan.js";
 import { checkTest, ranges, type PreparedTest, type Test } from "./test.js";
+import { mostPlannedOperations } from "./within-room.js";
 
 /**
  * Fills in the defaults of a test, draws its faults and sets its floors. It starts nothing.
@@ -38,6 +39,17 @@ export async function prepare(test: Test): Promise<PreparedTest> {
       "each node needs a thread of its own for the final reads",
     );
   }
+  if (numbers.rate_per_s === "max" && on.isVirtual === true)
+    throw new UsageError(
+      "--rate max: in virtual time, no processor sets a limit",
+      "give a number, or run real nodes with --on local",
+    );
+  const planned = numbers.rate_per_s === "max" ? 0 : Math.round((numbers.rate_per_s * numbers.time_limit_ms) / 1000);
+  if (planned > mostPlannedOperations)
+    throw new UsageError(
+      `--rate and --time-limit ask for ${planned} operations, and one run holds ${mostPlannedOperations}`,
+      "lower one of them, use --rate max, or make several runs with minos campaign",
+    );
   on.demandMachine?.(numbers);
   demandFunctions(workload, system);
   for (const { name, checker } of [workload, system])
@@ -72,7 +84,7 @@ export async function prepare(test: Test): Promise<PreparedTest> {
     ...(onViolation === "end" ? {} : { on_violation: onViolation }),
     on: on.name,
     ...numbers,
-    workload: { name: workload.name, options: { ...(needsBursts ? { burst: 2 } : {}), ...options.own } },
+    workload: { name: workload.name, options: { ...(needsBursts ? { burst: 3 } : {}), ...options.own } },
     ...isolationOf(workload, system, test.isolation),
     nemesis: { name: nemesis.name, options: {}, faults: drawn },
     ...floors,
@@ -119,15 +131,16 @@ export const nodeCountOf = ({ system, workload, nodes }: Pick<Test, "system" | "
 /** The size and the load of a test, with all defaults. */
 function numbersOf(test: Test) {
   const [{ defaults }, { prefers }, load = {}] = [test.system, test.workload, test.load];
-  const usual = (name: Exclude<keyof typeof ranges & keyof NonNullable<typeof defaults>, "concurrency">): number =>
-    defaults?.[name] ?? ranges[name].default;
+  const usual = (
+    name: Exclude<keyof typeof ranges & keyof NonNullable<typeof defaults>, "concurrency" | "rate_per_s">,
+  ): number => defaults?.[name] ?? ranges[name].default;
   const nodes = nodeCountOf(test);
   return {
     nodes,
     replication: test.replication ?? (defaults === undefined ? usual("replication") : (defaults.replication ?? nodes)),
     seed: test.seed ?? randomInt(ranges.seed.maximum),
     time_limit_ms: load.timeLimitMs ?? usual("time_limit_ms"),
-    rate_per_s: load.ratePerS ?? usual("rate_per_s"),
+    rate_per_s: load.ratePerS ?? defaults?.rate_per_s ?? ranges.rate_per_s.default,
     concurrency: load.concurrency ?? defaults?.concurrency ?? 3 * nodes,
     keys: load.keys ?? prefers?.keys ?? usual("keys"),
     operation_timeout_ms: load.operationTimeoutMs ?? usual("operation_timeout_ms"),
@@ -182,7 +195,7 @@ export function workloadOptionsOf({ system, on, plan }: SizedTest, groups: reado
     groupOfKey: (key) => system.groupOfKey(key, groups),
     concurrency: plan.concurrency,
     keys: plan.keys,
-    ratePerS: plan.rate_per_s,
+    ratePerS: plan.rate_per_s === "max" ? Infinity : plan.rate_per_s,
     timeLimitMs: plan.time_limit_ms,
     operationTimeoutMs: plan.operation_timeout_ms,
     own: plan.workload.options,

@@ -50,6 +50,15 @@ export class Recording {
     this.#recorder = null;
   }
 
+  /** Later events stay in memory. */
+  closeFile(recorder: Recorder): void {
+    try {
+      recorder.close();
+    } catch (error) {
+      this.cutByError(error);
+    }
+  }
+
   /** Does nothing before the beginning and after the end. */
   record(record: Parameters<Recorder["record"]>[0]): void {
     try {
@@ -80,6 +89,7 @@ export class Recording {
 
   cutByError(error: unknown): void {
     const reason = messageOf(error);
+    // The file may end in a torn line, so the run gets no last one.
     if (error instanceof SinkError) this.end();
     if (isDiskFull(error)) this.#diskFull ??= reason;
     this.cut({ reason, cause: "infrastructure" });

@@ -57,7 +57,7 @@ test("a roaming client disconnects before it changes nodes, and defaults to its 
   for (let next = agenda.shift(); next !== undefined; next = agenda.shift()) next();
   await driven;
   expect(seen).toEqual(["0 asks n1", "0 asks n1", "0 leaves", "0 asks n2", "0 asks n2", "0 leaves", "0 asks n1"]);
-  const asked = recorder.events.flatMap((event) => (event.type === "invoke" ? [event.node] : []));
+  const asked = recorder.history.eventList().flatMap((event) => (event.type === "invoke" ? [event.node] : []));
   expect(asked).toEqual(["n1", "n1", "n2", "n2", "n1"]);
 });
 

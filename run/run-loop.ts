@@ -100,7 +100,7 @@ class Drive {
   readonly #originNs: number;
   /** Ascending. */
   readonly #free: number[];
-  #cancelTimer: (() => void) | null = null;
+  #timer: { readonly atMs: number; readonly cancel: () => void } | null = null;
   #exhausted = false;
   #ended = false;
   #failure: Error | null = null;
@@ -126,8 +126,7 @@ class Drive {
   /** Starts everything that is due, then waits for a timer or a completion. */
   pump(): void {
     if (this.#ended) return;
-    this.#cancelTimer?.();
-    this.#cancelTimer = null;
+    let wakeMs: number | null = null;
     if (this.signal.aborted || this.#failure !== null) this.#exhausted = true;
     // If no thread is free, wait for a completion. Timers for each arrival would only waste time.
     while (!this.#exhausted && this.#free.length > 0) {
@@ -138,12 +137,23 @@ class Drive {
         continue;
       }
       if (step.type === "done") this.#exhausted = true;
-      else if (step.untilMs !== null) {
-        this.#cancelTimer = this.loop.driver.at(this.#originNs + nanosecondsUntil(step.untilMs), () => this.pump());
-      }
+      else wakeMs = step.untilMs;
       break;
     }
+    this.#wakeAt(wakeMs);
     if (this.#exhausted && this.#free.length === this.loop.threads.length) this.#end();
+  }
+
+  /** Most answers leave the next arrival where it is, and its timer stays. */
+  #wakeAt(atMs: number | null): void {
+    if (this.#timer?.atMs === atMs) return;
+    this.#timer?.cancel();
+    const wake = (): void => {
+      this.#timer = null;
+      this.pump();
+    };
+    this.#timer =
+      atMs === null ? null : { atMs, cancel: this.loop.driver.at(this.#originNs + nanosecondsUntil(atMs), wake) };
   }
 
   #end(): void {
@@ -225,8 +235,8 @@ class Drive {
                 key,
                 output: reply.output,
                 attempts: reply.attempts,
-                ...(reply.error === null ? {} : { error: reply.error }),
-                ...(reply.systemIndex === null ? {} : { systemIndex: reply.systemIndex }),
+                error: reply.error ?? undefined,
+                systemIndex: reply.systemIndex ?? undefined,
               },
               reply.outcome === "info" ? null : call.ticket,
             );

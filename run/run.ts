@@ -1,8 +1,9 @@
 // Runs a test. All results go to its directory, so it can be judged even if this process dies.
 import type { Verdict } from "../checker/index.js";
 import { nodesOn, steadyUnixMs, type BootReport } from "../cluster/index.js";
-import { FileSink, messageOf } from "../history/index.js";
+import { FileSink, messageOf, type Recorder } from "../history/index.js";
 import { kindsWith, needsOf } from "../nemesis/index.js";
+import { PackedHistory } from "../reports/index.js";
 import type { Plan } from "./plan.js";
 import { createRunDirectory, writeJson, type RunDirectory } from "./stored-runs/store.js";
 import type { Coverage } from "./coverage.js";
@@ -15,6 +16,7 @@ import { watchMachine, type MachineLoad } from "./machine-load.js";
 import { prepare, withKindsLoaded } from "./prepare.js";
 import { noProgress, silentObserver, type RunObserver } from "./progress.js";
 import { explainBootFailure, refuseHarmfulClocks } from "./real/boot-failure.js";
+import { spareCompiler } from "./real/compiler.js";
 import type { FrozenReport } from "./real/freeze.js";
 import { keepInside, speedOf } from "./simulated/keep-inside.js";
 import { isPrepared, type PreparedTest, type Test } from "./test.js";
@@ -81,6 +83,11 @@ export async function run(test: Test | PreparedTest, options: RunOptions = {}): 
   const unknown = Object.keys(options).find((name) => !(name in chosen));
   if (unknown !== undefined) throw unknownWord("option of a run", unknown, Object.keys(chosen));
   const input: RunInput = { ...(isPrepared(test) ? withKindsLoaded(test) : await prepare(test)), ...chosen };
+  const restore = input.on.isVirtual === true ? null : spareCompiler(input.plan);
+  return perform(input).finally(restore);
+}
+
+async function perform(input: RunInput): Promise<Run> {
   const { plan, system, on, observer } = input;
   const folder = new RunFolder(input);
   const { directory } = folder;
@@ -131,6 +138,9 @@ export async function run(test: Test | PreparedTest, options: RunOptions = {}): 
   };
 }
 
+/** They take a few milliseconds. */
+const eventsPackedAtOnce = 2048;
+
 /** The folder of a run under way. It has the plan before anything starts. */
 export class RunFolder {
   readonly startedAt = new Date();
@@ -138,6 +148,9 @@ export class RunFolder {
   readonly id: string;
   environment: Environment;
   hasBooted = false;
+  sink: FileSink | null = null;
+  /** The report's form of the history so far. */
+  packed: PackedHistory | null = null;
 
   constructor(private readonly input: RunInput) {
     const { plan, store, provenance } = input;
@@ -164,6 +177,20 @@ export class RunFolder {
     if (!this.environment.virtual_time) this.environment = { ...this.environment, clock_zero_unix_ms: steadyUnixMs() };
     // The run's clock has started, so a slow disk must not delay the load.
     writeJson(this.directory.environmentFile, this.environment, { durable: false });
-    return new FileSink(this.directory.historyFile);
+    return (this.sink = new FileSink(this.directory.historyFile));
+  }
+
+  /** Packs the operations for the report while they come, so that it is ready soon after a long run. */
+  packWhile(recorder: Recorder): void {
+    const packed = (this.packed = new PackedHistory(recorder.history));
+    let due: NodeJS.Immediate | null = null;
+    recorder.subscribe(() => {
+      if (due !== null || packed.backlog < eventsPackedAtOnce) return;
+      // Not now, because the event may be a call whose request is about to leave.
+      due = setImmediate(() => {
+        due = null;
+        packed.catchUp();
+      });
+    });
   }
 }

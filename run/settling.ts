@@ -32,6 +32,8 @@ export class Settling {
   /** Counts only writes. */
   readonly #groups: Heard<number> = { asked: new Set(), answered: new Set() };
   #returnedNs: TimeNs | null = null;
+  /** Every node and every group has answered, so further operations add nothing. */
+  #isWhole = false;
 
   constructor(private readonly options: SettlingOptions) {}
 
@@ -43,6 +45,7 @@ export class Settling {
   /** A fault ended, or a node was started, at this time. */
   returned(timeNs: TimeNs): void {
     this.#returnedNs = timeNs;
+    this.#isWhole = false;
     for (const { asked, answered } of [this.#nodes, this.#groups]) {
       asked.clear();
       answered.clear();
@@ -73,8 +76,8 @@ export class Settling {
   }
 
   #called(call: InvokeEvent): void {
+    if (this.#isWhole || !this.#counts(call)) return;
     this.#calls.set(call.process, call);
-    if (!this.#counts(call)) return;
     if (call.node !== null) this.#nodes.asked.add(call.node as NodeName);
     for (const key of keysWritten(call, this.options.reads)) this.#groups.asked.add(this.options.groupOfKey(key));
   }
@@ -84,7 +87,9 @@ export class Settling {
     this.#calls.delete(process);
     if (call === undefined || type !== "ok" || !this.#counts(call)) return;
     if (call.node !== null) this.#nodes.answered.add(call.node as NodeName);
-    if (!isRefusedCas({ ...call, output }))
+    if (!isRefusedCas({ function: call.function, output }))
       for (const key of keysWritten(call, this.options.reads)) this.#groups.answered.add(this.options.groupOfKey(key));
+    const { nodes, groups } = this.options;
+    this.#isWhole = this.#nodes.answered.size >= nodes.length && this.#groups.answered.size >= groups().length;
   }
 }

@@ -63,7 +63,10 @@ export class StatusWatch {
    */
   async start({ plan, system }: PreparedTest, signal: AbortSignal, hint: string | null): Promise<GroupLayout[]> {
     const { runtime } = this.options;
-    runtime.sample((samples) => this.#take(samples));
+    runtime.sample(
+      (samples) => this.#take(samples),
+      () => this.#isElecting(),
+    );
     const expected = Math.max(1, Math.floor((plan.nodes - sparesOf(system)) / plan.replication));
     const limitMs = system.timing.bootTimeoutMs;
     const deadlineMs = runtime.nowMs() + limitMs;
@@ -78,6 +81,15 @@ export class StatusWatch {
     if (known < expected)
       throw new SystemFailed(`only ${known} of ${expected} groups were known ${limitMs} ms after boot`, hint);
     return leaderless();
+  }
+
+  /** Faults that strike a new leader must learn of it soon. */
+  #isElecting(): boolean {
+    const lacksLeader = ({ group }: GroupLayout): boolean => {
+      const leader = this.leaderOf(group);
+      return leader === null ? this.#view.reportsLeaders(group) : this.#view.statusOf(leader, group) === null;
+    };
+    return this.groups().length === 0 || this.groups().some(lacksLeader);
   }
 
   #take(samples: readonly StatusSample[]): void {

@@ -41,8 +41,8 @@ export interface Test {
 export interface Load {
   /** How long clients load the system. The final heal and reads come after it. Default: 30,000. */
   readonly timeLimitMs?: number | undefined;
-  /** Mean operations per second, of all clients together. Default: 200. */
-  readonly ratePerS?: number | undefined;
+  /** Mean operations per second, of all clients together. `max`: as many as the system takes. Default: 200. */
+  readonly ratePerS?: number | "max" | undefined;
   /** Client threads, at least one per node. Default: three per node. */
   readonly concurrency?: number | undefined;
   /** Default: 8. */
@@ -77,11 +77,15 @@ export const ranges = {
   checker_memory_mb: { minimum: 16, maximum: 1_000_000, default: 2048 },
 } as const;
 
-function within(name: keyof typeof ranges, isWhole = true) {
+function within(name: keyof typeof ranges, isWhole = true, word?: string) {
   const { minimum, maximum } = ranges[name];
   const fits = (value: unknown): boolean =>
-    typeof value === "number" && value >= minimum && value <= maximum && (!isWhole || Number.isInteger(value));
-  return v.optional(v.custom(fits, `expected a ${isWhole ? "whole " : ""}number from ${minimum} to ${maximum}`));
+    value === word ||
+    (typeof value === "number" && value >= minimum && value <= maximum && (!isWhole || Number.isInteger(value)));
+  const orWord = word === undefined ? "" : `, or "${word}"`;
+  return v.optional(
+    v.custom(fits, `expected a ${isWhole ? "whole " : ""}number from ${minimum} to ${maximum}${orWord}`),
+  );
 }
 
 /** A part of a test. One method tells it from a name, a promise, or a function that was not called. */
@@ -108,7 +112,7 @@ const testSchema = fields({
   load: v.optional(
     fields({
       timeLimitMs: within("time_limit_ms", false),
-      ratePerS: within("rate_per_s", false),
+      ratePerS: within("rate_per_s", false, "max"),
       concurrency: within("concurrency"),
       keys: within("keys"),
       operationTimeoutMs: within("operation_timeout_ms", false),

@@ -1,7 +1,7 @@
 // Gives the judge what a run has recorded, and the checkers of its workload, system and cluster.
 import { judge, type JudgeInput, type Verdict } from "../checker/index.js";
 import { nodesOn } from "../cluster/index.js";
-import type { HistoryEvent } from "../history/index.js";
+import type { History } from "../history/index.js";
 import { judgedStatuses } from "./cluster-records.js";
 import { effectiveFaults, withDocumentation } from "./documented.js";
 import type { Executed } from "./execution.js";
@@ -9,18 +9,14 @@ import type { PreparedTest } from "./test.js";
 import { unseenIn } from "./unseen.js";
 
 /** Judges a run. `more` adds to or overrides the settings from the plan. */
-export function verdictOf(
-  run: Executed,
-  test: PreparedTest,
-  events: readonly HistoryEvent[],
-  more: Partial<JudgeInput>,
-): Verdict {
+export function verdictOf(run: Executed, test: PreparedTest, history: History, more: Partial<JudgeInput>): Verdict {
   const { plan, system } = test;
+  const events = history.others;
   const faults = effectiveFaults(events);
   const unseen = unseenIn({ system, kinds: faults.map(({ kind }) => kind), events, samples: run.samples });
   const verdict = judge({
     mode: "run",
-    events,
+    events: history,
     checker: test.workload.checker,
     others: [system.checker, run.checker],
     isolation: plan.isolation,

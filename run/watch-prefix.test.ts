@@ -33,10 +33,10 @@ function watched(checker: Checker, isVirtual = false) {
     vi.advanceTimersByTime(100);
     return (output: JsonValue, type: "ok" | "fail" = "ok"): void => {
       recorder.complete({ ...common, type, output });
-      vi.advanceTimersByTime(100);
+      vi.advanceTimersByTime(isVirtual ? 100 : 500);
     };
   };
-  return { call, seen, givenUp, stop, spend: (ms: number) => (spentMs += ms) };
+  return { history: recorder.history, call, seen, givenUp, stop, spend: (ms: number) => (spentMs += ms) };
 }
 
 const early = (checkPrefix: Checker["check"]): Checker => ({ name: "mine", check: checkPrefix, checkPrefix });
@@ -77,6 +77,25 @@ test("a user's checker ends a run only with a violation, and not after the check
   stopped.stop();
   for (const { call } of [going, stopped]) for (const balance of [1, -1]) call(0, "get", null)(balance);
   expect([going.seen, stopped.seen]).toMatchObject([[{ checker: "mine", class: "debt" }], []]);
+});
+
+test("a checker that changes its lists does not change the history", () => {
+  const lengths: number[] = [];
+  const { call, history } = watched(
+    early(({ operations, events }) => {
+      lengths.push(events.length, operations.filter(({ outcome }) => outcome === "ok").length);
+      for (const { output } of operations) (output as number[] | null)?.sort();
+      return { valid: true };
+    }),
+  );
+  const endFirst = call(0, "get", null);
+  call(1, "get", null)([2, 1]);
+  endFirst([4, 3]);
+  expect(lengths).toEqual([4, 1, 5, 2]);
+  expect(history.operationList().map(({ output }) => output)).toEqual([
+    [4, 3],
+    [2, 1],
+  ]);
 });
 
 test("a checker that throws is asked no more", () => {

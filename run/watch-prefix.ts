@@ -1,7 +1,15 @@
 // Judges the history while it grows, so that a run can end at its first violation. The checks run
 // in the runner's thread, between its operations, and on the run's clock.
-import { all, faultSpans, resultsOf, type Checker, type Recorded, type Violation } from "../checker/index.js";
-import { messageOf, Pairing, type Recorder } from "../history/index.js";
+import {
+  all,
+  faultSpans,
+  growingRun,
+  resultsOf,
+  type Checker,
+  type Recorded,
+  type Violation,
+} from "../checker/index.js";
+import { messageOf, type Recorder } from "../history/index.js";
 import type { Driver } from "../cluster/index.js";
 
 export interface PrefixWatch {
@@ -9,10 +17,12 @@ export interface PrefixWatch {
   readonly checkers: readonly (Checker | undefined)[];
   /** What the checkers get besides the history. */
   readonly known: Pick<Recorded, "initial" | "isolation" | "setup">;
-  readonly recorder: Pick<Recorder, "events" | "subscribe">;
+  readonly recorder: Pick<Recorder, "history" | "subscribe">;
   readonly clock: Pick<Driver, "now" | "at">;
   /** On a virtual clock, neither the machine's speed nor its memory may decide anything. */
   readonly isVirtual: boolean;
+  /** Checks follow each other closely, as a freeze needs. Default: false. */
+  readonly isUrgent?: boolean;
   /** Called at most once, and never while the recorder writes an event. */
   onViolation(violation: Violation): void;
   /** Called at most once, if the checks end early. The finished run is still judged. */
@@ -21,7 +31,10 @@ export interface PrefixWatch {
 
 const realBudget = { timeMs: 150 };
 const virtualBudget = { timeMs: Infinity, memoryMb: Infinity };
-const leastRealPauseNs = 50e6;
+/** Each check judges some old operations again, so rare checks cost far less. */
+const leastRealPauseNs = { usual: 500e6, urgent: 50e6 };
+/** So many answers are checked before the pause is over, because a long check would delay the clients. */
+const mostUnchecked = 2_000;
 /** A longer pause would only leave more for the next check. */
 const mostRealPauseNs = 1e9;
 /** A pause is this many times as long as the check before it. */
@@ -38,23 +51,30 @@ export function watchPrefix(watch: PrefixWatch): () => void {
   const early = watch.checkers.flatMap((one) => (one?.checkPrefix === undefined ? [] : [one]));
   if (early.length === 0) return () => undefined;
   const checker = all(...early);
-  const pairing = new Pairing();
-  const prefix: Recorded = {
+  const { history } = recorder;
+  const leastPauseNs = leastRealPauseNs[watch.isUrgent === true ? "urgent" : "usual"];
+  const prefix = growingRun({
     ...watch.known,
     mode: "run",
-    events: recorder.events,
-    operations: pairing.operations,
+    history,
     budget: isVirtual ? virtualBudget : realBudget,
     get faults() {
-      return faultSpans(recorder.events);
+      return faultSpans(history.others);
     },
-  };
+  });
   let dueNs = isVirtual ? leastVirtualPauseNs : 0;
-  let slowNs = 0;
+  /** No number of answers brings a check before this. */
+  let soonestNs = 0;
+  let [slowNs, unchecked] = [0, 0];
   let cancel: (() => void) | null = null;
   // Only an answer can make a history wrong.
   const unsubscribe = recorder.subscribe(({ type }) => {
-    if ((type !== "ok" && type !== "fail") || cancel !== null) return;
+    if (type !== "ok" && type !== "fail") return;
+    if (!isVirtual && ++unchecked === mostUnchecked && soonestNs < dueNs) {
+      cancel?.();
+      [cancel, dueNs] = [null, soonestNs];
+    }
+    if (cancel !== null) return;
     if (!isVirtual) cancel = clock.at(Math.max(dueNs, clock.now()), () => end(judge()));
     // A virtual timer is an event of the world, and would change the history of a correct system.
     const found = isVirtual && clock.now() >= dueNs ? judge() : null;
@@ -71,7 +91,6 @@ export function watchPrefix(watch: PrefixWatch): () => void {
     const beganNs = clock.now();
     const cpuBegan = process.cpuUsage();
     try {
-      pairing.catchUp(recorder.events);
       const results = resultsOf(checker, prefix, "checkPrefix");
       const [violation] = results.flatMap(({ violations }) => violations);
       const failure = results.flatMap(({ unknown }) => unknown).find(({ code }) => code === "checker-threw");
@@ -85,8 +104,9 @@ export function watchPrefix(watch: PrefixWatch): () => void {
     const tookNs = Math.min(nowNs - beganNs, (user + system) * 1e3);
     const pauseNs = isVirtual
       ? Math.max(leastVirtualPauseNs, nowNs / 2)
-      : Math.max(leastRealPauseNs, Math.min(mostRealPauseNs, pausePerCheck * tookNs));
-    dueNs = nowNs + Math.round(pauseNs);
+      : Math.min(mostRealPauseNs, pausePerCheck * tookNs);
+    soonestNs = nowNs + Math.round(pauseNs);
+    [dueNs, unchecked] = [Math.max(soonestNs, nowNs + leastPauseNs), 0];
     // One long check alone may have met the garbage collector.
     slowNs = tookNs > slowMs * 1e6 ? slowNs + Math.min(tookNs, mostRealPauseNs) : 0;
     return slowNs < mostSlowMs * 1e6 ? null : `a check takes more than ${slowMs} ms, and would delay the clients`;

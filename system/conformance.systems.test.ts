@@ -177,3 +177,10 @@ for (const entry of isNightly ? await catalogue() : [etcd]) {
     test("`minos run` is valid when a node dies and returns", () => runsValid(name, "docker"));
   });
 }
+
+if (isNightly)
+  await describeInstalled(etcd, "etcd with the client etcd3", () => {
+    const settings = "client=etcd3";
+    test("`minos run` is valid when a node dies and returns", () => runsValid("etcd", "local", { settings }));
+    describe("on a cluster", async () => describeCluster(await systemNamed("etcd", { settings })));
+  });

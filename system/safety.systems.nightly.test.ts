@@ -9,13 +9,12 @@ import { connect as connectToRabbitMq } from "amqplib";
 import { createConnection } from "mariadb";
 import { Client } from "pg";
 import { expect, test } from "vitest";
-import { listPids, namesIn, readProcess, readText, type Address } from "../cluster/index.js";
+import { listPids, namesIn, readProcess, readText, textOf, type Address } from "../cluster/index.js";
 import { until } from "../cluster/testing/until.js";
 import { withDescendants } from "../local/index.js";
 import type { RunAddresses } from "../run/index.js";
 import { patientPlan, runDirectoryOf, startMinos, temporaryFolder } from "../test/testing/minos.js";
 import { catalogue } from "./catalogue.js";
-import { textOf } from "./common/asker.js";
 import { describeInstalled } from "./testing/installed.js";
 
 interface Node {

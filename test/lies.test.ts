@@ -87,7 +87,7 @@ describe("lies of the recording", () => {
     recorder.call(call);
     recorder.complete({ type: "info", process: 0, function: "get", key: "k", output: null });
     expect(() => recorder.call(call)).toThrow("must not call again");
-    const events = recorder.events;
+    const events = recorder.history.eventList();
     const again: HistoryEvent = { type: "invoke", time: 10, ...call };
     expect(verdictOf([...events, again])).toBe("unknown");
   });

@@ -16,7 +16,7 @@ const { exports } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"))
 const entries = Object.values(exports).flatMap((path) => /^\.\/dist\/(.+)\.js$/.exec(path)?.[1] ?? []);
 
 /** These are started by URL, so each must be next to the code that starts it. */
-const started = ["campaign/batch/batch-worker", "local/switchboard-worker"];
+const started = ["campaign/batch/batch-worker"];
 
 const folders = new Set([...entries, "cli/main"].map((entry) => entry.split("/")[0] ?? ""));
 for (const folder of [...folders, "chunks"])

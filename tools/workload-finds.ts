@@ -52,7 +52,7 @@ async function play(workload: string, mutant: string, seed: number, timeLimitMs:
   // Neither invariants nor the nodes' own logs: only what the clients saw.
   const test = storedTest(plan, system);
   const run = await simulate({ ...test, deterministic, invariants: false });
-  const { violations } = verdictOf({ ...run, samples: [], decisions: [] }, test, run.events, {
+  const { violations } = verdictOf({ ...run, samples: [], decisions: [] }, test, run.history, {
     corruptions: { count: 0 },
   });
   const operations = operationsOf(run.events);

@@ -16,9 +16,9 @@ export interface SsReading {
 /**
  * Counts bytes by sampling sockets. A closed socket keeps the counts of its last sample.
  * Only links to the same node may share an upstream address, so clients need their own port.
- * `runSs` runs `ss -tineHO` in Toxiproxy's network namespace. Pairing needs samples while connections live.
+ * `runSs` runs `ss -4tineHO` in Toxiproxy's network namespace. Pairing needs samples while connections live.
  */
-export function kernelCounters(runSs: () => Promise<SsReading>, sampleEveryMs = 200): CounterSource {
+export function kernelCounters(runSs: () => Promise<SsReading>, sampleEveryMs = 400): CounterSource {
   const ledger = new Ledger();
   return {
     sampleEveryMs,
@@ -34,9 +34,9 @@ const runFile = promisify(execFile);
 const ssTimeoutMs = 3000;
 const ssBytesMax = 64 << 20;
 
-/** `ss -tineHO` of this machine. Rejects when `ss` is missing. */
+/** `ss -4tineHO` of this machine. Rejects when `ss` is missing. */
 export async function runSsLocally(): Promise<SsReading> {
   const startedMs = performance.now();
-  const { stdout } = await runFile("ss", ["-tineHO"], { timeout: ssTimeoutMs, maxBuffer: ssBytesMax });
+  const { stdout } = await runFile("ss", ["-4tineHO"], { timeout: ssTimeoutMs, maxBuffer: ssBytesMax });
   return { output: stdout, read: { startedMs, endedMs: performance.now() } };
 }

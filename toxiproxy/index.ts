@@ -7,5 +7,7 @@ export { bundleProxyServer } from "./build.js";
 export { builtinCounters } from "./counters-builtin.js";
 export { kernelCounters, runSsLocally, type SsReading } from "./counters-kernel.js";
 export { LinkMesh } from "./mesh.js";
-export { startProxyServer, type RunningProxyServer } from "./start.js";
+export { Relay } from "./server/relay.js";
+export type { Ends } from "./server/switchboard.js";
+export { startProxyServer, type RunningProxyServer, type SwitchboardLine } from "./start.js";
 export type * from "./types.js";

@@ -3,10 +3,12 @@
 // node main.js [--host 127.0.0.1] [--port 0] [--counters] [--exit-with-parent]
 //
 // It prints {"listening": port} once the API answers, and ends on SIGTERM or SIGINT. With
-// --exit-with-parent it also ends when its standard input closes.
+// --exit-with-parent it also ends when its standard input closes. Over an IPC channel, its parent can
+// open a switchboard.
 import { parseArgs } from "node:util";
 import { messageOf } from "./message-of.js";
 import { ProxyServer } from "./server/api.js";
+import { switchboard } from "./server/switchboard.js";
 
 async function main(): Promise<void> {
   const { values } = parseArgs({
@@ -20,6 +22,12 @@ async function main(): Promise<void> {
   const wanted = Number(values.port);
   if (!Number.isInteger(wanted) || wanted < 0 || wanted > 65535) throw new Error(`--port ${values.port} is not a port`);
   const server = new ProxyServer({ host: values.host, port: wanted, counters: values.counters });
+  const board = switchboard(
+    // The callback takes the error of a parent that is gone.
+    (message) => process.send?.(message, () => undefined),
+    (socket, target) => server.adopt(socket, target),
+  );
+  process.on("message", board);
   const { port } = await server.listen();
   let stopping = false;
   const stop = (): void => {

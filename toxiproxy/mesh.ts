@@ -1,4 +1,4 @@
-// One proxy for each ordered pair of nodes and peer port, and one for each node's clients.
+// One proxy for each ordered pair of nodes and peer port. Clients get one only where they cannot reach a node.
 import { once } from "node:events";
 import { connect } from "node:net";
 import { oneAtATime, type Recreated } from "../cluster/index.js";
@@ -56,6 +56,8 @@ export class LinkMesh<Node extends string = string> {
   private readonly samples = oneAtATime();
   private readonly sampler: NodeJS.Timeout | null;
   private readonly view: MeshView<Node>;
+  /** A caller has taken a sample since the sampler's last turn. */
+  private isObserved = false;
 
   private constructor(
     private readonly server: RemoteServer,
@@ -147,6 +149,7 @@ export class LinkMesh<Node extends string = string> {
 
   /** All n(n-1) links. */
   observeLinks(): Promise<readonly LinkCounters<Node>[]> {
+    this.isObserved = true;
     return this.samples(() => this.options.counters.sample(this.view));
   }
 
@@ -249,10 +252,12 @@ export class LinkMesh<Node extends string = string> {
     if (sampleEveryMs === null) return null;
     let busy = false;
     const timer = setInterval(() => {
-      if (busy) return;
+      const isNeeded = !busy && !this.isObserved;
+      this.isObserved = false;
+      if (!isNeeded) return;
       busy = true;
       // A lasting failure shows at the next call of `observeLinks`.
-      void this.observeLinks()
+      void this.samples(() => this.options.counters.sample(this.view))
         .catch(() => undefined)
         .finally(() => {
           busy = false;
@@ -265,7 +270,7 @@ export class LinkMesh<Node extends string = string> {
 
 type PlannedProxy<Node extends string> = Omit<MeshProxy<Node>, "listen">;
 
-/** `link-<from>-<to>` for each ordered pair, `client-<node>` and, where wanted, `admin-<node>`. */
+/** `link-<from>-<to>` for each ordered pair, and where wanted `client-<node>` and `admin-<node>`. */
 function planProxies<Node extends string>(nodes: readonly MeshNode<Node>[]): readonly PlannedProxy<Node>[] {
   const planned: PlannedProxy<Node>[] = [];
   for (const { name, peerPorts, client, admin } of nodes) {
@@ -276,7 +281,8 @@ function planProxies<Node extends string>(nodes: readonly MeshNode<Node>[]): rea
         planned.push({ name: linkProxyName(role, portIndex), role, upstream });
       }
     }
-    planned.push({ name: `client-${name}`, role: { kind: "client", node: name }, upstream: client });
+    if (client !== undefined)
+      planned.push({ name: `client-${name}`, role: { kind: "client", node: name }, upstream: client });
     if (admin !== undefined)
       planned.push({ name: `admin-${name}`, role: { kind: "admin", node: name }, upstream: admin });
   }

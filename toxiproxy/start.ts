@@ -1,15 +1,16 @@
 // Starting a proxy server as a child process: the built-in one, or a real Toxiproxy.
 import { spawn } from "node:child_process";
-import type { ChildProcessWithoutNullStreams } from "node:child_process";
+import type { ChildProcessWithoutNullStreams, StdioOptions } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as elapse } from "node:timers/promises";
-import { operatingSystem } from "../cluster/index.js";
+import { getText, operatingSystem } from "../cluster/index.js";
 import { bundleProxyServer, compiledEntry } from "./build.js";
 import { messageOf } from "./message-of.js";
+import type { FromSwitchboard, ToSwitchboard } from "./server/switchboard.js";
 
 /** How long to wait until the API answers. */
 const readyTimeoutMs = 10_000;
@@ -29,8 +30,17 @@ export interface RunningProxyServer {
   /** `http://host:port`. */
   readonly api: string;
   readonly pid: number;
+  /** Only the built-in server answers. */
+  readonly switchboard: SwitchboardLine;
   /** SIGTERM, then SIGKILL after 3 s. Safe to call twice. */
   stop(): Promise<void>;
+}
+
+export interface SwitchboardLine {
+  /** Does nothing once the server has ended. */
+  send(message: ToSwitchboard): void;
+  /** The listener gets null when the server ends. */
+  onMessage(listener: (message: FromSwitchboard | null) => void): void;
 }
 
 const stopGraceMs = 3000;
@@ -67,9 +77,15 @@ class Child {
     command: string,
     args: readonly string[],
     environment: Readonly<Record<string, string>> = {},
+    hasChannel = false,
   ): Promise<Child> {
+    const stdio: StdioOptions = hasChannel ? ["pipe", "pipe", "pipe", "ipc"] : "pipe";
     // Detached, so that Ctrl-C reaches only Minos, which heals and stops in its own order.
-    const child = spawn(command, args, { detached: true, env: { ...process.env, ...environment } });
+    const child = spawn(command, args, {
+      detached: true,
+      stdio,
+      env: { ...process.env, ...environment },
+    }) as ChildProcessWithoutNullStreams;
     child.stdin.on("error", () => undefined);
     await once(child, "spawn").catch((error: unknown) => {
       throw new Error(`${command} cannot be started: ${messageOf(error)}`);
@@ -77,6 +93,14 @@ class Child {
     if (child.pid === undefined) throw new Error(`${command} has no process id`);
     return new Child(child, child.pid);
   }
+
+  readonly line: SwitchboardLine = {
+    send: (message) => void (this.child.connected && this.child.send(message, () => undefined)),
+    onMessage: (listener) => {
+      this.child.on("message", (message) => listener(message as FromSwitchboard));
+      void this.ended.then(() => listener(null));
+    },
+  };
 
   async stop(): Promise<void> {
     this.isStopping = true;
@@ -107,8 +131,8 @@ export async function startProxyServer(
   const words = entry === null ? address : [entry.path, ...address, "--counters", "--exit-with-parent"];
   const api = `http://127.0.0.1:${port}`;
   try {
-    const child = await Child.spawn(toxiproxy ?? process.execPath, words, environment);
-    const version = await untilItAnswers(child, api, port).catch(async (error: unknown) => {
+    const child = await Child.spawn(toxiproxy ?? process.execPath, words, environment, entry !== null);
+    const version = await untilItAnswers(child, port).catch(async (error: unknown) => {
       await child.stop();
       const name = toxiproxy ?? "the built-in proxy server";
       throw new Error(`${name} did not start: ${messageOf(error)}\n${child.tail()}`, { cause: error });
@@ -117,7 +141,7 @@ export async function startProxyServer(
     void child.ended.then((how) => {
       if (!child.isStopping) onDeath?.([`the proxy server (${description}) ${how}`, child.tail()].join("\n").trim());
     });
-    return { description, api, pid: child.pid, stop: () => child.stop() };
+    return { description, api, pid: child.pid, switchboard: child.line, stop: () => child.stop() };
   } finally {
     if (entry !== null && entry.directory !== null) await rm(entry.directory, { recursive: true, force: true });
   }
@@ -138,7 +162,7 @@ async function builtinEntry(): Promise<{ readonly path: string; readonly directo
 }
 
 /** Resolves to the version. */
-async function untilItAnswers(child: Child, api: string, port: number): Promise<string> {
+async function untilItAnswers(child: Child, port: number): Promise<string> {
   const giveUpMs = performance.now() + readyTimeoutMs;
   while (performance.now() < giveUpMs) {
     // A Toxiproxy that cannot bind its port stays alive without one: its log says so.
@@ -146,10 +170,13 @@ async function untilItAnswers(child: Child, api: string, port: number): Promise<
     if (problem !== undefined) throw new Error(problem);
     // Another program may answer at this port: what counts is that the child holds the listener.
     if ((await operatingSystem.listeners([port])).some((socket) => socket.isHeldBy(child.pid))) {
-      const answer = await fetch(`${api}/version`, { signal: AbortSignal.timeout(1000) }).catch(() => null);
-      if (answer?.ok === true) return /"version": "([^"]*)"/.exec(await answer.text())?.[1] ?? "";
+      const answer = await getText({ host: "127.0.0.1", port }, "/version", AbortSignal.timeout(1000)).catch(
+        () => null,
+      );
+      // Old releases of Toxiproxy answer with plain text.
+      if (answer !== null) return /"version": "([^"]*)"/.exec(answer)?.[1] ?? "";
     }
-    await elapse(10);
+    await elapse(40);
   }
   throw new Error(`no answer within ${readyTimeoutMs} ms`);
 }

@@ -104,7 +104,7 @@ export async function bootFixture({ plan: fields, store, seed, signal }: BootInp
     },
     kill: async (word) => kill(cluster, nodeOf(cluster, word)),
     start: async (word) => start(cluster, nodeOf(cluster, word), system.timing.bootTimeoutMs),
-    history: () => [...recorder.events],
+    history: () => [...recorder.history.events],
   };
 
   return {
@@ -123,7 +123,7 @@ export async function bootFixture({ plan: fields, store, seed, signal }: BootInp
     keep(): string | null {
       const verdict = judge({
         mode: "history",
-        events: recorder.events,
+        events: recorder.history,
         checker: workload.checker,
         initial: system.initialValue,
         corruptions: { count: 0 },

@@ -136,3 +136,37 @@ export class ClosedLoop implements ArrivalSource {
     return next === Infinity ? null : next;
   }
 }
+
+/** As much as the system takes: each free thread starts its next operation at once. Only a phase of rate 0 is a pause. */
+export class Saturation implements ArrivalSource {
+  readonly dropped = 0;
+  #nowMs = 0;
+  #lastMs = -Infinity;
+  #leftInBurst = 0;
+
+  constructor(
+    readonly rate: RateAt | null = null,
+    readonly burst = 1,
+  ) {}
+
+  advance(nowMs: number): void {
+    this.#nowMs = nowMs;
+  }
+
+  take(freeThreads: readonly number[]): Arrival | null {
+    if (freeThreads.length === 0 || this.nextMs !== null) return null;
+    if (this.#leftInBurst === 0) [this.#lastMs, this.#leftInBurst] = [this.#nowMs, this.burst];
+    this.#leftInBurst -= 1;
+    return { intendedMs: this.#lastMs, threads: freeThreads };
+  }
+
+  /** A burst takes only threads that are free together. */
+  completed(): void {
+    this.#leftInBurst = 0;
+  }
+
+  get nextMs(): number | null {
+    const phase = this.rate?.(this.#nowMs);
+    return phase?.factor === 0 ? phase.untilMs : null;
+  }
+}

@@ -1,5 +1,5 @@
 // Shared by all generated workloads: a table of options, spread keys, and final reads.
-import type { WorkloadSetup } from "../checker/index.js";
+import { getOrCreate, type WorkloadSetup } from "../checker/index.js";
 import type { JsonValue, Random } from "../history/index.js";
 import type { Arrival, ArrivalSource } from "./arrivals.js";
 import { finalReads, getsOf } from "./final-reads.js";
@@ -32,7 +32,10 @@ export function generatedWorkload(
   begin: (beginning: Beginning) => Begun,
   more: (own: Beginning["own"]) => readonly string[] = () => [],
 ): Workload {
-  const ownOf = (options: WorkloadOptions) => (name: string) => Number(valueOf(table, options.own, name));
+  const ownOf = (options: WorkloadOptions) => {
+    const known = new Map<string, number>();
+    return (name: string) => getOrCreate(known, name, () => Number(valueOf(table, options.own, name)));
+  };
   const problems = (options: WorkloadOptions): readonly string[] => {
     const common = commonProblems(about.name, table, options);
     return common.length > 0 ? common : more(ownOf(options));
@@ -96,8 +99,12 @@ export function readerAmong(
   random: Random,
   options: WorkloadOptions,
 ): number {
-  const nodes = new Set(threads.map(nodeOf));
-  const node = random.pick([...nodes].filter((one) => one !== avoided || nodes.size === 1));
+  const nodes: number[] = [];
+  for (const thread of threads) {
+    const one = nodeOf(thread);
+    if (!nodes.includes(one) && nodes.push(one) === options.nodes.length) break;
+  }
+  const node = random.pick(nodes.filter((one) => one !== avoided || nodes.length === 1));
   const there = threads.filter((thread) => nodeOf(thread) === node);
   return there.find((thread) => readsOnly(thread, options)) ?? random.pick(there);
 }

@@ -1,7 +1,7 @@
 // The shape of a load: when operations are due, and which keys they go to.
 import * as v from "valibot";
 import type { JsonValue, Random } from "../history/index.js";
-import { Arrivals, ClosedLoop, type ArrivalSource, type RateAt } from "./arrivals.js";
+import { Arrivals, ClosedLoop, Saturation, type ArrivalSource, type RateAt } from "./arrivals.js";
 import { oneOf, valueOf, wholeNumber, type OwnOption } from "./options.js";
 import type { WorkloadOptions } from "./workload.js";
 
@@ -73,6 +73,7 @@ function rateOf(phases: v.InferOutput<typeof phasesSchema>): RateAt | null {
 export function arrivalsOf(random: Random, options: WorkloadOptions, burst = 1): ArrivalSource {
   const { ratePerS, timeLimitMs, concurrency, own } = options;
   const rate = rateOf(v.parse(phasesSchema, valueOf(shapeOptions, own, "phases")));
+  if (ratePerS === Infinity) return new Saturation(rate, burst);
   if (valueOf(shapeOptions, own, "loop") === "closed")
     return new ClosedLoop(random, (1000 * concurrency) / ratePerS, concurrency, rate);
   // With a backlog of one per thread, an arrival starts at most about one operation late.

@@ -68,6 +68,7 @@ export class RegisterLoad implements Generator {
   readonly #at: number[];
   readonly #successorOf: (key: string) => string;
   #lastValue = 0;
+  #isAllWritten = false;
   /** When the last burst was due, and the key that it is on. */
   #burst: { readonly intendedMs: number; readonly state: KeyState } | null = null;
 
@@ -109,12 +110,13 @@ export class RegisterLoad implements Generator {
     const plan = (thread: number, state: KeyState, name: string, input: JsonValue): PlannedOperation => {
       this.#burst = this.#own("burst") > 1 ? { intendedMs, state } : null;
       this.#count(state);
-      const key = { key: state.key, input, intendedMs, phase: "load" as const };
-      return { thread, function: name, ...key, ...this.#roam(thread) };
+      const operation = { thread, function: name, key: state.key, input, intendedMs, phase: "load" as const };
+      return this.#shape.roam === undefined ? operation : { ...operation, ...this.#roam(thread) };
     };
     const draw = random.unit();
     const writers = freeThreads.filter((thread) => !readsOnly(thread, this.#options));
-    const unwritten = this.#states.find((state) => !state.written);
+    const unwritten = this.#isAllWritten ? undefined : this.#states.find((state) => !state.written);
+    this.#isAllWritten = unwritten === undefined;
     // If only read-only threads are free, a write becomes a read. Reads reveal most just then.
     if (writers.length === 0 || (unwritten === undefined && draw < this.#own("read_share"))) {
       const followUp =
@@ -168,6 +170,7 @@ export class RegisterLoad implements Generator {
     if (place === -1) return;
     const born = fresh(this.#successorOf(state.key), state.smallDomain);
     this.#states[place] = born;
+    this.#isAllWritten = false;
     this.#byKey.set(born.key, born);
     this.#retired.push(state);
     if (this.#retired.length > maxRetired) this.#retired.shift();

@@ -15,7 +15,7 @@ export interface WorkloadOptions {
   readonly keys: number;
   /** No thread is kept for reads. Default: false. */
   readonly allThreadsWrite?: boolean;
-  /** Mean arrivals a second over all threads; open loop. */
+  /** Mean arrivals a second over all threads; open loop. Infinity for `--rate max`. */
   readonly ratePerS: number;
   readonly timeLimitMs: number;
   readonly operationTimeoutMs: number;

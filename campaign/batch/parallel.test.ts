@@ -24,9 +24,9 @@ const lagging = (value: number, valid: NonNullable<RunSummary["valid"]> = true):
 });
 
 test.each([
-  [8, 32, 4],
+  [8, 32, 8],
   [8, 3, 3],
-  [2, 32, 1],
+  [2, 32, 2],
   [1, 32, 1],
   [4, 0.1, 1],
 ])("%i cores and %d GiB begin with %i clusters", (cores, gibibytes, limit) => {
@@ -38,7 +38,7 @@ test("a simulation needs one core alone", () => {
 });
 
 test("calm runs make room for one more, up to the cores", () => {
-  const parallel = new AdaptiveParallel(roomOfCluster, machine(4, 32));
+  const parallel = new AdaptiveParallel({ ...roomOfCluster, cores: 2 }, machine(4, 32));
   const limits = Array.from({ length: 40 }, () => {
     parallel.ended(lagging(30));
     return parallel.limit;
@@ -47,7 +47,7 @@ test("calm runs make room for one more, up to the cores", () => {
 });
 
 test("a lagging run lowers the limit, never below one, and resets the calm count", () => {
-  const parallel = new AdaptiveParallel(roomOfCluster, machine(4, 32));
+  const parallel = new AdaptiveParallel({ ...roomOfCluster, cores: 2 }, machine(4, 32));
   for (let run = 0; run < 5; run += 1) parallel.ended(lagging(30));
   parallel.ended(lagging(1001));
   expect(parallel.limit).toBe(1);

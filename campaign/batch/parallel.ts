@@ -35,8 +35,10 @@ export interface RoomOfRun {
 }
 
 const gibibyte = 2 ** 30;
-/** Six nodes, a proxy and a runner need one core. The second is headroom. */
-export const roomOfCluster: RoomOfRun = { cores: 2, bytes: gibibyte };
+/** At its default rate, a cluster with its proxy and its runner needs less than one core. */
+export const roomOfCluster: RoomOfRun = { cores: 1, bytes: gibibyte };
+/** A run with `--rate max` takes all the processors that it can get. */
+export const roomAtMaxRate: RoomOfRun = { cores: 4, bytes: 2 * gibibyte };
 /** A simulation is one busy process, and cannot lag. */
 export const roomOfSimulation: RoomOfRun = { cores: 1, bytes: gibibyte / 2 };
 

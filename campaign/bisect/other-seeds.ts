@@ -19,7 +19,7 @@ export async function plansLike(plan: Plan, system: System): Promise<(seed: numb
   const { floors_not_asked: _, ...rest } = withKnownBad(plan, null);
   const same = { ...rest, system: system.name, build: system.buildHash, floors };
   const deterministic = isSimulated(plan) ? await deterministicOf(system) : null;
-  if (deterministic !== null && plan.nemesis.name === swarmName) {
+  if (deterministic !== null && plan.nemesis.name === swarmName && plan.rate_per_s !== "max") {
     // A replay file was shrunk, so other seeds use full hunt plans again.
     const timeLimitMs = Math.max(usualLoad.timeLimitMs, plan.time_limit_ms);
     const base = { system, deterministic, timeLimitMs, ratePerS: plan.rate_per_s, ...loadOf(plan) };

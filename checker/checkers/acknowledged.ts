@@ -1,10 +1,10 @@
 // Checks that every acknowledged write is in its group's decided log, if the system exposes that
 // log.
-import { transactionFunction, type Operation } from "../../history/index.js";
+import { listed, transactionFunction, type History } from "../../history/index.js";
 import type { DecidedLogs } from "./decided-logs.js";
 import { inWords } from "../explain/in-words.js";
 import { missingWrites, completeUntilNs, type MissingWrites } from "../explain/log-evidence.js";
-import { byTouchedKey, hasKey, keysWritten } from "../common/access.js";
+import { hasKey, keysWritten, touchedKeys } from "../common/access.js";
 import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
 
 const namedAtMost = 20;
@@ -15,24 +15,26 @@ const logged: readonly string[] = ["put", "cas", transactionFunction];
  * Reports at most one violation per key.
  * Skips keys with an incomplete log, and writes that were acknowledged after the log's known end.
  */
-export function checkAcknowledged(operations: readonly Operation[], logs: DecidedLogs): CheckerResult {
+export function checkAcknowledged(history: History, logs: DecidedLogs): CheckerResult {
   const violations: Violation[] = [];
   let compared = 0;
   let unknown = 0;
-  const keys = [...byTouchedKey(operations)];
+  const keys = touchedKeys(history);
   // A group has one log. So a command on any key shows how far it reaches, even if reads are not in it.
   const untilNs = new Map<number, number>();
-  for (const { key, operations: own } of keys) {
-    const group = logs.groupOfKey(key);
-    untilNs.set(group, Math.max(untilNs.get(group) ?? -Infinity, completeUntilNs(logs.onKey(key) ?? [], own)));
+  for (const { key, operations } of keys) {
+    const [group, log] = [logs.groupOfKey(key), logs.onKey(key)];
+    if (log !== null)
+      untilNs.set(group, Math.max(untilNs.get(group) ?? -Infinity, completeUntilNs(log, listed(operations))));
   }
-  for (const { key, operations: own } of keys) {
+  for (const { key, operations } of keys) {
     const log = logs.onKey(key);
     if (log === null) {
       unknown += 1;
       continue;
     }
     compared += 1;
+    const own = listed(operations);
     // List the writes that are certainly missing first: the log has no equal write at all.
     const certain = (one: MissingWrites): number => (one.lacking === one.among.length ? 0 : 1);
     const writers = own.filter((one) => logged.includes(one.function) && hasKey(keysWritten(one), key));

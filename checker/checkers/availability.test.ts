@@ -1,9 +1,10 @@
 // The exact results of the availability checker.
 import { expect, test } from "vitest";
-import { operationsOf, type HistoryEvent } from "../../history/index.js";
+import { History, type HistoryEvent } from "../../history/index.js";
 import type { FaultSpan } from "../common/faults.js";
 import { second, timedHistory as history } from "../testing/timed-history.js";
 import { checkAvailability } from "./availability.js";
+import { historyOf } from "../testing/events-of.js";
 
 const fault = (number: number, offAt: number | null): FaultSpan => ({
   fault: number,
@@ -21,7 +22,7 @@ const fault = (number: number, offAt: number | null): FaultSpan => ({
 });
 
 test("availability: a run that never reached its quiet phase", () => {
-  const result = checkAvailability({ events: [], operations: [], groups: [], groupOfKey: () => 0, boundMs: 1000 });
+  const result = checkAvailability({ history: new History(), groups: [], groupOfKey: () => 0, boundMs: 1000 });
   expect(result).toEqual({
     checker: "availability",
     valid: "unknown",
@@ -32,20 +33,22 @@ test("availability: a run that never reached its quiet phase", () => {
 
 test("availability: groups that answer in time, late, never, too soon to tell, and are not asked", () => {
   const result = checkAvailability({
-    events: [
-      { type: "phase", time: 5 * second, phase: "load" },
-      { type: "phase", time: 10 * second, phase: "quiet" },
-      { type: "phase", time: 12 * second, phase: "end" },
-    ],
-    operations: history(
-      [1, "get", null, 0, 1, 9, { key: 0 }],
-      [1, "get", null, 0, 10, 11, { key: 0 }],
-      [2, "get", null, 0, 10, null, { key: 1 }],
-      [3, "get", null, 0, 10.5, 11.75, { key: 1 }],
-      [3, "get", null, 0, 11.8, 11.9, { key: 1 }],
-      [4, "get", null, 0, 10, null, { key: 2 }],
-      [5, "get", null, 0, 11, 12, { key: 2, outcome: "fail" }],
-      [6, "get", null, 0, 2, 3, { key: 3 }],
+    history: historyOf(
+      history(
+        [1, "get", null, 0, 1, 9, { key: 0 }],
+        [6, "get", null, 0, 2, 3, { key: 3 }],
+        [1, "get", null, 0, 10, 11, { key: 0 }],
+        [2, "get", null, 0, 10, null, { key: 1 }],
+        [4, "get", null, 0, 10, null, { key: 2 }],
+        [3, "get", null, 0, 10.5, 11.75, { key: 1 }],
+        [5, "get", null, 0, 11, 12, { key: 2, outcome: "fail" }],
+        [3, "get", null, 0, 11.8, 11.9, { key: 1 }],
+      ),
+      [
+        { type: "phase", time: 5 * second, phase: "load" },
+        { type: "phase", time: 10 * second, phase: "quiet" },
+        { type: "phase", time: 12 * second, phase: "end" },
+      ],
     ),
     groups: [0, 1, 2, 3].map((group) => ({ group, members: ["n1"] })),
     groupOfKey: Number,
@@ -61,7 +64,7 @@ test("availability: groups that answer in time, late, never, too soon to tell, a
         sentence:
           "Group 1 served nothing until 11.750 s, though every fault was healed by 10.000 s and the bound is 1000 ms (3 operations tried).",
         key: null,
-        operations: [2, 3, 4],
+        operations: [3, 5, 7],
         timeNs: 11000000000,
         fingerprint: "unavailable/availability/group",
       },
@@ -71,7 +74,7 @@ test("availability: groups that answer in time, late, never, too soon to tell, a
         sentence:
           "Group 2 served nothing, though every fault was healed by 10.000 s and the bound is 1000 ms (2 operations tried).",
         key: null,
-        operations: [5, 6],
+        operations: [4, 6],
         timeNs: 11000000000,
         fingerprint: "unavailable/availability/group",
       },
@@ -99,11 +102,10 @@ test("availability: groups that answer in time, late, never, too soon to tell, a
 
 test("availability: the end came before the bound", () => {
   const result = checkAvailability({
-    events: [
+    history: historyOf(history([1, "get", null, 0, 10, null, { key: 0 }]), [
       { type: "phase", time: 10 * second, phase: "quiet" },
       { type: "phase", time: 10.9 * second, phase: "end" },
-    ],
-    operations: history([1, "get", null, 0, 10, null, { key: 0 }]),
+    ]),
     groups: [{ group: 0, members: ["n1"] }],
     groupOfKey: Number,
     boundMs: 1000,
@@ -131,13 +133,15 @@ test("availability: the end came before the bound", () => {
 
 test("availability: the recovery after each fault, and the longest gap", () => {
   const result = checkAvailability({
-    events: [{ type: "phase", time: 10 * second, phase: "quiet" }],
-    operations: history(
-      [2, "get", null, 0, 7, 9.5, { key: 0 }],
-      [1, "get", null, 0, 1, 2, { key: 0 }],
-      [1, "get", null, 0, 2.5, 5, { key: 0 }],
-      [4, "get", null, 0, 3, 4, { key: 0, outcome: "fail" }],
-      [3, "get", null, 0, 10, 10, { key: 0 }],
+    history: historyOf(
+      history(
+        [2, "get", null, 0, 7, 9.5, { key: 0 }],
+        [1, "get", null, 0, 1, 2, { key: 0 }],
+        [1, "get", null, 0, 2.5, 5, { key: 0 }],
+        [4, "get", null, 0, 3, 4, { key: 0, outcome: "fail" }],
+        [3, "get", null, 0, 10, 10, { key: 0 }],
+      ),
+      [{ type: "phase", time: 10 * second, phase: "quiet" }],
     ),
     groups: [{ group: 0, members: ["n1"] }],
     groupOfKey: Number,
@@ -169,7 +173,7 @@ test("availability: the bound starts when the first request was due, even if the
     groups: [{ group: 0, members: ["n1"] }],
   };
   const common = { groups: since.groups, groupOfKey: () => 0, boundMs: 5_000 };
-  const late = checkAvailability({ ...common, events: since.events, operations: history([1, "get", null, 0, 30, 31]) });
+  const late = checkAvailability({ ...common, history: historyOf(history([1, "get", null, 0, 30, 31]), since.events) });
   expect(late.valid).toBe(true);
   const what = { process: 1, function: "get", key: "k" };
   const refused: readonly HistoryEvent[] = [
@@ -178,6 +182,6 @@ test("availability: the bound starts when the first request was due, even if the
     { type: "fail", time: 35.1 * second, output: null, ...what },
     { type: "phase", time: 36 * second, phase: "end" },
   ];
-  const never = checkAvailability({ ...common, events: refused, operations: operationsOf(refused) });
+  const never = checkAvailability({ ...common, history: History.of(refused) });
   expect(never.violations.map((violation) => violation.class)).toEqual(["unavailable"]);
 });

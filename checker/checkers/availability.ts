@@ -1,6 +1,6 @@
 // Availability: after all faults are healed, each group answers within the bound. This checker also
 // measures the longest gap between answers, and the recovery time after each fault.
-import type { HistoryEvent, JsonValue, Operation, TimeNs } from "../../history/index.js";
+import { transactionFunction, type History, type JsonValue, type TimeNs } from "../../history/index.js";
 import { doubt } from "../common/causes.js";
 import { withCommonestError } from "../common/errors.js";
 import { dueNs, startOfPhase } from "../common/events.js";
@@ -11,8 +11,7 @@ import { resultOf, type CheckerResult, type UnknownReason, type Violation } from
 import { keysOf } from "../common/access.js";
 
 export interface AvailabilityInput {
-  readonly events: readonly HistoryEvent[];
-  readonly operations: readonly Operation[];
+  readonly history: History;
   readonly groups: readonly JudgeGroup[];
   readonly groupOfKey: (key: JsonValue) => number;
   readonly boundMs: number;
@@ -20,91 +19,120 @@ export interface AvailabilityInput {
 }
 
 export function checkAvailability(input: AvailabilityInput): CheckerResult {
-  const { events, operations, groups, groupOfKey, boundMs } = input;
-  const since = startOfPhase(events, "quiet");
+  const { history, groups, boundMs } = input;
+  const since = startOfPhase(history.others, "quiet");
   if (since === null)
     return resultOf("availability", [], undefined, [
       doubt("cut-short", "the run never reached its quiet phase", "vacuous"),
     ]);
-  const last = events.at(-1);
-  const end = last !== undefined && last.type !== "header" ? last.time : since;
+  const end = history.endNs;
+  const groupsOf = groupsOfOperations(input);
   const violations: Violation[] = [];
   const unknown: UnknownReason[] = [];
   const served: { group: number; after_ms: number | null }[] = [];
   for (const { group } of groups) {
-    const own = operations.filter((one) => one.callNs >= since && keysOf(one).some((key) => groupOfKey(key) === group));
+    const isOwn = (index: number): boolean => history.callNs(index) >= since && groupsOf(index).includes(group);
+    let [tried, asked, answered] = [0, Infinity, Infinity];
+    for (let index = history.calledBy(since - 1); index < history.length; index++) {
+      if (!isOwn(index)) continue;
+      tried += 1;
+      asked = Math.min(asked, dueNs(history, index));
+      if (history.outcome(index) === "ok") answered = Math.min(answered, history.completedNs(index));
+    }
     // Time without requests does not count.
-    const asked = own.reduce((least, one) => Math.min(least, dueNs(events, one)), Infinity);
-    const deadline = (own.length === 0 ? since : Math.max(since, asked)) + boundMs * 1e6;
-    const [first = null] = answersOf(own);
+    const deadline = (tried === 0 ? since : Math.max(since, asked)) + boundMs * 1e6;
+    const first = answered === Infinity ? null : answered;
     served.push({ group, after_ms: first === null ? null : Math.round((first - since) / 1e6) });
     if (first !== null && first <= deadline) continue;
-    if (first === null && (own.length === 0 || end < deadline)) {
+    if (first === null && (tried === 0 || end < deadline)) {
       const sentence =
-        own.length === 0
+        tried === 0
           ? `group ${group} received no request in the quiet phase`
-          : `group ${group} served nothing in the quiet phase, but that ended before the bound of ${boundMs} ms${withCommonestError(own)}`;
-      unknown.push(doubt(own.length === 0 ? "keys-untouched" : "final-reads-missing", sentence));
+          : `group ${group} served nothing in the quiet phase, but that ended before the bound of ${boundMs} ms${withCommonestError(history.where(isOwn))}`;
+      unknown.push(doubt(tried === 0 ? "keys-untouched" : "final-reads-missing", sentence));
       continue;
     }
     const [healed = "", firstAnswer = ""] = secondsOf(since, first ?? since);
     const how = first === null ? `served nothing` : `served nothing until ${firstAnswer}`;
-    const errors = withCommonestError(own.filter(({ callNs }) => first === null || callNs < first));
+    const errors = withCommonestError(history.where((index) => isOwn(index) && history.callNs(index) < answered));
+    const named: number[] = [];
+    for (let index = 0; index < history.length && named.length < 20; index++) if (isOwn(index)) named.push(index);
     violations.push({
       class: "unavailable",
       checker: "availability",
-      sentence: `Group ${group} ${how}, though every fault was healed by ${healed} and the bound is ${boundMs} ms (${own.length} operations tried${errors}).`,
+      sentence: `Group ${group} ${how}, though every fault was healed by ${healed} and the bound is ${boundMs} ms (${tried} operations tried${errors}).`,
       key: null,
-      operations: own.slice(0, 20).map(({ index }) => index),
+      operations: named,
       timeNs: deadline,
       fingerprint: "unavailable/availability/group",
     });
   }
-  return resultOf("availability", violations, { quiet_since_ns: since, served, ...gapsOf(input) }, unknown);
+  return resultOf("availability", violations, { quiet_since_ns: since, served, ...gapsOf(input, groupsOf) }, unknown);
 }
 
-/** The longest gap between answers, per group and overall, and each fault's recovery time. */
-function gapsOf({ operations, groups, groupOfKey, faults = [] }: AvailabilityInput): Record<string, JsonValue> {
-  const all = answersOf(operations);
-  return {
-    longest_gap: longestGap(operations, all),
-    longest_gap_of_groups: groups.map(({ group }) => {
-      const own = operations.filter((one) => keysOf(one).some((key) => groupOfKey(key) === group));
-      return { group, ...longestGap(own, answersOf(own)) };
-    }),
-    recoveries: faults.flatMap(({ fault, kind, confirmedOff }) => {
-      if (confirmedOff === null) return [];
-      const next = all.find((time) => time >= confirmedOff);
-      const after = next === undefined ? null : milliseconds(next - confirmedOff);
-      return [{ fault, kind, healed_ns: confirmedOff, answered_after_ms: after }];
-    }),
+type GroupsOf = (index: number) => readonly number[];
+
+/** The groups that serve the keys of an operation. The system is asked once for each key. */
+function groupsOfOperations({ history, groupOfKey }: AvailabilityInput): GroupsOf {
+  const ofKey: (readonly number[] | undefined)[] = history.keys.map(() => undefined);
+  const hasTransactions = history.hasFunction(transactionFunction);
+  return (index) => {
+    const operation = hasTransactions ? history.at(index) : undefined;
+    if (operation !== undefined) return keysOf(operation).map((key) => groupOfKey(key));
+    const key = history.keyNumber(index);
+    return (ofKey[key] ??= [groupOfKey(history.keys[key] ?? null)]);
   };
 }
 
-/** When answers came, in order. */
-function answersOf(operations: readonly Operation[]): readonly TimeNs[] {
-  const times = operations.flatMap(({ outcome, returnNs }) =>
-    outcome === "ok" && returnNs !== null ? [returnNs] : [],
-  );
-  return times.sort((left, right) => left - right);
+/** The longest gap between the first call and the last answer. The bound covers the rest. */
+class LongestGap {
+  #lastNs = Infinity;
+  #gapNs = 0;
+  #fromNs: TimeNs | null = null;
+
+  called(timeNs: TimeNs): void {
+    this.#lastNs = Math.min(this.#lastNs, timeNs);
+  }
+
+  /** Call this after all calls, in the order of the answers. */
+  answered(timeNs: TimeNs): void {
+    if (timeNs - this.#lastNs > this.#gapNs) [this.#gapNs, this.#fromNs] = [timeNs - this.#lastNs, this.#lastNs];
+    this.#lastNs = timeNs;
+  }
+
+  get figures(): Record<string, JsonValue> {
+    return { gap_ms: milliseconds(this.#gapNs), from_ns: this.#fromNs };
+  }
 }
 
-/** The longest gap between the first call and the last answer. The bound covers the rest. */
-function longestGap(
-  operations: readonly Operation[],
-  answers: readonly TimeNs[],
-): { readonly gap_ms: number; readonly from_ns: TimeNs | null } {
-  let last = operations.reduce((least, { callNs }) => Math.min(least, callNs), Infinity);
-  let gap = 0;
-  let from: TimeNs | null = null;
-  for (const time of answers) {
-    if (time - last > gap) {
-      gap = time - last;
-      from = last;
-    }
-    last = time;
+/** The longest gap between answers, per group and overall, and each fault's recovery time. */
+function gapsOf({ history, groups, faults = [] }: AvailabilityInput, groupsOf: GroupsOf): Record<string, JsonValue> {
+  const overall = new LongestGap();
+  const ofGroups = new Map(groups.map(({ group }) => [group, new LongestGap()]));
+  for (let index = 0; index < history.length; index++) {
+    overall.called(history.callNs(index));
+    for (const group of groupsOf(index)) ofGroups.get(group)?.called(history.callNs(index));
   }
-  return { gap_ms: milliseconds(gap), from_ns: from };
+  const waiting = faults.flatMap(({ confirmedOff }) => confirmedOff ?? []).toSorted((left, right) => right - left);
+  const answeredAfterMs = new Map<TimeNs, number>();
+  for (let [position, count] = [0, history.events.length]; position < count; position++) {
+    const index = history.completedBy(position);
+    if (index < 0 || history.outcome(index) !== "ok") continue;
+    const timeNs = history.completedNs(index);
+    overall.answered(timeNs);
+    for (const group of groupsOf(index)) ofGroups.get(group)?.answered(timeNs);
+    for (let healedNs; (healedNs = waiting.at(-1) ?? Infinity) <= timeNs; waiting.pop())
+      answeredAfterMs.set(healedNs, milliseconds(timeNs - healedNs));
+  }
+  return {
+    longest_gap: overall.figures,
+    longest_gap_of_groups: [...ofGroups].map(([group, gap]) => ({ group, ...gap.figures })),
+    recoveries: faults.flatMap(({ fault, kind, confirmedOff }) =>
+      confirmedOff === null
+        ? []
+        : [{ fault, kind, healed_ns: confirmedOff, answered_after_ms: answeredAfterMs.get(confirmedOff) ?? null }],
+    ),
+  };
 }
 
 function milliseconds(nanoseconds: number): number {

@@ -12,6 +12,7 @@ import { checkFailedButSeen } from "./failed-but-seen.js";
 import { checkMonotonic } from "./monotonic.js";
 import { checkSet } from "./set.js";
 import { cases } from "../../test/testing/cases.js";
+import { splitByKey } from "../common/keys.js";
 
 const value = (random: Random) => random.integer(1, 3);
 
@@ -67,7 +68,7 @@ const checkers: readonly (readonly [string, string, (operations: readonly Operat
   ["counter", "counter", (operations) => checkCounter(operations, null), 0.6],
   ["monotonic", "counter", checkMonotonic, 0.01],
   ["monotonic", "set", checkMonotonic, 0.01],
-  ["failed-but-seen", "cas-register", (operations) => checkFailedButSeen(operations, null), 0.01],
+  ["failed-but-seen", "cas-register", (operations) => checkFailedButSeen(splitByKey(operations), null), 0.01],
 ];
 
 const count = cases(3_000);

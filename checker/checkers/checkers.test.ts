@@ -12,6 +12,8 @@ import { checkCounter } from "./counter.js";
 import { checkFailedButSeen } from "./failed-but-seen.js";
 import { checkMonotonic } from "./monotonic.js";
 import { checkSet } from "./set.js";
+import { historyOf } from "../testing/events-of.js";
+import { splitByKey } from "../common/keys.js";
 
 type Maker = (index: number) => Operation;
 const add =
@@ -148,7 +150,7 @@ describe("monotonic", () => {
 });
 
 describe("failed-but-seen", () => {
-  const judge = (...makers: readonly Maker[]) => checkFailedButSeen(operations(...makers), 0);
+  const judge = (...makers: readonly Maker[]) => checkFailedButSeen(splitByKey(operations(...makers)), 0);
 
   test("a read of a failed write is reported with both operations", () => {
     const result = judge(failed(put(5, 0, 1)), get(5, 2, 3));
@@ -262,11 +264,10 @@ describe("availability", () => {
       deliveredBytes: null,
     });
     const { valid, details } = checkAvailability({
-      events: [
+      history: historyOf(history, [
         { type: "phase", time: ms(450), phase: "quiet" },
         { type: "phase", time: ms(600), phase: "end" },
-      ],
-      operations: history,
+      ]),
       groups: [
         { group: 0, members: ["n1"] },
         { group: 1, members: ["n1"] },

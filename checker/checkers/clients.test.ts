@@ -1,12 +1,14 @@
 // The exact results of the checkers that judge the clients' answers, including their limits.
 import { expect, test } from "vitest";
-import type { HistoryEvent, Operation } from "../../history/index.js";
+import { History } from "../../history/index.js";
 import { failed, timedHistory as history, type Row } from "../testing/timed-history.js";
 import { withoutClaims } from "../testing/without-claims.js";
 import { checkAcknowledged } from "./acknowledged.js";
 import { checkFailedButSeen } from "./failed-but-seen.js";
 import { checkMonotonic } from "./monotonic.js";
 import { checkStats } from "./stats.js";
+import { splitByKey } from "../common/keys.js";
+import { historyOf } from "../testing/events-of.js";
 
 const oneGroup = { groupOfKey: () => 0, gaps: [] };
 
@@ -109,13 +111,15 @@ test("monotonic: unsorted, failed, empty and incomparable answers", () => {
 
 test("failed-but-seen: the first failed writer and the first reader", () => {
   const result = checkFailedButSeen(
-    history(
-      [1, "put", 5, null, 0, 1, failed],
-      [1, "put", 6, null, 1, 2, failed],
-      [2, "put", 5, null, 1, 2, failed],
-      [3, "get", null, 5, 2.5, 3, failed],
-      [3, "get", null, 5, 3, 4],
-      [4, "get", null, 5, 5, 6],
+    splitByKey(
+      history(
+        [1, "put", 5, null, 0, 1, failed],
+        [1, "put", 6, null, 1, 2, failed],
+        [2, "put", 5, null, 1, 2, failed],
+        [3, "get", null, 5, 2.5, 3, failed],
+        [3, "get", null, 5, 3, 4],
+        [4, "get", null, 5, 5, 6],
+      ),
     ),
     [7],
   );
@@ -135,17 +139,18 @@ test("failed-but-seen: the first failed writer and the first reader", () => {
       },
     ],
     unknown: [],
-    details: { failed_values: 2 },
   });
 });
 
 test("failed-but-seen: what a comparison observed, and what a list held at first", () => {
   const result = checkFailedButSeen(
-    history(
-      [1, "enqueue", 7, null, 0, 1, failed],
-      [1, "dequeue", null, 7, 2, 3],
-      [2, "put", 5, null, 0, 1, failed],
-      [3, "cas", { expected: 1, new: 2 }, { status: "mismatch", observed: 5 }, 2, 3],
+    splitByKey(
+      history(
+        [1, "enqueue", 7, null, 0, 1, failed],
+        [1, "dequeue", null, 7, 2, 3],
+        [2, "put", 5, null, 0, 1, failed],
+        [3, "cas", { expected: 1, new: 2 }, { status: "mismatch", observed: 5 }, 2, 3],
+      ),
     ),
     [7],
   );
@@ -165,18 +170,19 @@ test("failed-but-seen: what a comparison observed, and what a list held at first
       },
     ],
     unknown: [],
-    details: { failed_values: 2 },
   });
 });
 
 test("stats: counts and latencies by function", () => {
   const result = checkStats(
-    history(
-      ...Array.from({ length: 200 }, (_, at): Row => [1, "get", null, 0, at, at + (200 - at) / 1000]),
-      [2, "put", 1, null, 0, null],
-      [3, "put", 1, null, 0, 1, failed],
-      [4, "put", 1, null, 0, 0.1234567],
-      [5, "cas", 1, null, 0, null],
+    historyOf(
+      history(
+        ...Array.from({ length: 200 }, (_, at): Row => [1, "get", null, 0, at, at + (200 - at) / 1000]),
+        [2, "put", 1, null, 0, null],
+        [3, "put", 1, null, 0, 1, failed],
+        [4, "put", 1, null, 0, 0.1234567],
+        [5, "cas", 1, null, 0, null],
+      ),
     ),
   );
   expect(withoutClaims(result)).toEqual({
@@ -193,22 +199,9 @@ test("stats: counts and latencies by function", () => {
 });
 
 test("stats: where the history says when operations were due, latencies count from then as well", () => {
-  const operations = history([1, "get", null, 0, 0.05, 0.06], [2, "get", null, 0, 0.07, 0.08]);
-  const due = (operation: Operation, intended: number): HistoryEvent => ({
-    type: "invoke",
-    time: operation.callNs,
-    process: operation.process,
-    thread: 0,
-    node: "n1",
-    function: "get",
-    key: null,
-    input: null,
-    intended,
-    phase: "load",
-  });
-  const events: HistoryEvent[] = [];
-  for (const operation of operations) events[operation.callEvent] = due(operation, 10e6);
-  const { details } = checkStats(operations, events);
+  const { events } = historyOf(history([1, "get", null, 0, 0.05, 0.06], [2, "get", null, 0, 0.07, 0.08]));
+  const due = [...events].map((event) => (event.type === "invoke" ? { ...event, intended: 10e6 } : event));
+  const { details } = checkStats(History.of(due));
   const called = { p50_ms: 10, p99_ms: 10, max_ms: 10 };
   const waited = { since_due_p50_ms: 70, since_due_p99_ms: 70, since_due_max_ms: 70 };
   expect(details).toEqual({ get: { ok: 2, fail: 0, info: 0, ...called, ...waited } });
@@ -219,13 +212,15 @@ const later = { id: "later", function: "get", key: "k", input: null };
 
 test("acknowledged: writes that are surely missing come first", () => {
   const result = checkAcknowledged(
-    history(
-      [1, "put", 1, null, 0, 1],
-      [2, "put", 1, null, 1, 2],
-      [3, "put", 2, null, 2, 3],
-      [4, "put", 3, null, 3, 4, { key: "other" }],
-      [5, "put", 4, null, 4, 5, { key: "fine" }],
-      [6, "get", null, 1, 6, 7],
+    historyOf(
+      history(
+        [1, "put", 1, null, 0, 1],
+        [2, "put", 1, null, 1, 2],
+        [3, "put", 2, null, 2, 3],
+        [4, "put", 3, null, 3, 4, { key: "other" }],
+        [5, "put", 4, null, 4, 5, { key: "fine" }],
+        [6, "get", null, 1, 6, 7],
+      ),
     ),
     {
       ...oneGroup,
@@ -259,7 +254,7 @@ test("acknowledged: writes that are surely missing come first", () => {
 });
 
 test("acknowledged: one write", () => {
-  const result = checkAcknowledged(history([1, "put", 1, null, 0, 1], [2, "get", null, null, 2, 3]), {
+  const result = checkAcknowledged(historyOf(history([1, "put", 1, null, 0, 1], [2, "get", null, null, 2, 3])), {
     ...oneGroup,
     onKey: () => [later],
   });
@@ -286,14 +281,16 @@ test("acknowledged: one write", () => {
 
 test("acknowledged: two of two, and no more than twenty are named", () => {
   const result = checkAcknowledged(
-    history(...Array.from({ length: 22 }, (_, at): Row => [at, "put", at, null, at, at + 0.5]), [
-      22,
-      "get",
-      null,
-      null,
-      22,
-      23,
-    ]),
+    historyOf(
+      history(...Array.from({ length: 22 }, (_, at): Row => [at, "put", at, null, at, at + 0.5]), [
+        22,
+        "get",
+        null,
+        null,
+        22,
+        23,
+      ]),
+    ),
     { ...oneGroup, onKey: () => [later] },
   );
   expect(withoutClaims(result)).toEqual({

@@ -7,6 +7,7 @@ import { logEvidenceOf } from "../explain/log-evidence.js";
 import type { LoggedCommand, NodeDecisions } from "../common/judge-input.js";
 import { checkLinearizability } from "../linearizability/linearizability.js";
 import { cas, get, operations, put } from "../testing/builders.js";
+import { historyOf } from "../testing/events-of.js";
 
 const members = ["n1", "n2", "n3"];
 const groups = [{ group: 0, members }];
@@ -81,7 +82,7 @@ describe("the log used as evidence", () => {
       groups,
       () => 0,
     );
-    expect(checkAcknowledged(operations(put(1, 0, 10), put(2, 20, 30)), logs).violations).toEqual([]);
+    expect(checkAcknowledged(historyOf(operations(put(1, 0, 10), put(2, 20, 30))), logs).violations).toEqual([]);
     expect(logs.gaps).toEqual([expect.stringContaining("1 decisions of group 0 were trimmed")]);
   });
 
@@ -93,7 +94,7 @@ describe("the log used as evidence", () => {
     ];
     const logs = members.map((node) => log(node, [one, command("9/9", "put", 5, "other")]));
     const result = checkAcknowledged(
-      [first, lost, { ...later, key: "other" }],
+      historyOf([first, lost, { ...later, key: "other" }]),
       decidedLogs(logs, groups, () => 0),
     );
     expect(result.violations).toMatchObject([{ class: "lost write", operations: [1] }]);
@@ -175,7 +176,7 @@ describe("what comes of it", () => {
   test("an acknowledged write in no log is a violation, and a complete log is valid", () => {
     const acknowledged = (commands: readonly LoggedCommand[]) =>
       checkAcknowledged(
-        history,
+        historyOf(history),
         decidedLogs(
           members.map((node) => log(node, commands)),
           groups,
@@ -197,7 +198,10 @@ describe("what comes of it", () => {
       groups,
       () => 0,
     );
-    const [violation] = checkAcknowledged(operations(put(1, 0, 10), put(1, 20, 30), put(2, 40, 50)), logs).violations;
+    const [violation] = checkAcknowledged(
+      historyOf(operations(put(1, 0, 10), put(1, 20, 30), put(2, 40, 50))),
+      logs,
+    ).violations;
     expect(violation?.operations).toEqual([0, 1]);
     expect(violation?.sentence).toMatch(/lacks an acknowledged write of key "k"; among 2, the first of which: put 1/);
   });
@@ -209,7 +213,7 @@ describe("what comes of it", () => {
         groups,
         () => 0,
       );
-      return checkAcknowledged(history, logs).valid;
+      return checkAcknowledged(historyOf(history), logs).valid;
     };
     // A get that may be the first one, which was asked for at 40, after put 2 was answered; the put
     // of 1 was before.
@@ -219,7 +223,7 @@ describe("what comes of it", () => {
     const early = operations(get(null, 0, 5), put(2, 20, 30), get(null, 40, 50));
     const gets = (...ids: readonly string[]) =>
       checkAcknowledged(
-        early,
+        historyOf(early),
         decidedLogs(
           members.map((node) =>
             log(
@@ -236,6 +240,9 @@ describe("what comes of it", () => {
 
   test("an incomplete log proves no violation", () => {
     const partial = decidedLogs([log("n1", [one])], groups, () => 0);
-    expect(checkAcknowledged(history, partial)).toMatchObject({ valid: true, details: { compared: 0, unknown: 1 } });
+    expect(checkAcknowledged(historyOf(history), partial)).toMatchObject({
+      valid: true,
+      details: { compared: 0, unknown: 1 },
+    });
   });
 });

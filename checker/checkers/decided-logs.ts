@@ -8,7 +8,7 @@ export interface DecidedLogs {
   /** The commands on a key in log order. Null if the log is not completely known. */
   onKey(key: JsonValue): readonly LoggedCommand[] | null;
   groupOfKey(key: JsonValue): number;
-  /** A sentence for each group whose log lacks a part that every node had trimmed. */
+  /** A sentence for each group whose log was too long, or lacks a part that every node had trimmed. */
   readonly gaps: readonly string[];
 }
 
@@ -26,6 +26,13 @@ export function decidedLogs(
   const gaps: string[] = [];
   for (const { group, members } of groups) {
     const all = decisions.filter((one) => one.group === group);
+    const cut = all.find(({ isTooLong }) => isTooLong === true);
+    if (cut !== undefined) {
+      gaps.push(
+        `Minos kept only ${cut.decisions.length} decisions of group ${group}, so its log was not searched for acknowledged writes`,
+      );
+      continue;
+    }
     const own = all.filter((one) => members.includes(one.node) && one.isPartial !== true);
     const log = own.length === members.length ? agreedLog(own, all) : null;
     if (log === null || log.some(({ command }) => command === undefined)) continue;

@@ -3,19 +3,19 @@
 //
 // The linearizability checker finds this too. This checker needs no search, so it also works when
 // the budget runs out, and it names the problem directly.
-import type { JsonValue, Operation } from "../../history/index.js";
+import { listed, type JsonValue, type Operation } from "../../history/index.js";
 import { denial, type Claim } from "../explain/claims.js";
 import { wrongAnswer } from "../explain/in-words.js";
 import { valueWritten } from "../common/access.js";
-import { splitByKey } from "../common/keys.js";
+import type { KeySequence } from "../common/keys.js";
 import { canonical, fieldOf, listOf } from "../common/values.js";
 import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
 
 /** Checks registers, key-value stores and queues. Reports at most one violation per key. */
-export function checkFailedButSeen(operations: readonly Operation[], initial: JsonValue): CheckerResult {
+export function checkFailedButSeen(keys: readonly KeySequence[], initial: JsonValue): CheckerResult {
   const violations: Violation[] = [];
-  let failedValues = 0;
-  for (const { operations: own } of splitByKey(operations)) {
+  for (const { operations } of keys) {
+    const own = listed(operations);
     const failed = new Map<string, Operation>();
     // A queue's initial value is the list of its elements.
     const possible = new Set([initial, null, ...listOf(initial)].map((value) => canonical(value)));
@@ -28,11 +28,10 @@ export function checkFailedButSeen(operations: readonly Operation[], initial: Js
       else if (known === undefined || operation.callNs < known.callNs) failed.set(text, operation);
     }
     for (const text of possible) failed.delete(text);
-    failedValues += failed.size;
     const violation = firstSeen(own, failed);
     if (violation !== null) violations.push(violation);
   }
-  return resultOf("failed-but-seen", violations, { failed_values: failedValues });
+  return resultOf("failed-but-seen", violations);
 }
 
 /** Finds the first read of a failed write. Ignores writes that began after the read ended. */

@@ -1,16 +1,13 @@
 // Handles a run whose system had not settled when the final reads began. A missing write may then
 // still exist: on the disk of a node that is down, or in an unconfirmed log.
-import type { HistoryEvent, Operation } from "../../history/index.js";
+import type { History } from "../../history/index.js";
 import { withCommonestError } from "../common/errors.js";
 import { fieldOf, listOf, numberIn } from "../common/values.js";
 import type { UnknownReason } from "../common/verdict.js";
 
 /** Why the system had not settled, or null if the run saw no such problem. */
-export function notSettled(
-  events: readonly HistoryEvent[],
-  operations: readonly Operation[] = [],
-): UnknownReason | null {
-  const event = events.find((one) => one.type === "runner" && one.what === "not-settled");
+export function notSettled(history: History): UnknownReason | null {
+  const event = history.others.find((one) => one.type === "runner" && one.what === "not-settled");
   if (event?.type !== "runner") return null;
   const listed = (name: string): readonly string[] => listOf(fieldOf(event.detail, name)).map(String);
   const missing = [
@@ -18,8 +15,8 @@ export function notSettled(
     ...listed("groups").map((group) => `group ${group} accepted no write`),
   ];
   const forMs = numberIn(event.detail, "waited_ms");
-  const meanwhile = operations.filter(
-    ({ callNs }) => callNs <= event.time && callNs >= event.time - (forMs ?? 0) * 1e6,
+  const meanwhile = history.where(
+    (index) => history.callNs(index) <= event.time && history.callNs(index) >= event.time - (forMs ?? 0) * 1e6,
   );
   return {
     code: "not-settled",

@@ -1,46 +1,47 @@
 // Counts and latencies by function. These never fail a run. Latency is measured from the call and,
 // in an open loop, also from the time the operation was due. Only the second measure includes the
 // wait for a free client during a stall.
-import type { HistoryEvent, JsonValue, Operation } from "../../history/index.js";
+import type { History, JsonValue } from "../../history/index.js";
+import { quantile } from "../common/quantile.js";
+import { getOrCreate } from "../common/values.js";
 import type { CheckerResult } from "../common/verdict.js";
 
 interface Row {
-  ok: number;
-  fail: number;
-  info: number;
-  /** Nanoseconds, of answered operations. */
-  readonly sinceCall: number[];
-  readonly sinceDue: number[];
+  readonly counts: { ok: number; fail: number; info: number };
+  /** Nanoseconds, of answered operations. Both measures use it, one after the other. */
+  latencies: Float64Array;
+  filled: number;
 }
 
-export function checkStats(operations: readonly Operation[], events: readonly HistoryEvent[] = []): CheckerResult {
-  const functions = new Map<string, Row>();
-  for (const { function: name, outcome, callNs, returnNs, callEvent } of operations) {
-    const row = functions.get(name) ?? { ok: 0, fail: 0, info: 0, sinceCall: [], sinceDue: [] };
-    functions.set(name, row);
-    row[outcome] += 1;
-    if (outcome !== "ok" || returnNs === null) continue;
-    row.sinceCall.push(returnNs - callNs);
-    const call = events[callEvent];
-    if (call?.type === "invoke" && call.intended !== undefined) row.sinceDue.push(returnNs - call.intended);
+export function checkStats(history: History): CheckerResult {
+  const rows = new Map<string, Row>();
+  const newRow = (): Row => ({ counts: { ok: 0, fail: 0, info: 0 }, latencies: new Float64Array(), filled: 0 });
+  const rowOf = (index: number): Row => getOrCreate(rows, history.function(index), newRow);
+  for (let index = 0; index < history.length; index++) rowOf(index).counts[history.outcome(index)] += 1;
+  for (const row of rows.values()) row.latencies = new Float64Array(row.counts.ok);
+  const details = new Map(
+    [...rows].map(([name, { counts }]): [string, Record<string, JsonValue>] => [name, { ...counts }]),
+  );
+  for (const prefix of ["", "since_due_"]) {
+    for (let index = 0; index < history.length; index++) {
+      const startNs = prefix === "" ? history.callNs(index) : history.intendedNs(index);
+      if (startNs === null || history.outcome(index) !== "ok") continue;
+      const row = rowOf(index);
+      row.latencies[row.filled++] = history.completedNs(index) - startNs;
+    }
+    for (const [name, row] of rows) {
+      if (prefix === "" || row.filled > 0)
+        details.set(name, { ...details.get(name), ...quantiles(prefix, row.latencies.subarray(0, row.filled)) });
+      row.filled = 0;
+    }
   }
-  const details: Record<string, JsonValue> = {};
-  for (const [name, { ok, fail, info, sinceCall, sinceDue }] of functions)
-    details[name] = {
-      ok,
-      fail,
-      info,
-      ...quantiles("", sinceCall),
-      ...(sinceDue.length === 0 ? {} : quantiles("since_due_", sinceDue)),
-    };
-  return { checker: "stats", valid: true, violations: [], unknown: [], details };
+  return { checker: "stats", valid: true, violations: [], unknown: [], details: Object.fromEntries(details) };
 }
 
-function quantiles(prefix: string, latencies: number[]): { readonly [name: string]: number | null } {
-  latencies.sort((left, right) => left - right);
-  const quantile = (share: number): number | null => {
-    const value = latencies[Math.min(latencies.length - 1, Math.floor(share * latencies.length))];
+function quantiles(prefix: string, latencies: Float64Array): { readonly [name: string]: number | null } {
+  const ms = (share: number): number | null => {
+    const value = quantile(latencies, share);
     return value === undefined ? null : Math.round(value / 1e4) / 100;
   };
-  return { [`${prefix}p50_ms`]: quantile(0.5), [`${prefix}p99_ms`]: quantile(0.99), [`${prefix}max_ms`]: quantile(1) };
+  return { [`${prefix}p50_ms`]: ms(0.5), [`${prefix}p99_ms`]: ms(0.99), [`${prefix}max_ms`]: ms(1) };
 }

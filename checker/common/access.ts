@@ -1,5 +1,5 @@
 // Which keys an operation reads and writes. Only a transaction has more than one.
-import { transactionFunction, type JsonValue, type Operation } from "../../history/index.js";
+import { Picked, transactionFunction, type History, type JsonValue, type Operation } from "../../history/index.js";
 import { splitByKey, type KeyHistory } from "./keys.js";
 import { canonical, fieldOf, getOrCreate, listOf } from "./values.js";
 
@@ -49,9 +49,22 @@ export const hasKey = (keys: readonly JsonValue[], key: JsonValue): boolean =>
 /** The operations on each key. A transaction is listed under each of its keys. */
 export function byTouchedKey(operations: readonly Operation[]): readonly KeyHistory[] {
   if (!operations.some(isTransaction)) return splitByKey(operations);
-  const parts = new Map<string, { readonly key: JsonValue; readonly operations: Operation[] }>();
+  return [...byKeyTouched(operations, (operation) => operation)].map(([key, own]) => ({ key, operations: own }));
+}
+
+/** Like `byTouchedKey`, for a packed history. */
+export function touchedKeys(history: History): readonly KeyHistory<Picked<Operation>>[] {
+  if (!history.hasFunction(transactionFunction)) return history.byKey();
+  return [...byKeyTouched(history, ({ index }) => index)].map(([key, indices]) => ({
+    key,
+    operations: new Picked(history, Int32Array.from(indices)),
+  }));
+}
+
+function byKeyTouched<Kept>(operations: Iterable<Operation>, keep: (operation: Operation) => Kept) {
+  const parts = new Map<string, readonly [JsonValue, Kept[]]>();
   for (const operation of operations)
     for (const key of keysOf(operation))
-      getOrCreate(parts, canonical(key), () => ({ key, operations: [] })).operations.push(operation);
-  return [...parts.values()];
+      getOrCreate(parts, canonical(key), (): [JsonValue, Kept[]] => [key, []])[1].push(keep(operation));
+  return parts.values();
 }

@@ -51,6 +51,11 @@ export const causes = {
     "give the nodes more processor time: end what else keeps this machine busy, raise their quota or their " +
       "priority, or run fewer nodes",
   ],
+  "runner-busy": [
+    "weak",
+    "Minos itself could not keep up with the rate, so many operations were never sent",
+    "use --rate max, which sends as much as Minos and the system can; or lower --rate",
+  ],
   "operations-time-out": [
     "weak",
     "most operations timed out",

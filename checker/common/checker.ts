@@ -4,6 +4,7 @@ import { CertificateMismatch } from "./certificate.js";
 import { completed } from "./complete-result.js";
 import type { IsolationLevel } from "./isolation.js";
 import type { Recorded } from "./judge-input.js";
+import { copyOf, sequencesOf } from "./packed-run.js";
 import { composeValidity, resultOf, type CheckerResult, type Result } from "./verdict.js";
 
 /** Judges one promise. */
@@ -82,7 +83,7 @@ export function resultsOf(
   try {
     // A prefix is known by the identity of its list, so it gets no copy.
     const result = method === "check" ? checkWhole(checker, run) : checker.checkPrefix?.(run);
-    return isComposed(result) ? result.parts : [completed(checker.name, result, run.operations)];
+    return isComposed(result) ? result.parts : [completed(checker.name, result, sequencesOf(run).operations)];
   } catch (error) {
     if (error instanceof CertificateMismatch) throw error;
     const sentence = `the ${checker.name} checker threw: ${messageOf(error)}`;
@@ -93,7 +94,7 @@ export function resultsOf(
 /** A user's checker may sort or change what it gets. If that is frozen, the checker starts again on a copy. */
 function checkWhole(checker: Checker, run: Recorded): Result {
   try {
-    return checker.check({ ...run, operations: [...run.operations] });
+    return checker.check(copyOf(run));
   } catch (error) {
     if (!(error instanceof TypeError && Object.isFrozen(run.events))) throw error;
     const { operations, events, faults } = run;

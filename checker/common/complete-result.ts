@@ -1,12 +1,12 @@
 // A result may come from a user's JavaScript, so nothing in it is trusted.
-import type { Operation } from "../../history/index.js";
+import type { Operation, Sequence } from "../../history/index.js";
 import { resultOf, unknownCodes, type CheckerResult, type Finding, type Result, type Violation } from "./verdict.js";
 
 /** Fills in what a result may leave out. A result that makes no sense becomes unknown. */
 export function completed(
   checker: string,
   given: Result | CheckerResult | undefined,
-  operations: readonly Operation[],
+  operations: Sequence<Operation>,
 ): CheckerResult {
   const nonsense = given === undefined ? "nothing" : nonsenseIn(given, operations.length);
   if (given === undefined || nonsense !== null) {
@@ -45,10 +45,10 @@ function storable<Value>(value: Value): Value {
 const words = ["sentence", "warnings", "figures", "isBoundByTime", "details"];
 const fields = ["valid", "violations", "unknown", "parts", ...words];
 
-function violationOf(checker: string, finding: Finding | Violation, all: readonly Operation[]): Violation {
+function violationOf(checker: string, finding: Finding | Violation, all: Sequence<Operation>): Violation {
   if ("checker" in finding && "fingerprint" in finding) return finding;
   const { class: name, sentence, operations = [], fingerprint = `${name}/${checker}` } = finding;
-  const last = all[operations.at(-1) ?? -1];
+  const last = all.at(operations.at(-1) ?? all.length);
   const { key = last?.key ?? null, timeNs = last?.returnNs ?? last?.callNs ?? null } = finding;
   return {
     class: name,

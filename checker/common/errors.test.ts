@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import type { Operation } from "../../history/index.js";
 import { countErrors, formatErrors } from "./errors.js";
+import { historyOf } from "../testing/events-of.js";
 
 const operation = (outcome: Operation["outcome"], error: string | null, returnEvent: number | null = 1): Operation => ({
   index: 0,
@@ -21,15 +22,19 @@ const operation = (outcome: Operation["outcome"], error: string | null, returnEv
 
 test("errors are counted by outcome and reason, in rows and in a line for each outcome", () => {
   const closed = operation("info", "closed connection");
-  const errors = countErrors([
-    operation("ok", null),
-    closed,
-    operation("fail", "closed connection"),
-    closed,
-    operation("info", null, null),
-    operation("fail", ""),
-    closed,
-  ]);
+  const errors = countErrors(
+    historyOf(
+      [
+        operation("ok", null),
+        closed,
+        operation("fail", "closed connection"),
+        closed,
+        operation("info", null, null),
+        operation("fail", ""),
+        closed,
+      ].map((one, process) => ({ ...one, process })),
+    ),
+  );
   expect(errors).toEqual([
     { outcome: "fail", reason: "closed connection", count: 1 },
     { outcome: "fail", reason: "no reason was recorded", count: 1 },

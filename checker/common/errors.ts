@@ -1,21 +1,22 @@
 // Counts failed and unknown operations by reason. This often explains why a run shows too little.
-import { ReasonTally, type CountedReason, type Operation } from "../../history/index.js";
+import { ReasonTally, those, type CountedReason, type History, type Operation } from "../../history/index.js";
 
 export interface ErrorCount extends CountedReason {
   readonly outcome: "fail" | "info";
 }
 
 /** Counts the reasons for each outcome, most frequent first. */
-export function countErrors(operations: readonly Operation[]): readonly ErrorCount[] {
+export function countErrors(history: History): readonly ErrorCount[] {
   return (["fail", "info"] as const).flatMap((outcome) => {
     const tally = new ReasonTally();
-    for (const operation of operations) if (operation.outcome === outcome) tally.add(reasonOf(operation));
+    for (const operation of history.where((index) => history.outcome(index) === outcome))
+      tally.add(reasonOf(operation));
     return tally.rows.map((row) => ({ outcome, ...row }));
   });
 }
 
 /** The most frequent error of some operations, whatever their outcome. Null if all succeeded. */
-export function commonestError(operations: readonly Operation[]): (CountedReason & { readonly words: string }) | null {
+export function commonestError(operations: Iterable<Operation>): (CountedReason & { readonly words: string }) | null {
   const tally = new ReasonTally();
   for (const operation of operations) if (operation.outcome !== "ok") tally.add(reasonOf(operation));
   const { commonest } = tally;
@@ -23,8 +24,8 @@ export function commonestError(operations: readonly Operation[]): (CountedReason
 }
 
 /** `; 8100 ended with "stream not found"`, or nothing if none has an error. */
-export function withCommonestError(operations: readonly Operation[]): string {
-  const error = commonestError(operations.filter((one) => one.error !== null));
+export function withCommonestError(operations: Iterable<Operation>): string {
+  const error = commonestError(those(operations, (one) => one.error !== null));
   return error === null ? "" : `; ${error.words}`;
 }
 

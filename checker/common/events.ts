@@ -1,16 +1,23 @@
 // What the events of a run say beside its operations.
-import { fieldOf, type HistoryEvent, type Operation, type Phase, type TimeNs } from "../../history/index.js";
+import {
+  fieldOf,
+  type History,
+  type HistoryEvent,
+  type Operation,
+  type Phase,
+  type Sequence,
+  type TimeNs,
+} from "../../history/index.js";
 
 /** How often the client sent the operation. Null if the history does not say. */
-export function attemptsOf(events: readonly HistoryEvent[], { returnEvent }: Operation): number | null {
-  const event = returnEvent === null ? undefined : events[returnEvent];
+export function attemptsOf(events: Sequence<HistoryEvent>, { returnEvent }: Operation): number | null {
+  const event = returnEvent === null ? undefined : events.at(returnEvent);
   return event !== undefined && "attempts" in event ? (event.attempts ?? null) : null;
 }
 
 /** When an operation was due. A client without a connection calls late, or never. */
-export function dueNs(events: readonly HistoryEvent[], { callNs, callEvent }: Operation): TimeNs {
-  const call = events[callEvent];
-  return call?.type === "invoke" ? Math.min(callNs, call.intended ?? callNs) : callNs;
+export function dueNs(history: History, index: number): TimeNs {
+  return Math.min(history.callNs(index), history.intendedNs(index) ?? Infinity);
 }
 
 /** Whether the operation was called in this phase. */

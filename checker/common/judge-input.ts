@@ -50,6 +50,8 @@ export interface NodeDecisions {
   readonly decisions: readonly Decided[];
   /** The node did not give its log at the end of the run. */
   readonly isPartial?: boolean;
+  /** The run kept only the beginning of the log. */
+  readonly isTooLong?: boolean;
 }
 
 export interface Decided {

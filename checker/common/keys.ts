@@ -1,12 +1,30 @@
 // Linearizability is local, so each key is judged separately (Herlihy and Wing, 1990).
-import { MalformedHistory, type JsonValue, type Operation } from "../../history/index.js";
+import {
+  History,
+  listed,
+  MalformedHistory,
+  type JsonValue,
+  type Operation,
+  type Sequence,
+} from "../../history/index.js";
 import type { AnyModel } from "./model.js";
 import { canonical } from "./values.js";
 
-export interface KeyHistory {
+export interface KeyHistory<List extends Sequence<Operation> = readonly Operation[]> {
   readonly key: JsonValue;
   /** In order of call. */
-  readonly operations: readonly Operation[];
+  readonly operations: List;
+}
+
+export type KeySequence = KeyHistory<Sequence<Operation>>;
+
+/** Like `splitByKey`, but the keys of a packed history stay packed. */
+export function keysIn(
+  operations: Sequence<Operation>,
+  partition?: (operation: Operation) => JsonValue,
+): readonly KeySequence[] {
+  if (operations instanceof History && partition === undefined) return operations.byKey();
+  return splitByKey(listed(operations), partition);
 }
 
 /** Splits operations by key, or by a model's partition. The parts are in order of first call. */
@@ -41,7 +59,7 @@ export function splitByKey(
 }
 
 /** The order in which keys are judged, so that a hard key cannot use up the time of the others. */
-export function smallestFirst(keys: readonly KeyHistory[]): readonly KeyHistory[] {
+export function smallestFirst<Key extends KeySequence>(keys: readonly Key[]): readonly Key[] {
   return keys.toSorted((left, right) => left.operations.length - right.operations.length);
 }
 
@@ -49,14 +67,15 @@ export function smallestFirst(keys: readonly KeyHistory[]): readonly KeyHistory[
  * Finds an operation that sequential clients cannot have produced, or that the model refuses.
  * The error names the operation's call event. Null if there is none.
  */
-export function refusedOperation(operations: readonly Operation[], model: AnyModel): MalformedHistory | null {
+export function refusedOperation(operations: Sequence<Operation>, model: AnyModel): MalformedHistory | null {
+  // A packed history has sequential clients, and its indices count up.
+  const isPaired = operations instanceof History;
   const clients = new Clients();
   const indices = new Indices();
   return model.open((opened) => {
-    for (const operation of inOrderOfCall(operations)) {
+    for (const operation of isPaired ? operations : inOrderOfCall(listed(operations))) {
       const problem =
-        (indices.take(operation.index) ? null : "its index is taken") ??
-        clients.take(operation) ??
+        (isPaired ? null : indices.take(operation.index) ? clients.take(operation) : "its index is taken") ??
         (operation.outcome === "fail" ? null : opened.refuses(operation));
       if (problem === null) continue;
       const { index, function: name, callEvent: event } = operation;

@@ -111,6 +111,8 @@ export interface Sample {
   readonly judged: number;
   readonly of: number;
   readonly undecided: number;
+  /** In a long run, the sample and `of` cover only pieces: so many operations of all that could be damaged. */
+  readonly within?: { readonly operations: number; readonly of: number };
   /** Absent if the sample is the earliest ones. */
   readonly seed?: number;
   readonly kinds?: Readonly<Record<CorruptionKind, { readonly judged: number; readonly caught: number }>>;
@@ -186,13 +188,14 @@ export function measureWords(measure: Measure): MeasureWords {
 
 function sampleInWords(sample: Sample | undefined): string {
   if (sample === undefined) return "";
-  const { judged, of, undecided, seed, kinds } = sample;
+  const { judged, of, undecided, seed, kinds, within } = sample;
   const byKind =
     kinds === undefined
       ? ""
       : `${corruptionKinds.map((kind) => `${kind} ${kinds[kind].caught} of ${kinds[kind].judged}`).join(", ")}; `;
   const rest = undecided === 0 ? "" : `; ${undecided} more were too hard to decide`;
-  return `${byKind}${judged} of ${of} judged, ${seed === undefined ? "from the start" : `drawn with seed ${seed}`}${rest}`;
+  const pieces = within === undefined ? "" : ` in pieces with ${within.operations} of ${within.of} operations`;
+  return `${byKind}${judged} of ${of} judged${pieces}, ${seed === undefined ? "from the start" : `drawn with seed ${seed}`}${rest}`;
 }
 
 /** Reads the test strength from a verdict, `--json` output or a row of a campaign's summary. */

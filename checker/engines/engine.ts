@@ -1,5 +1,5 @@
 // Chooses the engine for a key, and defines the answer of all engines.
-import type { JsonValue, Operation } from "../../history/index.js";
+import { listed, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { BudgetExhausted, withinBudget, type Budget } from "../common/budget.js";
 import type { AnyModel, Collection } from "../common/model.js";
 import type { DirectAnswer, Found } from "./direct/answer.js";
@@ -81,7 +81,7 @@ export function firstEngine({ register, appends, collection }: AnyModel): Engine
  * Calls `onEngine` before each engine starts. Throws BudgetExhausted and EngineDoesNotApply.
  */
 export function judgeOperations(
-  operations: readonly Operation[],
+  operations: Sequence<Operation>,
   model: AnyModel,
   initial: JsonValue,
   budget: Budget,
@@ -94,20 +94,20 @@ export function judgeOperations(
   onEngine(engine);
   // A direct check needs no budget, so it also judges the keys after one that used up the time.
   if (engine === "no-search" && collection !== undefined)
-    return judgeCollection(operations, model, collection, initial, budget, asked, onEngine);
+    return judgeCollection(listed(operations), model, collection, initial, budget, asked, onEngine);
   budget.look();
   if (engine === "no-search" && model.appends === true) {
-    const answer = answerForStrings(operations, initial, budget, asked);
+    const answer = answerForStrings(listed(operations), initial, budget, asked);
     if (answer !== null) return { engine, answer };
     onEngine("wing-gong");
-    return { engine: "wing-gong", answer: judgeGenerally(operations, model, initial, budget) };
+    return { engine: "wing-gong", answer: judgeGenerally(listed(operations), model, initial, budget) };
   }
   if (engine === "wing-gong") {
-    const answer = judgeGenerally(operations, model, initial, budget);
+    const answer = judgeGenerally(listed(operations), model, initial, budget);
     if (collection === undefined) return { engine, answer };
     return {
       engine,
-      answer: withFound(answer, () => judgeDirectly(collection, operations, initial, elementJudge(budget))),
+      answer: withFound(answer, () => judgeDirectly(collection, listed(operations), initial, elementJudge(budget))),
     };
   }
   if (!model.register) throw new EngineDoesNotApply(`${engine} judges registers only, not model "${model.name}"`);

@@ -1,5 +1,5 @@
 // Puts a violation's claims and operations into words.
-import type { Operation } from "../../history/index.js";
+import { listed, type Operation, type Sequence } from "../../history/index.js";
 import { violationAt, type CheckerResult, type Violation, type ViolationClass } from "../common/verdict.js";
 import type { Found } from "../engines/direct/answer.js";
 import { denial, type Claim } from "./claims.js";
@@ -81,10 +81,11 @@ function withoutSeconds(violation: Violation, operations: readonly Operation[], 
 /** Rewrites a result's sentences with lines or events, if the history has no times. */
 export function byClock<Result extends CheckerResult>(
   result: Result,
-  operations: readonly Operation[],
+  all: Sequence<Operation>,
   clock: Clock = "times",
 ): Result {
   if (clock === "times" || result.violations.length === 0) return result;
+  const operations = listed(all);
   const words = new Map<string, string>();
   const violations = result.violations.map((violation) => {
     const { claims } = violation;

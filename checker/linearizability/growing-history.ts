@@ -4,11 +4,11 @@
 // one. After each check, the older part of a key's linearization is cut off, and only its state is
 // kept. If the rest has a linearization from that state, the whole key has one. If it has none,
 // the cut may have chosen the wrong order. So only a check of the whole key can accuse.
-import type { JsonValue, Operation } from "../../history/index.js";
+import { grown, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { Budget, withinBudget, type BudgetLimits } from "../common/budget.js";
 import { refusedOperation } from "../common/keys.js";
 import type { AnyModel, Model } from "../common/model.js";
-import { canonical, show } from "../common/values.js";
+import { canonical, getOrCreate, show } from "../common/values.js";
 import { resultOf, systemViolation, type CheckerResult, type UnknownReason } from "../common/verdict.js";
 import { judgeOperations } from "../engines/engine.js";
 import { seconds } from "../explain/moments.js";
@@ -17,17 +17,21 @@ import { casRegister } from "../models/index.js";
 /** One key, or one part of a model's partition. The numbers are places in the history. */
 interface Part {
   readonly key: JsonValue;
-  readonly all: number[];
+  /** The first `size` are all its operations. */
+  all: Int32Array;
+  size: number;
   /** The operations behind the cut. */
   rest: number[];
   /** The operations of unknown outcome that took effect before the cut. */
   spent: number[];
   /** The model's state at the cut. Null before the first cut. */
   cut: { readonly state: unknown } | null;
-  /** Why its last check gave no answer, and the size of `all` at which the next one is due. */
+  /** Why its last check gave no answer, and the `size` at which the next one is due. */
   stuck: { readonly reason: UnknownReason; readonly untilSize: number } | null;
-  /** A long part without a cut is judged again only at this size of `all`. */
+  /** A long part without a cut is judged again only at this `size`. */
   restsUntilSize: number;
+  /** Whether its last check saw an open operation. */
+  hasOpen: boolean;
 }
 
 /** A search gets this many configurations, and some more for each operation. */
@@ -42,6 +46,8 @@ const longPart = 20_000;
 const isOpen = ({ returnEvent }: Operation): boolean => returnEvent === null;
 
 export class GrowingHistory {
+  readonly #ofTexts = new Map<string, Part>();
+  /** The parts of all other keys, by canonical JSON. */
   readonly #parts = new Map<string, Part>();
   /** The parts that got a call since their last check, or had an open operation then. */
   readonly #due = new Set<Part>();
@@ -59,62 +65,68 @@ export class GrowingHistory {
    * ended and new ones may have come. `limits` has the time and memory of a short search.
    * A violation only names its key: the check of the finished history explains and verifies it.
    */
-  check(operations: readonly Operation[], limits: BudgetLimits = {}): CheckerResult {
-    for (const operation of operations.slice(this.#taken)) this.#take(operation, this.#taken++);
+  check(operations: Sequence<Operation>, limits: BudgetLimits = {}): CheckerResult {
+    for (let next; (next = operations.at(this.#taken)) !== undefined;) this.#take(next, this.#taken++);
     const unknown: UnknownReason[] = [];
     for (const part of this.#due) {
-      const isWaiting = part.all.length < (part.stuck?.untilSize ?? part.restsUntilSize);
+      const isWaiting = part.size < (part.stuck?.untilSize ?? part.restsUntilSize);
       if (!isWaiting && !this.#holds(part, operations, limits)) return violated(part, operations);
       if (part.stuck !== null) unknown.push(part.stuck.reason);
-      else if (!isWaiting && !pick(operations, part.rest).some(isOpen)) this.#due.delete(part);
+      else if (!isWaiting && !part.hasOpen) this.#due.delete(part);
     }
     return resultOf("linearizability", [], undefined, unknown);
   }
 
   #take(operation: Operation, place: number): void {
     const key = this.model.partition?.(operation) ?? operation.key;
-    const name = canonical(key);
-    const part = this.#parts.get(name) ?? {
-      key,
-      all: [],
-      rest: [],
-      spent: [],
-      cut: null,
-      stuck: null,
-      restsUntilSize: 0,
-    };
-    this.#parts.set(name, part);
-    part.all.push(place);
+    const part = getOrCreate(
+      typeof key === "string" ? this.#ofTexts : this.#parts,
+      typeof key === "string" ? key : canonical(key),
+      () => ({
+        key,
+        all: new Int32Array(16),
+        size: 0,
+        hasOpen: false,
+        rest: [],
+        spent: [],
+        cut: null,
+        stuck: null,
+        restsUntilSize: 0,
+      }),
+    );
+    if (part.size === part.all.length) part.all = grown(part.all);
+    part.all[part.size++] = place;
     part.rest.push(place);
     this.#due.add(part);
   }
 
   /** Returns false only if the whole part has no linearization. */
-  #holds(part: Part, history: readonly Operation[], limits: BudgetLimits): boolean {
+  #holds(part: Part, history: Sequence<Operation>, limits: BudgetLimits): boolean {
     const operations = pick(history, part.rest);
+    part.hasOpen = operations.some(isOpen);
     const refused = refusedOperation(operations, this.model);
     const order = refused === null ? withinBudget(() => this.#search(operations, part.cut, limits)) : null;
     if (order === "none") {
       if (part.cut === null) return false;
-      if (part.all.length > longPart && part.spent.length > 0) {
+      if (part.size > longPart && part.spent.length > 0) {
         // A cut may have used an unknown write too early. Using it twice can only hide a violation,
         // which the check of the finished history then finds.
         part.rest = [...part.spent.splice(0), ...part.rest].sort((left, right) => left - right);
         return this.#holds(part, history, limits);
       }
-      [part.rest, part.spent, part.cut] = [[...part.all], [], null];
+      [part.rest, part.spent, part.cut] = [allOf(part), [], null];
       return this.#holds(part, history, limits);
     }
     if (order === null) {
       const sentence = `key ${show(part.key)}: ${refused?.message ?? "the search ran out of its budget"}`;
       const reason = { code: refused === null ? "budget" : "malformed", sentence } as const;
-      part.stuck = { reason, untilSize: part.all.length + operations.length };
+      part.stuck = { reason, untilSize: part.size + operations.length };
     } else {
       part.stuck = null;
       // The state of a set or a queue is as large as its history, so a cut would save nothing.
       if ((this.model.collection ?? "counter") === "counter")
         this.model.open((opened) => this.#moveCut(part, opened, operations, order));
-      else if (part.all.length > operationsPerTime) part.restsUntilSize = 1.25 * part.all.length;
+      else if (part.size > operationsPerTime) part.restsUntilSize = 1.25 * part.size;
     }
     return true;
   }
@@ -155,8 +167,10 @@ export class GrowingHistory {
   }
 }
 
-function pick(operations: readonly Operation[], places: readonly number[]): readonly Operation[] {
-  return places.map((place) => operations[place]).filter((operation) => operation !== undefined);
+const allOf = ({ all, size }: Part): number[] => Array.from(all.subarray(0, size));
+
+function pick(operations: Sequence<Operation>, places: readonly number[]): readonly Operation[] {
+  return places.map((place) => operations.at(place)).filter((operation) => operation !== undefined);
 }
 
 /** The same model with another initial state, which must be one of its states. */
@@ -164,8 +178,9 @@ function startingAt(model: AnyModel, state: unknown): AnyModel {
   return { ...model, open: (use) => model.open((opened) => use({ ...opened, initial: () => state as never })) };
 }
 
-function violated({ key, all }: Part, history: readonly Operation[]): CheckerResult {
-  const timeNs = pick(history, all).reduce((latest, { returnNs }) => Math.max(latest, returnNs ?? 0), 0);
+function violated(part: Part, history: Sequence<Operation>): CheckerResult {
+  const { key } = part;
+  const timeNs = pick(history, allOf(part)).reduce((latest, { returnNs }) => Math.max(latest, returnNs ?? 0), 0);
   const sentence = `key ${show(key)}: no order explains the operations that had returned by ${seconds(timeNs)}`;
   const violation = systemViolation("wrong answer", "linearizability", "prefix", timeNs, sentence);
   return resultOf("linearizability", [{ ...violation, key }]);

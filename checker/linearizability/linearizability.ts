@@ -1,5 +1,5 @@
 // Checks linearizability key by key: validates, searches, explains and verifies.
-import type { JsonValue, Operation } from "../../history/index.js";
+import { listed, Picked, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { Budget, BudgetExhausted, withinBudget, type WatchedLimits } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
 import {
@@ -13,7 +13,7 @@ import {
 import type { ExplainInput } from "../explain/explain-register.js";
 import { explainFound, explainViolation } from "../explain/explain-violation.js";
 import type { LoggedCommand } from "../common/judge-input.js";
-import { refusedOperation, smallestFirst, splitByKey, type KeyHistory } from "../common/keys.js";
+import { keysIn, refusedOperation, smallestFirst, type KeySequence } from "../common/keys.js";
 import type { AnyModel, Model } from "../common/model.js";
 import { casRegister, resolveModel } from "../models/index.js";
 import { demandObservation } from "./observation.js";
@@ -62,7 +62,7 @@ export interface LinearizabilityResult extends CheckerResult {
  * rejects an engine's answer, which is a bug in Minos.
  */
 export function checkLinearizability(
-  operations: readonly Operation[],
+  operations: Sequence<Operation>,
   model: string | AnyModel,
   options: LinearizabilityOptions,
 ): LinearizabilityResult {
@@ -71,7 +71,7 @@ export function checkLinearizability(
 
 /** Yields the result of each key, with the number of all keys. */
 export function* judgeKeyByKey(
-  operations: readonly Operation[],
+  operations: Sequence<Operation>,
   model: AnyModel,
   options: LinearizabilityOptions,
 ): Generator<readonly [result: LinearizabilityResult, keys: number], LinearizabilityResult> {
@@ -86,8 +86,8 @@ export function* judgeKeyByKey(
   const malformed = refusedOperation(operations, model);
   if (malformed !== null) return malformedResult(malformed);
   const budget = new Budget(options.budget);
-  const judged = new Map<KeyHistory, LinearizabilityResult>();
-  const keys = splitByKey(operations, model.partition);
+  const judged = new Map<KeySequence, LinearizabilityResult>();
+  const keys = keysIn(operations, model.partition);
   for (const key of smallestFirst(keys)) {
     const result = judgeKey(key, model, options, budget, toExplain > 0);
     toExplain -= result.violations.length;
@@ -123,7 +123,7 @@ type Why = readonly Violation[] | UnknownReason | PartlyProved | null;
 
 /** The result for one key: a linearization, or why there is none. */
 function resultOfKey(
-  { key, operations }: KeyHistory,
+  { key, operations }: KeySequence,
   engine: string,
   durationMs: number,
   linearization: readonly number[] | null,
@@ -143,14 +143,20 @@ export function malformedResult({ message: sentence }: Error): LinearizabilityRe
   return { checker: "linearizability", valid: "unknown", violations: [], unknown, keys: [] };
 }
 
+/** So many operations take a few megabytes as objects. */
+const listedUpTo = 30_000;
+
 function judgeKey(
-  given: KeyHistory,
+  packed: KeySequence,
   givenModel: AnyModel,
   options: LinearizabilityOptions,
   budget: Budget,
   explain: boolean,
   prepared: OneKey | null = null,
 ): LinearizabilityResult {
+  // Only the engines of registers work without an object for each operation. They read each three times.
+  const staysPacked = givenModel.register && packed.operations.length > listedUpTo;
+  const given = staysPacked ? packed : { key: packed.key, operations: listed(packed.operations) };
   const { history, model } = asRegister(given, givenModel);
   let engine: EngineName = options.engine ?? firstEngine(model);
   const startedMs = performance.now();
@@ -165,14 +171,18 @@ function judgeKey(
     const asked = options.engine ?? null;
     const { answer } = judgeOperations(operations, model, options.initial, spent, asked, onEngine, prepared);
     if (answer.valid) {
-      const order = indicesOf(answer.order, operations, prepared);
+      const order = indicesOf(answer.order, history === given ? packed.operations : operations, prepared);
       linearizationCheck(model, options.initial)(history, order);
       if (history !== given) linearizationCheck(givenModel, options.initial)(given, order);
       return result(order, null);
     }
     const timeMs = explain ? (options.explainMs ?? 5_000) : 300;
     const loosely = explainLoosely(given, model, options, timeMs);
-    return result(null, loosely ?? explainKey(history, given.operations, model, options, answer, timeMs));
+    return result(
+      null,
+      loosely ??
+        explainKey(history, history === given ? null : listed(given.operations), model, options, answer, timeMs),
+    );
   } catch (error) {
     return result(null, error instanceof PartlyProved ? error : whyUnknown(error, history, spent));
   }
@@ -181,21 +191,27 @@ function judgeKey(
 /** Operation.index of the operations at these positions. */
 export function indicesOf(
   positions: readonly number[] | Int32Array,
-  operations: readonly Operation[],
+  operations: Sequence<Operation>,
   prepared: OneKey | null,
 ): number[] {
   if (prepared !== null && prepared.indices === null) return Array.from(positions);
+  const known = prepared?.indices ?? (operations instanceof Picked ? operations.places : null);
   const indices: number[] = [];
+  // A list that grows by `push` keeps half as much again to spare.
+  indices.length = positions.length;
   for (let at = 0; at < positions.length; at++) {
-    const position = positions[at] ?? -1;
-    indices.push(prepared?.indices?.[position] ?? operations[position]?.index ?? -1);
+    const position = positions[at] ?? operations.length;
+    indices[at] = known?.[position] ?? operations.at(position)?.index ?? -1;
   }
   return indices;
 }
 
 /** Translates a key into register operations, if possible. */
-function asRegister(history: KeyHistory, model: AnyModel): { readonly history: KeyHistory; readonly model: AnyModel } {
-  const translated = model.asRegister?.(history.operations) ?? null;
+function asRegister(
+  history: KeySequence,
+  model: AnyModel,
+): { readonly history: KeySequence; readonly model: AnyModel } {
+  const translated = model.asRegister?.(listed(history.operations)) ?? null;
   return translated === null
     ? { history, model }
     : { history: { key: history.key, operations: translated }, model: casRegister };
@@ -203,21 +219,21 @@ function asRegister(history: KeyHistory, model: AnyModel): { readonly history: K
 
 /** Explains a key as a register, which is more precise, if a lossy translation still fails. */
 function explainLoosely(
-  { key, operations: asked }: KeyHistory,
+  { key, operations: given }: KeySequence,
   model: AnyModel,
   options: LinearizabilityOptions,
   timeMs: number,
 ): readonly Violation[] | null {
-  const operations = model.asRegister?.(asked, true) ?? null;
+  const operations = model.asRegister?.(listed(given), true) ?? null;
   if (operations === null) return null;
   return withinBudget(() => {
     const { answer } = judgeOperations(operations, casRegister, options.initial, new Budget({ timeMs }));
-    return answer.valid ? null : explainKey({ key, operations }, asked, casRegister, options, answer, timeMs);
+    return answer.valid ? null : explainKey({ key, operations }, listed(given), casRegister, options, answer, timeMs);
   });
 }
 
 /** Why a key could not be judged. Rethrows unexpected errors. */
-function whyUnknown(error: unknown, { key, operations }: KeyHistory, budget: Budget): UnknownReason {
+function whyUnknown(error: unknown, { key, operations }: KeySequence, budget: Budget): UnknownReason {
   if (error instanceof EngineDoesNotApply)
     return { code: "not-applicable", sentence: `key ${show(key)}: ${error.message}` };
   if (!(error instanceof BudgetExhausted)) throw error;
@@ -232,10 +248,10 @@ function whyUnknown(error: unknown, { key, operations }: KeyHistory, budget: Bud
 export function linearizationCheck(
   model: AnyModel,
   initial: JsonValue,
-): (history: KeyHistory, order: readonly number[] | Int32Array | Float64Array) => void {
+): (history: KeySequence, order: readonly number[] | Int32Array | Float64Array) => void {
   const against =
     <State>(specification: Specification<State>) =>
-    ({ operations, key }: KeyHistory, order: readonly number[] | Int32Array | Float64Array): void => {
+    ({ operations, key }: KeySequence, order: readonly number[] | Int32Array | Float64Array): void => {
       const problem = verifyLinearization(specification, operations, order);
       if (problem !== null)
         throw new CertificateMismatch(
@@ -267,20 +283,21 @@ function specificationOf<State>(model: Model<State>, initial: JsonValue) {
   };
 }
 
-/** Explains a violation and verifies its core. `asked` holds the original operations. */
+/** Explains a violation and verifies its core. `original` holds the operations before a translation. */
 function explainKey(
-  { key, operations }: KeyHistory,
-  asked: readonly Operation[],
+  { key, operations: given }: KeySequence,
+  original: readonly Operation[] | null,
   model: AnyModel,
   options: LinearizabilityOptions,
   found: EngineAnswer & { readonly valid: false },
   timeMs: number,
 ): readonly Violation[] {
+  const operations = listed(given);
   const { initial, attemptsOf = () => null, leaderChangesNs = [], settledNs = null, logOnKey = () => null } = options;
   const input = { key, initial, operations, attemptsOf, leaderChangesNs, settledNs, log: logOnKey(key), timeMs };
   const violations =
     found.found === undefined
-      ? [explainViolation(model, input, found, asked)]
+      ? [explainViolation(model, input, found, original ?? operations)]
       : explainFound(model, input, found.found);
   return violations.map((violation) => verified(violation, operations, model, initial));
 }

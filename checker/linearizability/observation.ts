@@ -1,7 +1,7 @@
 // "Valid" needs an observation. Writes alone always have a linearization, and so do writes that
 // follow all reads. A history that could not have shown a lost write is unknown.
-import type { JsonValue, Operation } from "../../history/index.js";
-import { splitByKey, type KeyHistory } from "../common/keys.js";
+import { hasOne, listed, those, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
+import type { KeySequence } from "../common/keys.js";
 import type { AnyModel, Model } from "../common/model.js";
 import { canonical, show } from "../common/values.js";
 import type { CheckerResult, UnknownReason } from "../common/verdict.js";
@@ -23,15 +23,18 @@ interface Evidence {
  */
 export function demandObservation<Judged extends CheckerResult>(
   result: Judged,
-  operations: readonly Operation[],
+  operations: Sequence<Operation>,
   model: AnyModel,
   initial: JsonValue,
-  keys: readonly KeyHistory[] = splitByKey(operations, model.partition),
+  keys: readonly KeySequence[],
 ): Judged {
   if (result.valid !== true) return result;
   const changes = ({ function: name, input, outcome }: Operation): boolean =>
     outcome !== "fail" && name !== "get" && (name !== "put" || canonical(input) !== canonical(initial));
-  if (!operations.some(changes) && operations.some(({ function: name, outcome }) => name === "put" && outcome === "ok"))
+  if (
+    !hasOne(operations, changes) &&
+    hasOne(operations, ({ function: name, outcome }) => name === "put" && outcome === "ok")
+  )
     return unobserved(result, {
       sentence: `every write wrote the initial value ${show(initial)}, so no read could show a lost write`,
       advice: "give each write a value of its own",
@@ -73,11 +76,11 @@ function beginsEmpty<State>(model: Model<State>, initial: JsonValue): boolean {
 
 function* rolesOf<State>(
   model: Model<State>,
-  operations: readonly Operation[],
+  operations: Sequence<Operation>,
   initial: JsonValue,
   linearization: readonly number[] | null | undefined,
 ): Generator<Role> {
-  if (model.observes === undefined) return yield* probedRoles(model, operations, initial, linearization ?? []);
+  if (model.observes === undefined) return yield* probedRoles(model, listed(operations), initial, linearization ?? []);
   for (const operation of operations)
     if (operation.outcome !== "fail")
       yield {
@@ -104,14 +107,14 @@ function evidenceOf(key: JsonValue, roles: Iterable<Role>): Evidence {
 }
 
 /** Says what is missing, and how to get it. */
-function lackOf(operations: readonly Operation[], isRead: boolean, model: AnyModel) {
-  if (!operations.some(({ outcome }) => outcome === "ok")) return { sentence: nothingAnswered };
-  const lost = model.open((opened) =>
-    operations.filter((one) => one.outcome !== "ok" && (opened.observes?.(one) ?? false)),
-  );
+function lackOf(operations: Sequence<Operation>, isRead: boolean, model: AnyModel) {
+  if (!hasOne(operations, ({ outcome }) => outcome === "ok")) return { sentence: nothingAnswered };
+  const lost = model.open((opened) => [
+    ...those(operations, (one) => one.outcome !== "ok" && (opened.observes?.(one) ?? false)),
+  ]);
   const failed = lost.filter(({ outcome }) => outcome === "fail").length;
   const why = lost.length === 0 ? "" : ` (${failed} failed, ${lost.length - failed} of unknown outcome)`;
-  const [read, write] = operations.some((one) => one.function === "enqueue")
+  const [read, write] = hasOne(operations, (one) => one.function === "enqueue")
     ? ["dequeue", "an enqueue"]
     : ["read", "a write"];
   const missing = `no ${read} was answered${isRead ? ` after ${write} to its key had begun` : ""}`;

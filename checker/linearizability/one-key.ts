@@ -1,8 +1,8 @@
 // A fast path for long register histories, which nearly always have one key and are sorted. It
 // validates them and builds columns in one pass, because reading an operation from memory costs
 // more than processing it.
-import type { JsonValue, Operation } from "../../history/index.js";
-import { Clients, type KeyHistory } from "../common/keys.js";
+import type { JsonValue, Operation, Sequence } from "../../history/index.js";
+import { Clients, type KeySequence } from "../common/keys.js";
 import type { AnyModel, Model } from "../common/model.js";
 import type { Prepared } from "../engines/engine.js";
 import { bytesPerOperation, ColumnFiller } from "../engines/register/columns.js";
@@ -20,13 +20,16 @@ export interface OneKey extends Prepared {
  * Returns null for any other or malformed history, which `refusedOperation` then checks.
  */
 export function withOneKey<Result>(
-  operations: readonly Operation[],
+  operations: Sequence<Operation>,
   model: AnyModel,
   initial: JsonValue,
-  judge: (key: KeyHistory, prepared: OneKey) => Result,
+  judge: (key: KeySequence, prepared: OneKey) => Result,
 ): Result | null {
-  const key = operations[0]?.key;
+  const key = operations.at(0)?.key;
   if (key === undefined || !model.register || model.partition !== undefined) return null;
+  // Several keys nearly always show at once, before memory is set aside for one.
+  if (key !== operations.at(operations.length - 1)?.key || key !== operations.at(operations.length >> 1)?.key)
+    return null;
   return withScratch(bytesPerOperation * operations.length, (scratch) => {
     const prepared = model.open((opened) => read(operations, key, opened, initial, scratch));
     return prepared === null ? null : judge({ key, operations }, prepared);
@@ -34,7 +37,7 @@ export function withOneKey<Result>(
 }
 
 function read<State>(
-  operations: readonly Operation[],
+  operations: Sequence<Operation>,
   key: JsonValue,
   model: Model<State>,
   initial: JsonValue,
@@ -47,7 +50,7 @@ function read<State>(
   let latestCall = -Infinity;
   let greatestIndex = -Infinity;
   for (let position = 0; position < operations.length; position++) {
-    const operation = operations[position];
+    const operation = operations.at(position);
     if (operation === undefined || operation.key !== key) return null;
     const { index, callNs, outcome } = operation;
     if (!(callNs >= latestCall) || !(index > greatestIndex)) return null;

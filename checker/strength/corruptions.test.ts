@@ -233,8 +233,8 @@ describe("corruptions", () => {
     expect(measures).toHaveLength(3);
   });
 
-  test("a part of more than 200,000 operations is left alone", () => {
-    const history = Array.from({ length: 200_001 }, (_, at) => operation(at, "put", at, null, 2 * at, 2 * at + 1));
+  test("a part of more than 200,000 operations that cannot be cut is left alone", () => {
+    const history = Array.from({ length: 200_001 }, (_, at) => operation(at, "add", 1, null, 2 * at, 2 * at + 1));
     const keys = [
       {
         key: "k",
@@ -246,7 +246,7 @@ describe("corruptions", () => {
         reason: null,
       },
     ] as const;
-    const model = resolveModel("cas-register");
+    const model = resolveModel("counter");
     expect(measureCorruptions({ ...runOf(history), corruptions: { count: 1 } }, model, keys)).toEqual([]);
     const few = history.slice(0, 10);
     expect(measureCorruptions({ ...runOf(few), corruptions: { count: 1 } }, model, keys)).toHaveLength(2);

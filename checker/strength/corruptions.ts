@@ -9,14 +9,22 @@
 // - swapped: two consecutive reads exchange their answers.
 //
 // The limit is work and not time, so a history always gives the same figures. Invalid histories are
-// skipped, and so are very large keys unless a floor asks for them.
-import { createRandom, type JsonValue, type Operation, type Random } from "../../history/index.js";
+// skipped, and so are very large keys that cannot be cut into pieces, unless a floor asks for them.
+// Of a long run, only a sample of pieces is damaged.
+import {
+  createRandom,
+  listed,
+  type JsonValue,
+  type Operation,
+  type Random,
+  type Sequence,
+} from "../../history/index.js";
 import { Budget, withinBudget } from "../common/budget.js";
 import { judgeOperations } from "../engines/engine.js";
 import { isRefusedCas, valueWritten } from "../common/access.js";
 import type { FaultSpan } from "../common/faults.js";
 import type { Recorded } from "../common/judge-input.js";
-import { splitByKey } from "../common/keys.js";
+import { keysIn } from "../common/keys.js";
 import {
   boundOf,
   corruptionKinds,
@@ -30,12 +38,13 @@ import type { AnyModel } from "../common/model.js";
 import { casRegister } from "../models/index.js";
 import { canonical, listOf } from "../common/values.js";
 import type { KeyResult } from "../common/verdict.js";
-import { piecesOf, type Piece } from "./pieces.js";
+import { inOnePiece, piecesOf, type Piece, type PlannedPiece } from "./pieces.js";
 
 interface CorruptionInput extends Pick<
   Recorded,
-  "operations" | "initial" | "corruptions" | "floors" | "floorsNotAsked" | "nearFaultNs"
+  "initial" | "corruptions" | "floors" | "floorsNotAsked" | "nearFaultNs"
 > {
+  readonly operations: Sequence<Operation>;
   readonly faults: readonly Pick<FaultSpan, "confirmedOn" | "confirmedOff">[];
 }
 
@@ -48,6 +57,8 @@ const workForCorruptions = 1_500_000;
 /** A larger search stays undecided. A configuration costs `workOfConfiguration` operations. */
 const configurations = 2_000;
 const workOfConfiguration = 4;
+/** The pieces of each sample hold about so many operations. A shorter run is taken whole. */
+const sampleSize = 50_000;
 const olderValues = 3;
 /** So many reads near faults are judged. Below the floor, more follow: up to `triesForFloor` times the floor. */
 const readsNearFaults = 300;
@@ -76,32 +87,63 @@ export function measureCorruptions(
 ): readonly RunMeasure[] {
   const { seed = 1, count = usualCount } = run.corruptions ?? {};
   if (count === 0) return [];
-  const parts = partsOf(run, model, keys);
+  const planned = plannedParts(run, model, keys);
   // This old label seeds the draws. Renaming it would change every figure.
   const random = createRandom(seed, "teeth");
+  const total = sizeOf(planned);
+  const drawn = total > sampleSize ? firstOf(random.fork("pieces").shuffle(planned)) : planned;
+  const parts = drawn.map((part) => part.make());
+  const stretches = stretchesOf(run);
+  const near =
+    drawn.length === planned.length
+      ? { reads: readsNear(parts, stretches), operations: total }
+      : firstReadsNear(planned, stretches, run);
+  const within = (operations: number) => (measure: RunMeasure) =>
+    operations === total || measure.sample === undefined
+      ? measure
+      : { ...measure, sample: { ...measure.sample, within: { operations, of: total } } };
   return [
-    ...exposingShare(parts, run, seed, random.fork("reads")),
-    ...exposingNearFaults(parts, run),
-    ...caughtCorruptions(parts, { seed, count }, random.fork("damage")),
+    ...exposingShare(parts, run, seed, random.fork("reads")).map(within(sizeOf(drawn))),
+    ...exposingNearFaults(near.reads, stretches, run).map(within(near.operations)),
+    ...caughtCorruptions(parts, { seed, count }, random.fork("damage")).map(within(sizeOf(drawn))),
   ];
 }
 
-function partsOf(
+type PlannedPart = Omit<PlannedPiece, "make"> & { make(): Part };
+
+function plannedParts(
   { operations, initial, floors = {} }: CorruptionInput,
   model: AnyModel,
   keys: readonly KeyResult[],
-): readonly Part[] {
+): readonly PlannedPart[] {
   const isAsked = (floors.exposing_read_share ?? floors.exposing_reads_near_faults) !== undefined;
   const judged = new Map(keys.map((key) => [canonical(key.key), key]));
-  return splitByKey(operations, model.partition).flatMap((part) => {
+  return keysIn(operations, model.partition).flatMap((part) => {
     const linearization = judged.get(canonical(part.key))?.linearization ?? null;
-    if (linearization === null || (part.operations.length > largestPart && !isAsked)) return [];
-    const translated = model.asRegister?.(part.operations) ?? null;
+    if (linearization === null || (part.operations.length > largestPart && !isAsked && !model.register)) return [];
+    const translated = model.asRegister?.(listed(part.operations)) ?? null;
     const whole = { operations: translated ?? part.operations, initial, linearization };
     const judgedAs = translated === null ? model : casRegister;
-    return (judgedAs.register ? piecesOf(whole) : [whole]).map((piece) => describe(piece, judgedAs));
+    const pieces = judgedAs.register ? piecesOf(whole) : [inOnePiece(whole)];
+    return pieces.map((piece) => ({ ...piece, make: () => describe(piece.make(), judgedAs) }));
   });
 }
+
+const sizeOf = (planned: readonly PlannedPart[]): number => planned.reduce((sum, { size }) => sum + size, 0);
+
+/** The first parts, until they are enough for a sample. */
+function firstOf(planned: readonly PlannedPart[]): readonly PlannedPart[] {
+  let room = sampleSize;
+  return planned.filter(({ size }) => (room -= size) + size > 0);
+}
+
+/** From a fault's confirmed start until `nearFaultNs` after its confirmed end, if any. */
+const stretchesOf = ({ faults, nearFaultNs }: CorruptionInput) =>
+  faults.flatMap(({ confirmedOn, confirmedOff }) =>
+    confirmedOn === null || nearFaultNs === undefined
+      ? []
+      : [{ fromNs: confirmedOn, untilNs: (confirmedOff ?? Infinity) + nearFaultNs }],
+  );
 
 function describe({ operations, initial, linearization }: Piece, model: AnyModel): Part {
   const positionOf = new Map(operations.map(({ index }, position) => [index, position]));
@@ -211,26 +253,45 @@ function exposingShare(parts: readonly Part[], run: CorruptionInput, seed: numbe
   return [measureRun("exposing_read_share", share(exposed, sample.judged), bound, { ...sample, seed })];
 }
 
+type Stretches = ReturnType<typeof stretchesOf>;
+type NearRead = Read & { readonly callNs: number };
+
+const overlaps = (stretches: Stretches, fromNs: number, untilNs: number): boolean =>
+  stretches.some((stretch) => fromNs <= stretch.untilNs && untilNs >= stretch.fromNs);
+
+const mostTriesFor = (floor: number): number => readsNearFaults + triesForFloor * floor;
+
+function readsNear(parts: readonly Part[], stretches: Stretches): readonly NearRead[] {
+  return readsOf(parts).flatMap((read) => {
+    const { callNs = 0, returnNs = null } = read.part.operations[read.position] ?? {};
+    return overlaps(stretches, callNs, returnNs ?? Infinity) ? [{ ...read, callNs }] : [];
+  });
+}
+
+/** Makes the earliest parts near faults, until they hold all the reads that may be tried. */
+function firstReadsNear(planned: readonly PlannedPart[], stretches: Stretches, { floors }: CorruptionInput) {
+  const wanted = mostTriesFor(floors?.exposing_reads_near_faults ?? 0);
+  const reads: NearRead[] = [];
+  let operations = 0;
+  for (const part of planned.toSorted((left, right) => left.fromNs - right.fromNs)) {
+    if (reads.length >= wanted) break;
+    if (!overlaps(stretches, part.fromNs, part.untilNs)) continue;
+    for (const read of readsNear([part.make()], stretches)) reads.push(read);
+    operations += part.size;
+  }
+  return { reads, operations };
+}
+
 /** A count must not come from a sample of the whole run, or it falls as the run grows. So the earliest reads count. */
-function exposingNearFaults(parts: readonly Part[], run: CorruptionInput): RunMeasure[] {
-  const { floors: { exposing_reads_near_faults: floor } = {}, floorsNotAsked = {}, nearFaultNs } = run;
-  // From a fault's confirmed start until `nearFaultNs` after its confirmed end, if any.
-  const stretches = run.faults.flatMap(({ confirmedOn, confirmedOff }) =>
-    confirmedOn === null || nearFaultNs === undefined
-      ? []
-      : [{ fromNs: confirmedOn, untilNs: (confirmedOff ?? Infinity) + nearFaultNs }],
-  );
+function exposingNearFaults(reads: readonly NearRead[], stretches: Stretches, run: CorruptionInput): RunMeasure[] {
+  const { floors: { exposing_reads_near_faults: floor } = {}, floorsNotAsked = {} } = run;
   const bound = boundOf("at-least", floor, floorsNotAsked["exposing_reads_near_faults"]);
   if (stretches.length === 0 && bound === null) return [];
-  const near = readsOf(parts).flatMap((read) => {
-    const { callNs = 0, returnNs = null } = read.part.operations[read.position] ?? {};
-    const isNear = stretches.some(({ fromNs, untilNs }) => callNs <= untilNs && (returnNs ?? Infinity) >= fromNs);
-    return isNear ? [{ ...read, callNs }] : [];
-  });
-  near.sort((left, right) => left.callNs - right.callNs);
   const least = floor ?? 0;
-  const { exposed, sample } = exposing(near, (tried, found, isExhausted) =>
-    found >= least ? tried >= readsNearFaults || isExhausted : tried >= readsNearFaults + triesForFloor * least,
+  const { exposed, sample } = exposing(
+    reads.toSorted((left, right) => left.callNs - right.callNs),
+    (tried, found, isExhausted) =>
+      found >= least ? tried >= readsNearFaults || isExhausted : tried >= mostTriesFor(least),
   );
   return [measureRun("exposing_reads_near_faults", exposed, bound, sample)];
 }

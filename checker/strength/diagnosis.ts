@@ -1,11 +1,12 @@
 // Finds out why a run did too little. A missed floor is a symptom; the errors of the operations name its cause.
-import { brokenContractIn, type CountedReason, type Operation } from "../../history/index.js";
+import { brokenContractIn, those, type CountedReason, type History } from "../../history/index.js";
 import { adviceOf, causeOf, causesFirst, doubt, type Cause } from "../common/causes.js";
 import { commonestError } from "../common/errors.js";
 import { startOfPhase } from "../common/events.js";
-import type { Recorded } from "../common/judge-input.js";
+import type { PackedRun } from "../common/packed-run.js";
 import { numberIn } from "../common/values.js";
 import type { UnknownReason } from "../common/verdict.js";
+import { runnerLag } from "./runner-lag.js";
 import { starvedNodes } from "./starved-nodes.js";
 
 /** What a lack of answers can bring about. */
@@ -37,6 +38,7 @@ const lacksOfAnswers: ReadonlySet<Cause> = new Set([
   "client-broke-contract",
   "runner-starved",
   "nodes-starved",
+  "runner-busy",
   "operations-time-out",
   "operations-fail",
 ]);
@@ -52,22 +54,22 @@ export function withoutSymptoms(reasons: readonly UnknownReason[]): readonly Unk
   return reasons.filter((reason) => !follows(causeOf(reason)));
 }
 
-const endOf = (events: Recorded["events"]): number => {
-  const last = events.at(-1);
-  return last === undefined || last.type === "header" ? 0 : last.time;
-};
-
 /**
  * Names the nodes that starved while a bound ran out at `timeNs`, or null. Without a bound, the wait
  * for the final reads counts, or else the whole run.
  */
-export function starvedBefore(timeNs: number | null, run: Recorded): string | null {
-  const { recoveryBoundMs: boundMs, events } = run;
+export function starvedBefore(timeNs: number | null, run: PackedRun): string | null {
+  const { recoveryBoundMs: boundMs, history } = run;
   if (boundMs !== undefined && timeNs !== null) return starvedNodes(run, timeNs - boundMs * 1e6, timeNs);
-  const waitNs = startOfPhase(events, "final-read") ?? Infinity;
+  const waitNs = startOfPhase(history.others, "final-read") ?? Infinity;
   const inWait = timeNs !== null && timeNs > waitNs ? starvedNodes(run, waitNs, timeNs) : null;
-  return inWait ?? starvedNodes(run, 0, endOf(events));
+  return inWait ?? starvedNodes(run, 0, history.endNs);
 }
+
+const unansweredIn = (history: History) => history.where((index) => history.outcome(index) !== "ok");
+
+export const hasAnswer = (history: History): boolean =>
+  history.where((index) => history.outcome(index) === "ok").next().done !== true;
 
 const timeOut = /time[ds]?[ _-]?out|deadline|no answer|no reply/i;
 
@@ -75,7 +77,7 @@ const timeOut = /time[ds]?[ _-]?out|deadline|no answer|no reply/i;
  * The reasons of a run with the causes behind them, the deepest first. Only that one gets advice,
  * because the others may vanish with it.
  */
-export function diagnosed(reasons: readonly UnknownReason[], run: Recorded): readonly UnknownReason[] {
+export function diagnosed(reasons: readonly UnknownReason[], run: PackedRun): readonly UnknownReason[] {
   return causesFirst([...reasons, ...causesBehind(reasons, run)]).map((reason, at) => ({
     ...reason,
     cause: causeOf(reason),
@@ -84,54 +86,69 @@ export function diagnosed(reasons: readonly UnknownReason[], run: Recorded): rea
 }
 
 /** It adds none to a run that has no reason for doubt. */
-function causesBehind(reasons: readonly UnknownReason[], run: Recorded): readonly UnknownReason[] {
+function causesBehind(reasons: readonly UnknownReason[], run: PackedRun): readonly UnknownReason[] {
   const has = (some: (cause: Cause) => boolean): boolean => reasons.some((reason) => some(causeOf(reason)));
-  const { operations, events } = run;
+  const { history } = run;
   const found: UnknownReason[] = [];
   if (has((cause) => symptoms.has(cause) || ofSlowNodes.has(cause)) && !has((cause) => cause === "nodes-starved")) {
-    const [quietNs, endNs] = [startOfPhase(events, "quiet") ?? 0, endOf(events)];
+    const [quietNs, endNs] = [startOfPhase(history.others, "quiet") ?? 0, history.endNs];
     const starved = starvedNodes(run, 0, endNs) ?? starvedNodes(run, quietNs, endNs);
     if (starved !== null) found.push(doubt("nodes-starved", starved));
   }
   if (!has((cause) => symptoms.has(cause))) return found;
   // A cause only explains. It must not turn a small run, which `minos ci` accepts, into a weak one.
   const lack = reasons.some(({ code }) => code === "weak") ? "weak" : "vacuous";
-  const unanswered = operations.filter(({ outcome }) => outcome !== "ok").length;
-  const error = commonestError(operations);
-  if (error !== null && unanswered > operations.length / 2) {
-    const sentence = `${unanswered} of ${operations.length} operations did not succeed; ${error.words}`;
+  const unanswered = history.count((index) => history.outcome(index) !== "ok");
+  const error = commonestError(unansweredIn(history));
+  if (error !== null && unanswered > history.length / 2) {
+    const sentence = `${unanswered} of ${history.length} operations did not succeed; ${error.words}`;
     const cause = timeOut.test(error.reason) ? "operations-time-out" : "operations-fail";
-    found.push(doubt(cause, sentence, unanswered === operations.length ? "nothing-to-judge" : lack));
+    found.push(doubt(cause, sentence, unanswered === history.length ? "nothing-to-judge" : lack));
   }
   // Whatever a client throws or leaves open after its call is of unknown outcome.
   const open = has((cause) => cause === "unknown-outcomes")
-    ? commonestError(operations.filter(({ outcome }) => outcome === "info"))
+    ? commonestError(history.where((index) => history.outcome(index) === "info"))
     : null;
   const isExplained = found.some(({ code }) => code === "starved") || has((cause) => lacksOfAnswers.has(cause));
-  if (open !== null && brokenContractIn(open.reason) !== null && !isExplained)
-    found.push(blamingClient(open, operations));
-  const note = events.find((event) => event.type === "runner" && event.what === "dropped-arrivals");
-  const dropped = note?.type === "runner" ? (numberIn(note.detail, "count") ?? 0) : 0;
-  if (dropped > operations.length) {
-    const sentence = `${dropped} of ${dropped + operations.length} operations were never sent, because all clients were busy`;
-    found.push(doubt("clients-busy", sentence, lack));
+  if (open !== null && brokenContractIn(open.reason) !== null && !isExplained) found.push(blamingClient(open, history));
+  const dropped = droppedIn(history);
+  if (dropped > history.length) {
+    const limit = runnerAsLimit(history);
+    const sentence = `${dropped} of ${dropped + history.length} operations were never sent, because all clients were busy`;
+    found.push(limit === null ? doubt("clients-busy", sentence, lack) : doubt("runner-busy", limit, lack));
   }
   return found;
+}
+
+function droppedIn({ others }: History): number {
+  const note = others.find((event) => event.type === "runner" && event.what === "dropped-arrivals");
+  return note?.type === "runner" ? (numberIn(note.detail, "count") ?? 0) : 0;
+}
+
+/** From this share of the load, the runner had no time to spare. */
+const busyShare = 0.9;
+
+/** Says that Minos, and not the system, kept the load below its rate. Null if that is not so. */
+export function runnerAsLimit(history: History): string | null {
+  const [dropped, { busy }] = [droppedIn(history), runnerLag(history.others)];
+  if (busy === null || busy < busyShare || dropped === 0) return null;
+  const sent = `it sent ${history.length} of ${dropped + history.length} operations`;
+  return `Minos itself was the limit: it was busy for ${Math.round(100 * busy)} % of the load, and ${sent}`;
 }
 
 /**
  * Why the client is to blame for missing answers, or null. A client that has worked may throw or hang
  * because of the system, and such an operation has an honest outcome. Garbage has no such excuse.
  */
-export function brokenClient(operations: readonly Operation[]): UnknownReason | null {
-  const hasWorked = operations.some(({ outcome }) => outcome === "ok");
+export function brokenClient(history: History): UnknownReason | null {
+  const hasWorked = hasAnswer(history);
   const error = commonestError(
     hasWorked
-      ? operations.filter((one) => one.error !== null && brokenContractIn(one.error) === "answered")
-      : operations,
+      ? those(unansweredIn(history), (one) => one.error !== null && brokenContractIn(one.error) === "answered")
+      : history,
   );
-  return error === null || brokenContractIn(error.reason) === null ? null : blamingClient(error, operations);
+  return error === null || brokenContractIn(error.reason) === null ? null : blamingClient(error, history);
 }
 
-const blamingClient = ({ reason, count }: CountedReason, operations: readonly Operation[]): UnknownReason =>
-  doubt("client-broke-contract", `${reason} (${count} of ${operations.length} operations)`);
+const blamingClient = ({ reason, count }: CountedReason, history: History): UnknownReason =>
+  doubt("client-broke-contract", `${reason} (${count} of ${history.length} operations)`);

@@ -1,6 +1,6 @@
 // Tests each optional floor from both sides, on a history small enough to count by hand.
 import { expect, test } from "vitest";
-import { operationsOf, type HistoryEvent } from "../../history/index.js";
+import { History, operationsOf, type HistoryEvent } from "../../history/index.js";
 import { faultSpans } from "../common/faults.js";
 import { furtherFloorNames, measureFloors, type FurtherFloors } from "./floors.js";
 import { weaknesses } from "./test-strength.js";
@@ -68,7 +68,7 @@ const events = [
   { type: "runner", time: 1_090 * ms, what: "lag", detail: { lag_p99_ms: 3 } },
 ] as const satisfies readonly HistoryEvent[];
 const operations = operationsOf(events);
-const input = { events, operations, faults: faultSpans(events), nodes: ["n1", "n2"] };
+const input = { history: History.of(events), faults: faultSpans(events), nodes: ["n1", "n2"] };
 
 const figures: readonly (readonly [keyof FurtherFloors, number])[] = [
   // On k: 2, 3 and 2 under way; on the other key nothing overlaps.
@@ -159,7 +159,7 @@ test("only undelivered bytes or a refused attempt prove a cut", () => {
 });
 
 test("without faults, leaders, nodes and operations every figure is 0, and no cut is without proof", () => {
-  const none = { events: [header], operations: [], faults: [], nodes: [] };
+  const none = { history: History.of([header]), faults: [], nodes: [] };
   const all = Object.fromEntries(furtherFloorNames.map((name) => [name, 1]));
   expect(measureFloors(all, {}, none).map(({ value }) => value)).toEqual(
     furtherFloorNames.map((name) => (name === "cut_links_proved" ? 1 : 0)),
@@ -172,8 +172,8 @@ test.for([
 ])("of two overlapping faults, the first must meet an operation: $fewest at $openAtMs ms", ({ openAtMs, fewest }) => {
   const faults = faultSpans([fault(10, 0, "confirmed-on"), fault(30, 1, "confirmed-on")]);
   const own = [header, call(openAtMs - 1, 0, "n1", "k"), end(openAtMs + 1, 0, "k")];
-  const history = { ...input, events: own, operations: operationsOf(own), faults };
-  expect(measureFloors({ in_flight_at_fault: 1 }, {}, history)).toMatchObject([{ value: fewest }]);
+  const run = { ...input, history: History.of(own), faults };
+  expect(measureFloors({ in_flight_at_fault: 1 }, {}, run)).toMatchObject([{ value: fewest }]);
 });
 
 test.for([11, 30])("an operation that was never sent does not change the mean concurrency, at %i ms", (atMs) => {
@@ -194,8 +194,8 @@ test.for([11, 30])("an operation that was never sent does not change the mean co
     call(10, 1, "n1", "k"),
     ...(atMs < 20 ? [...refused, ...ends] : [...ends, ...refused]),
   ];
-  const history = { ...input, events: own, operations: operationsOf(own) };
-  expect(measureFloors({ mean_concurrency: 2 }, {}, history)).toMatchObject([{ value: 2 }]);
+  const run = { ...input, history: History.of(own) };
+  expect(measureFloors({ mean_concurrency: 2 }, {}, run)).toMatchObject([{ value: 2 }]);
 });
 
 test.for([
@@ -205,6 +205,6 @@ test.for([
 ])("of two idle leader changes, $count count after a fault that $what", ({ struckMs, leader, count }) => {
   const own = [header, call(10, 0, "n1", "k"), end(20, 0, "k"), change(30, leader), change(40, leader)];
   const faults = faultSpans([fault(struckMs, 0, "confirmed-on")]);
-  const history = { ...input, events: own, operations: operationsOf(own), faults };
-  expect(measureFloors({ leader_changes_open: 1 }, {}, history)).toMatchObject([{ value: count }]);
+  const run = { ...input, history: History.of(own), faults };
+  expect(measureFloors({ leader_changes_open: 1 }, {}, run)).toMatchObject([{ value: count }]);
 });

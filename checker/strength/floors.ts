@@ -1,13 +1,15 @@
 // Optional floors, which are measured only if a plan asks for them. Most measure the activity
 // around faults and leader changes.
-import { attemptsOf, leaderChanges, type LeaderChange } from "../common/events.js";
+import type { History } from "../../history/index.js";
+import { leaderChanges, type LeaderChange } from "../common/events.js";
 import { disturbances, isProved, type FaultSpan } from "../common/faults.js";
-import type { Recorded } from "../common/judge-input.js";
-import { byTouchedKey, hasKey, keysRead, keysWritten } from "../common/access.js";
+import type { PackedRun } from "../common/packed-run.js";
+import { hasKey, keysRead, keysWritten, touchedKeys } from "../common/access.js";
 import { boundOf, measureRun, type RunMeasure } from "../common/measure.js";
 import { OpenOperations } from "./open-operations.js";
 import { medianLatencyMs, runnerLag } from "./runner-lag.js";
-import { listOf } from "../common/values.js";
+import { sweepOverlaps } from "./overlaps.js";
+import { getOrCreate, listOf } from "../common/values.js";
 
 /** Optional floors. A run below a floor is `weak`; a run above a lag limit is `starved`. */
 export interface FurtherFloors {
@@ -40,60 +42,61 @@ export interface FurtherFloors {
   readonly max_runner_lag_share?: number;
 }
 
-type FloorsInput = Required<Pick<Recorded, "events" | "operations" | "faults" | "nodes">>;
+type FloorsInput = Required<Pick<PackedRun, "history" | "faults" | "nodes">>;
 
 /** The measures with an upper limit. */
 const limits = { max_runner_lag_p99_ms: "runner_lag_p99_ms", max_runner_lag_share: "runner_lag_share" } as const;
 
 const figures: Readonly<Record<keyof FurtherFloors, (input: FloorsInput) => number>> = {
   mean_concurrency: meanConcurrency,
-  contended_transactions: contendedTransactions,
+  contended_transactions: ({ history }) => contendedTransactions(history),
   in_flight_at_fault: (input) => {
-    const open = new OpenOperations(input.operations, input.events);
     const counts = disturbances(input.faults).flatMap((together) => {
       const starts = together.flatMap(({ requested, confirmedOn }) =>
         confirmedOn === null ? [] : (requested ?? confirmedOn),
       );
-      return starts.length === 0 ? [] : open.countAt(Math.min(...starts));
+      return starts.length === 0 ? [] : openAt(input.history, Math.min(...starts));
     });
     return leastOfBest(counts);
   },
   called_during_fault: fewestCalled,
-  leader_changes_open: ({ events, operations, faults }) => {
-    const open = new OpenOperations(operations, events);
-    const changes = leaderChanges(events);
+  leader_changes_open: ({ history, faults }) => {
+    const changes = leaderChanges(history.others);
     // A system may refuse all clients during an election. The operations at risk are then those
     // that were open when the fault struck the old leader.
     const struck = faults
-      .filter((fault) => open.countAt(startOf(fault)) > 0)
+      .filter((fault) => openAt(history, startOf(fault)) > 0)
       .map((fault) => changes.find((change) => deposes(fault, change)));
-    return changes.filter((change) => open.countAt(change.time) > 0 || struck.includes(change)).length;
+    return changes.filter((change) => openAt(history, change.time) > 0 || struck.includes(change)).length;
   },
-  leaders_deposed: ({ events, faults }) => {
-    const changes = leaderChanges(events);
+  leaders_deposed: ({ history, faults }) => {
+    const changes = leaderChanges(history.others);
     return faults.filter((fault) => changes.some((change) => deposes(fault, change))).length;
   },
-  sent_to_deposed: ({ events, operations }) => {
-    const deposed = leaderChanges(events);
-    return operations.filter(({ node, callNs }) =>
-      deposed.some(({ from, time }) => from === node && callNs > time && callNs <= time + aSecondNs),
-    ).length;
+  sent_to_deposed: ({ history }) => {
+    const sent = new Set<number>();
+    for (const { from, time } of leaderChanges(history.others))
+      for (let [index, end] = [history.calledBy(time), history.calledBy(time + aSecondNs)]; index < end; index++)
+        if (history.node(index) === from) sent.add(index);
+    return sent.size;
   },
   cut_links_proved: ({ faults }) => {
     const proved = (cuts: FaultSpan["cuts"]): number => cuts.filter((cut) => isProved(cut)).length / cuts.length;
     const cutting = faults.map((fault) => fault.cuts).filter((cuts) => cuts.length > 0);
     return cutting.length === 0 ? 1 : proved(best(cutting, proved).flat());
   },
-  node_share: ({ operations, nodes }) =>
-    operations.length === 0 || nodes.length === 0
+  node_share: ({ history, nodes }) =>
+    history.length === 0 || nodes.length === 0
       ? 0
-      : Math.min(...nodes.map((node) => operations.filter((one) => one.node === node).length)) / operations.length,
-  max_runner_lag_p99_ms: ({ events }) => runnerLag(events).p99Ms,
-  max_runner_lag_share: ({ events, operations }) => {
-    const median = medianLatencyMs(operations, events);
-    return median === 0 ? 0 : runnerLag(events).p99Ms / median;
+      : Math.min(...nodes.map((node) => history.count((index) => history.node(index) === node))) / history.length,
+  max_runner_lag_p99_ms: ({ history }) => runnerLag(history.others).p99Ms,
+  max_runner_lag_share: ({ history }) => {
+    const median = medianLatencyMs(history);
+    return median === 0 ? 0 : runnerLag(history.others).p99Ms / median;
   },
 };
+
+export const openAt = (history: History, timeNs: number): number => history.openBetween(timeNs, timeNs);
 
 export const furtherFloorNames = Object.keys(figures) as readonly (keyof FurtherFloors)[];
 
@@ -120,7 +123,7 @@ function deposes(fault: FaultSpan, { time, from, to }: LeaderChange): boolean {
   return from !== to && nodes.includes(from) && time >= startOf(fault) && time <= untilNs;
 }
 
-function fewestCalled({ faults, operations }: FloorsInput): number {
+function fewestCalled({ faults, history }: FloorsInput): number {
   const counts = disturbances(faults).flatMap((together) => {
     const spans = together.flatMap(({ confirmedOn, healRequested, confirmedOff }) =>
       confirmedOn === null
@@ -130,37 +133,41 @@ function fewestCalled({ faults, operations }: FloorsInput): number {
     if (spans.length === 0) return [];
     const from = Math.min(...spans.map((span) => span.from));
     const to = Math.max(...spans.map((span) => span.to));
-    return [operations.filter(({ callNs }) => callNs >= from && callNs <= to).length];
+    return [Math.max(0, history.calledBy(to) - history.calledBy(from - 1))];
   });
   return leastOfBest(counts);
 }
 
-function meanConcurrency({ operations, events }: FloorsInput): number {
-  let [sum, count] = [0, 0];
-  // An operation that found no connection takes no time, and competes with nothing.
-  const sent = operations.filter((operation) => attemptsOf(events, operation) !== 0);
-  for (const { operations: own } of byTouchedKey(sent)) {
-    const open = new OpenOperations(own, events);
-    const answered = own.flatMap(({ callNs, returnNs }) =>
-      returnNs === null ? [] : [open.countBetween(callNs, returnNs)],
-    );
-    if (!answered.some((one) => one > 1)) continue;
-    sum += answered.reduce((total, one) => total + one, 0);
-    count += answered.length;
-  }
-  return count === 0 ? 0 : sum / count;
+/** An operation that found no connection takes no time, and competes with nothing. */
+const wasSent = (history: History, index: number): boolean => history.attempts(index) !== 0;
+
+function meanConcurrency({ history }: FloorsInput): number {
+  const byKey = new Map<number, { overlaps: number; answered: number }>();
+  const none = () => ({ overlaps: 0, answered: 0 });
+  sweepOverlaps(history, {
+    counts: (index) => wasSent(history, index),
+    completed(index, key, overlapping) {
+      if (history.outcome(index) === "info") return;
+      const sums = getOrCreate(byKey, key, none);
+      sums.overlaps += overlapping;
+      sums.answered += 1;
+    },
+  });
+  const contended = [...byKey.values()].filter(({ overlaps, answered }) => overlaps > answered);
+  const sum = (name: "overlaps" | "answered"): number => contended.reduce((total, one) => total + one[name], 0);
+  return contended.length === 0 ? 0 : sum("overlaps") / sum("answered");
 }
 
 /** The writer may have aborted: that is how a correct database resolves a conflict. */
-export function contendedTransactions({ operations, events }: Pick<FloorsInput, "operations" | "events">): number {
+export function contendedTransactions(history: History): number {
   const contended = new Set<number>();
-  const sent = operations.filter((operation) => attemptsOf(events, operation) !== 0);
-  for (const { key, operations: own } of byTouchedKey(sent)) {
-    const writers = new Set(own.filter((one) => hasKey(keysWritten(one), key)));
-    const open = new OpenOperations([...writers], events);
+  for (const { key, operations } of touchedKeys(history)) {
+    const own = [...operations].filter(({ index }) => wasSent(history, index));
+    const writers = new Set(own.flatMap((one) => (hasKey(keysWritten(one), key) ? one.index : [])));
+    const open = new OpenOperations(history, [...writers]);
     for (const one of own) {
       if (one.outcome !== "ok" || listOf(one.input).length < 2 || !hasKey(keysRead(one), key)) continue;
-      if (open.countBetween(one.callNs, one.returnNs ?? one.callNs) > (writers.has(one) ? 1 : 0))
+      if (open.countBetween(one.callNs, one.returnNs ?? one.callNs) > (writers.has(one.index) ? 1 : 0))
         contended.add(one.index);
     }
   }

@@ -12,6 +12,7 @@ import { wholeRun } from "../testing/run-events.js";
 import { measureCorruptions } from "./corruptions.js";
 import { measureFloors } from "./floors.js";
 import { weaknesses } from "./test-strength.js";
+import { historyOf } from "../testing/events-of.js";
 
 const valueOf = (strength: readonly Measure[], id: string): number =>
   strength.find((one) => one.id === id && one.subject === null)?.value ?? Number.NaN;
@@ -46,11 +47,8 @@ test("one fault that met no load makes a short run weak, but not a run with ten 
       return { fault, series: null, targets: [`n${fault}`], ...times, cuts: [cutWith(fault < good ? 9 : 0)] };
     }) as unknown as readonly FaultSpan[];
     const operations = faults.slice(0, good).map((_, at) => operation(at, "get", null, null, 100 * at, 100 * at + 5));
-    const events = operations.flatMap(({ callNs, returnNs }) =>
-      [callNs, returnNs].map((time) => ({ time }) as HistoryEvent),
-    );
     const floors = { in_flight_at_fault: 1, called_during_fault: 1, cut_links_proved: 1 };
-    return weaknesses(measureFloors(floors, {}, { events, operations, faults, nodes: [] })).length;
+    return weaknesses(measureFloors(floors, {}, { history: historyOf(operations), faults, nodes: [] })).length;
   };
   expect([weaknessesWith(3), weaknessesWith(10)]).toEqual([3, 0]);
 });

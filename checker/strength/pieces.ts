@@ -1,15 +1,24 @@
 // Cuts a long register history into pieces that can be judged alone. Judging a damaged copy then
 // costs the same in a run of any length, so a long run gets as large a sample as a short one.
-import type { JsonValue, Operation } from "../../history/index.js";
+import { History, Picked, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { isRefusedCas, valueWritten } from "../common/access.js";
 
-export interface Piece {
+export interface Piece<List extends Sequence<Operation> = readonly Operation[]> {
   /** In order of call. */
-  readonly operations: readonly Operation[];
+  readonly operations: List;
   /** The register's value before the piece. */
   readonly initial: JsonValue;
   /** Operation.index. */
   readonly linearization: readonly number[];
+}
+
+/** A piece that costs nothing until it is made. */
+export interface PlannedPiece {
+  /** About when its first and its last operation were called. */
+  readonly fromNs: number;
+  readonly untilNs: number;
+  readonly size: number;
+  make(): Piece;
 }
 
 /** A history up to this size stays whole. */
@@ -18,25 +27,68 @@ const pieceSize = 500;
 /** A piece keeps so many of the latest unknown writes that took no effect. They could explain a damage. */
 const idleWrites = 50;
 
+export const inOnePiece = (whole: Piece<Sequence<Operation>>): PlannedPiece => ({
+  fromNs: whole.operations.at(0)?.callNs ?? 0,
+  untilNs: whole.operations.at(Math.max(0, whole.operations.length - 1))?.callNs ?? 0,
+  size: whole.operations.length,
+  make: () => ({ ...whole, operations: [...whole.operations] }),
+});
+
 /** Cuts along the linearization, so each piece has one too. */
-export function piecesOf(whole: Piece): readonly Piece[] {
+export function piecesOf(whole: Piece<Sequence<Operation>>): readonly PlannedPiece[] {
   const { operations, linearization } = whole;
-  if (operations.length <= wholeUpTo) return [whole];
-  const byIndex = new Map(operations.map((operation) => [operation.index, operation]));
-  const placed = new Set(linearization);
-  const idle = operations.filter((one) => one.outcome === "info" && one.function !== "get" && !placed.has(one.index));
-  const pieces: Piece[] = [];
-  let [{ initial }, idleSoFar] = [whole, 0];
-  for (let from = 0; from < linearization.length; from += pieceSize) {
+  if (operations.length <= wholeUpTo) return [inOnePiece(whole)];
+  const byIndex = finderIn(operations);
+  const placedAt = (place: number): Operation | undefined => byIndex(linearization[place] ?? -1);
+  let idle: readonly Operation[] | null = null;
+  const valueBefore = (from: number): JsonValue => {
+    for (let place = from - 1; place >= 0; place--) {
+      const one = placedAt(place);
+      if (one !== undefined && one.function !== "get" && !(one.outcome === "ok" && isRefusedCas(one)))
+        return valueWritten(one) ?? null;
+    }
+    return whole.initial;
+  };
+  const make = (from: number): Piece => {
     const order = linearization.slice(from, from + pieceSize);
-    const own = order.flatMap((index) => byIndex.get(index) ?? []);
+    const own = order.flatMap((index) => byIndex(index) ?? []);
     const endNs = Math.max(...own.map(({ callNs, returnNs }) => returnNs ?? callNs));
-    while ((idle[idleSoFar]?.callNs ?? Infinity) <= endNs) idleSoFar += 1;
-    const all = [...idle.slice(Math.max(0, idleSoFar - idleWrites), idleSoFar), ...own];
+    const earlier = (idle ??= idleWritesOf(whole)).filter(({ callNs }) => callNs <= endNs);
+    const all = [...earlier.slice(-idleWrites), ...own];
     all.sort((left, right) => left.callNs - right.callNs || left.index - right.index);
-    pieces.push({ operations: all, initial, linearization: order });
-    const last = own.findLast((one) => one.function !== "get" && !(one.outcome === "ok" && isRefusedCas(one)));
-    if (last !== undefined) initial = valueWritten(last) ?? null;
-  }
-  return pieces;
+    return { operations: all, initial: valueBefore(from), linearization: order };
+  };
+  return Array.from({ length: Math.ceil(linearization.length / pieceSize) }, (_, number) => {
+    const from = number * pieceSize;
+    const size = Math.min(pieceSize, linearization.length - from);
+    const [fromNs = 0, untilNs = 0] = [from, from + size - 1].map((place) => placedAt(place)?.callNs);
+    return { fromNs, untilNs, size, make: () => make(from) };
+  });
+}
+
+/** Finds an operation by its index. In a packed history, that is its place. */
+function finderIn(operations: Sequence<Operation>): (index: number) => Operation | undefined {
+  if (operations instanceof Picked) return (index) => (operations as Picked<Operation>).all.at(index);
+  const byIndex = new Map([...operations].map((operation) => [operation.index, operation]));
+  return (index) => byIndex.get(index);
+}
+
+function idleWritesOf({ operations, linearization }: Piece<Sequence<Operation>>): readonly Operation[] {
+  if (linearization.length === operations.length) return [];
+  const idle = new Map<number, Operation>();
+  for (const one of unknownIn(operations))
+    if (one.outcome === "info" && one.function !== "get") idle.set(one.index, one);
+  for (const index of linearization) idle.delete(index);
+  return [...idle.values()];
+}
+
+/** At least the operations of unknown outcome. A packed history need not make the others. */
+function unknownIn(operations: Sequence<Operation>): Sequence<Operation> {
+  if (!(operations instanceof Picked)) return operations;
+  const { all, places } = operations as Picked<Operation>;
+  if (!(all instanceof History)) return operations;
+  return new Picked(
+    all,
+    places.filter((index) => all.outcome(index) === "info"),
+  );
 }

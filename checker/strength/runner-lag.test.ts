@@ -1,7 +1,7 @@
 // Shows what is read of the runner's lag from a history, what the median latency is, and when a run
 // counts as starved.
 import { expect, test } from "vitest";
-import { operationsOf, type HistoryEvent, type JsonValue } from "../../history/index.js";
+import { History, type HistoryEvent, type JsonValue } from "../../history/index.js";
 import { boundOf, measureRun, type MeasureId } from "../common/measure.js";
 import { isStarved, medianLatencyMs, runnerLag, runnerStrain } from "./runner-lag.js";
 import { weaknesses } from "./test-strength.js";
@@ -11,17 +11,18 @@ const lag = (detail: JsonValue): HistoryEvent => ({ type: "runner", time: 1, wha
 
 test("the worst lag, its percentile and the throttled time are read from any lag event", () => {
   const note: HistoryEvent = { type: "runner", time: 1, what: "note", detail: { lag_ms: 999 } };
-  const load = lag({ lag_p99_ms: 4.5, throttled_ms: 70, throttled_periods: 2 });
+  const load = lag({ lag_p99_ms: 4.5, throttled_ms: 70, throttled_periods: 2, busy_share: 0.5 });
   expect(runnerLag([lag({ lag_ms: 120 }), note, load, lag({ lag_ms: 130, worst: true })])).toEqual({
     worstMs: 130,
     p99Ms: 4.5,
     throttledMs: 70,
+    busy: 0.5,
   });
 });
 
 test("the worst lag replaces a missing percentile", () => {
-  expect(runnerLag([lag({ lag_ms: 120 })])).toEqual({ worstMs: 120, p99Ms: 120, throttledMs: null });
-  expect(runnerLag([])).toEqual({ worstMs: 0, p99Ms: 0, throttledMs: null });
+  expect(runnerLag([lag({ lag_ms: 120 })])).toEqual({ worstMs: 120, p99Ms: 120, throttledMs: null, busy: null });
+  expect(runnerLag([])).toEqual({ worstMs: 0, p99Ms: 0, throttledMs: null, busy: null });
 });
 
 test("latency counts from when an operation was due, and only answers count", () => {
@@ -39,8 +40,8 @@ test("latency counts from when an operation was due, and only answers count", ()
     ...answered(3, 40, 42, 46),
   ];
   // 10, 3 and 6 ms.
-  expect(medianLatencyMs(operationsOf(events), events)).toBe(6);
-  expect(medianLatencyMs([], [])).toBe(0);
+  expect(medianLatencyMs(History.of(events))).toBe(6);
+  expect(medianLatencyMs(new History())).toBe(0);
 });
 
 test("above a limit of the runner's a run is starved, and its sentence says how long its quota held it back", () => {

@@ -1,16 +1,16 @@
 // Finds nodes that waited for a processor most of the time. Their delays say nothing about the system.
 import type { TimeNs } from "../../history/index.js";
-import type { Recorded } from "../common/judge-input.js";
+import type { PackedRun } from "../common/packed-run.js";
 import { fieldOf, numberIn } from "../common/values.js";
 
 /** Names the nodes that starved for at least half of an interval, or null. A fault's own doing does not count. */
 export function starvedNodes(
-  { events, faults }: Pick<Recorded, "events" | "faults">,
+  { history, faults }: Pick<PackedRun, "history" | "faults">,
   fromNs: TimeNs,
   toNs: TimeNs,
 ): string | null {
   const waits = new Map<string, { readonly sumNs: number; readonly untilNs: TimeNs }>();
-  for (const event of events) {
+  for (const event of history.others) {
     if (event.type !== "runner" || event.what !== "lag") continue;
     const [node, waitedMs] = [fieldOf(event.detail, "node"), numberIn(event.detail, "waited_ms")];
     if (typeof node !== "string" || waitedMs === null) continue;

@@ -1,7 +1,7 @@
 // What a run could have shown, figure by figure, on events small enough to count by hand; and what
 // it cannot have seen.
 import { describe, expect, test } from "vitest";
-import { operationsOf, type HistoryEvent, type JsonValue } from "../../history/index.js";
+import { History, type HistoryEvent, type JsonValue } from "../../history/index.js";
 import { faultSpans, type FaultSpan } from "../common/faults.js";
 import type { JudgeFloors } from "../common/judge-input.js";
 import { boundOf, measureRun } from "../common/measure.js";
@@ -99,13 +99,13 @@ const events: readonly HistoryEvent[] = [
   end(90, 0, "ok", "get", "k0", 1),
   call(95, 1, "n2", "put", "k0", 3),
 ];
-const operations = operationsOf(events);
+const history = History.of(events);
 const table = (
   mode: "run" | "history",
   faults: readonly FaultSpan[] = [],
   floors: JudgeFloors = {},
   nodes = ["n1", "n2", "n3"],
-) => measureStrength({ mode, events, operations, faults, floors, floorsNotAsked: {}, nodes });
+) => measureStrength({ mode, history, faults, floors, floorsNotAsked: {}, nodes });
 const figures = (...given: Parameters<typeof table>) =>
   table(...given).map(({ id, subject, value }) => [subject === null ? id : { ...subject, id }, value]);
 
@@ -140,8 +140,7 @@ describe("test strength", () => {
   test("of an empty history is all zeros", () => {
     const empty = measureStrength({
       mode: "run",
-      events: [],
-      operations: [],
+      history: new History(),
       faults: [],
       floors: {},
       floorsNotAsked: {},
@@ -222,13 +221,14 @@ describe("the measures of a fault", () => {
   });
 
   test("open operations are counted at both ends of an interval", () => {
-    const open = new OpenOperations(operations, events);
-    const counts = [9, 10, 20, 21, 30, 41, 70, 71, 94, 95, 1e9].map((time) => open.countAt(time));
+    const open = new OpenOperations(
+      history,
+      [...history].map(({ index }) => index),
+    );
+    const counts = [9, 10, 20, 21, 30, 41, 70, 71, 94, 95, 1e9].map((time) => open.countBetween(time, time));
     expect(counts).toEqual([0, 1, 2, 1, 2, 0, 1, 0, 0, 1, 1]);
     expect(open.countBetween(21, 29)).toBe(2);
-    // In whatever order they are given.
-    const reversed = new OpenOperations(operations.toReversed(), events);
-    expect([9, 10, 20, 21, 30, 41, 70, 71, 94, 95, 1e9].map((time) => reversed.countAt(time))).toEqual(counts);
+    expect([9, 10, 20, 21, 30, 41, 70, 71, 94, 95, 1e9].map((time) => history.openBetween(time, time))).toEqual(counts);
   });
 });
 

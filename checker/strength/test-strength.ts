@@ -1,11 +1,10 @@
 // Test strength: how much a run could have shown. Below a floor the run is `unknown: weak`.
-import type { HistoryEvent, Operation } from "../../history/index.js";
+import { History } from "../../history/index.js";
 import { doubt, type Cause } from "../common/causes.js";
 import { withCommonestError } from "../common/errors.js";
 import { leaderChanges } from "../common/events.js";
 import { dispensable, struckNothing, type FaultSpan } from "../common/faults.js";
-import type { Recorded } from "../common/judge-input.js";
-import { byTouchedKey } from "../common/access.js";
+import type { PackedRun } from "../common/packed-run.js";
 import {
   boundOf,
   keepsBound,
@@ -18,23 +17,20 @@ import {
   type PartMeasure,
 } from "../common/measure.js";
 import type { UnknownReason } from "../common/verdict.js";
-import { measureFloors } from "./floors.js";
-import { OpenOperations } from "./open-operations.js";
+import { measureFloors, openAt } from "./floors.js";
+import { sweepOverlaps } from "./overlaps.js";
 import { runnerLag, runnerMeasures } from "./runner-lag.js";
 
-type StrengthInput = Pick<
-  Recorded,
-  "mode" | "events" | "operations" | "faults" | "floors" | "floorsNotAsked" | "nodes"
->;
+type StrengthInput = Pick<PackedRun, "mode" | "history" | "faults" | "floors" | "floorsNotAsked" | "nodes">;
 
 export function measureStrength(input: StrengthInput): readonly Measure[] {
-  const { events, operations, floors = {}, mode } = input;
-  const completed = operations.filter(({ outcome }) => outcome === "ok").length;
-  const unknown = operations.filter(({ outcome }) => outcome === "info").length;
-  const { concurrent, most } = concurrencyByKey(operations, events);
+  const { history, floors = {}, mode } = input;
+  const completed = history.count((index) => history.outcome(index) === "ok");
+  const unknown = history.count((index) => history.outcome(index) === "info");
+  const { concurrent, most } = concurrencyByKey(history, history.length - unknown);
   const measures = [
     measureRun("completed_operations", completed, boundOf("at-least", floors.completed_operations)),
-    measureRun("info_share", share(unknown, operations.length), boundOf("at-most", floors.max_info_share)),
+    measureRun("info_share", share(unknown, history.length), boundOf("at-most", floors.max_info_share)),
     measureRun("concurrent_share", concurrent),
     measureRun("most_concurrent", most),
   ];
@@ -42,13 +38,12 @@ export function measureStrength(input: StrengthInput): readonly Measure[] {
 }
 
 function measuresOfRun(input: StrengthInput): readonly Measure[] {
-  const { events, operations, faults, floors = {}, floorsNotAsked = {}, nodes = [] } = input;
-  const sorted = new OpenOperations(operations, events);
-  const lag = runnerLag(events);
+  const { history, faults, floors = {}, floorsNotAsked = {}, nodes = [] } = input;
+  const lag = runnerLag(history.others);
   const confirmed = faults.filter(({ confirmedOn, confirmedOff }) => confirmedOn !== null && confirmedOff !== null);
-  const changes = leaderChanges(events);
-  const open = changes.filter(({ time }) => sorted.countAt(time) > 0);
-  const perNode = nodes.map((node) => operations.filter((one) => one.node === node && one.outcome === "ok").length);
+  const changes = leaderChanges(history.others);
+  const open = changes.filter(({ time }) => openAt(history, time) > 0);
+  const perNode = nodes.map((node) => servedBy(history, node));
   const leastConfirmed = leastFaults(floors.confirmed_faults, faults);
   // Where the plan has a floor for these, or a reason for none, `measureFloors` measures them.
   const isFloor = floors.leader_changes_open !== undefined || floorsNotAsked["leader_changes_open"] !== undefined;
@@ -62,10 +57,13 @@ function measuresOfRun(input: StrengthInput): readonly Measure[] {
     ...(isFloor ? [] : [measureRun("leader_changes_open", open.length)]),
     measureRun("runner_lag_ms", lag.worstMs, boundOf("at-most", floors.max_runner_lag_ms)),
     ...(lag.throttledMs === null ? [] : [measureRun("runner_throttled_ms", lag.throttledMs)]),
-    ...measureFloors(floors, floorsNotAsked, { events, operations, faults, nodes }),
-    ...faults.flatMap((fault) => measureFault(fault, sorted)),
+    ...measureFloors(floors, floorsNotAsked, { history, faults, nodes }),
+    ...faults.flatMap((fault) => measureFault(fault, history)),
   ];
 }
+
+const servedBy = (history: History, node: string): number =>
+  history.count((index) => history.node(index) === node && history.outcome(index) === "ok");
 
 /** Lowers the floor of confirmed faults, so that it ignores faults on unused links, and the few that a long run may miss. */
 function leastFaults(floor: number | undefined, faults: readonly FaultSpan[]): number | undefined {
@@ -73,7 +71,7 @@ function leastFaults(floor: number | undefined, faults: readonly FaultSpan[]): n
   return floor === undefined || others === faults.length ? floor : Math.min(floor, Math.max(1, others));
 }
 
-function measureFault(span: FaultSpan, operations: OpenOperations): readonly PartMeasure[] {
+function measureFault(span: FaultSpan, history: History): readonly PartMeasure[] {
   const { fault, unusedLinks: links = [], confirmedOn, cuts, offeredBytes, deliveredBytes } = span;
   const of = (id: MeasureId, value: number): PartMeasure => measurePart({ fault }, id, value);
   const unused = links.length === 0 ? [] : [{ ...of("unused_links", links.length), links }];
@@ -83,8 +81,8 @@ function measureFault(span: FaultSpan, operations: OpenOperations): readonly Par
   const offered = cuts.flatMap((cut) => (cut.offeredBytes === null ? [] : [cut.offeredBytes]));
   return [
     ...unused,
-    of("in_flight", operations.countAt(span.requested ?? confirmedOn)),
-    of("overlapping", operations.countBetween(confirmedOn, until)),
+    of("in_flight", openAt(history, span.requested ?? confirmedOn)),
+    of("overlapping", history.openBetween(confirmedOn, until)),
     ...(refused === 0 ? [] : [of("refused_links", refused)]),
     ...(offered.length === 0 ? [] : [of("least_offered", Math.min(...offered))]),
     ...(offeredBytes === null ? [] : [of("offered", offeredBytes)]),
@@ -92,21 +90,19 @@ function measureFault(span: FaultSpan, operations: OpenOperations): readonly Par
   ];
 }
 
-function concurrencyByKey(
-  operations: readonly Operation[],
-  events: readonly HistoryEvent[],
-): { readonly concurrent: number; readonly most: number } {
-  const overlapping = new Set<Operation>();
-  let most = 0;
-  for (const { operations: own } of byTouchedKey(operations)) {
-    const answered = own.filter(({ returnNs }) => returnNs !== null);
-    const open = new OpenOperations(answered, events);
-    for (const one of answered) {
-      most = Math.max(most, open.countAt(one.callNs));
-      if (open.countBetween(one.callNs, one.returnNs ?? one.callNs) > 1) overlapping.add(one);
-    }
-  }
-  return { concurrent: share(overlapping.size, operations.filter(({ returnNs }) => returnNs !== null).length), most };
+/** `answered` is the number of operations with a known outcome. Only those count. */
+function concurrencyByKey(history: History, answered: number): { readonly concurrent: number; readonly most: number } {
+  let [overlapped, last] = [0, -1];
+  const most = sweepOverlaps(history, {
+    counts: (index) => history.outcome(index) !== "info",
+    completed(index, _, overlapping) {
+      // A transaction comes once for each of its keys, and counts once.
+      if (overlapping === 1 || index === last) return;
+      overlapped += 1;
+      last = index;
+    },
+  });
+  return { concurrent: share(overlapped, answered), most };
 }
 
 /** Why a measure misses its floor, unless `causesBehind` finds a deeper cause. Others need a longer run. */
@@ -124,12 +120,12 @@ const causeOfMeasure: Partial<Record<MeasureId, Cause>> = {
   exposing_reads_near_faults: "reads-show-little",
 };
 
-type Evidence = Pick<Recorded, "events" | "operations" | "faults" | "nodes">;
+type Evidence = Pick<PackedRun, "history" | "faults" | "nodes">;
 
 /** Why the run is too weak, or its runner was too slow, for it to be called valid. */
 export function weaknesses(
   strength: readonly Measure[],
-  run: Evidence = { events: [], operations: [], faults: [] },
+  run: Evidence = { history: new History(), faults: [] },
 ): readonly UnknownReason[] {
   const throttled = strength.find(({ id }) => id === "runner_throttled_ms")?.value ?? 0;
   const held = throttled === 0 ? "" : `; its processor quota held it back for ${throttled} ms`;
@@ -145,22 +141,26 @@ export function weaknesses(
 }
 
 /** The cause, and the evidence for it. */
-function causeOfWeakness(id: MeasureId, { operations, nodes = [], faults, events }: Evidence): [Cause, string?] {
+function causeOfWeakness(id: MeasureId, { history, nodes = [], faults }: Evidence): [Cause, string?] {
   const cause = causeOfMeasure[id] ?? "too-short";
-  if (id === "info_share") return [cause, withCommonestError(operations.filter(({ outcome }) => outcome === "info"))];
+  if (id === "info_share")
+    return [cause, withCommonestError(history.where((index) => history.outcome(index) === "info"))];
   if (id === "operations_per_node" || id === "node_share") {
-    const served = (node: string): number =>
-      operations.filter((one) => one.node === node && one.outcome === "ok").length;
+    const counts = new Map(nodes.map((node) => [node, servedBy(history, node)]));
+    const served = (node: string): number => counts.get(node) ?? 0;
     const [least = "", ...others] = nodes.toSorted((one, other) => served(one) - served(other));
     // If all nodes did equally little, none of them is the cause.
     if (2 * served(least) >= served(others.at(-1) ?? least)) return [cause];
-    const own = operations.filter(({ node }) => node === least);
-    return ["node-serves-little", `: ${least} got ${own.length} operations${withCommonestError(own)}`];
+    const isOwn = (index: number): boolean => history.node(index) === least;
+    return [
+      "node-serves-little",
+      `: ${least} got ${history.count(isOwn)} operations${withCommonestError(history.where(isOwn))}`,
+    ];
   }
   const isCutInVain = faults.some(struckNothing) && !faults.some(({ cuts }) => cuts.length > 0);
   if (cause === "leader-kept" && isCutInVain) return ["links-unused", "; no fault struck a link that the system uses"];
   // Leaders changed, but the load was too thin to meet them.
-  if (cause === "leader-kept" && id === "sent_to_deposed" && leaderChanges(events).length > 0)
+  if (cause === "leader-kept" && id === "sent_to_deposed" && leaderChanges(history.others).length > 0)
     return ["faults-met-no-load"];
   return [cause];
 }

@@ -1,18 +1,18 @@
 // What a run left out, gap by gap, each sentence in full.
 import { describe, expect, test } from "vitest";
-import { operationsOf, type HistoryEvent, type JsonValue } from "../../history/index.js";
+import { History, type HistoryEvent, type JsonValue } from "../../history/index.js";
 import { faultSpans } from "../common/faults.js";
 import { smallCas, smallGet as get, smallPut as put, smallRun, type SmallOperation } from "../testing/small-run.js";
 import { operation } from "../testing/builders.js";
 import { vacuities, type VacuityInput } from "./vacuity.js";
+import { historyOf } from "../testing/events-of.js";
 
 type Others = Parameters<typeof smallRun>[1];
 
 function gaps(list: readonly SmallOperation[], others: Others = [], more: Partial<VacuityInput> = {}): string[] {
   const events = smallRun(list, others);
   const found = vacuities({
-    events,
-    operations: operationsOf(events),
+    history: History.of(events),
     faults: faultSpans(events),
     expectedFaults: 0,
     nodes: [],
@@ -176,7 +176,7 @@ describe("final reads", () => {
 test("only an acknowledged change counts as a write", () => {
   const isWrite = (name: string, output: JsonValue, outcome: "ok" | "info" = "ok"): boolean => {
     const one = operation(0, name, null, output, 0, 1, { outcome });
-    const found = vacuities({ events: [], operations: [one], faults: [], keys: [one.key], finalReads: false });
+    const found = vacuities({ history: historyOf([one]), faults: [], keys: [one.key], finalReads: false });
     return !found.some(({ sentence }) => sentence.endsWith("no completed write"));
   };
   expect([isWrite("cas", { status: "ok" }), isWrite("put", null)]).toEqual([true, true]);

@@ -1,24 +1,22 @@
 // Vacuity: a run that skipped what it was meant to test is unknown, not valid.
-import type { JsonValue, Operation } from "../../history/index.js";
+import { hasOne, those, transactionFunction, type JsonValue, type Operation } from "../../history/index.js";
 import { doubt, type Cause } from "../common/causes.js";
 import { withCommonestError } from "../common/errors.js";
-import { isCalledIn } from "../common/events.js";
 import { dispensable, struckNothing, type FaultSpan } from "../common/faults.js";
-import type { Recorded } from "../common/judge-input.js";
+import type { PackedRun } from "../common/packed-run.js";
 import { contendedTransactions } from "./floors.js";
-import { OpenOperations } from "./open-operations.js";
 import { canonical, show } from "../common/values.js";
 import { reasonWith, type UnknownReason } from "../common/verdict.js";
-import { isRefusedCas, isTransaction, keysOf, keysRead, keysWritten, type Request } from "../common/access.js";
+import { isRefusedCas, keysOf, keysRead, keysWritten, type Request } from "../common/access.js";
 
 export type VacuityInput = Pick<
-  Recorded,
-  "events" | "operations" | "faults" | "expectedFaults" | "nodes" | "keys" | "finalReads" | "onlyLeaderServes" | "setup"
+  PackedRun,
+  "history" | "faults" | "expectedFaults" | "nodes" | "keys" | "finalReads" | "onlyLeaderServes" | "setup"
 >;
 
 export function vacuities(input: VacuityInput): readonly UnknownReason[] {
   const gaps = [...functionGaps(input), ...keyGaps(input), ...(input.finalReads === false ? [] : finalReadGaps(input))];
-  if (input.operations.some(isTransaction) && contendedTransactions(input) === 0)
+  if (input.history.hasFunction(transactionFunction) && contendedTransactions(input.history) === 0)
     gaps.push(
       vacuous("no-contention", "no committed transaction of several steps read a key while another tried to write it"),
     );
@@ -27,7 +25,7 @@ export function vacuities(input: VacuityInput): readonly UnknownReason[] {
 
 const vacuous = (cause: Cause, sentence: string): UnknownReason => doubt(cause, sentence, "vacuous");
 
-function faultGaps({ faults, expectedFaults = 0, operations, events }: VacuityInput): UnknownReason[] {
+function faultGaps({ faults, expectedFaults = 0, history }: VacuityInput): UnknownReason[] {
   const gaps: UnknownReason[] = [];
   const excused = new Set(dispensable(faults).map(({ fault }) => fault));
   for (let fault = 0; fault < expectedFaults; fault++) {
@@ -44,10 +42,9 @@ function faultGaps({ faults, expectedFaults = 0, operations, events }: VacuityIn
   }
   if (expectedFaults > 0 && faults.length > 0 && faults.every(struckNothing))
     gaps.push(vacuous("links-unused", "no fault struck a link that the system uses"));
-  const open = new OpenOperations(operations, events);
   const overlapped = faults.filter(
     ({ confirmedOn, healRequested }) =>
-      confirmedOn !== null && open.countBetween(confirmedOn, healRequested ?? confirmedOn) > 0,
+      confirmedOn !== null && history.openBetween(confirmedOn, healRequested ?? confirmedOn) > 0,
   );
   if (expectedFaults > 0 && overlapped.length === 0)
     gaps.push(vacuous("faults-met-no-load", "no operation overlapped a fault"));
@@ -62,26 +59,35 @@ function withTrouble(cause: Cause, sentence: string, { trouble }: FaultSpan): Un
 }
 
 /** Nothing else would notice that a function of a user's workload always fails. */
-function functionGaps({ setup, operations }: VacuityInput): UnknownReason[] {
+function functionGaps({ setup, history }: VacuityInput): UnknownReason[] {
   return (setup?.declared?.functions ?? []).flatMap((name) => {
-    const own = operations.filter((one) => one.function === name);
-    if (own.some(({ outcome }) => outcome === "ok")) return [];
-    return vacuous(own.length === 0 ? "too-short" : "function-fails", `no ${name} succeeded${withCommonestError(own)}`);
+    const own = () => history.where((index) => history.function(index) === name);
+    if (hasOne(own(), ({ outcome }) => outcome === "ok")) return [];
+    return vacuous(
+      history.hasFunction(name) ? "function-fails" : "too-short",
+      `no ${name} succeeded${withCommonestError(own())}`,
+    );
   });
 }
 
-function keyGaps({ keys = [], operations, setup }: VacuityInput): UnknownReason[] {
+function keyGaps({ keys = [], history, setup }: VacuityInput): UnknownReason[] {
   const written = new Set<string>();
   const read = new Set<string>();
-  for (const operation of operations) {
-    if (operation.outcome !== "ok") continue;
+  // A key's later operations add nothing once it was written and read.
+  const isCovered = new Uint8Array(history.keys.length);
+  const adds = (index: number): boolean =>
+    history.outcome(index) === "ok" &&
+    (isCovered[history.keyNumber(index)] === 0 || history.function(index) === transactionFunction);
+  for (const operation of history.where(adds)) {
     if (!isRefusedCas(operation))
       for (const key of keysWritten(operation, setup?.declared?.reads)) written.add(canonical(key));
     for (const key of keysRead(operation)) read.add(canonical(key));
+    const name = canonical(operation.key);
+    if (written.has(name) && read.has(name)) isCovered[history.keyNumber(operation.index)] = 1;
   }
   // If no write or no read works at all, more load on a key does not help.
   const errorOf = (done: ReadonlySet<string>, tried: (one: Operation) => readonly JsonValue[]): string =>
-    done.size > 0 ? "" : withCommonestError(operations.filter((one) => tried(one).length > 0));
+    done.size > 0 ? "" : withCommonestError(those(history, (one) => tried(one).length > 0));
   const errors = {
     write: errorOf(written, (one) => keysWritten(one, setup?.declared?.reads)),
     read: errorOf(read, keysRead),
@@ -100,21 +106,15 @@ function keyGaps({ keys = [], operations, setup }: VacuityInput): UnknownReason[
 }
 
 /** Checks that every key was read through every node after the last heal. */
-function finalReadGaps({
-  events,
-  operations,
-  nodes = [],
-  keys = [],
-  onlyLeaderServes,
-  setup,
-}: VacuityInput): UnknownReason[] {
+function finalReadGaps({ history, nodes = [], keys = [], onlyLeaderServes, setup }: VacuityInput): UnknownReason[] {
   const through = (node: string): string => (onlyLeaderServes === true ? "the leader" : node);
   const requests = setup?.declared?.finalReads;
   const asked = ({ function: name, key, input }: Request): JsonValue => [name, key, input];
   const done = new Set<string>();
-  for (const operation of operations) {
+  const finalReads = [...history.where((index) => history.phase(index) === "final-read")];
+  for (const operation of finalReads) {
     const { outcome, node } = operation;
-    if (outcome === "ok" && node !== null && isCalledIn(events, operation, "final-read"))
+    if (outcome === "ok" && node !== null)
       for (const one of requests === undefined ? keysOf(operation) : [asked(operation)])
         done.add(`${through(node)} ${canonical(one)}`);
   }
@@ -124,7 +124,7 @@ function finalReadGaps({
   );
   if (missing.length === 0) return [];
   const more = missing.length > 3 ? `, and ${missing.length - 3} more` : "";
-  const error = withCommonestError(operations.filter((one) => isCalledIn(events, one, "final-read")));
+  const error = withCommonestError(finalReads);
   return [
     vacuous("final-reads-missing", `the final reads are incomplete: ${missing.slice(0, 3).join(", ")}${more}${error}`),
   ];

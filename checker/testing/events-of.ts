@@ -1,6 +1,13 @@
 // Turns operations into events in time order. Ties come in any order that sequential clients allow,
 // and unknown outcomes come late or never.
-import type { CompleteEvent, HistoryEvent, InvokeEvent, Operation, Random } from "../../history/index.js";
+import {
+  History,
+  type CompleteEvent,
+  type HistoryEvent,
+  type InvokeEvent,
+  type Operation,
+  type Random,
+} from "../../history/index.js";
 
 interface Draft {
   readonly time: number;
@@ -32,4 +39,20 @@ export function eventsOf(operations: readonly Operation[], random: Random): read
   }
   drafts.sort((left, right) => left.time - right.time || left.tie - right.tie);
   return drafts.map(({ event }) => event);
+}
+
+/** The history of these operations and other events. Its indices follow the order of the calls. */
+export function historyOf(operations: readonly Operation[], others: readonly HistoryEvent[] = []): History {
+  const events = operations.flatMap((operation): HistoryEvent[] => {
+    const { process, function: name, key, input, output, outcome, error, node, callNs, returnNs } = operation;
+    const about = { process, function: name, key };
+    const call: InvokeEvent = { type: "invoke", time: Math.round(callNs), thread: process, node, input, ...about };
+    if (operation.returnEvent === null) return [call];
+    return [
+      call,
+      { type: outcome, time: Math.round(returnNs ?? callNs), output, ...about, ...(error === null ? {} : { error }) },
+    ];
+  });
+  const timeOf = (event: HistoryEvent): number => (event.type === "header" ? -1 : event.time);
+  return History.of([...others, ...events].sort((left, right) => timeOf(left) - timeOf(right)));
 }

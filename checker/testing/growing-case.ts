@@ -1,5 +1,5 @@
 // One random history, judged while it grows and compared with a judge of each whole prefix.
-import { createRandom, operationsOf, Pairing, type JsonValue, type Operation } from "../../history/index.js";
+import { createRandom, History, operationsOf, type JsonValue, type Operation } from "../../history/index.js";
 import { decide } from "../decide.js";
 import { GrowingHistory } from "../linearizability/growing-history.js";
 import { resolveModel } from "../models/index.js";
@@ -37,14 +37,14 @@ export function compareWhileGrowing(seed: number): boolean {
   const events = eventsOf(operations, random);
   // A small margin makes many cuts that choose the wrong order.
   const growing = new GrowingHistory(resolveModel(model), initial, random.pick([0, 0, 1, 4]));
-  const pairing = new Pairing();
+  const history = new History();
   for (let length = 1; length <= events.length; length += random.integer(1, 6)) {
     const prefix = events.slice(0, length);
-    pairing.catchUp(prefix);
+    for (const event of prefix.slice(history.events.length)) history.append(event);
     const whole = operationsOf(prefix);
     const judgedAs = model === "kv" ? "cas-register" : model;
     const expected = isTiny ? bruteForce(whole, initial) !== null : decide(whole, judgedAs, { initial }).valid;
-    const { valid } = growing.check(pairing.operations);
+    const { valid } = growing.check(history);
     if (valid === "unknown" || expected === "unknown") continue;
     if (valid !== expected)
       throw new Error(`${valid} after ${length} events, but ${expected} as a whole (npm run fuzz:live -- 1 ${seed})`);

@@ -11,7 +11,7 @@ export const runNodes: readonly string[] = ["n1", "n2", "n3"];
 export interface WholeRun {
   readonly events: readonly HistoryEvent[];
   /** What `judge` needs for it; change a field and judge again. */
-  readonly input: JudgeInput;
+  readonly input: JudgeInput & { readonly events: readonly HistoryEvent[] };
 }
 
 /** One kill and one stalled partition in the middle of the load. */

@@ -1,6 +1,6 @@
 // Checks the engines' answers from the operations alone. It shares no code with them, not even the
 // register model. This file replays a linearization; verifier-core.ts checks a violation's core.
-import type { JsonValue, Operation } from "../../history/index.js";
+import type { JsonValue, Operation, Sequence } from "../../history/index.js";
 
 /** A model whose `step` returns the next state, or undefined if the answer is illegal. */
 export interface Specification<State> {
@@ -44,30 +44,51 @@ const named = (index: number): string => `operation ${index}`; // called: a text
 /** What is wrong with a claimed linearization, or null. `order` holds Operation.index. */
 export function verifyLinearization<State>(
   { initial, step, text: show }: Specification<State>,
-  operations: readonly Operation[],
+  operations: Sequence<Operation>,
   order: readonly number[] | Int32Array | Float64Array,
 ): string | null {
-  let places: Map<number, number> | null = null; // for what stands neither where its index says nor near the one before
-  const placed = new Uint8Array(operations.length);
-  let [state, near, latest]: [State, number, Operation | null] = [initial, 0, null]; // latest: called last of those so far
+  const indices = new Float64Array(operations.length);
+  const marks = new Uint8Array(operations.length);
+  for (let place = 0; place < operations.length; place++) {
+    const operation = operations.at(place);
+    indices[place] = operation?.index ?? NaN;
+    if (operation?.outcome === "ok") marks[place] = owed;
+  }
+  const placeOf = finderIn(indices);
+  let [state, latestCallNs] = [initial, -Infinity];
   for (let at = 0; at < order.length; at++) {
     const index = order[at] ?? -1;
-    let place = operations[index]?.index === index ? index : near;
-    for (let tries = 0; tries < 32 && operations[place]?.index !== index; tries++)
-      place += (operations[place]?.index ?? Infinity) < index ? 1 : -1;
-    if (operations[place]?.index !== index)
-      place = (places ??= new Map(operations.map(({ index }, at) => [index, at]))).get(index) ?? -1;
-    const operation = operations[place];
-    if (operation === undefined || placed[place] === 1) return `${named(index)} is unknown or stands twice`;
-    placed[place] = 1;
-    near = place;
+    const place = placeOf(index);
+    const operation = place < 0 ? undefined : operations.at(place);
+    if (operation === undefined || marks[place] === placed) return `${named(index)} is unknown or stands twice`;
+    marks[place] = placed;
     if (operation.outcome === "fail") return `${named(index)} did not happen`;
-    if (latest === null || operation.callNs > latest.callNs) latest = operation;
-    if ((operation.returnNs ?? Infinity) < latest.callNs) return `${named(index)} stands too late`;
+    latestCallNs = Math.max(latestCallNs, operation.callNs);
+    if ((operation.returnNs ?? Infinity) < latestCallNs) return `${named(index)} stands too late`;
     const after = step(state, operation);
     if (after === undefined) return `${named(index)} cannot answer so in state ${show(state)}`;
     state = after;
   }
-  const missing = operations.find((operation, place) => placed[place] === 0 && operation.outcome === "ok");
-  return missing === undefined ? null : `${named(missing.index)} is missing`;
+  const missing = indices[marks.indexOf(owed)];
+  return missing === undefined ? null : `${named(missing)} is missing`;
+}
+
+const [owed, placed] = [1, 2];
+
+/** Finds the place of an index, or -1. Indices nearly always ascend, and an order stays near its last one. */
+function finderIn(indices: Float64Array): (index: number) => number {
+  let places: Map<number, number> | null = null;
+  let near = 0;
+  return (index) => {
+    for (let tries = 0; tries < 32 && indices[near] !== index; tries++)
+      near += (indices[near] ?? Infinity) < index ? 1 : -1;
+    for (let [low, high] = [0, indices.length]; low < high && indices[near] !== index;) {
+      near = (low + high) >> 1;
+      if ((indices[near] ?? Infinity) < index) low = near + 1;
+      else high = near;
+    }
+    if (indices[near] !== index)
+      near = (places ??= new Map(Array.from(indices, (one, at) => [one, at]))).get(index) ?? -1;
+    return near;
+  };
 }

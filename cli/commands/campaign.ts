@@ -17,6 +17,7 @@ import {
   parseShard,
   placesOf,
   readCampaign,
+  roomAtMaxRate,
   roomOfCluster,
   roomOfSimulation,
   slowFirst,
@@ -293,12 +294,13 @@ async function sessionOf(
   for (const text of await leftoverNotes(prepared.on)) note(text);
   const fixed = words.parallel === undefined ? record.header.parallel : parallelFrom(words.parallel);
   const simulated = work.cells.every(({ on }) => (on ?? prepared.plan.on) === "simulation");
+  const realRoom = prepared.plan.rate_per_s === "max" ? roomAtMaxRate : roomOfCluster;
   const program = process.argv[1] ?? "";
   return {
     record,
     program,
     runner: campaignRunner(work, { record, program, note }),
-    workers: fixed ?? new AdaptiveParallel(simulated ? roomOfSimulation : roomOfCluster),
+    workers: fixed ?? new AdaptiveParallel(simulated ? roomOfSimulation : realRoom),
     eventsTo: words.events,
     untilMs: performance.now() + leftMs,
   };

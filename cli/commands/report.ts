@@ -12,7 +12,7 @@ import {
   type RunDirectory,
 } from "../../run/index.js";
 import { processFolder } from "../../cluster/index.js";
-import { holdsCobraLogs } from "../../history/index.js";
+import { formatEdn, holdsCobraLogs } from "../../history/index.js";
 import { drawPicture, findChromium, writePng, writeReport, type ReportInput } from "../../reports/index.js";
 import { checkFile } from "../check-file.js";
 import type { Session } from "../cli.js";
@@ -23,6 +23,7 @@ interface Words extends JudgeWords {
   readonly html?: string;
   readonly svg?: string;
   readonly png?: string;
+  readonly edn?: string;
 }
 
 const help = `
@@ -51,6 +52,9 @@ export function registerReport(program: Command, session: Session): void {
         "--png <file>",
         "write this picture as PNG; needs Chromium or Chrome on PATH, or its path in MINOS_CHROMIUM",
       ),
+    )
+    .addOption(
+      outputOption("--edn <file>", "write the history as Jepsen's history.edn, which a long run does not write itself"),
     );
   withJudgeOptions(command)
     .addHelpText("after", help)
@@ -80,6 +84,11 @@ export function registerReport(program: Command, session: Session): void {
         if (words.svg !== undefined) writeText(resolve(words.svg), picture.svg);
         if (words.png !== undefined) await writePng(resolve(words.png), picture, processFolder());
         for (const file of pictures) terminal.out(file);
+      }
+      if (words.edn !== undefined) {
+        makeFolder(dirname(resolve(words.edn)));
+        writeText(resolve(words.edn), formatEdn(input.events));
+        terminal.out(resolve(words.edn));
       }
       const { valid, summary } = input.verdict;
       terminal.document({ report: page, pictures, valid, summary, judged_again: judgedAgain });

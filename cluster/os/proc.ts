@@ -1,6 +1,6 @@
 // Reads the state of processes and sockets from Linux's /proc.
 import { once } from "node:events";
-import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { closeSync, existsSync, openSync, readdirSync, readFileSync, readlinkSync, readSync } from "node:fs";
 import { Worker } from "node:worker_threads";
 import type { Address } from "../names.js";
 import type { OpenSocket, OperatingSystem, ProcessFacts, ProcessTable } from "./operating-system.js";
@@ -28,8 +28,8 @@ export const procSystem: OperatingSystem = {
   processes: () => Promise.resolve(liveTable),
   processesSync: () => liveTable,
   listeners: async (ports) =>
-    allTcpSockets()
-      .filter((one) => one.state === "listening" && ports.includes(one.localPort) && ownAddresses.test(one.localHex))
+    listeningSockets()
+      .filter((one) => ports.includes(one.localPort) && ownAddresses.test(one.localHex))
       .map(({ inode }) => inode)
       .map(socketsByInode()),
   async diallers(connections) {
@@ -132,6 +132,34 @@ export function allTcpSockets(pid: number | "self" = "self"): readonly TcpSocket
   return tables.flatMap((table) => table.trim().split("\n").slice(1).map(parseTcpSocket));
 }
 
+/**
+ * A table lists the listening sockets first. For the others the kernel walks a hash table of
+ * megabytes, so this reads in small pieces, and no further than it must.
+ */
+function listeningSockets(): readonly TcpSocket[] {
+  const hasSix = !/^TCP6: inuse 0$/m.test(readText("/proc/net/sockstat6") ?? "");
+  return tcpTables
+    .slice(0, hasSix ? 2 : 1)
+    .filter(existsSync)
+    .flatMap((table) => {
+      const [file, buffer] = [openSync(table, "r"), Buffer.allocUnsafe(300)];
+      const sockets: TcpSocket[] = [];
+      try {
+        for (let rest = "", length; (length = readSync(file, buffer)) > 0;) {
+          const rows = (rest + buffer.toString("latin1", 0, length)).split("\n");
+          rest = rows.pop() ?? "";
+          for (const socket of rows.filter((row) => row.includes(":")).map(parseTcpSocket)) {
+            if (socket.state !== "listening") return sockets;
+            sockets.push(socket);
+          }
+        }
+        return sockets;
+      } finally {
+        closeSync(file);
+      }
+    });
+}
+
 /** Reads a row of one of the `tcpTables`. */
 function parseTcpSocket(row: string): TcpSocket {
   const [, local = "", remote = "", state, , , , , , inode = ""] = row.trim().split(/\s+/);
@@ -172,21 +200,25 @@ function socketsByInode(): (inode: string) => OpenSocket {
  * A thread that finds the row for each pattern. A table of 4,600 sockets took 16 ms to read, which
  * would delay the runner. `fs.promises` needs a turn of the event loop for each 4 KB of it.
  *
+ * The kernel walks its whole hash table to fill a read, so small reads let the search end early.
  * It reads up to three times, because the kernel may skip a row of a table that changes.
  */
 const finder = `
-const { readFileSync, existsSync } = require("node:fs");
+const { closeSync, existsSync, openSync, readSync } = require("node:fs");
 const { parentPort, workerData } = require("node:worker_threads");
 const tables = workerData.filter(existsSync);
+const buffer = Buffer.alloc(600);
 parentPort.on("message", (patterns) => {
   const rows = patterns.map(() => null);
   for (const table of [...tables, ...tables, ...tables]) {
     if (!rows.includes(null)) break;
-    const text = readFileSync(table, "latin1");
-    for (const [index, pattern] of patterns.entries()) {
-      const at = text.search(pattern);
-      if (at !== -1) rows[index] ??= text.slice(text.lastIndexOf("\\n", at), text.indexOf("\\n", at));
+    const file = openSync(table, "r");
+    for (let rest = "", length; rows.includes(null) && (length = readSync(file, buffer)) > 0; ) {
+      const lines = (rest + buffer.toString("latin1", 0, length)).split("\\n");
+      rest = lines.pop();
+      for (const [index, pattern] of patterns.entries()) rows[index] ??= lines.find((line) => pattern.test(line)) ?? null;
     }
+    closeSync(file);
   }
   parentPort.postMessage(rows);
 });`;

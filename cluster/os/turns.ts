@@ -12,7 +12,7 @@ export function oneAtATime(): <T>(task: () => Promise<T>) => Promise<T> {
 }
 
 /** A lookup costs some milliseconds, and callers may ask without pause. */
-const restMs = 20;
+const restMs = 40;
 
 /** All who wait share the next lookup. Nobody gets one that began before the question. */
 export function batched<Question, Answer>(

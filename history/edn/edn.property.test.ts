@@ -61,7 +61,7 @@ function record(keyed: boolean, values: readonly JsonValue[], seed: number, step
     recorder.complete({ type, process, ...called, output, ...error });
     if (type === "info") processes[thread] = next++;
   }
-  return recorder.events;
+  return recorder.history.eventList();
 }
 
 function answer(name: string, value: () => JsonValue, kind: number): JsonValue {

@@ -11,7 +11,7 @@ export function notJsonIn(value: unknown, depth = 0): string | null {
   const isList = Array.isArray(value);
   // An instance of a class may hide its state. A test runner may have its own Object.prototype.
   const prototype: unknown = Object.getPrototypeOf(value);
-  if (!isList && prototype !== null && Object.getPrototypeOf(prototype) !== null)
+  if (!isList && prototype !== Object.prototype && prototype !== null && Object.getPrototypeOf(prototype) !== null)
     return `an instance of ${value.constructor.name}`;
   if (Object.getOwnPropertySymbols(value).some((name) => Object.prototype.propertyIsEnumerable.call(value, name)))
     return "a field that is named by a symbol";

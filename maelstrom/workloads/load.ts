@@ -90,7 +90,7 @@ const lastRequests = 4;
  */
 function endingWith(request: ClientRequest, load: Generator, options: WorkloadOptions): Generator {
   const { timeLimitMs, ratePerS, nodes } = options;
-  const fromMs = timeLimitMs - Math.min(timeLimitMs / 10, (lastRequests * 1000) / ratePerS);
+  const fromMs = timeLimitMs - Math.min(timeLimitMs / 10, (lastRequests * 1000) / Math.min(ratePerS, 1000));
   return {
     next(context) {
       if (context.nowMs < fromMs) return load.next(context);

@@ -2,7 +2,7 @@
 // the verdict.
 //
 // A timer measures the worst delay. Timers are too coarse for percentiles, so another thread sends
-// 100 messages ("rings") per second. A ring waits for its handler as long as a client's answer
+// 20 messages ("rings") per second. A ring waits for its handler as long as a client's answer
 // waits for its timestamp, including the wait for a processor.
 import { createHistogram } from "node:perf_hooks";
 import { Worker } from "node:worker_threads";
@@ -17,8 +17,9 @@ export interface LagMonitor {
   stop(): void;
 }
 
-const everyMs = 20;
-const ringEveryMs = 10;
+/** Each wake-up of an idle process costs a tenth of a millisecond. A lag may look shorter by this interval. */
+const everyMs = 50;
+const ringEveryMs = 50;
 
 /** Plain JavaScript, so that it needs no loader. `Atomics.wait` is finer than timers. */
 const ringing = `

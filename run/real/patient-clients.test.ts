@@ -62,7 +62,7 @@ async function played(silent: readonly [fromMs: number, toMs: number], endMs: nu
     await Promise.resolve();
   }
   await running;
-  return { operations: operationsOf(recorder.events), timeouts, endedMs: nowNs / 1e6 };
+  return { operations: operationsOf(recorder.history.eventList()), timeouts, endedMs: nowNs / 1e6 };
 }
 
 test("it waits for the node that does not answer, and then reads again and again in the same session", async () => {

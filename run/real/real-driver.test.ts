@@ -29,9 +29,13 @@ async function outcomesOf(count: number, connect: () => Promise<Client>): Promis
     droppedArrivals: () => 0,
   };
   await loop.drive(generator, new AbortController().signal);
-  return recorder.events.flatMap((event) =>
-    event.type === "ok" || event.type === "fail" || event.type === "info" ? [`${event.type} ${event.error ?? ""}`] : [],
-  );
+  return recorder.history
+    .eventList()
+    .flatMap((event) =>
+      event.type === "ok" || event.type === "fail" || event.type === "info"
+        ? [`${event.type} ${event.error ?? ""}`]
+        : [],
+    );
 }
 
 test("a client that connects at once and finds its node away is made again for the next operation", async () => {
@@ -57,4 +61,25 @@ test("an unknown outcome needs no stamp of its call; an answer without one can n
     "info no connection",
   ]);
   await expect(outcomesOf(1, answering(answer))).rejects.toThrow("never called `hooks.called()`");
+});
+
+test("a client that answers at once lets the event loop turn, so that timers fire, and loses no answer", async () => {
+  let answers = 0;
+  const turnsAt: number[] = [];
+  const look = (): void => {
+    turnsAt.push(answers);
+    if (answers < 2_000) setImmediate(look);
+  };
+  setImmediate(look);
+  const outcomes = await outcomesOf(2_000, async () => ({
+    close: () => undefined,
+    invoke: async (_, hooks) => {
+      hooks.called();
+      answers += 1;
+      return answer;
+    },
+  }));
+  expect(outcomes).toEqual(Array(2_000).fill("ok "));
+  const gaps = [...turnsAt, answers].map((count, turn) => count - (turnsAt[turn - 1] ?? 0));
+  expect(Math.max(...gaps)).toBeLessThan(300);
 });

@@ -1,7 +1,8 @@
 // The driver of real clusters: timers of the event loop, clients over sockets.
 import {
-  invokeClient,
+  OpenInvocation,
   type Client,
+  type ClientReply,
   type Driver,
   type Invocation,
   type InvocationEvents,
@@ -13,6 +14,9 @@ export interface RealDriver extends Driver {
   close(): void;
 }
 
+/** Clients that answer at once would never let a timer fire. So the event loop turns after this many answers. */
+const mostAnswersInRow = 256;
+
 /** Creates a driver with one client per thread. Clients connect on demand. */
 export function createRealDriver(
   connect: (node: NodeName, thread: number) => Promise<Client>,
@@ -20,8 +24,11 @@ export function createRealDriver(
 ): RealDriver {
   const clients = new Map<number, Promise<Client>>();
   const timers = new Set<NodeJS.Timeout>();
-  /** One controller per open operation. Closing the client aborts it. */
-  const closings = new Map<number, AbortController>();
+  /** The last operation of each thread. */
+  const invocations = new Map<number, OpenInvocation>();
+  /** Ends of operations that wait for the next turn of the event loop. */
+  let held: (() => void)[] = [];
+  let inRow = 0;
 
   function clientOf(thread: number, node: NodeName): Promise<Client> {
     const existing = clients.get(thread);
@@ -33,20 +40,28 @@ export function createRealDriver(
     return made;
   }
 
-  async function perform(invocation: Invocation, events: InvocationEvents): Promise<void> {
+  function invoke(invocation: Invocation, events: InvocationEvents): void {
     const { thread, node, function: name, key, input, timeoutMs, repeat = null } = invocation;
-    const asked = { function: name, key, input, timeoutMs, repeat };
-    const closing = new AbortController();
-    closings.set(thread, closing);
-    const reply = await invokeClient(async () => clientOf(thread, node), asked, events, closing.signal);
-    if (closings.get(thread) === closing) closings.delete(thread);
-    events.done(reply);
+    const open = new OpenInvocation(events, (reply) => end(events, reply));
+    invocations.set(thread, open);
+    void open.start(() => clientOf(thread, node), { function: name, key, input, timeoutMs, repeat });
+  }
+
+  function end(events: InvocationEvents, reply: ClientReply): void {
+    if (++inRow <= mostAnswersInRow) return events.done(reply);
+    if (held.push(() => events.done(reply)) > 1) return;
+    setImmediate(() => {
+      const due = held;
+      [held, inRow] = [[], 0];
+      for (const done of due) done();
+    });
   }
 
   return {
     now,
     at(time, callback) {
-      const delayMs = Math.max(0, (time - now()) / 1e6);
+      // A timer drops the fraction of its delay, and would fire too early.
+      const delayMs = Math.max(0, Math.ceil((time - now()) / 1e6));
       const timer = setTimeout(() => {
         timers.delete(timer);
         callback();
@@ -59,14 +74,13 @@ export function createRealDriver(
     },
     // Microtasks run before any answer can arrive.
     soon: (callback) => queueMicrotask(callback),
-    invoke(invocation, events) {
-      void perform(invocation, events);
-    },
+    invoke,
     retire(thread) {
       const client = clients.get(thread);
       clients.delete(thread);
       void client?.then((made) => made.close()).catch(() => undefined);
-      closings.get(thread)?.abort();
+      invocations.get(thread)?.clientClosed();
+      invocations.delete(thread);
     },
     close() {
       for (const timer of timers) clearTimeout(timer);

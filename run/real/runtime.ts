@@ -15,7 +15,7 @@ export interface RunAddresses {
   readonly client: Readonly<Record<string, Address>>;
 }
 
-const usualEveryMs = 100;
+const everyMs = { calm: 250, urgent: 100 };
 /** `ClusterView` ignores a status after a second. */
 const longestEveryMs = 500;
 const idleMs = 20;
@@ -36,13 +36,13 @@ export function realRuntime(cluster: Cluster, system: System, directory: string,
   return {
     nowMs: () => performance.now(),
     delay: delayWithTimer,
-    sample(take) {
+    sample(take, isUrgent = () => false) {
       const client = Object.fromEntries(cluster.nodes.map((node) => [node, cluster.clientAddress(node)]));
       writeJson(addressesFile, { client } satisfies RunAddresses);
       sampling = sampleStatus({
         cluster,
         directory,
-        everyMs: Math.min(longestEveryMs, system.timing.statusEveryMs ?? usualEveryMs),
+        everyMs: () => Math.min(longestEveryMs, system.timing.statusEveryMs ?? everyMs[isUrgent() ? "urgent" : "calm"]),
         signal: stop.signal,
         nowNs: () => clock(),
         onSample: (sample) => take([sample]),

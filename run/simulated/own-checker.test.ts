@@ -78,7 +78,7 @@ async function runOf(definition: WorkloadDefinition, more: Partial<Test> = {}) {
     ...more,
   });
   const run = await simulate({ ...test, deterministic: await deterministicOf(test.system) });
-  return { run, verdict: verdictOf(run, test, run.events, { corruptions: { count: 0 } }) };
+  return { run, verdict: verdictOf(run, test, run.history, { corruptions: { count: 0 } }) };
 }
 
 /** What `minos check` says. */

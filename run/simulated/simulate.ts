@@ -21,6 +21,10 @@ export async function simulate(input: SimulateInput) {
   const { world } = cluster;
   return {
     ...executed,
+    /** The events as objects, which are made on the first use. */
+    get events() {
+      return executed.history.eventList();
+    },
     notes,
     violations: cluster.violations,
     invariantChecks: world.invariants?.checks ?? null,

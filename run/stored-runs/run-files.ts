@@ -1,12 +1,12 @@
 // The plan and the verdict of a stored run. The schemas name the fields that readers rely on.
-import { createHash } from "node:crypto";
+import { createHash, randomUUID, type Hash } from "node:crypto";
 import { closeSync, existsSync, openSync, readSync } from "node:fs";
 import * as v from "valibot";
 import { measureWords, strengthOf, verdictVersion, type Verdict } from "../../checker/index.js";
-import { syncToDisk } from "../../history/index.js";
+import { syncToDisk, writeWhole } from "../../history/index.js";
 import type { Plan } from "../plan.js";
 import { DamagedFile, orDamage, readStored, withStoredFile } from "./damage.js";
-import { writeJson, type RunDirectory } from "./store.js";
+import type { RunDirectory } from "./store.js";
 
 const text = v.string();
 const number = v.number();
@@ -26,7 +26,8 @@ export const planSchema = v.object({
   ),
   build: v.nullable(text),
   nodes: v.pipe(number, v.integer(), v.minValue(1), v.maxValue(nodesAtMost)),
-  ...v.entriesFromList(["replication", "rate_per_s", "concurrency", "keys"], positive),
+  ...v.entriesFromList(["replication", "concurrency", "keys"], positive),
+  rate_per_s: v.union([positive, v.literal("max")]),
   ...v.entriesFromList(["time_limit_ms", "operation_timeout_ms", "recovery_bound_ms"], positive),
   seed: v.pipe(number, v.safeInteger()),
   workload: v.object(named),
@@ -77,10 +78,32 @@ const verdictSchema = v.pipe(
 /** Throws DamagedFile. */
 export const readStoredPlan = ({ planFile }: RunDirectory): Plan => readStored(planFile, planSchema) as Plan;
 
+/** An operation takes up to 9 bytes in a linearization, and a verdict must stay below `maxBytesOf.document`. */
+const mostOperationsWithOrders = 10_000_000;
+
 /** Writes the verdict with the hash of the history, which goes to the disk first. */
-export function storeVerdict({ historyFile, verdictFile }: RunDirectory, verdict: Verdict): void {
+export function storeVerdict(
+  { historyFile, verdictFile }: RunDirectory,
+  verdict: Verdict,
+  historySha256 = sha256Of(historyFile),
+): void {
   syncToDisk(historyFile);
-  writeJson(verdictFile, { ...verdict, historySha256: sha256Of(historyFile) });
+  // A linearization takes one line. With a line for each number, it would be most of the file.
+  const orders: unknown[] = [];
+  const mark = randomUUID();
+  const keepsOrders = verdict.counts.operations <= mostOperationsWithOrders;
+  const marked = (name: string, value: unknown): unknown => {
+    if (name !== "linearization" || !Array.isArray(value)) return value;
+    if (!keepsOrders) return null;
+    orders.push(value);
+    return mark;
+  };
+  const pieces = `${JSON.stringify({ ...verdict, historySha256 }, marked, 2)}\n`.split(`"${mark}"`);
+  writeWhole(verdictFile, joined(pieces, orders));
+}
+
+function* joined(pieces: readonly string[], between: readonly unknown[]): Generator<string> {
+  for (const [at, piece] of pieces.entries()) yield at < between.length ? piece + JSON.stringify(between[at]) : piece;
 }
 
 /** Throws DamagedFile, also if the verdict is about another history than the stored one. */
@@ -108,8 +131,11 @@ export function readRunFiles(directory: RunDirectory): RunFiles {
   return verdict instanceof DamagedFile ? { plan, verdict: null, damage: verdict } : { plan, verdict, damage: null };
 }
 
-/** A file's hash in hexadecimal. Reads in pieces, because a history can have gigabytes. */
-export function sha256Of(path: string): string {
+/** A file's hash in hexadecimal. */
+export const sha256Of = (path: string): string => hashOf(path).digest("hex");
+
+/** Reads in pieces, because a history can have gigabytes. */
+export function hashOf(path: string): Hash {
   const hash = createHash("sha256");
   const piece = Buffer.allocUnsafe(2 ** 18);
   const file = openSync(path, "r");
@@ -119,5 +145,5 @@ export function sha256Of(path: string): string {
   } finally {
     closeSync(file);
   }
-  return hash.digest("hex");
+  return hash;
 }

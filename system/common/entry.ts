@@ -41,6 +41,8 @@ export interface CatalogueEntry<S extends Settings = Settings> {
   readonly settings: S;
   /** The npm packages of its client. They are optional peers, so only `describe` may load them. */
   readonly packages: readonly string[];
+  /** Further packages that some settings need. */
+  packagesFor?(settings: Chosen<S>): readonly string[];
   readonly errors: readonly KnownError[];
   readonly server: {
     /** The name of the main file. Minos looks for it on PATH and in the folder of each version. */

@@ -1,6 +1,7 @@
 // Transactions in SQL, for every database of the catalogue.
 import { Socket } from "node:net";
 import {
+  keepingAsker,
   libraryClient,
   NotSent,
   transactionFunction,
@@ -11,7 +12,6 @@ import {
   type KnownError,
   type MicroOperation,
 } from "../../cluster/index.js";
-import { keepingAsker } from "./asker.js";
 
 /** Each row is a list of its columns. */
 export type Rows = readonly (readonly unknown[])[];

@@ -1,81 +1,80 @@
-// A client of one member, with the npm package etcd3.
-import { setTimeout as elapse } from "node:timers/promises";
-import { Etcd3, type IOptions } from "etcd3";
+// A client of one member. It speaks gRPC itself, so that etcd is the limit of a run and not its client.
+// The numbers of the fields are those of etcd's api/etcdserverpb/rpc.proto and api/mvccpb/kv.proto.
 import {
   libraryClient,
   type Address,
   type Client,
   type ClientInvocation,
-  type Connection,
   type JsonValue,
 } from "../../cluster/index.js";
 import { errors } from "./errors.js";
+import type { Channel } from "./grpc/channel.js";
+import { leaseChannel } from "./grpc/leases.js";
+import type { Fields, Message } from "./grpc/protobuf.js";
 import type { EtcdSettings } from "./index.js";
-import { urlOf } from "./member.js";
 
-export function etcdClient(address: Address, { reads }: EtcdSettings): Client {
-  return libraryClient({ errors, open: () => open(address, reads === "serializable") });
-}
-
-type Policy = NonNullable<NonNullable<IOptions["faultHandling"]>["global"]>;
-
-/** By default, etcd3 repeats a write whose outcome is unknown. It calls only `execute`. */
-const tryOnce = { execute: (send: () => unknown) => send() } as Policy;
-
-/** Ends the first request of an abandoned connection. */
-const connectTimeoutMs = 10_000;
-/** A new gRPC channel is expensive, so the client of a dead member waits before it fails. */
-const backOffMs = 200;
-
-async function open(address: Address, serializable: boolean): Promise<Connection> {
-  const etcd = new Etcd3({
-    hosts: urlOf(address),
-    faultHandling: { host: () => tryOnce, global: tryOnce },
-    // Otherwise gRPC repeats requests too, and all clients of a member share one connection.
-    grpcOptions: { "grpc.enable_retries": 0, "grpc.use_local_subchannel_pool": 1, "grpc.enable_http_proxy": 0 },
+export function leanClient(address: Address, { reads }: EtcdSettings): Client {
+  return libraryClient({
+    errors,
+    async open(signal) {
+      const lease = await leaseChannel(address, signal);
+      return { ...lease, perform: (invocation) => perform(lease.channel, invocation, reads === "serializable") };
+    },
   });
-  try {
-    // gRPC connects at the first request. If that were a write, its outcome could be unknown.
-    await etcd.kv.range({ key: encode(null), serializable: true }, { deadline: Date.now() + connectTimeoutMs });
-  } catch (error) {
-    etcd.close();
-    await elapse(backOffMs);
-    throw error;
-  }
-  return { perform: (invocation) => perform(etcd, invocation, serializable), close: () => etcd.close() };
 }
 
-async function perform({ kv }: Etcd3, invocation: ClientInvocation, serializable: boolean): Promise<JsonValue> {
-  const key = encode(invocation.key);
-  // `close` does not end a request. The deadline does, shortly after Minos has given up.
-  const options = { deadline: Date.now() + invocation.timeoutMs + 100 };
+/** The fields of a range's request and response. */
+export const range = { key: 1, end: 2, limit: 3, serializable: 7, pairs: 2 } as const;
+const pair = { value: 5 } as const;
+const put = { key: 1, value: 2 } as const;
+const compare = { target: 2, key: 3, value: 7 } as const;
+/** A comparison's result is "equal" if it names none. */
+const targetIsValue = 3;
+const transaction = { compare: 1, success: 2, failure: 3, succeeded: 2, responses: 3 } as const;
+const step = { range: 1, put: 2 } as const;
+
+async function perform(channel: Channel, invocation: ClientInvocation, serializable: boolean): Promise<JsonValue> {
+  const key = JSON.stringify(invocation.key);
+  const putOf = (value: JsonValue): Fields => [
+    [put.key, key],
+    [put.value, JSON.stringify(value)],
+  ];
   switch (invocation.function) {
     case "get": {
-      const [found] = (await kv.range({ key, serializable }, options)).kvs;
-      return found === undefined ? null : decode(found.value);
+      const request: Fields = [
+        [range.key, key],
+        [range.serializable, Number(serializable)],
+      ];
+      return valueIn(await channel.call("/etcdserverpb.KV/Range", request)) ?? null;
     }
     case "put":
-      await kv.put({ key, value: encode(invocation.input) }, options);
+      await channel.call("/etcdserverpb.KV/Put", putOf(invocation.input));
       return null;
     case "cas": {
       const { expected, new: wanted } = invocation.input as { readonly expected: JsonValue; readonly new: JsonValue };
-      const { succeeded, responses } = await kv.txn(
-        {
-          compare: [{ key, target: "Value", result: "Equal", value: encode(expected) }],
-          success: [{ request_put: { key, value: encode(wanted) } }],
-          failure: [{ request_range: { key } }],
-        },
-        options,
-      );
-      if (succeeded) return { status: "ok", observed: expected };
-      const found = responses[0]?.response_range.kvs[0];
-      if (found === undefined) return { status: "not-found", observed: null };
-      return { status: "mismatch", observed: decode(found.value) };
+      const isExpected: Fields = [
+        [compare.target, targetIsValue],
+        [compare.key, key],
+        [compare.value, JSON.stringify(expected)],
+      ];
+      const answer = await channel.call("/etcdserverpb.KV/Txn", [
+        [transaction.compare, isExpected],
+        [transaction.success, [[step.put, putOf(wanted)]]],
+        [transaction.failure, [[step.range, [[range.key, key]]]]],
+      ]);
+      if (answer.integer(transaction.succeeded) === 1) return { status: "ok", observed: expected };
+      const read = answer.message(transaction.responses)?.message(step.range) ?? null;
+      if (read === null) throw new Error("etcd's answer to a failed comparison lacks its read");
+      const observed = valueIn(read);
+      return observed === undefined ? { status: "not-found", observed: null } : { status: "mismatch", observed };
     }
     default:
       throw new Error(`etcd's client has no function ${invocation.function}`);
   }
 }
 
-const encode = (value: JsonValue): Buffer => Buffer.from(JSON.stringify(value));
-const decode = (bytes: Buffer): JsonValue => JSON.parse(bytes.toString()) as JsonValue;
+/** Undefined if the key is absent. */
+function valueIn(response: Message): JsonValue | undefined {
+  const found = response.message(range.pairs);
+  return found === null ? undefined : (JSON.parse(found.text(pair.value)) as JsonValue);
+}

@@ -2,12 +2,13 @@
 import type { DocumentedWeakness, NodeContext, System } from "../../cluster/index.js";
 import { clockOfGo, logOfEtcd, lossClasses, usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { programOf } from "../common/releases.js";
-import { etcdClient } from "./client.js";
+import { leanClient } from "./client.js";
 import type { EtcdSettings } from "./index.js";
 import { memberArgs } from "./member.js";
 import { statusReader } from "./status.js";
 
-export function describeEtcd(entry: CatalogueEntry, release: Release, settings: EtcdSettings): System {
+export async function describeEtcd(entry: CatalogueEntry, release: Release, settings: EtcdSettings): Promise<System> {
+  const clientOf = settings.client === "etcd3" ? (await import("./etcd3-client.js")).etcd3Client : leanClient;
   const program = programOf(entry, release, { command: ["/usr/local/bin/etcd"] });
   return {
     ...usualFields(entry, release),
@@ -26,10 +27,10 @@ export function describeEtcd(entry: CatalogueEntry, release: Release, settings: 
     },
     defaults: {
       nodes: 3,
-      rate_per_s: 100,
-      concurrency: 15,
+      rate_per_s: 500,
+      concurrency: 24,
       // A read that overlaps many writes can hardly be stale.
-      keys: 16,
+      keys: 32,
       time_limit_ms: 55_000,
       operation_timeout_ms: 1_000,
       recovery_bound_ms: 20_000,
@@ -43,7 +44,7 @@ export function describeEtcd(entry: CatalogueEntry, release: Release, settings: 
     refuses: (nodes, replication) => (nodes === replication ? null : "all members of etcd form one group"),
     launch: (context) => ({ program, args: argsOf(context, settings), environment: {}, files: [] }),
     status: statusReader(settings),
-    connect: async (address) => etcdClient(address, settings),
+    connect: async (address) => clientOf(address, settings),
   };
 }
 

@@ -1,6 +1,6 @@
 import { partOf } from "../../cluster/index.js";
 import { elapse, until } from "../../cluster/testing/until.js";
-import { describeErrors, type ErrorScene } from "../testing/errors.js";
+import { describeErrors, registerWrites, type ErrorScene, type Provocation } from "../testing/errors.js";
 import { entry } from "./index.js";
 
 /** Returns a follower that still passes writes to its leader, but never learns their outcome. */
@@ -16,8 +16,9 @@ async function revisionOfLeader({ cluster, leader }: ErrorScene) {
   return (await cluster.status(leader, AbortSignal.timeout(5_000))).groups[0]?.decidedIndex;
 }
 
-await describeErrors(entry, {
+const provocationsFor = (client: string): Readonly<Record<string, Provocation>> => ({
   "no connection": {
+    ...(client === "lean" && { whileConnecting: true }),
     async provoke({ bench, cluster, followers: [node], write }) {
       await cluster.processes.kill(node);
       await bench.untilState(node, "exited");
@@ -42,3 +43,6 @@ await describeErrors(entry, {
     },
   },
 });
+
+for (const client of entry.settings.client.values)
+  await describeErrors(entry, provocationsFor(client), registerWrites, `client=${client}`);

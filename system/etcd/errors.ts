@@ -4,10 +4,10 @@ import { timedOut, type KnownError } from "../../cluster/index.js";
 export const errors: readonly KnownError[] = [
   {
     name: "no connection",
-    pattern: /UNAVAILABLE: No connection established/,
+    pattern: /UNAVAILABLE: No connection established|^connect ECONNREFUSED/,
     outcome: "fail",
     evidence:
-      "A member was killed between two writes. gRPC had no connection for the second one, which took no effect.",
+      "A member was killed between two writes. The client had no connection for the second one, which took no effect.",
   },
   {
     name: timedOut,

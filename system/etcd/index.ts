@@ -13,6 +13,10 @@ const settings = {
     help: "forced asks each member for its hash twice every 100 ms, which makes it commit its database",
     values: ["periodic", "forced"],
   },
+  client: {
+    help: "lean speaks gRPC itself; etcd3 is the npm package, which takes several times the processor time",
+    values: ["lean", "etcd3"],
+  },
 } as const satisfies Settings;
 
 export type EtcdSettings = Chosen<typeof settings>;
@@ -32,7 +36,8 @@ export const entry: CatalogueEntry<typeof settings> = {
     { settings: "", claim: "durable" },
     { settings: "fsync=off", claim: "may lose writes" },
   ],
-  packages: ["etcd3"],
+  packages: [],
+  packagesFor: ({ client }) => (client === "etcd3" ? ["etcd3"] : []),
   errors,
   server: {
     file: "etcd",

@@ -38,7 +38,7 @@ export function describeGalera(entry: CatalogueEntry, release: Release, settings
       keys: 4,
       // The claim is about transactions on different nodes, so each node gets one client.
       concurrency: 3,
-      rate_per_s: 100,
+      rate_per_s: 150,
       time_limit_ms: 10_000,
       operation_timeout_ms: 2_000,
       recovery_bound_ms: 90_000,

@@ -1,8 +1,7 @@
 // Starts a node of Galera so that all its traffic passes the proxies. README.md gives the reasons.
 import { realpathSync } from "node:fs";
 import { dirname } from "node:path";
-import type { Launch, NodeContext } from "../../cluster/index.js";
-import { textOf } from "../common/asker.js";
+import { textOf, type Launch, type NodeContext } from "../../cluster/index.js";
 import { password } from "../common/password.js";
 import { createTable } from "../common/sql.js";
 import { shellScript } from "../common/shell-script.js";

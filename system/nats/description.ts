@@ -1,6 +1,5 @@
 // A cluster of NATS servers that all hold a replica of one bucket.
-import { withLimit, type NodeContext, type System } from "../../cluster/index.js";
-import { textOf } from "../common/asker.js";
+import { textOf, withLimit, type NodeContext, type System } from "../../cluster/index.js";
 import { clockOfGo, usualFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { password } from "../common/password.js";
 import { programOf } from "../common/releases.js";
@@ -24,7 +23,7 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
     defaults: {
       nodes: 3,
       time_limit_ms: 50_000,
-      rate_per_s: 100,
+      rate_per_s: 300,
       // Confirmed reads of one key compete with each other.
       keys: 16,
       // A replaced leader must get requests even while its clients wait for their time limit.

@@ -1,5 +1,6 @@
 // What Minos may expect of PostgreSQL under Patroni, and how it observes the nodes.
 import {
+  textOf,
   ClusterError,
   withLimit,
   type Address,
@@ -7,7 +8,6 @@ import {
   type NodeName,
   type System,
 } from "../../cluster/index.js";
-import { textOf } from "../common/asker.js";
 import {
   logOfEtcd,
   lostTransactionClasses,
@@ -60,7 +60,7 @@ export async function describePatroni(
       nodes: 3,
       workload: "list-append",
       isolation: promisedLevels[isolation],
-      rate_per_s: 60,
+      rate_per_s: 100,
       time_limit_ms: 90_000,
       operation_timeout_ms: 2_000,
       recovery_bound_ms: 90_000,

@@ -1,7 +1,6 @@
 // Each node runs Patroni, which starts PostgreSQL, and a member of etcd as its companion.
 import { existsSync } from "node:fs";
-import { namesIn, type Launch, type NodeContext } from "../../cluster/index.js";
-import { textOf } from "../common/asker.js";
+import { textOf, namesIn, type Launch, type NodeContext } from "../../cluster/index.js";
 import { password } from "../common/password.js";
 import { shellScript } from "../common/shell-script.js";
 import { memberArgs, urlOf } from "../etcd/member.js";

@@ -30,7 +30,7 @@ export function describePostgresql(entry: CatalogueEntry, release: Release, sett
       nemesis: "none",
       keys: 4,
       concurrency: 8,
-      rate_per_s: 100,
+      rate_per_s: 200,
       time_limit_ms: 10_000,
       operation_timeout_ms: 2_000,
       recovery_bound_ms: 30_000,

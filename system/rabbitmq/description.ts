@@ -34,7 +34,7 @@ export function describeRabbitMq(entry: CatalogueEntry, release: Release): Syste
       nodes: 3,
       workload: "queue",
       keys: 1,
-      rate_per_s: 50,
+      rate_per_s: 100,
       concurrency: 9,
       time_limit_ms: 30_000,
       operation_timeout_ms: 2_000,

@@ -45,7 +45,7 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
       keys: 48,
       // `standard` also pauses nodes, after which a Sentinel does nothing for 30 s (TILT).
       nemesis: "partitions",
-      rate_per_s: 100,
+      rate_per_s: 400,
       time_limit_ms: 45_000,
       operation_timeout_ms: 1_000,
       recovery_bound_ms: 30_000,

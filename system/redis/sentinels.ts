@@ -1,6 +1,5 @@
 // Asks a node's Sentinel who the primary is, and whether the node's own server answers.
-import type { Address, NodeName, System } from "../../cluster/index.js";
-import { keepingAsker, textOf } from "../common/asker.js";
+import { keepingAsker, textOf, type Address, type NodeName, type System } from "../../cluster/index.js";
 import { openRedis } from "./client.js";
 
 /** The name under which the Sentinels know the servers. */

@@ -1,5 +1,4 @@
 // The store's `System`, and single operations for `minos kv`.
-import * as http from "node:http";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 
@@ -14,6 +13,7 @@ import type {
   NodeStatus,
   System,
 } from "../../cluster/index.js";
+import { getJson } from "../../cluster/index.js";
 import { withBug } from "./bug-setting.js";
 import type { SystemBuild } from "./build.js";
 import { drawSettings, leaseOf } from "./draw-settings.js";
@@ -23,9 +23,6 @@ import { electionTimeoutMs } from "./runtime/timing.js";
 
 /** What `client.js` of a build exports. */
 export type ClientModule = typeof import("./client/index.js");
-
-/** A page of decisions may hold long keys and values. */
-const maximumAdminBytes = 64 * 1024 * 1024;
 
 /** The client of a build, as a value. */
 export async function loadClient(build: SystemBuild): Promise<ClientModule> {
@@ -125,23 +122,6 @@ function groupOfKey(client: ClientModule, key: JsonValue, groups: readonly Group
   if (text === null) throw new Error(`the store has no key ${JSON.stringify(key)}`);
   if (groups.length === 0) throw new Error("there are no groups");
   return client.groupOfKey(text, groups.length);
-}
-
-/** Reads a JSON document from a node's admin port. */
-async function getJson(admin: Address, path: string, signal: AbortSignal): Promise<unknown> {
-  const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
-    http.get({ host: admin.host, port: admin.port, path, signal, agent: false }, resolve).on("error", reject);
-  });
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of response as AsyncIterable<Buffer>) {
-    bytes += chunk.length;
-    if (bytes > maximumAdminBytes) throw new Error(`${path} answers with more than ${maximumAdminBytes} bytes`);
-    chunks.push(chunk);
-  }
-  const text = Buffer.concat(chunks).toString("utf8");
-  if (response.statusCode !== 200) throw new Error(`${path} answers ${response.statusCode}: ${text.slice(0, 200)}`);
-  return JSON.parse(text) as unknown;
 }
 
 /** One operation for `minos kv`. */

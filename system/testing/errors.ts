@@ -31,6 +31,8 @@ export interface Provocation {
   provoke(scene: ErrorScene): Promise<unknown>;
   /** The provocation makes such a write take effect, which proves that `fail` would be wrong. */
   readonly takesEffect?: true;
+  /** The client meets the error while it connects, before it sends the write. */
+  readonly whileConnecting?: true;
 }
 
 /** How to write numbers to a system, and how to find them again. */
@@ -49,17 +51,21 @@ export const registerWrites: Writes = {
   },
 };
 
-/** Registers a test for each error of the entry. `provocations` has one for each error's name. */
+/**
+ * Registers a test for each error of the entry. `provocations` has one for each error's name.
+ * `settings` hold for those that name none.
+ */
 export function describeErrors(
   entry: CatalogueEntry,
   provocations: Readonly<Record<string, Provocation>>,
   writes: Writes = registerWrites,
+  settings = "",
 ): Promise<void> {
-  return describeInstalled(entry, `the errors of ${entry.name}`, () => {
+  return describeInstalled(entry, `the errors of ${entry.name} ${settings}`.trim(), () => {
     test.for(entry.errors)("$name has the outcome $outcome", async ({ name, outcome }, { onTestFinished }) => {
       const provocation = provocations[name];
       if (provocation === undefined) throw new Error(`no test provokes "${name}"`);
-      const system = await systemNamed(entry.name, { settings: provocation.settings ?? "" });
+      const system = await systemNamed(entry.name, { settings: provocation.settings ?? settings });
       const nodes = system.defaults?.nodes ?? 3;
       const bench = await BenchCluster.create(createLocalCluster, asRegisters(system), { nodes, replication: nodes });
       const { cluster } = bench;
@@ -78,13 +84,14 @@ export function describeErrors(
       await provocation.provoke({ bench, cluster, leader, followers, write: writer.write });
       if (outcome === "ok") return expect.hasAssertions();
       const replies = [...writer.replies].filter(([id]) => id > first);
-      expect(replies.map(([, reply]) => `${reply.outcome}: ${reply.error}`)).toContain(`${outcome}: ${name}`);
+      const error = provocation.whileConnecting ? `not connected: ${name}` : name;
+      expect(replies.map(([, reply]) => `${reply.outcome}: ${reply.error}`)).toContain(`${outcome}: ${error}`);
 
       await cluster.healEverything();
       await bench.untilReady();
       // This write follows all earlier ones, and shows that `find` can find a write.
       const last = await writer.untilAcknowledged();
-      const ids = replies.filter(([, reply]) => reply.error === name).map(([id]) => id);
+      const ids = replies.filter(([, reply]) => reply.error === error).map(([id]) => id);
       const found = await writes.find(bench, last.leader, [...ids, last.id]);
       expect(found).toContain(last.id);
       if (outcome === "fail") expect(found).toEqual([last.id]);

@@ -33,7 +33,7 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
       // A server that is cut off soon stops serving. Only a slow one serves old values for long.
       ...(settings.reads === "plain" ? { nemesis: "latency" } : {}),
       time_limit_ms: 50_000,
-      rate_per_s: 100,
+      rate_per_s: 300,
       keys: 12,
       // A paused leader must get requests even while its clients wait for their time limit.
       concurrency: 18,

@@ -1,4 +1,4 @@
-// Parses `ss -tineHO`: one line per socket, with the kernel's byte counts.
+// Parses `ss -4tineHO`: one line per socket, with the kernel's byte counts.
 
 export interface TcpSocket {
   /** The kernel's cookie where shown (`-e`), else the four-tuple. */
@@ -22,6 +22,15 @@ export interface TcpSocket {
 /** States in which the peer's FIN has arrived; the kernel counts it as one received byte. */
 const finReceived: ReadonlySet<string> = new Set(["CLOSE-WAIT", "LAST-ACK", "CLOSING"]);
 
+/** A line has about forty fields, so splitting it would cost more than `ss` itself. */
+const fields = {
+  sk: /\ssk:(\S*)/,
+  bytes_sent: /\sbytes_sent:(\S*)/,
+  bytes_acked: /\sbytes_acked:(\S*)/,
+  bytes_received: /\sbytes_received:(\S*)/,
+  bytes_retrans: /\sbytes_retrans:(\S*)/,
+};
+
 function splitAddress(text: string): { readonly host: string; readonly port: number } | null {
   const match = /^(.*):(\d+)$/.exec(text);
   if (match === null) return null;
@@ -34,16 +43,12 @@ function splitAddress(text: string): { readonly host: string; readonly port: num
 }
 
 function parseLine(line: string): TcpSocket | null {
-  const words = line.trim().split(/\s+/);
-  const [state = "", , , localText = "", peerText = ""] = words;
+  const [, state = "", localText = "", peerText = ""] = /^\s*(\S+)\s+\S+\s+\S+\s+(\S+)\s+(\S+)/.exec(line) ?? [];
   const local = splitAddress(localText);
   const peer = splitAddress(peerText);
   if (local === null || peer === null) return null;
-  const word = (name: string): string | null => {
-    const found = words.find((one) => one.startsWith(`${name}:`));
-    return found === undefined ? null : found.slice(name.length + 1);
-  };
-  const count = (name: string): number => Number(word(name) ?? 0);
+  const word = (name: keyof typeof fields): string | null => fields[name].exec(line)?.[1] ?? null;
+  const count = (name: keyof typeof fields): number => Number(word(name) ?? 0);
   const cookie = word("sk");
   // Left out by ss when it is 0; then nothing but a SYN can have been acknowledged either.
   const sent = word("bytes_sent") ?? (count("bytes_acked") <= 1 ? "0" : null);

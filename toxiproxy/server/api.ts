@@ -2,7 +2,9 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
 import type { Address } from "../types.js";
+import { formatAddress } from "./address.js";
 import { ProxyCollection } from "./collection.js";
 import {
   ApiError,
@@ -91,6 +93,14 @@ export class ProxyServer {
     return { host: bound.address, port: bound.port };
   }
 
+  /** Gives an accepted socket to the enabled proxy that listens at `address`. False if there is none. */
+  adopt(socket: Socket, { host, port }: Address): boolean {
+    const listen = formatAddress(host, port);
+    const proxy = this.collection.all().find((one) => one.enabled && one.listen === listen);
+    proxy?.accept(socket);
+    return proxy !== undefined;
+  }
+
   /** Ends every connection and listener. */
   async close(): Promise<void> {
     const closed = new Promise((resolve) => this.http.close(resolve));
@@ -109,7 +119,8 @@ export class ProxyServer {
     }
     if (reply.contentType !== undefined) response.setHeader("Content-Type", reply.contentType);
     if (reply.contentType?.startsWith("text/plain") === true) response.setHeader("X-Content-Type-Options", "nosniff");
-    response.writeHead(reply.status);
+    // Without `writeHead`, the answer gets its Content-Length.
+    response.statusCode = reply.status;
     response.end(reply.body ?? "");
   }
 

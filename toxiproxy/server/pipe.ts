@@ -5,6 +5,7 @@ import type { StreamCounters } from "./counters.js";
 import type { HeldBytes } from "./limits.js";
 import { toxicTypes } from "./stages.js";
 import type { Sink, Stage, StageHost } from "./stage.js";
+import type { Wire } from "./wire.js";
 
 /** A toxic as a proxy keeps it. */
 export interface Toxic {
@@ -28,6 +29,8 @@ interface PlacedToxic {
 
 export class Pipe implements StageHost {
   private readonly placed: PlacedToxic[] = [];
+  private readonly source: Socket;
+  private readonly destination: Socket;
   private first: Sink;
   private readonly last: Sink;
   private heldBytes = 0;
@@ -42,18 +45,19 @@ export class Pipe implements StageHost {
    * Like Toxiproxy, this server does not support half-close.
    */
   constructor(
-    private readonly source: Socket,
-    private readonly destination: Socket,
+    private readonly from: Wire,
+    private readonly to: Wire,
     private readonly counters: StreamCounters,
     private readonly budget: HeldBytes,
     private readonly closeDestination: () => void,
   ) {
+    [this.source, this.destination] = [from.socket, to.socket];
     this.last = { push: (chunk) => this.write(chunk.bytes), end: () => this.finish() };
     this.first = this.last;
   }
 
   start(): void {
-    this.source.on("data", (bytes: Buffer) => this.read(bytes));
+    this.from.onBytes = (bytes) => this.read(bytes);
     this.source.on("end", () => this.first.end());
     this.source.on("close", () => this.first.end());
     this.destination.on("drain", () => this.maybeResume());
@@ -65,7 +69,7 @@ export class Pipe implements StageHost {
     if (this.abandoned) this.counters.lostBytes += bytes.length;
     else this.missingBytes += bytes.length;
     if (this.first === this.last) this.write(bytes);
-    else this.first.push({ bytes, at: performance.now() });
+    else this.first.push({ bytes: Buffer.from(bytes), at: performance.now() });
     if (this.sourcePaused || this.ended) return;
     if (this.destinationIsFull() || this.budget.isFull(this.heldBytes)) {
       this.sourcePaused = true;
@@ -75,11 +79,18 @@ export class Pipe implements StageHost {
 
   private write(bytes: Buffer): void {
     if (this.ended || this.destination.destroyed) return;
-    this.destination.write(bytes, (error) => {
-      if (error !== undefined && error !== null) return;
-      this.counters.deliveredBytes += bytes.length;
-      this.missingBytes -= bytes.length;
+    const taken = this.to.writeNow(bytes);
+    this.delivered(taken);
+    if (taken === bytes.length) return;
+    const rest = Buffer.from(bytes.subarray(taken));
+    this.destination.write(rest, (error) => {
+      if (error === undefined || error === null) this.delivered(rest.length);
     });
+  }
+
+  private delivered(bytes: number): void {
+    this.counters.deliveredBytes += bytes;
+    this.missingBytes -= bytes;
   }
 
   private finish(): void {

@@ -1,6 +1,6 @@
 // One proxy: a listener, its connections, its toxics.
 import { once } from "node:events";
-import { createServer, connect } from "node:net";
+import { createServer } from "node:net";
 import type { Server, Socket } from "node:net";
 import type { Stream } from "../types.js";
 import { formatAddress, parseAddress } from "./address.js";
@@ -8,6 +8,7 @@ import type { ProxyCounters } from "./counters.js";
 import type { HeldBytes } from "./limits.js";
 import { Pipe } from "./pipe.js";
 import type { Toxic } from "./pipe.js";
+import { Wire } from "./wire.js";
 
 /** What the proxies of one server share. */
 export interface ProxySurroundings {
@@ -20,8 +21,8 @@ const streams: readonly Stream[] = ["upstream", "downstream"];
 const redialEveryMs = 25;
 
 interface Connection {
-  readonly client: Socket;
-  upstream: Socket;
+  readonly client: Wire;
+  upstream: Wire;
   pipes: Readonly<Record<Stream, Pipe>> | null;
 }
 
@@ -69,19 +70,21 @@ export class Proxy {
     this.enabled = false;
     const closed = new Promise((resolve) => server.close(resolve));
     for (const { client, upstream } of this.connections) {
-      client.destroy();
-      upstream.destroy();
+      client.socket.destroy();
+      upstream.socket.destroy();
     }
     await closed;
   }
 
-  private accept(client: Socket): void {
+  /** Takes a paused socket that has read nothing. */
+  accept(accepted: Socket): void {
     const { surroundings, counters } = this;
     if (surroundings.connections >= surroundings.connectionsMax) {
-      client.destroy();
+      accepted.destroy();
       return;
     }
-    const connection: Connection = { client, upstream: this.dial(), pipes: null };
+    const connection: Connection = { client: new Wire(accepted), upstream: this.dial(), pipes: null };
+    const client = connection.client.socket;
     this.connections.add(connection);
     surroundings.connections++;
     counters.acceptedConnections++;
@@ -105,7 +108,7 @@ export class Proxy {
       setTimeout(() => {
         if (client.destroyed) return;
         connection.upstream = this.dial();
-        joinOnConnect(connection.upstream);
+        joinOnConnect(connection.upstream.socket);
       }, redialEveryMs);
     };
     const joinOnConnect = (upstream: Socket): void => {
@@ -117,11 +120,11 @@ export class Proxy {
       });
     };
     watch(client);
-    joinOnConnect(connection.upstream);
+    joinOnConnect(connection.upstream.socket);
   }
 
-  private dial(): Socket {
-    return connect({ ...parseAddress(this.upstream), allowHalfOpen: true, noDelay: true });
+  private dial(): Wire {
+    return new Wire(parseAddress(this.upstream));
   }
 
   private join(connection: Connection): void {
@@ -129,10 +132,12 @@ export class Proxy {
     const { counters, surroundings } = this;
     // As with Toxiproxy only connections opened under a reset_peer toxic end with an RST.
     let abortive = false;
-    const closer = (socket: Socket) => (): void => {
-      if (abortive) socket.resetAndDestroy();
-      else socket.end(() => socket.destroy());
-    };
+    const closer =
+      ({ socket }: Wire) =>
+      (): void => {
+        if (abortive) socket.resetAndDestroy();
+        else socket.end(() => socket.destroy());
+      };
     const pipes = {
       upstream: new Pipe(client, upstream, counters.upstream, surroundings.budget, closer(upstream)),
       downstream: new Pipe(upstream, client, counters.downstream, surroundings.budget, closer(client)),
@@ -143,8 +148,8 @@ export class Proxy {
     pipes.upstream.start();
     pipes.downstream.start();
     // The client may have died while the upstream was dialled.
-    if (client.destroyed) upstream.destroy();
-    else client.resume();
+    if (client.socket.destroyed) upstream.socket.destroy();
+    else client.socket.resume();
   }
 
   private eachPipe(stream: Stream, act: (pipe: Pipe) => void): void {

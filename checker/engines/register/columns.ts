@@ -1,7 +1,7 @@
 // Reduces one key's operations to four kinds, with small integers as values. They are stored in
 // columns, so a million operations need no objects. This step drops operations that add no
 // constraint, and finds answers that contradict themselves.
-import type { JsonValue, Operation } from "../../../history/index.js";
+import type { JsonValue, Operation, Sequence } from "../../../history/index.js";
 import type { Budget } from "../../common/budget.js";
 import type { Scratch } from "../../common/scratch.js";
 import { expectedIn, newIn, observedIn, previousIn, statusIn } from "./fields.js";
@@ -86,7 +86,7 @@ export const bytesPerOperation = 96;
  * Drops failed operations and unanswered reads. Throws BudgetExhausted.
  */
 export function columnsOf(
-  operations: readonly Operation[],
+  operations: Sequence<Operation>,
   initial: JsonValue,
   scratch: Scratch,
   budget?: Budget,
@@ -94,7 +94,7 @@ export function columnsOf(
   const filler = new ColumnFiller(operations.length, initial, scratch);
   for (let position = 0; position < operations.length; position++) {
     if (position % lookEvery === 0) budget?.look();
-    const operation = operations[position];
+    const operation = operations.at(position);
     if (operation === undefined || operation.outcome === "fail") continue;
     if (!filler.add(operation, position)) return { operations: [position] };
   }

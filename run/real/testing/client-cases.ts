@@ -118,7 +118,12 @@ async function carryOut(
   expect((await nemesis.finalHeal(signal)).problems).toEqual([]);
   real.close();
   const lost = nodes.reduce((sum, node) => sum + loop.clients.counts(node).lost, 0);
-  return { records, outcomes: loop.counts, lost, valid: (await check(recorder.events, "cas-register")).valid };
+  return {
+    records,
+    outcomes: loop.counts,
+    lost,
+    valid: (await check(recorder.history.eventList(), "cas-register")).valid,
+  };
 }
 
 const stages = ["requested", "confirmed-on", "heal-requested", "confirmed-off"];

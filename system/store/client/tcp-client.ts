@@ -1,7 +1,4 @@
-// The store's `Client`: drives the client core with a timer and one lazily opened TCP connection.
-import * as net from "node:net";
-
-import { messageOf } from "../message-of.js";
+// The store's `Client`: drives the client core with a timer and one lazily opened line.
 import type {
   Address,
   Client,
@@ -10,19 +7,18 @@ import type {
   ClientReply,
   RequestRepeat,
 } from "../../../cluster/index.js";
-import { FrameReader } from "../runtime/frame.js";
-import { decodeResponse, encodeRequest, peekResponse } from "../runtime/client-codec.js";
+import type { ClientRequest, ClientResponse } from "../core/interface.js";
 import { ClientCore, defaultClientTiming } from "./client-core.js";
 import type { ClientEffect, ClientEvent, ClientTiming } from "./client-core.js";
+import { openLine, type Line } from "./line.js";
 import { RequestRepeater } from "./request-repeater.js";
 
-const maximumResponseBytes = 1024 * 1024;
 const noHooks: ClientHooks = { called: () => undefined, returned: () => undefined };
 
 export class TcpClient implements Client {
   readonly #address: Address;
   readonly #core: ClientCore;
-  #socket: net.Socket | null = null;
+  #line: Line | null = null;
   #timer: NodeJS.Timeout | null = null;
   #settle: ((reply: ClientReply) => void) | null = null;
   #hooks: ClientHooks = noHooks;
@@ -39,7 +35,8 @@ export class TcpClient implements Client {
   async invoke(invocation: ClientInvocation, hooks: ClientHooks): Promise<ClientReply> {
     if (this.#core.busy) throw new Error("an operation is open: a client does one at a time");
     if (this.#core.dead) throw new Error("the client is closed");
-    return await new Promise<ClientReply>((resolve) => {
+    if (this.#line?.isWasteful() === true) this.#lose("moved to a shared connection");
+    return new Promise<ClientReply>((resolve) => {
       this.#settle = resolve;
       this.#hooks = hooks;
       this.#returnStamped = false;
@@ -72,10 +69,9 @@ export class TcpClient implements Client {
         this.#drop();
         return;
       case "send": {
-        const frame = encodeRequest(effect.request);
         if (effect.call) this.#hooks.called();
-        this.#socket?.write(frame);
-        if (effect.request.type === "operation") this.#copy(effect.request.id, frame);
+        this.#line?.send(effect.request);
+        if (effect.request.type === "operation") this.#copy(effect.request);
         return;
       }
       case "wake":
@@ -89,52 +85,37 @@ export class TcpClient implements Client {
   }
 
   /** Sends copies on the same connection, if a fault asks for them. */
-  #copy(id: number, frame: Uint8Array): void {
-    const socket = this.#socket;
+  #copy(request: ClientRequest): void {
+    const line = this.#line;
     const { repeated } = this.#hooks;
-    if (this.#repeat === null || socket === null) return;
+    if (this.#repeat === null || line === null) return;
     this.#repeater.start(
-      id,
+      request.id,
       this.#repeat,
-      () => void socket.write(frame),
+      () => line.send(request),
       (what) => repeated?.(what),
     );
   }
 
   #connect(): void {
-    const socket = net.connect({ host: this.#address.host, port: this.#address.port, noDelay: true });
-    const reader = new FrameReader(maximumResponseBytes);
-    this.#socket = socket;
-    const lost = (error: string): void => {
-      if (this.#socket !== socket) return;
-      this.#drop();
-      this.#feed({ type: "disconnected", error });
-    };
-    socket.once("connect", () => {
-      if (this.#socket === socket) this.#feed({ type: "connected" });
+    this.#line = openLine(this.#address, {
+      connected: () => this.#feed({ type: "connected" }),
+      response: (response) => this.#receive(response),
+      lost: (error) => this.#lose(error),
     });
-    socket.on("data", (chunk: Buffer) => this.#receive(socket, reader, chunk, lost));
-    socket.once("error", (error: NodeJS.ErrnoException) => lost(error.code ?? error.message));
-    socket.once("close", () => lost("connection closed"));
   }
 
-  #receive(socket: net.Socket, reader: FrameReader, chunk: Buffer, lost: (error: string) => void): void {
-    if (this.#socket !== socket) return;
-    try {
-      for (const payload of reader.push(chunk)) {
-        // Take the timestamp before parsing, and only for the final answer. An earlier answer would
-        // make the operation look too short.
-        const peek = peekResponse(payload);
-        if ((peek?.kind === "result" || peek?.kind === "members") && this.#core.awaits(peek.id)) this.#stampReturn();
-        const response = decodeResponse(payload);
-        if (response === null) throw new Error("a malformed response");
-        if (response.type === "result" || response.type === "refused") this.#repeater.answered(response.id);
-        this.#feed({ type: "response", response });
-        if (this.#socket !== socket) return;
-      }
-    } catch (error) {
-      lost(messageOf(error));
-    }
+  #lose(error: string): void {
+    this.#drop();
+    this.#feed({ type: "disconnected", error });
+  }
+
+  #receive(response: ClientResponse): void {
+    // Stamp only the final answer. An earlier one would make the operation look too short.
+    const { type, id } = response;
+    if ((type === "result" || type === "members") && this.#core.awaits(id)) this.#stampReturn();
+    if (type === "result" || type === "refused") this.#repeater.answered(id);
+    this.#feed({ type: "response", response });
   }
 
   #stampReturn(): void {
@@ -158,8 +139,7 @@ export class TcpClient implements Client {
 
   #drop(): void {
     this.#repeater.stop();
-    const socket = this.#socket;
-    this.#socket = null;
-    socket?.destroy();
+    this.#line?.close();
+    this.#line = null;
   }
 }

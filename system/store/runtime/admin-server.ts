@@ -25,6 +25,8 @@ export class AdminServer {
     this.#server = http.createServer({ requestTimeout: requestTimeoutMs }, (request, response) =>
       answer(source, request, response),
     );
+    // A run asks several times a second, and a jump of the clock must not end its connection.
+    this.#server.keepAliveTimeout = 0;
     this.#server.maxConnections = maximumConnections;
   }
 
@@ -89,6 +91,6 @@ function prometheus(metrics: Readonly<Record<string, number>>): string {
 }
 
 function reply(response: http.ServerResponse, status: number, type: string, body: string): void {
-  response.writeHead(status, { "content-type": type, "content-length": Buffer.byteLength(body), connection: "close" });
+  response.writeHead(status, { "content-type": type, "content-length": Buffer.byteLength(body) });
   response.end(body);
 }

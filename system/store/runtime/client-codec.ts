@@ -1,5 +1,4 @@
-// The client protocol: one request or response per frame. A response begins with its kind and id,
-// so that a client can match it to the open call before parsing it.
+// The client protocol: one request or response per frame. Each begins with its kind and id.
 import {
   refusalReasons,
   type ClientRequest,
@@ -120,12 +119,6 @@ export function isValue(value: unknown): value is Value {
   return value === null || typeof value === "boolean" || (typeof value === "number" && Number.isFinite(value));
 }
 
-/** The header of a response. */
-export interface ResponsePeek {
-  readonly kind: ClientResponse["type"];
-  readonly id: number;
-}
-
 /** Appends a response as a frame. */
 export function writeResponse(writer: ByteWriter, response: ClientResponse): void {
   const frame = beginFrame(writer);
@@ -161,18 +154,6 @@ export function encodeResponse(response: ClientResponse): Buffer {
   const writer = new ByteWriter(256);
   writeResponse(writer, response);
   return writer.view();
-}
-
-/** Reads only the header. Null if it is invalid. */
-export function peekResponse(payload: Buffer): ResponsePeek | null {
-  try {
-    const reader = new ByteReader(payload);
-    const kind = responseKinds[reader.byte()];
-    return kind === undefined ? null : { kind, id: reader.integer() };
-  } catch (error) {
-    if (error instanceof BytesError) return null;
-    throw error;
-  }
 }
 
 /** Decodes the response in `bytes[start, end)`. Null if it is invalid. */

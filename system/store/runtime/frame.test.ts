@@ -7,7 +7,7 @@ import type { ClientRequest, ClientResponse, Command } from "../core/interface.j
 import type { PeerMessage } from "../core/messages.js";
 import { crc32c } from "./crc32c.js";
 import { encodeFrame, FrameError, FrameReader } from "./frame.js";
-import { decodeRequest, decodeResponse, encodeRequest, encodeResponse, peekResponse } from "./client-codec.js";
+import { decodeRequest, decodeResponse, encodeRequest, encodeResponse } from "./client-codec.js";
 import { decodeGreeting, encodeGreeting, MessageDecoder, MessageEncoder } from "./wire.js";
 
 const bodyOf = (frame: Buffer): Buffer => frame.subarray(8);
@@ -183,9 +183,8 @@ describe("client messages", () => {
       result: { function: "put", previous: null, index: 400 },
     };
     const payload = bodyOf(encodeResponse(response));
-    expect(peekResponse(payload)).toEqual({ kind: "result", id: 2 ** 40 + 7 });
     expect(decodeResponse(payload)).toEqual(response);
-    expect(peekResponse(payload.subarray(0, 5))).toBeNull();
+    expect(decodeResponse(payload.subarray(0, 5))).toBeNull();
     payload.writeUInt8(3, 0);
     expect(decodeResponse(payload), "prefix and body contradict each other").toBeNull();
   });

@@ -41,7 +41,7 @@ function planLine(run: Run): readonly string[] {
   return [
     `${plan.workload.name} on ${systemOfPlan(plan)}, ${plan.on}`,
     `${plural(plan.nodes, "node")}${groups > 1 ? ` in ${groups} groups of ${plan.replication}` : ""}`,
-    `${duration(plan.time_limit_ms * 1e6)} at ${count(plan.rate_per_s)} operations/s`,
+    `${duration(plan.time_limit_ms * 1e6)} at ${plan.rate_per_s === "max" ? "the highest rate" : `${count(plan.rate_per_s)} operations/s`}`,
     `${plural(plan.concurrency, "thread")}, ${plural(plan.keys, "key")}`,
     // The plan lacks the faults of a swarm or a replay, which arrive during the run.
     `nemesis ${plan.nemesis.name}${plan.nemesis.faults.length === 0 ? "" : `, ${plural(plan.nemesis.faults.length, "fault")} planned`}`,

@@ -1,7 +1,7 @@
 // Accepts connections and passes their bytes on. The target may differ for each connection.
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
-import type { Address } from "../cluster/index.js";
+import type { Address } from "../types.js";
 
 const mostConnectionsPerAddress = 1_024;
 const socketOptions = { allowHalfOpen: true, noDelay: true };
@@ -11,17 +11,17 @@ export class Relay {
   readonly #sockets = new Set<Socket>();
 
   /**
-   * Listens, and returns the address. `targetOf` must not reject.
+   * Listens, and returns the address. `targetOf` must not reject. It gives null if it has taken the socket itself.
    * A connection is reset if it opens or carries a byte while `mayPass` is false.
    */
   async open(
     address: Address,
-    targetOf: (accepted: Socket) => Promise<Address>,
+    targetOf: (accepted: Socket) => Promise<Address | null>,
     mayPass = (): boolean => true,
   ): Promise<Address> {
     const server = createServer({ ...socketOptions, pauseOnConnect: true }, (accepted) => {
       this.#track(accepted);
-      void targetOf(accepted).then((target) => this.#join(accepted, target, mayPass));
+      void targetOf(accepted).then((target) => target !== null && this.#join(accepted, target, mayPass));
     });
     server.maxConnections = mostConnectionsPerAddress;
     this.#servers.push(server);

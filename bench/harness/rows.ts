@@ -1,0 +1,68 @@
+// The runs of the benchmark. Each names all that a change of the defaults could move.
+import { join } from "node:path";
+
+export const builds = ["before", "now"] as const;
+export type Build = (typeof builds)[number];
+
+const wordsOf = (text: string): readonly string[] => text.split(" ");
+
+/** Runs at a fixed rate. `share` is the most processor time that meets the target, as a share of that before. */
+export const processorRows = {
+  cpu: { title: "the default run", words: wordsOf("--seed 1"), share: 1 / 4 },
+  "cpu-etcd": {
+    title: "etcd at 100 operations a second",
+    words: wordsOf("--system etcd --seed 1 --rate 100 --concurrency 15 --keys 16 --time-limit 55s"),
+    share: 1 / 5,
+  },
+  "cpu-docker": { title: "the default run on docker", words: wordsOf("--on docker --seed 1"), share: 1 / 2 },
+};
+
+/** Runs without faults, as fast as they go. The older build has no `--rate max`, and gets `rateBefore`. */
+export const rateRows = {
+  store: { title: "the store", words: wordsOf("--nodes 3 --concurrency 120 --keys 256"), rateBefore: 50_000 },
+  etcd: { title: "etcd", words: wordsOf("--system etcd --concurrency 60 --keys 64"), rateBefore: 10_000 },
+  instant: {
+    title: "a client that answers at once",
+    words: ["--system", join(import.meta.dirname, "instant-system.mjs")],
+    rateBefore: 100_000,
+  },
+  redis: { title: "Redis", words: wordsOf("--system redis --concurrency 60 --keys 48"), rateBefore: 10_000 },
+  postgresql: {
+    title: "PostgreSQL",
+    words: wordsOf("--system postgresql --concurrency 8 --keys 4"),
+    rateBefore: 10_000,
+  },
+};
+export type RateRow = keyof typeof rateRows;
+
+/** They have no target, run once, and only on request. */
+export const extraRows = ["redis", "postgresql"] as const;
+export const allRows = [...Object.keys(processorRows), ...Object.keys(rateRows), "long", "rare"];
+
+/** The first seconds go to the compilers of the runner and the nodes. */
+export const rateLoadS = 20;
+export const longOperations = 5_000_000;
+/** The older build cannot read a history above 511 MiB, which is 1.8 million operations. So it gets fewer. */
+export const longOperationsOf = { before: 500_000, now: longOperations };
+/** The load of the run whose memory the long one is compared with. */
+export const shortLoadS = 1;
+export const rareLoadS = 120;
+
+/**
+ * The leader answers a read with the key's previous value, with a chance of 1 in 40,000. In the row
+ * `store`, 48 % of the operations are reads. About 85 % of the stale reads show; a write that overlaps
+ * hides the others. So 40,000 ÷ 0.48 ÷ 0.85, or about 100,000 operations, have one violation.
+ * Both shares come from one run with a chance of 1 in 100: its 23,527 operations had 11,329 reads and
+ * broke 80 of 256 keys, which takes about 96 violations.
+ */
+export const rareBug = join(import.meta.dirname, "rare-bug.json");
+
+/** The options of a run as fast as it goes. */
+export function flatOut(row: RateRow, build: Build, loadS: number, seed = 1): readonly string[] {
+  const { words, rateBefore } = rateRows[row];
+  const rate = build === "now" ? "max" : rateBefore;
+  return [
+    ...words,
+    ...wordsOf(`--nemesis none --seed ${seed} --rate ${rate} --time-limit ${Math.round(loadS * 1000)}ms`),
+  ];
+}

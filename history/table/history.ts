@@ -1,0 +1,349 @@
+// A history in about 90 bytes for each operation; as objects it takes 600. It makes operations and
+// events on demand, and gives single fields without making anything.
+import { countWhile } from "../count-while.js";
+import type { CompleteEvent, HistoryEvent, InvokeEvent, Phase } from "../event.js";
+import { outcomes, type JsonValue, type Operation, type Outcome, type TimeNs } from "../operation.js";
+import { operationsOf } from "../operations.js";
+import { Keys, Kinds, type Kind } from "./dictionaries.js";
+import { IntList } from "./int-list.js";
+import { packedNull, PackedValues } from "./packed-values.js";
+import { field, Rows, time } from "./rows.js";
+import { itemsOf, Picked, type Sequence } from "./sequence.js";
+
+/** The operations on one key, in order of call. */
+export interface KeyPart {
+  readonly key: JsonValue;
+  readonly operations: Picked<Operation>;
+}
+
+const noKind: Kind = { function: "", node: null, phase: undefined };
+const open = outcomes.indexOf("info");
+const mostAttempts = 2 ** 28;
+
+/** As a sequence, it holds the operations in order of call. Each `index` is `Operation.index`. */
+export class History implements Sequence<Operation> {
+  /** The events that are neither calls nor completions, the header first. */
+  readonly others: HistoryEvent[] = [];
+  readonly #rows = new Rows();
+  readonly #values = new PackedValues();
+  readonly #keys = new Keys();
+  readonly #kinds = new Kinds();
+  /** For each event: twice its operation's index, plus 1 for a completion; or the complement of its place in `others`. */
+  readonly #order = new IntList();
+  /** The open operation of each process. */
+  readonly #open = new Map<number, number>();
+  /** Objects, once they were given or asked for. */
+  #events: HistoryEvent[] | null = null;
+  #operations: Operation[] | null = null;
+  /** The rows lack the values, because the objects hold them. */
+  #isGiven = false;
+  #parts: { readonly length: number; readonly parts: readonly KeyPart[] } | null = null;
+
+  /** The history of these events, which keeps their objects. Throws MalformedHistory as `operationsOf` does. */
+  static of(events: readonly HistoryEvent[]): History {
+    const history = new History();
+    const operations = [...operationsOf(events)];
+    for (const event of events) history.#take(event, false);
+    history.#isGiven = true;
+    history.#events = [...events];
+    history.#operations = operations;
+    return history;
+  }
+
+  /** Adds a copy of an event, as JSON would carry it. The caller guarantees what `operationsOf` checks. */
+  append(event: HistoryEvent): void {
+    if (this.#isGiven) throw new Error("invariant: a history of given objects cannot grow");
+    this.#take(event, true);
+    this.#events = this.#operations = null;
+  }
+
+  /** The number of operations. */
+  get length(): number {
+    return this.#rows.length;
+  }
+
+  at(index: number): Operation | undefined {
+    if (this.#operations !== null) return this.#operations[index];
+    return index >= 0 && index < this.#rows.length ? this.#operationAt(index) : undefined;
+  }
+
+  [Symbol.iterator](): Iterator<Operation> {
+    return itemsOf(this);
+  }
+
+  /** All events, in order. It grows with the history. */
+  readonly events: Sequence<HistoryEvent> = eventsOf(this.#order, (position) => {
+    if (this.#events !== null) return this.#events[position];
+    return position >= 0 && position < this.#order.length ? this.#eventAt(position) : undefined;
+  });
+
+  /** All operations as objects, which takes much memory. */
+  operationList(): readonly Operation[] {
+    return (this.#operations ??= [...this]);
+  }
+
+  /** All events as objects, which takes much memory. */
+  eventList(): readonly HistoryEvent[] {
+    return (this.#events ??= [...this.events]);
+  }
+
+  /** The time of the last event; 0 if there is none. */
+  get endNs(): TimeNs {
+    return Math.max(0, this.#timeAt(this.#order.length - 1));
+  }
+
+  /** The keys in the order of their first use. */
+  get keys(): readonly JsonValue[] {
+    return this.#keys.list;
+  }
+
+  hasFunction(name: string): boolean {
+    return this.#kinds.has(name);
+  }
+
+  callNs(index: number): TimeNs {
+    return this.#rows.time(index, time.call);
+  }
+
+  /** When the client got its answer or gave up. Infinity if it did neither. */
+  completedNs(index: number): TimeNs {
+    return this.#rows.time(index, time.end);
+  }
+
+  /** The scheduled start. Null if the history does not say. */
+  intendedNs(index: number): TimeNs | null {
+    const lag = this.#values.unpack(this.#rows.int(index, field.lag)) as number | null;
+    return lag === null ? null : this.callNs(index) - lag;
+  }
+
+  outcome(index: number): Outcome {
+    return outcomes[this.#rows.int(index, field.ending) & 3] ?? "info";
+  }
+
+  /** How often the client sent the request. Null if the history does not say. */
+  attempts(index: number): number | null {
+    const stored = this.#rows.int(index, field.ending) >> 2;
+    return stored === 0 ? null : stored - 1;
+  }
+
+  function(index: number): string {
+    return this.#kind(index).function;
+  }
+
+  node(index: number): string | null {
+    return this.#kind(index).node;
+  }
+
+  /** The phase in which it was called, if the history says. */
+  phase(index: number): Phase | undefined {
+    return this.#kind(index).phase;
+  }
+
+  /** Its key's place in `keys`. */
+  keyNumber(index: number): number {
+    return this.#rows.int(index, field.key);
+  }
+
+  /** The index of the operation that this event completes; -1 for any other event. */
+  completedBy(position: number): number {
+    const entry = this.#order.get(position);
+    return entry >= 0 && (entry & 1) === 1 ? entry >> 1 : -1;
+  }
+
+  count(holds: (index: number) => boolean): number {
+    let count = 0;
+    for (let index = 0; index < this.#rows.length; index++) if (holds(index)) count += 1;
+    return count;
+  }
+
+  /** Makes only the operations whose index passes the test. */
+  *where(holds: (index: number) => boolean): Generator<Operation> {
+    for (let index = 0; index < this.#rows.length; index++) {
+      const operation = holds(index) ? this.at(index) : undefined;
+      if (operation !== undefined) yield operation;
+    }
+  }
+
+  /** The number of calls up to and including this time. */
+  calledBy(timeNs: TimeNs): number {
+    return countWhile(this.length, (index) => this.callNs(index) <= timeNs);
+  }
+
+  /** The number of operations that overlap a closed interval. An unknown one is open until its client gives up. */
+  openBetween(fromNs: TimeNs, untilNs: TimeNs): number {
+    const { others } = this;
+    const events = countWhile(this.#order.length, (position) => this.#timeAt(position) < fromNs);
+    const calls = countWhile(this.length, (index) => this.callNs(index) < fromNs);
+    const completions = events - calls - countWhile(others.length, (place) => timeOf(others[place]) < fromNs);
+    return this.calledBy(untilNs) - completions;
+  }
+
+  /** The operations on each of `keys`. */
+  byKey(): readonly KeyPart[] {
+    const { length } = this;
+    if (this.#parts?.length === length) return this.#parts.parts;
+    const next = new Int32Array(this.keys.length + 1);
+    for (let index = 0; index < length; index++) increment(next, this.keyNumber(index) + 1);
+    for (let key = 1; key < next.length; key++) next[key] = (next[key] ?? 0) + (next[key - 1] ?? 0);
+    const places = new Int32Array(length);
+    const parts = this.keys.map((key, number) => ({
+      key,
+      operations: new Picked(this, places.subarray(next[number], next[number + 1])),
+    }));
+    for (let index = 0; index < length; index++) places[increment(next, this.keyNumber(index))] = index;
+    this.#parts = { length, parts };
+    return parts;
+  }
+
+  /** Values that exist as objects need no copy. */
+  #take(event: HistoryEvent, withValues: boolean): void {
+    if (event.type === "invoke") return this.#call(event, withValues);
+    if (event.type === "ok" || event.type === "fail" || event.type === "info") return this.#complete(event, withValues);
+    const kept = withValues ? (JSON.parse(JSON.stringify(event)) as HistoryEvent) : event;
+    this.#order.push(~(this.others.push(kept) - 1));
+  }
+
+  #call(event: InvokeEvent, withValues: boolean): void {
+    const rows = this.#rows;
+    const values = this.#values;
+    const input = withValues ? values.pack(event.input) : packedNull;
+    const index = rows.add();
+    rows.setTime(index, time.call, event.time);
+    rows.setTime(index, time.end, Infinity);
+    rows.setInt(index, field.process, values.pack(event.process));
+    rows.setInt(index, field.thread, withValues ? values.pack(event.thread) : 0);
+    rows.setInt(index, field.key, this.#keys.numberOf(event.key));
+    rows.setInt(index, field.input, input);
+    rows.setInt(index, field.output, packedNull);
+    rows.setInt(index, field.error, packedNull);
+    rows.setInt(index, field.lag, event.intended === undefined ? packedNull : values.pack(event.time - event.intended));
+    rows.setInt(index, field.callEvent, this.#order.length);
+    rows.setInt(index, field.returnEvent, -1);
+    rows.setInt(index, field.kind, this.#kinds.numberOf(event.function, event.node, event.phase));
+    rows.setInt(index, field.ending, open);
+    this.#open.set(event.process, index);
+    this.#order.push(2 * index);
+  }
+
+  #complete(event: CompleteEvent, withValues: boolean): void {
+    const index = this.#open.get(event.process);
+    if (index === undefined) throw new Error(`invariant: process ${event.process} has no open operation`);
+    const rows = this.#rows;
+    const values = this.#values;
+    if (withValues) {
+      rows.setInt(index, field.output, values.pack(event.output));
+      rows.setInt(index, field.error, values.pack(event.error ?? null));
+      rows.setInt(index, field.systemIndex, values.pack(event.systemIndex ?? null));
+    }
+    const attempts = event.attempts === undefined ? 0 : Math.min(event.attempts, mostAttempts) + 1;
+    rows.setTime(index, time.end, event.time);
+    rows.setInt(index, field.returnEvent, this.#order.length);
+    rows.setInt(index, field.ending, (attempts << 2) | outcomes.indexOf(event.type));
+    this.#open.delete(event.process);
+    this.#order.push(2 * index + 1);
+  }
+
+  #kind(index: number): Kind {
+    return this.#kinds.list[this.#rows.int(index, field.kind)] ?? noKind;
+  }
+
+  #value(index: number, place: number): JsonValue {
+    return this.#values.unpack(this.#rows.int(index, place));
+  }
+
+  #timeAt(position: number): TimeNs {
+    if (position < 0) return -Infinity;
+    const entry = this.#order.get(position);
+    return entry < 0 ? timeOf(this.others[~entry]) : this.#rows.time(entry >> 1, entry & 1);
+  }
+
+  #operationAt(index: number): Operation {
+    const kind = this.#kind(index);
+    const outcome = this.outcome(index);
+    const returnEvent = this.#rows.int(index, field.returnEvent);
+    return {
+      index,
+      process: this.#value(index, field.process) as number,
+      function: kind.function,
+      key: this.#keys.list[this.keyNumber(index)] ?? null,
+      input: this.#value(index, field.input),
+      output: this.#value(index, field.output),
+      outcome,
+      error: this.#value(index, field.error) as string | null,
+      callNs: this.callNs(index),
+      returnNs: outcome === "info" ? null : this.completedNs(index),
+      node: kind.node,
+      callEvent: this.#rows.int(index, field.callEvent),
+      returnEvent: returnEvent < 0 ? null : returnEvent,
+    };
+  }
+
+  /** The fields have the order in which a run writes them. */
+  #eventAt(position: number): HistoryEvent {
+    const entry = this.#order.get(position);
+    const other = entry < 0 ? this.others[~entry] : undefined;
+    if (other !== undefined) return other;
+    const index = entry >> 1;
+    const { function: name, node, phase } = this.#kind(index);
+    const process = this.#value(index, field.process) as number;
+    const key = this.#keys.list[this.keyNumber(index)] ?? null;
+    if ((entry & 1) === 0) {
+      const thread = this.#value(index, field.thread) as number;
+      const input = this.#value(index, field.input);
+      const call: Open<InvokeEvent> = {
+        type: "invoke",
+        time: this.callNs(index),
+        process,
+        thread,
+        node,
+        function: name,
+        key,
+        input,
+      };
+      const intended = this.intendedNs(index);
+      if (intended !== null) call.intended = intended;
+      if (phase !== undefined) call.phase = phase;
+      return call;
+    }
+    const output = this.#value(index, field.output);
+    const end: Open<CompleteEvent> = {
+      type: this.outcome(index),
+      time: this.completedNs(index),
+      process,
+      function: name,
+      key,
+      output,
+    };
+    const attempts = this.attempts(index);
+    const error = this.#value(index, field.error) as string | null;
+    const systemIndex = this.#value(index, field.systemIndex) as number | null;
+    if (attempts !== null) end.attempts = attempts;
+    if (error !== null) end.error = error;
+    if (systemIndex !== null) end.systemIndex = systemIndex;
+    return end;
+  }
+}
+
+type Open<Event> = { -readonly [Name in keyof Event]: Event[Name] };
+
+const timeOf = (event: HistoryEvent | undefined): TimeNs =>
+  event === undefined || event.type === "header" ? -Infinity : event.time;
+
+/** Returns the count before. */
+function increment(counts: Int32Array, place: number): number {
+  const before = counts[place] ?? 0;
+  counts[place] = before + 1;
+  return before;
+}
+
+function eventsOf(order: IntList, at: Sequence<HistoryEvent>["at"]): Sequence<HistoryEvent> {
+  return {
+    get length() {
+      return order.length;
+    },
+    at,
+    [Symbol.iterator]() {
+      return itemsOf(this);
+    },
+  };
+}

@@ -1,0 +1,28 @@
+const pageBits = 12;
+const pageLength = 1 << pageBits;
+
+/** A growing list of 32-bit integers. It lies in pages, so growing copies nothing and leaves no garbage. */
+export class IntList {
+  readonly #pages: Int32Array[] = [];
+  length = 0;
+
+  /** Adds `count` zeros, and returns the place of the first. */
+  reserve(count: number): number {
+    this.length += count;
+    while (this.#pages.length * pageLength < this.length) this.#pages.push(new Int32Array(pageLength));
+    return this.length - count;
+  }
+
+  push(value: number): void {
+    this.set(this.reserve(1), value);
+  }
+
+  get(place: number): number {
+    return this.#pages[place >> pageBits]?.[place & (pageLength - 1)] ?? 0;
+  }
+
+  set(place: number, value: number): void {
+    const page = this.#pages[place >> pageBits];
+    if (page !== undefined) page[place & (pageLength - 1)] = value;
+  }
+}

@@ -1,0 +1,56 @@
+// A list that may make its items on demand. So a long history needs no object for each operation.
+
+/** What an array and a `History` have in common. Two reads of one place may give different objects. */
+export interface Sequence<Item> extends Iterable<Item> {
+  readonly length: number;
+  /** `place` counts from 0, and is never negative. */
+  at(place: number): Item | undefined;
+}
+
+/** The items at some places of another sequence. */
+export class Picked<Item> implements Sequence<Item> {
+  readonly length: number;
+
+  constructor(
+    readonly all: Sequence<Item>,
+    readonly places: Int32Array,
+  ) {
+    this.length = places.length;
+  }
+
+  at(place: number): Item | undefined {
+    const from = this.places[place];
+    return from === undefined ? undefined : this.all.at(from);
+  }
+
+  [Symbol.iterator](): Iterator<Item> {
+    return itemsOf(this);
+  }
+}
+
+export function* itemsOf<Item>(items: Pick<Sequence<Item>, "length" | "at">): Generator<Item> {
+  for (let place = 0; place < items.length; place++) {
+    const item = items.at(place);
+    if (item !== undefined) yield item;
+  }
+}
+
+/** All items in memory. An array is not copied. */
+export function listed<Item>(items: Sequence<Item>): readonly Item[] {
+  if (Array.isArray(items)) return items as readonly Item[];
+  const list: Item[] = [];
+  // An iterator would take as long as making the items.
+  for (let item; (item = items.at(list.length)) !== undefined;) list.push(item);
+  return list;
+}
+
+/** Like `filter`, but it keeps no item. */
+export function* those<Item>(items: Iterable<Item>, holds: (item: Item) => boolean): Generator<Item> {
+  for (const item of items) if (holds(item)) yield item;
+}
+
+/** Like `some`. */
+export function hasOne<Item>(items: Iterable<Item>, holds: (item: Item) => boolean): boolean {
+  for (const item of items) if (holds(item)) return true;
+  return false;
+}

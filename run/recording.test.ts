@@ -1,0 +1,45 @@
+// A disk that fills up while a run writes its history.
+import { mkdtempSync, readFileSync, rmSync, writeSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { FileSink, Recorder } from "../history/index.js";
+import { Recording } from "./recording.js";
+
+/** Its disk has room for ten more bytes, and a completion waits for the next write. */
+function nearlyFull() {
+  const folder = mkdtempSync(join(tmpdir(), "minos-recording-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  let room = Infinity;
+  const write = (descriptor: number, bytes: Uint8Array, offset: number): number => {
+    if (room === 0) throw Object.assign(new Error("no space"), { code: "ENOSPC" });
+    const written = writeSync(descriptor, bytes, offset, Math.min(room, bytes.length - offset));
+    room -= written;
+    return written;
+  };
+  const sink = new FileSink(join(folder, "history.jsonl"), { write });
+  const recorder = new Recorder({ clock: () => 0, sink, header: {} as never });
+  const recording = new Recording(() => undefined);
+  recording.begin(recorder);
+  const call = (process: number) =>
+    recorder.call({ process, thread: 0, node: null, function: "get", key: "k", input: null });
+  call(0);
+  recorder.complete({ type: "ok", process: 0, function: "get", key: "k", output: 1 });
+  room = 10;
+  return { recorder, recording, call, text: () => readFileSync(sink.path, "utf8") };
+}
+
+test.for(["in mid-run", "at the last write"])("a disk that is full %s ends the run without a last line", (when) => {
+  const { recorder, recording, call, text } = nearlyFull();
+  if (when === "in mid-run") {
+    recording.record({ type: "phase", phase: "heal" });
+    // No request leaves unrecorded.
+    expect(() => call(1)).toThrow("the disk is full");
+  }
+  recording.closeFile(recorder);
+  recording.record({ type: "phase", phase: "end" });
+  expect(recording.diskFull).toContain("the disk is full");
+  expect([recording.brokenOff, recording.stopLoad.signal.aborted]).toEqual([recording.diskFull, true]);
+  expect(recorder.history.others.map(({ type }) => type)).toEqual(["header"]);
+  expect(text().split("\n").at(-1)).toBe('{"type":"o');
+});

@@ -1,0 +1,81 @@
+// A client of one member, with the npm package etcd3.
+import { setTimeout as elapse } from "node:timers/promises";
+import { Etcd3, type IOptions } from "etcd3";
+import {
+  libraryClient,
+  type Address,
+  type Client,
+  type ClientInvocation,
+  type Connection,
+  type JsonValue,
+} from "../../cluster/index.js";
+import { errors } from "./errors.js";
+import type { EtcdSettings } from "./index.js";
+import { urlOf } from "./member.js";
+
+export function etcd3Client(address: Address, { reads }: EtcdSettings): Client {
+  return libraryClient({ errors, open: () => open(address, reads === "serializable") });
+}
+
+type Policy = NonNullable<NonNullable<IOptions["faultHandling"]>["global"]>;
+
+/** By default, etcd3 repeats a write whose outcome is unknown. It calls only `execute`. */
+const tryOnce = { execute: (send: () => unknown) => send() } as Policy;
+
+/** Ends the first request of an abandoned connection. */
+const connectTimeoutMs = 10_000;
+/** A new gRPC channel is expensive, so the client of a dead member waits before it fails. */
+const backOffMs = 200;
+
+async function open(address: Address, serializable: boolean): Promise<Connection> {
+  const etcd = new Etcd3({
+    hosts: urlOf(address),
+    faultHandling: { host: () => tryOnce, global: tryOnce },
+    // Otherwise gRPC repeats requests too, and all clients of a member share one connection.
+    grpcOptions: { "grpc.enable_retries": 0, "grpc.use_local_subchannel_pool": 1, "grpc.enable_http_proxy": 0 },
+  });
+  try {
+    // gRPC connects at the first request. If that were a write, its outcome could be unknown.
+    await etcd.kv.range({ key: encode(null), serializable: true }, { deadline: Date.now() + connectTimeoutMs });
+  } catch (error) {
+    etcd.close();
+    await elapse(backOffMs);
+    throw error;
+  }
+  return { perform: (invocation) => perform(etcd, invocation, serializable), close: () => etcd.close() };
+}
+
+async function perform({ kv }: Etcd3, invocation: ClientInvocation, serializable: boolean): Promise<JsonValue> {
+  const key = encode(invocation.key);
+  // `close` does not end a request. The deadline does, shortly after Minos has given up.
+  const options = { deadline: Date.now() + invocation.timeoutMs + 100 };
+  switch (invocation.function) {
+    case "get": {
+      const [found] = (await kv.range({ key, serializable }, options)).kvs;
+      return found === undefined ? null : decode(found.value);
+    }
+    case "put":
+      await kv.put({ key, value: encode(invocation.input) }, options);
+      return null;
+    case "cas": {
+      const { expected, new: wanted } = invocation.input as { readonly expected: JsonValue; readonly new: JsonValue };
+      const { succeeded, responses } = await kv.txn(
+        {
+          compare: [{ key, target: "Value", result: "Equal", value: encode(expected) }],
+          success: [{ request_put: { key, value: encode(wanted) } }],
+          failure: [{ request_range: { key } }],
+        },
+        options,
+      );
+      if (succeeded) return { status: "ok", observed: expected };
+      const found = responses[0]?.response_range.kvs[0];
+      if (found === undefined) return { status: "not-found", observed: null };
+      return { status: "mismatch", observed: decode(found.value) };
+    }
+    default:
+      throw new Error(`etcd's client has no function ${invocation.function}`);
+  }
+}
+
+const encode = (value: JsonValue): Buffer => Buffer.from(JSON.stringify(value));
+const decode = (bytes: Buffer): JsonValue => JSON.parse(bytes.toString()) as JsonValue;

@@ -1,0 +1,133 @@
+// A client's way to its node. A few clients of a node get a connection each. Many share one, and
+// their requests of one turn leave in one write: a system call costs more than an operation.
+import * as net from "node:net";
+
+import type { Address } from "../../../cluster/index.js";
+import type { ClientRequest, ClientResponse } from "../core/interface.js";
+import { messageOf } from "../message-of.js";
+import { ByteWriter } from "../runtime/bytes.js";
+import { decodeResponse, writeRequest } from "../runtime/client-codec.js";
+import { FrameReader } from "../runtime/frame.js";
+
+export interface LineEvents {
+  connected(): void;
+  response(response: ClientResponse): void;
+  /** The connection failed or ended. Nothing follows. */
+  lost(error: string): void;
+}
+
+export interface Line {
+  send(request: ClientRequest): void;
+  /** The node has many clients by now, and this one has a connection of its own. */
+  isWasteful(): boolean;
+  /** No event follows. A connection ends with its last client. */
+  close(): void;
+}
+
+const maximumResponseBytes = 1024 * 1024;
+const ownConnections = 12;
+/** On a shared connection, the rest of an id by this number names the client. */
+const seats = 256;
+
+/** All connections read into it, one after another. That is much cheaper than a stream. */
+const buffer = Buffer.allocUnsafe(2 ** 16);
+
+/** The open connections to each address. */
+const byAddress = new Map<string, Readonly<Record<"own" | "shared", Set<Connection>>>>();
+
+/** No event comes before this returns. */
+export function openLine(address: Address, events: LineEvents): Line {
+  const name = `${address.host}:${address.port}`;
+  const open = byAddress.get(name) ?? { own: new Set(), shared: new Set() };
+  byAddress.set(name, open);
+  let connection = [...open.shared].find((one) => one.hasSeat);
+  if (connection === undefined) {
+    const kind = open.shared.size > 0 || open.own.size >= ownConnections ? open.shared : open.own;
+    const made: Connection = new Connection(address, kind === open.own ? 1 : seats, () => {
+      if (kind.delete(made) && open.own.size + open.shared.size === 0) byAddress.delete(name);
+    });
+    kind.add((connection = made));
+  }
+  const isOwn = open.own.has(connection);
+  return { ...connection.seat(events), isWasteful: () => isOwn && open.shared.size > 0 };
+}
+
+class Connection {
+  readonly #socket: net.Socket;
+  /** A seat is never taken twice, so a late answer cannot reach another client. */
+  readonly #clients: (LineEvents | null)[] = [];
+  #left = 0;
+  #unsent: ByteWriter | null = null;
+
+  constructor(
+    { host, port }: Address,
+    private readonly seatCount: number,
+    private readonly onEnd: () => void,
+  ) {
+    const reader = new FrameReader(maximumResponseBytes);
+    const take = (bytes: Buffer, start: number, end: number): void => this.#receive(decodeResponse(bytes, start, end));
+    const callback = (length: number): boolean => {
+      try {
+        reader.read(buffer.subarray(0, length), take);
+      } catch (error) {
+        this.#lose(messageOf(error));
+      }
+      return true;
+    };
+    this.#socket = net.connect({ host, port, noDelay: true, onread: { buffer, callback } });
+    this.#socket.once("connect", () => this.#clients.forEach((client) => client?.connected()));
+    this.#socket.on("error", (error: NodeJS.ErrnoException) => this.#lose(error.code ?? error.message));
+    this.#socket.once("close", () => this.#lose("connection closed"));
+  }
+
+  /** A client that has left may have given up on this connection, so the next one tries another. */
+  get hasSeat(): boolean {
+    return this.#clients.length < this.seatCount && this.#left === 0;
+  }
+
+  seat(events: LineEvents): Omit<Line, "isWasteful"> {
+    const seat = this.#clients.push(events) - 1;
+    if (!this.#socket.connecting) queueMicrotask(() => this.#clients[seat]?.connected());
+    return {
+      send: (request) => this.#send(request, seat),
+      close: () => {
+        if (this.#clients[seat] === null) return;
+        this.#clients[seat] = null;
+        if (++this.#left === this.#clients.length) this.#end();
+      },
+    };
+  }
+
+  #send(request: ClientRequest, seat: number): void {
+    const isShared = this.seatCount > 1;
+    if (this.#unsent === null && isShared) setImmediate(() => this.#flush());
+    this.#unsent ??= new ByteWriter(isShared ? 2048 : 256);
+    writeRequest(this.#unsent, isShared ? { ...request, id: request.id * seats + seat } : request);
+    if (!isShared) this.#flush();
+  }
+
+  #flush(): void {
+    const frames = this.#unsent;
+    this.#unsent = null;
+    if (frames !== null && !this.#socket.destroyed) this.#socket.write(frames.view());
+  }
+
+  #receive(response: ClientResponse | null): void {
+    if (response === null) throw new Error("a malformed response");
+    if (this.seatCount === 1) this.#clients[0]?.response(response);
+    else this.#clients[response.id % seats]?.response({ ...response, id: Math.floor(response.id / seats) });
+  }
+
+  #lose(error: string): void {
+    this.#end();
+    for (const [seat, client] of this.#clients.entries()) {
+      this.#clients[seat] = null;
+      client?.lost(error);
+    }
+  }
+
+  #end(): void {
+    this.#socket.destroy();
+    this.onEnd();
+  }
+}

@@ -1,0 +1,50 @@
+// Listens at addresses that several callers share. For each connection, it asks the parent process
+// where that leads. A connection to one of this server's proxies goes there without a further hop.
+import type { Socket } from "node:net";
+import { messageOf } from "../message-of.js";
+import type { Address } from "../types.js";
+import { Relay } from "./relay.js";
+
+/** The two ends of an accepted connection. */
+export type Ends = { readonly [Name in `${"remote" | "local"}${"Address" | "Port"}`]: Socket[Name] };
+
+export type ToSwitchboard =
+  | { readonly type: "listen"; readonly addresses: readonly Address[] }
+  | { readonly type: "route"; readonly id: number; readonly target: Address };
+
+export type FromSwitchboard =
+  | { readonly type: "listening"; readonly problem: string | null }
+  /** A new connection to the address with this index. */
+  | { readonly type: "caller"; readonly id: number; readonly index: number; readonly ends: Ends };
+
+/** Returns the handler of the parent's messages. `adopt` gives a socket to the proxy at `target`, if there is one. */
+export function switchboard(
+  send: (message: FromSwitchboard) => void,
+  adopt: (socket: Socket, target: Address) => boolean,
+): (message: ToSwitchboard) => void {
+  const relay = new Relay();
+  const waiting = new Map<number, (target: Address) => void>();
+  let lastId = 0;
+
+  async function route(index: number, accepted: Socket): Promise<Address | null> {
+    const id = (lastId += 1);
+    const { remoteAddress, remotePort, localAddress, localPort } = accepted;
+    send({ type: "caller", id, index, ends: { remoteAddress, remotePort, localAddress, localPort } });
+    const target = await new Promise<Address>((resolve) => waiting.set(id, resolve));
+    return !accepted.destroyed && adopt(accepted, target) ? null : target;
+  }
+
+  return (message) => {
+    if (message.type === "route") {
+      waiting.get(message.id)?.(message.target);
+      waiting.delete(message.id);
+      return;
+    }
+    Promise.all(
+      message.addresses.map((address, index) => relay.open(address, (accepted) => route(index, accepted))),
+    ).then(
+      () => send({ type: "listening", problem: null }),
+      (error: unknown) => send({ type: "listening", problem: messageOf(error) }),
+    );
+  };
+}
