@@ -137,6 +137,9 @@ export function allTcpSockets(pid: number | "self" = "self"): readonly TcpSocket
  * megabytes, so this reads in small pieces, and no further than it must.
  */
 function listeningSockets(): readonly TcpSocket[] {
+  // Only Linux itself has this file, since 6.1. An emulation such as gVisor may order its table otherwise.
+  if (!existsSync("/proc/sys/net/ipv4/tcp_ehash_entries"))
+    return allTcpSockets().filter(({ state }) => state === "listening");
   const hasSix = !/^TCP6: inuse 0$/m.test(readText("/proc/net/sockstat6") ?? "");
   return tcpTables
     .slice(0, hasSix ? 2 : 1)
