@@ -4,6 +4,8 @@ name: skipped-write
 system: etcd
 settings: commits=forced
 rate_per_s: 150
+concurrency: 15
+keys: 16
 time_limit_ms: 60s
 operation_timeout_ms: 3s
 workload: { name: register, options: { read_share: 0.1, cas_share: 0, small_domain_share: 0, burst: 1 } }
