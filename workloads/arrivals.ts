@@ -160,9 +160,8 @@ export class Saturation implements ArrivalSource {
     return { intendedMs: this.#lastMs, threads: freeThreads };
   }
 
-  /** A burst takes only threads that are free together. */
   completed(): void {
-    this.#leftInBurst = 0;
+    // Threads become free one at a time, so a burst goes on with the next one.
   }
 
   get nextMs(): number | null {

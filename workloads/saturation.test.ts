@@ -14,10 +14,10 @@ test("each free thread is due at once, except in a phase of rate 0", () => {
   expect(at(20)).toEqual([{ intendedMs: 20, threads: [1, 2] }, null]);
 });
 
-test("a burst shares its time, and does not wait for a busy thread", () => {
+test("a burst shares its time, also if its threads become free one by one", () => {
   const arrivals = new Saturation(null, 2);
   const dueAt = (nowMs: number) => (arrivals.advance(nowMs), arrivals.take([0])?.intendedMs);
   expect([dueAt(1), dueAt(2), dueAt(3)]).toEqual([1, 1, 3]);
   arrivals.completed();
-  expect(dueAt(4)).toBe(4);
+  expect([dueAt(4), dueAt(5)]).toEqual([3, 5]);
 });
