@@ -89,6 +89,17 @@ test.each([
   expect(play(scene)).toEqual(play({ ...scene, spares: false }));
 });
 
+test("at a low rate, a new leader gets its share of the load as soon as the old one refuses", () => {
+  const afterChange = [100_000, 130_000, 160_000, 190_000].flatMap((changeMs) =>
+    play({
+      ratePerS: 2,
+      timeLimitMs: changeMs + 3_000,
+      serves: (node, nowMs) => node === 0 && nowMs < changeMs,
+    }).filter(({ atMs }) => atMs >= changeMs + 250),
+  );
+  expect(shareOf(0, afterChange)).toBeLessThan(0.55);
+});
+
 test("without a rate, nodes that all refuse get about one operation in 20 ms each", () => {
   const sent = play({ ratePerS: Infinity, timeLimitMs: 2_000, serves: () => false });
   const late = sent.filter(({ atMs }) => atMs >= 1_000);

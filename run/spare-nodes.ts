@@ -24,6 +24,11 @@ const toleratedMisses = 3;
 const servedPerProbe = 10;
 /** Rests grow to at least this. A high rate says nothing about how fast the system serves. */
 const longRestMs = 20;
+/**
+ * A success counts as service for this long at most. It is half the least recovery bound, because a
+ * new leader that gets no request would be blamed for its silence.
+ */
+const longestServiceMs = 250;
 
 /**
  * Wraps a load. At a given rate, a node rests only while another one serves, so that the system
@@ -78,7 +83,7 @@ export function sparingNodes(load: Generator, { nodes, ratePerS }: SparingOption
       else if (state !== undefined) {
         [state.misses, state.restsUntilMs] = [0, 0];
         served += 1;
-        servesUntilMs = update.nowMs + longestRestMs;
+        servesUntilMs = update.nowMs + Math.min(longestRestMs, longestServiceMs);
       }
       load.update(update);
     },
