@@ -7,25 +7,24 @@ const shownViolations = 5;
 const shownOperations = 20;
 const shownKeys = 10;
 
-export function printExplanation(
-  verdict: Verdict,
-  history: { readonly operations: readonly Operation[] },
-  terminal: Terminal,
-): void {
+/** Gives the history. Only a violation without an explanation of its own needs it. */
+type ReadOperations = () => readonly Operation[];
+
+export function printExplanation(verdict: Verdict, read: ReadOperations, terminal: Terminal): void {
   // The verdict already shows the counterexamples of transactions.
   for (const violation of verdict.violations.slice(0, shownViolations))
-    if (violation.counterexample === undefined) printCore(violation, history.operations, terminal);
+    if (violation.counterexample === undefined) printCore(violation, read, terminal);
   for (const checker of verdict.checkers) printKeys(checker, terminal);
 }
 
-function printCore(violation: Violation, operations: readonly Operation[], { out, colors }: Terminal): void {
+function printCore(violation: Violation, read: ReadOperations, { out, colors }: Terminal): void {
   if (violation.explanation !== undefined) {
     out("");
     for (const line of formatExplanation(violation).split("\n")) out(line === "" ? "" : `  ${line}`);
     out(`  fingerprint: ${violation.fingerprint}`);
     return;
   }
-  const core = violation.operations.flatMap((index) => operations[index] ?? []);
+  const core = violation.operations.flatMap((index) => read()[index] ?? []);
   if (core.length === 0) return;
   const { certificate } = violation;
   const minimal = certificate?.minimal === true ? ", none of which can be left out" : "";

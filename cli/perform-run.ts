@@ -3,7 +3,9 @@ import { readFileSync } from "node:fs";
 import { relative } from "node:path";
 import { rerunOfReplay } from "../campaign/index.js";
 import {
+  DamagedFile,
   exitCodeOf,
+  orDamage,
   progressLine,
   readStoredHistory,
   run,
@@ -16,7 +18,7 @@ import {
 import { leftoverNotes, rerunLine, storedTest, type PreparedRun } from "../plan/index.js";
 import { faultSpans } from "../checker/index.js";
 import type { System } from "../cluster/index.js";
-import type { HistoryEvent } from "../history/index.js";
+import type { HistoryEvent, Operation } from "../history/index.js";
 import { figuresOf, systemOfPlan } from "../reports/index.js";
 import { printExplanation } from "./explanation-text.js";
 import { interruptible } from "./interrupt.js";
@@ -110,10 +112,19 @@ export async function runAndPrint(
 function explain({ verdict, directory }: Run, terminal: Terminal): void {
   if (terminal.json) return;
   printVerdict(verdict, terminal);
-  printExplanation(verdict, readStoredHistory(directory), terminal);
+  let operations: readonly Operation[] | null = null;
+  printExplanation(verdict, () => (operations ??= storedOperations(directory, terminal)), terminal);
   printStrength(verdict, terminal);
   for (const sentence of verdict.cannotSee) terminal.out(`  cannot see: ${sentence}`);
   terminal.out("");
+}
+
+/** A history may be too long to read again. That must not cost the run its verdict. */
+function storedOperations(directory: RunDirectory, terminal: Terminal): readonly Operation[] {
+  const stored = orDamage(() => readStoredHistory(directory));
+  if (!(stored instanceof DamagedFile)) return stored.operations;
+  terminal.err(`${stored.brief}; the report shows the operations`);
+  return [];
 }
 
 function faultsOf({ faultsFile }: RunDirectory): readonly HistoryEvent[] {

@@ -1,7 +1,8 @@
 // The files of a run agree with the history that it has judged in memory.
 import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
+import { maxBytesOf } from "../history/index.js";
 import { faults, run, simulation, store, workloads, type Test } from "../library/index.js";
 import { readStoredVerdict, silentObserver, storeVerdict, type RunObserver } from "../run/index.js";
 import { folderWith } from "./testing/perform.js";
@@ -46,4 +47,14 @@ test("report --edn writes the run's history.edn, and only a huge verdict is stor
   expect(ordersIn(readStoredVerdict(directory))).toEqual(ordersIn(verdict));
   storeVerdict(directory, { ...verdict, counts: { ...verdict.counts, operations: 10_000_001 } });
   expect(ordersIn(readStoredVerdict(directory))).toEqual([null]);
+});
+
+test("--explain keeps the verdict of a run whose history is too long to read again", async () => {
+  const usual = { ...maxBytesOf };
+  onTestFinished(() => void Object.assign(maxBytesOf, usual));
+  Object.assign(maxBytesOf, { text: 1_000 });
+  const words = "run --on simulation --nodes 3 --nemesis none --time-limit 1s --rate 30 --keys 1 --seed 1 --explain";
+  const { code, out } = await folderWith({}).minos(...words.split(" "));
+  expect(out).toContain("cannot see:");
+  expect(code).toBe(0);
 });

@@ -110,6 +110,6 @@ function printResult(
   for (const { when, options } of advice)
     terminal.out(`  If ${when}:\n    ${checkCommand(file, { ...asked, ...options })}`);
   if (!explain) return;
-  printExplanation(verdict, document, terminal);
+  printExplanation(verdict, () => document.operations, terminal);
   printStrength(verdict, terminal);
 }
