@@ -27,7 +27,7 @@ export interface HeaderEvent {
   readonly startedAt: string;
 }
 
-/** A client's call, written before its request is sent. */
+/** A client's call, stamped before its request is sent. */
 export interface InvokeEvent {
   readonly type: "invoke";
   readonly time: TimeNs;

@@ -1,8 +1,8 @@
 // The only writer of a run's history. It stamps events from one monotonic clock and appends them
 // synchronously. Only a completion waits for the next event, which halves the writes. If the runner is
-// killed then, that operation is of unknown outcome.
+// killed then, that operation is of unknown outcome. With `isBatched`, calls wait too.
 //
-// Times strictly increase, and recorded intervals are never too narrow. A call is written before
+// Times strictly increase, and recorded intervals are never too narrow. A call is stamped before
 // its request is sent, and a return after its reply arrives. So a stalled runner or a coarse or
 // frozen clock can only make operations look longer and more concurrent.
 import type {

@@ -1,5 +1,5 @@
-// Where the recorder's lines go. When `append` returns, the operating system has the bytes. So a
-// killed runner has recorded every request that it sent.
+// Where the recorder's lines go. When `append` returns, the operating system has the bytes, so they
+// outlive a killed runner.
 import { createHash } from "node:crypto";
 import { closeSync, constants, openSync, writeSync } from "node:fs";
 import { messageOf } from "./message-of.js";

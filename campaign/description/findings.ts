@@ -101,7 +101,7 @@ function* ofStatus(seen: Seen): Generator<Finding> {
     if (failures.length > well.length / 10)
       yield wrong(
         `${node} gave no status ${failures.length} of ${well.length} times while nothing was done to it: ${reasons.text()}`,
-        "correct `status`: it is asked ten times a second, and has a second to answer",
+        "correct `status`: it is asked several times a second, and has a second to answer",
       );
     if (ghost !== undefined)
       yield wrong(

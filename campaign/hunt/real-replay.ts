@@ -25,7 +25,7 @@ export function faultsCarriedOut(events: readonly HistoryEvent[]): readonly Faul
 export function realPlan(
   plan: Plan,
   faults: readonly Fault[],
-  { on, seed, ratePerS }: { readonly on: string; readonly seed: number; readonly ratePerS: number | null },
+  { on, seed, ratePerS }: { readonly on: string; readonly seed: number; readonly ratePerS: Plan["rate_per_s"] | null },
 ): Plan {
   const rate_per_s = ratePerS ?? plan.rate_per_s;
   return { ...plan, name: "replay", on, seed, rate_per_s, nemesis: { name: "schedule", options: {}, faults } };

@@ -9,7 +9,7 @@ import type { Terminal } from "../terminal.js";
 
 export async function replayOn(
   { path, file, system }: { readonly path: string; readonly file: ReplayFile; readonly system: System },
-  words: { readonly on: string; readonly times: number; readonly rate?: number; readonly store: string },
+  words: { readonly on: string; readonly times: number; readonly rate?: number | "max"; readonly store: string },
   terminal: Terminal,
 ): Promise<ExitCode> {
   const { on, times, rate: ratePerS = null, store } = words;

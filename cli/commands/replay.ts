@@ -18,7 +18,7 @@ interface ReplayWords extends TraceWords {
   readonly allowCode?: boolean;
   readonly on: string;
   readonly times: number;
-  readonly rate?: number;
+  readonly rate?: number | "max";
   readonly set?: string;
   readonly trace?: boolean;
 }

@@ -77,7 +77,7 @@ function configurationOf(context: NodeContext, election: Address, { forceSync }:
     "standaloneEnabled=false",
     `clientPortAddress=${listen.client.host}`,
     `clientPort=${listen.client.port}`,
-    // All clients come from the address of one proxy.
+    // All clients come from one address.
     "maxClientCnxns=0",
     `maxSessionTimeout=${sessionTimeoutMs}`,
     `dataDir=${dataDirectory}`,
