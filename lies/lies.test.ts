@@ -1,5 +1,5 @@
 // Tests each lie on handmade replies: it is rare, and changes only what it should. The last test
-// runs a simulated store under all seven lies.
+// runs a simulated store under the first lie, and at night under all seven.
 import { expect, test } from "vitest";
 import { nodeNames, type ClientReply, type Driver, type JsonValue } from "../cluster/index.js";
 import type { Phase } from "../history/index.js";
@@ -8,6 +8,7 @@ import { lieKinds, lieNames, type LieName } from "./lies.js";
 import { lyingDriver, type LyingDriver } from "./lying-driver.js";
 import { prepareRun } from "../plan/prepare.js";
 import { simulateAndJudge } from "../plan/simulate-and-judge.js";
+import { cases } from "../test/testing/cases.js";
 
 const [node] = nodeNames(1);
 const reply = (output: JsonValue): ClientReply => ({ outcome: "ok", output, error: null, attempts: 1, systemIndex: 7 });
@@ -233,7 +234,8 @@ test("each stale answer is judged as if it were the only lie", () => {
   });
 });
 
-test.each(lieNames)(
+// `minos ci` tells all seven every day.
+test.each(lieNames.slice(0, cases(lieNames.length)))(
   "%s: the clients of a simulation tell it, its history shows it, and no invariant of the nodes does",
   async (lie) => {
     const flags = { on: "simulation", seed: 11, time_limit_ms: 6_000, nemesis: "none", canary: lie };

@@ -11,6 +11,7 @@ import { measureWords } from "../common/measure.js";
 import { bruteForce } from "../testing/brute-force.js";
 import { cas, get, mismatch, operation, operations, put } from "../testing/builders.js";
 import { fuzzHistory } from "../testing/fuzz-history.js";
+import { isNightly } from "../../test/testing/cases.js";
 
 const casRegister = resolveModel("cas-register");
 const runOf = (history: readonly Operation[]) => ({ operations: history, initial: null, faults: [] });
@@ -233,26 +234,27 @@ describe("corruptions", () => {
     expect(measures).toHaveLength(3);
   });
 
-  test("a part of more than 200,000 operations that cannot be cut is left alone", () => {
-    const history = Array.from({ length: 200_001 }, (_, at) => operation(at, "add", 1, null, 2 * at, 2 * at + 1));
-    const keys = [
-      {
-        key: "k",
-        valid: true,
-        operations: history.length,
-        engine: "",
-        durationMs: 0,
-        linearization: [0],
-        reason: null,
-      },
-    ] as const;
-    const model = resolveModel("counter");
-    expect(measureCorruptions({ ...runOf(history), corruptions: { count: 1 } }, model, keys)).toEqual([]);
-    const few = history.slice(0, 10);
-    expect(measureCorruptions({ ...runOf(few), corruptions: { count: 1 } }, model, keys)).toHaveLength(2);
-    // An unjudged key has no linearization to take older values from.
-    expect(measureCorruptions({ ...runOf(few), corruptions: { count: 1 } }, model, [])).toEqual([]);
-  });
+  if (isNightly)
+    test("a part of more than 200,000 operations that cannot be cut is left alone", () => {
+      const history = Array.from({ length: 200_001 }, (_, at) => operation(at, "add", 1, null, 2 * at, 2 * at + 1));
+      const keys = [
+        {
+          key: "k",
+          valid: true,
+          operations: history.length,
+          engine: "",
+          durationMs: 0,
+          linearization: [0],
+          reason: null,
+        },
+      ] as const;
+      const model = resolveModel("counter");
+      expect(measureCorruptions({ ...runOf(history), corruptions: { count: 1 } }, model, keys)).toEqual([]);
+      const few = history.slice(0, 10);
+      expect(measureCorruptions({ ...runOf(few), corruptions: { count: 1 } }, model, keys)).toHaveLength(2);
+      // An unjudged key has no linearization to take older values from.
+      expect(measureCorruptions({ ...runOf(few), corruptions: { count: 1 } }, model, [])).toEqual([]);
+    });
 
   test("the figures of a seed are the same in every version", () => {
     const history = alternating(40, false).map((one, at) => ({ ...one, returnNs: (one.returnNs ?? 0) + (at % 5) * 3 }));

@@ -57,7 +57,9 @@ const refusedIn = ({ run }: JudgedSimulation): readonly string[] =>
   run.events.flatMap((event) => (event.type === "node" && event.what === "refused" ? [event.node] : []));
 
 describe.each(kinds)("%s", (kind) => {
-  test.each(["swarm", "schedule"] as const)(
+  // By day, the kinds take turns with the two nemeses.
+  const nemeses = kinds.indexOf(kind) % 2 === 0 ? (["swarm", "schedule"] as const) : (["schedule", "swarm"] as const);
+  test.each(nemeses.slice(0, cases(nemeses.length)))(
     "carried out by the %s, it is confirmed on and off; the node is refused for good, the others serve, and the run is valid",
     async (nemesis) => {
       const hunted = await runWith([faultOf(kind, "n2")], nemesis);
