@@ -3,10 +3,13 @@
 // clients that roam do.
 import { describe, expect, test } from "vitest";
 import { runWorkload } from "./testing/workload-runs.js";
+import { cases } from "../test/testing/cases.js";
 import { workloads } from "../workloads/index.js";
 
 // The store has no queues.
-describe.each([...workloads.keys()].filter((name) => name !== "queue"))("%s", (name) => {
+const names = [...workloads.keys()].filter((name) => name !== "queue");
+
+describe.each(names.slice(0, cases(names.length, 3)))("%s", (name) => {
   test("is valid under the standard faults, and its own judge had something to judge", async () => {
     const { verdict, own, run, plan } = await runWorkload(name, { seed: 3, time_limit_ms: 8_000 });
     expect(verdict.violations.map(({ sentence }) => sentence)).toEqual([]);

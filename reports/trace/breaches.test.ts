@@ -1,5 +1,5 @@
 // Tests each rule of consensus with a hand-written trace that breaks it and one that keeps it.
-// `run/simulated/trace.property.test.ts` tests the rules on the store and its bugs.
+// `run/simulated/trace.property.nightly.test.ts` tests the rules on the store and its bugs.
 import { describe, expect, test } from "vitest";
 import type { TraceDocument } from "../../cluster/index.js";
 import { command, lateAccept, membership, TraceWriter } from "../testing/sample-trace.js";

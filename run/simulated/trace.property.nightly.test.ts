@@ -82,22 +82,17 @@ test("no rule convicts the store as shipped under the swarm", async () => {
   expect(decisions).toBeGreaterThan(1_000);
 });
 
-const breaches = [
+test.each([
   ["M13", "answered without a quorum"],
   ["M15", "answered without the log"],
   ["M19", "an invariant"],
-] as const;
-
-test.each(breaches.slice(0, cases(breaches.length)))(
-  "the first breach of %s is of the rule that it breaks: %s",
-  async (mutant, rule) => {
-    for (let seed = 1; seed <= cases(10); seed += 1) {
-      const hunted = await traced(mutant, seed);
-      const [first] = findBreaches(hunted.trace.events(), groupsOf(hunted));
-      expect(`seed ${seed}: ${first?.rule ?? "none"}`).toBe(`seed ${seed}: ${rule}`);
-    }
-  },
-);
+])("the first breach of %s is of the rule that it breaks: %s", async (mutant, rule) => {
+  for (let seed = 1; seed <= cases(10); seed += 1) {
+    const hunted = await traced(mutant, seed);
+    const [first] = findBreaches(hunted.trace.events(), groupsOf(hunted));
+    expect(`seed ${seed}: ${first?.rule ?? "none"}`).toBe(`seed ${seed}: ${rule}`);
+  }
+});
 
 test("the trace of a stale read shows the client, the stale node and an up-to-date node", async () => {
   const { run, verdict, trace } = await traced("M15", 1000);
