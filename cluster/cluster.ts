@@ -2,6 +2,7 @@
 import type { Checker } from "../checker/index.js";
 import type { Executor, ExecutorRun } from "../nemesis/index.js";
 import type { CapabilityName } from "./capabilities.js";
+import type { Clients } from "./clients.js";
 import type { Address, NodeName } from "./names.js";
 import type * as parts from "./parts.js";
 import type { Plan } from "./plan.js";
@@ -17,6 +18,8 @@ export interface Cluster extends Partial<Parts> {
   readonly processes: parts.Processes;
   /** Judges what only this cluster can see, such as the messages between nodes. */
   readonly checker?: Checker | undefined;
+  /** What `System.clientsAt` gave. The cluster sets them up and closes them. */
+  readonly clients?: Clients | undefined;
   /** A clock of its own, with its clients. Default: the real clock, and the addresses below. */
   readonly runtime?: Runtime;
   /**

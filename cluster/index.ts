@@ -11,6 +11,7 @@ export * from "./asking/open-socket.js";
 export * from "./backend.js";
 export * from "./capabilities.js";
 export * from "./client.js";
+export * from "./clients.js";
 export * from "./cluster.js";
 export * from "./deterministic.js";
 export * from "./disk-contents.js";

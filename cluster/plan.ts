@@ -22,6 +22,15 @@ export interface Plan {
   readonly system: string;
   /** The command of a program on standard input and output. `system` is then only its name. */
   readonly program?: string;
+  /** The shell command of a client that speaks JSON lines. It replaces the system's own client. */
+  readonly client?: string;
+  /** The compose file that starts the nodes. */
+  readonly compose?: string;
+  /** These replace the lists of the file's `x-minos`. Commas separate the names. */
+  readonly strike?: string;
+  readonly serve?: string;
+  readonly spare?: string;
+  readonly allow?: string;
   /** The exact version of a system of the catalogue. */
   readonly system_version?: string;
   /** The settings that were chosen for it, as `NAME=VALUE,NAME=VALUE`. A later one wins. */

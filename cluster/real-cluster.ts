@@ -5,6 +5,7 @@ import { messageOf } from "../history/index.js";
 import { allOrFirstError } from "./all-or-first-error.js";
 import { askStatus, Readiness } from "./ask-status.js";
 import { demand, neededForShape, type CapabilityName, type Refusals } from "./capabilities.js";
+import type { Clients, ClientSite } from "./clients.js";
 import { readingInside, tryClocks, type ClockOfNode } from "./clock-trial.js";
 import { BootInterrupted, ClusterError, made, SystemFailed } from "./cluster.js";
 import type { BootReport, Cluster, ClusterEvent, ClusterOptions, TeardownReport } from "./cluster.js";
@@ -83,6 +84,7 @@ export interface LinkProxies {
 
 export abstract class RealCluster<Node extends RealNode, Proxies extends LinkProxies> implements Cluster {
   readonly nodes: readonly NodeName[];
+  readonly clients: Clients | undefined;
   protected readonly realNodes = new Map<NodeName, Node>();
   /** Empty unless power cuts were prepared. */
   protected readonly loopDisks = new Map<NodeName, LoopDisk>();
@@ -98,8 +100,13 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   constructor(
     private readonly shared: RealClusterOptions,
     private readonly refusals: Refusals,
+    site: Partial<ClientSite> = {},
   ) {
-    this.nodes = shared.nodes;
+    const { system, nodes, runId, directory } = shared;
+    const addresses = () => new Map(nodes.map((node) => [node, this.clientAddress(node)]));
+    const emit = (event: ClusterEvent): void => this.emit(event);
+    this.nodes = nodes;
+    this.clients = system.clientsAt?.({ runId, directory, nodes, addresses, emit, ...site });
   }
 
   /**
@@ -122,12 +129,14 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     try {
       refuseUnfit(this.shared);
       for (const node of this.nodes) mkdirSync(this.directoryOf(node), { recursive: true });
+      this.clients?.warmUp(this.shared.plan?.concurrency ?? 1);
       const details = await this.launch(signal);
       await this.#waitUntilReady(signal);
       const clients = new Map(this.nodes.map((node) => [node, this.clientAddress(node)]));
       const [first] = this.#contexts.values();
       try {
         if (first !== undefined) await this.shared.system.setUp?.(clients, signal, first);
+        await this.clients?.setUp(signal);
       } catch (error) {
         throw error instanceof ClusterError
           ? error
@@ -153,6 +162,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     const began = performance.now();
     const wasRunning = this.stage === "running";
     this.stage = "torn-down";
+    await this.clients?.close();
     const leftBehind = await this.remove(wasRunning);
     return { teardownMs: performance.now() - began, leftBehind };
   }

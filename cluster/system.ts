@@ -4,6 +4,7 @@ import type { JsonValue } from "../history/index.js";
 import type { FaultDefinition } from "../nemesis/index.js";
 import type { Refusals } from "./capabilities.js";
 import type { Client } from "./client.js";
+import type { Clients, ClientSite } from "./clients.js";
 import type { DeterministicSystem } from "./deterministic.js";
 import type { Driver } from "./driver.js";
 import type { Membership } from "./membership.js";
@@ -286,6 +287,13 @@ export interface System {
   readonly electsLeaders?: boolean;
   /** Followers refuse all operations, so the final reads need only the leader. Default: false. */
   readonly onlyLeaderServes?: boolean;
+  /**
+   * Who gets the clients' operations, such as the application servers before a database. A server
+   * need not be a node: faults then leave it alone. Default: all nodes.
+   */
+  readonly servers?: readonly NodeName[];
+  /** Its clients choose a node by themselves, so the history names none. Default: false. */
+  readonly clientsRoute?: boolean;
   /** It promises that all replicas serve and catch up within the recovery bound after its faults. Default: true. */
   readonly owesRecovery?: boolean;
   /**
@@ -312,6 +320,8 @@ export interface System {
   decisions?(admin: Address, group: number, from: number, signal: AbortSignal): Promise<readonly Decision[]>;
   /** Creates a client for one node. It connects lazily, so this succeeds if the node is down. */
   connect(address: Address, signal: AbortSignal): Promise<Client>;
+  /** The clients of one cluster, in place of `connect`. It starts nothing. */
+  clientsAt?(site: ClientSite): Clients;
   /**
    * Stands between a run's load and all its clients, real or simulated. The history records what the
    * returned driver reports. The load uses the threads below `concurrency`, and the run adds none.

@@ -53,7 +53,8 @@ export async function prepareRun(request: PlanRequest, settings: ClusterSettings
 /** The values that a request names. `prepare` fills in all defaults. Throws UsageError. */
 export async function testOf(request: PlanRequest, cluster: ClusterSettings = {}): Promise<Test> {
   const given = givenKnobs(request);
-  const { program, settings, canary, concurrency, nodes } = given;
+  const { program, client, compose, strike, serve, spare, allow, settings, canary, concurrency, nodes } = given;
+  const labels = { program, client, compose, strike, serve, spare, allow, settings, canary };
   const system = await systemOfRequest(request);
   const workload = workloadNamed(given.workload, system);
   const why = canary === undefined ? null : whyNotApplicable(canary, workload.functions);
@@ -86,7 +87,7 @@ export async function testOf(request: PlanRequest, cluster: ClusterSettings = {}
     floors: request.file?.floors,
     onViolation: canary === undefined ? onViolation : onViolationOf(canary, onViolation),
     budget: { timeMs: given.checker_time_ms, memoryMb: given.checker_memory_mb },
-    labels: Object.fromEntries(Object.entries({ program, settings, canary }).filter(([, one]) => one !== undefined)),
+    labels: Object.fromEntries(Object.entries(labels).filter(([, one]) => one !== undefined)),
   };
 }
 

@@ -4,10 +4,10 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { packageInfo, type System } from "../cluster/index.js";
 import { installedReleases, versionsFolder, type CatalogueEntry, type Release } from "../system/index.js";
-import { unknownWord, UsageError } from "../run/index.js";
+import { unknownWord, UsageError, type Plan } from "../run/index.js";
 
 /** The fields of a plan that choose a variant of a system. */
-export interface SystemChoice {
+export interface SystemChoice extends Pick<Plan, "client" | "compose" | "strike" | "serve" | "spare" | "allow"> {
   readonly on?: string;
   readonly system_version?: string;
   readonly settings?: string | undefined;

@@ -14,6 +14,7 @@ const ranged = (type: (range: Range) => KnobType<number>, range: Range, help: st
 
 const name = /^[a-z][a-z0-9-]{0,63}$/;
 const path = /^[^\0]{1,4096}$/;
+const services = text(/^[\w.-]{1,63}(?:,[\w.-]{1,63}){0,63}$/, "names with commas between them");
 
 const table = {
   name: knob(
@@ -35,6 +36,24 @@ const table = {
     text(path, 'a program\'s path, or words such as "python3 node.py"'),
     null,
     "test this program instead of a system; it speaks Maelstrom's protocol on standard input and output, and has Maelstrom's workloads (docs/maelstrom.md)",
+  ),
+  client: knob(
+    text(path, 'a shell command, such as "python client.py"'),
+    null,
+    "the command of your client, in any language; it reads and writes JSON lines (docs/clients.md)",
+  ),
+  compose: knob(
+    text(path, "the path of a compose file"),
+    null,
+    "start the system from this compose file, unchanged; it needs --client (docs/own-system.md)",
+  ),
+  strike: knob(services, null, "the services of the compose file that get faults (default: all but the spare ones)"),
+  serve: knob(services, null, "the services of the compose file that get clients (default: those that get faults)"),
+  spare: knob(services, null, "the services of the compose file that are left alone"),
+  allow: knob(
+    services,
+    null,
+    "let the compose file reach beyond the run: external-volumes, writable-binds, external-networks or host-network",
   ),
   system_version: knob(
     text(/^\d{1,4}(?:\.\d{1,4}){0,2}$/, "a version or its beginning, such as 3.5.9 or 3.5"),

@@ -35,7 +35,9 @@ export interface Test {
   /** The limits of the checker. Beyond them, the verdict is unknown. Default: 60 s and 2,048 MB. */
   readonly budget?: { readonly timeMs?: number | undefined; readonly memoryMb?: number | undefined };
   /** The words that chose the system, so that the stored plan can choose it again. */
-  readonly labels?: Partial<Pick<Plan, "program" | "settings" | "canary">>;
+  readonly labels?: Partial<
+    Pick<Plan, "program" | "client" | "compose" | "strike" | "serve" | "spare" | "allow" | "settings" | "canary">
+  >;
 }
 
 export interface Load {

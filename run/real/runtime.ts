@@ -30,7 +30,10 @@ export function realRuntime(cluster: Cluster, system: System, directory: string,
   let lag: ReturnType<typeof recordLag> | null = null;
   const { signal: never } = new AbortController();
   const driver = createRealDriver(
-    async (node, thread) => messages?.clientOf(node, thread) ?? system.connect(cluster.clientAddress(node), never),
+    async (node, thread) =>
+      messages?.clientOf(node, thread) ??
+      cluster.clients?.connect(node) ??
+      system.connect(cluster.clientAddress(node), never),
     () => clock(),
   );
   return {

@@ -1,0 +1,47 @@
+// Clients that belong to one cluster and end with it, such as the processes of a client command.
+import type { Readable, Writable } from "node:stream";
+import type { Client } from "./client.js";
+import type { ClusterEvent } from "./cluster.js";
+import type { Address, NodeName } from "./names.js";
+import type { NodeStatus } from "./system.js";
+
+/** A client's program that has been started, on this machine or in a container. */
+export interface ClientProcess {
+  readonly input: Writable;
+  readonly output: Readable;
+  readonly errors: Readable;
+  /** How it ended, such as `code 1` or `SIGKILL`. Never rejects. */
+  readonly ended: Promise<string>;
+  /** Ends it with all its children. Safe to call twice. */
+  kill(): void;
+}
+
+/** Starts a shell command with further variables in its environment. Rejects if it cannot. */
+export type StartClient = (command: string, environment: Readonly<Record<string, string>>) => Promise<ClientProcess>;
+
+/** What the clients of one cluster know of it. */
+export interface ClientSite {
+  readonly runId: string;
+  /** The run's directory, for the clients' logs. */
+  readonly directory: string;
+  /** The nodes that faults strike. */
+  readonly nodes: readonly NodeName[];
+  /** Where clients reach each node and each server. Port 0 is not known. Ask only after the nodes have started. */
+  readonly addresses: () => ReadonlyMap<NodeName, Address>;
+  /** Default: client programs run on this machine. */
+  readonly start?: StartClient | undefined;
+  readonly emit: (event: ClusterEvent) => void;
+}
+
+export interface Clients {
+  /** Called when the boot begins. The nodes do not run yet, but programs may start meanwhile. */
+  warmUp(threads: number): void;
+  /** Runs once when all nodes are ready, and resolves when the system serves. */
+  setUp(signal: AbortSignal): Promise<void>;
+  /** As `System.connect`. */
+  connect(node: NodeName): Promise<Client>;
+  /** Replaces `System.status`, if the system has no status but that of its clients. */
+  readonly status?: ((node: NodeName, signal: AbortSignal) => Promise<NodeStatus>) | undefined;
+  /** Ends all clients. Safe to call twice. */
+  close(): Promise<void>;
+}
