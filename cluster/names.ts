@@ -1,13 +1,21 @@
 // Branded names, so that the compiler rejects other strings as node names.
 declare const nodeBrand: unique symbol;
 
-/** A node's name as plan, history and report write it: `n1`, `n2`, … */
+/** A node's name as plan, history and report write it: `n1`, `n2`, …, or that of a compose service. */
 export type NodeName = string & { readonly [nodeBrand]: true };
 
+/** The source of a pattern for names. Each is safe as a folder's name, and has no `>` or `,`. */
+export const nodeNamePattern = "[A-Za-z0-9][A-Za-z0-9_.-]{0,62}";
+const wholeName = new RegExp(`^${nodeNamePattern}$`);
+
+export const isNodeName = (name: string): name is NodeName => wholeName.test(name);
+
 export function nodeName(name: string): NodeName {
-  if (!/^[a-z][a-z0-9-]{0,30}$/.test(name))
-    throw new Error(`"${name}" is not a node name: use lower-case letters, digits and "-"`);
-  return name as NodeName;
+  if (!isNodeName(name))
+    throw new Error(
+      `"${name}" is not a node name: begin with a letter or a digit, and go on with up to 62 of these, "_", "." and "-"`,
+    );
+  return name;
 }
 
 /** `count` names, from `n1` on unless `first` gives another number. */

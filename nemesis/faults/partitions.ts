@@ -1,6 +1,6 @@
 // Links that are cut, in a shape and a mode. Byte counts and refused connections confirm it.
 import * as v from "valibot";
-import { linkName, partOf, type CutMode, type DirectedLink } from "../../cluster/index.js";
+import { linkName, nodeNamePattern, partOf, type CutMode, type DirectedLink } from "../../cluster/index.js";
 import type { Random } from "../../history/index.js";
 import type { Sample } from "../observe.js";
 import { planLinkFault, type PlannedFault } from "../planning.js";
@@ -24,7 +24,7 @@ const noLink = ({ input }: v.BaseIssue<unknown>): string =>
   `${JSON.stringify(input)} is not a directed link: expected two different nodes as in "n1>n2"`;
 const directedLink = v.pipe(
   v.string(noLink),
-  v.regex(/^[a-z][a-z0-9-]{0,30}>[a-z][a-z0-9-]{0,30}$/, noLink),
+  v.regex(new RegExp(`^${nodeNamePattern}>${nodeNamePattern}$`), noLink),
   v.check((link) => new Set(link.split(">")).size === 2, noLink),
 );
 

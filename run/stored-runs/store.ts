@@ -13,7 +13,7 @@ import {
 } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import * as v from "valibot";
-import type { NodeName } from "../../cluster/index.js";
+import { isNodeName, type NodeName } from "../../cluster/index.js";
 import { maxBytesOf, messageOf, readBounded, writeWhole } from "../../history/index.js";
 import { UsageError } from "../exit-code.js";
 import { DamagedFile, orDamage, readStoredText } from "./damage.js";
@@ -161,11 +161,11 @@ export function writeJson(path: string, value: unknown, how: { readonly durable?
 
 export { writeWhole as writeText };
 
-/** The nodes that have a folder in the run, in the order of their numbers. */
+/** The nodes that have a folder in the run, by name, with n2 before n10. */
 export function storedNodes({ path }: RunDirectory): readonly NodeName[] {
   const folder = join(path, "nodes");
   const names = existsSync(folder) ? readdirSync(folder, { withFileTypes: true }) : [];
   return names
-    .flatMap((entry) => (entry.isDirectory() && /^[a-z][a-z0-9-]*$/.test(entry.name) ? (entry.name as NodeName) : []))
-    .toSorted((one, other) => one.length - other.length || (one < other ? -1 : 1));
+    .flatMap((entry) => (entry.isDirectory() && isNodeName(entry.name) ? entry.name : []))
+    .toSorted((one, other) => one.localeCompare(other, "en", { numeric: true }));
 }
