@@ -3,9 +3,9 @@ import type { LogEntry } from "../run/index.js";
 import type { Terminal } from "./terminal.js";
 import { visible } from "./visible.js";
 
-const nodeColumns = 4;
-
-export function logText(entry: LogEntry, colors: Terminal["colors"]): string {
+/** `nodes` are all those whose lines are shown, so that their texts align. */
+export function logText(entry: LogEntry, colors: Terminal["colors"], nodes: readonly string[] = []): string {
+  const nodeColumns = Math.max(4, ...nodes.map((node) => node.length));
   const seconds = (entry.timeNs / 1e9).toFixed(3).padStart(9);
   if (entry.kind === "line") {
     const mark = entry.clock === "runner" ? "~" : " ";

@@ -32,6 +32,7 @@ export * from "./loop-disk.js";
 export * from "./memory-files.js";
 export * from "./membership.js";
 export * from "./names.js";
+export { servingOf, type Serving } from "./serving.js";
 export * from "./package-root.js";
 export * from "./parts.js";
 export type * from "./plan.js";

@@ -4,7 +4,7 @@ import { lying, onViolationOf, whyNotApplicable } from "../lies/index.js";
 import { faults, schedule, type Nemesis } from "../nemesis/index.js";
 import { swarmName } from "../simulation/index.js";
 import {
-  nodeCountOf,
+  serverCountOf,
   prepare,
   UsageError,
   withKindsLoaded,
@@ -61,7 +61,7 @@ export async function testOf(request: PlanRequest, cluster: ClusterSettings = {}
   if (why !== null) throw new UsageError(`--canary ${canary}: ${why} in ${workload.name} on ${system.name}`);
   const onViolation = given.on_violation ?? system.defaults?.on_violation ?? "end";
   const threadsOf = (perNode: string): number => {
-    const threads = Number.parseInt(perNode, 10) * nodeCountOf({ system, workload, nodes });
+    const threads = Number.parseInt(perNode, 10) * serverCountOf({ system, workload, nodes });
     return Number(parseKnob("concurrency", threads, `--concurrency ${perNode}`));
   };
   return {

@@ -24,11 +24,17 @@ export class ClientFaults implements ClientControl {
   /** Threads whose client dies and has not reported its operation's outcome yet. */
   readonly #dying = new Map<number, NodeName>();
 
-  /** `kill` must call `dies` a moment later, and close the thread's client if it returns true. */
-  constructor(private readonly kill: (thread: number) => void) {}
+  /**
+   * `kill` must call `dies` a moment later, and close the thread's client if it returns true.
+   * `serversOf` gives the servers whose clients may depend on a fault's target.
+   */
+  constructor(
+    private readonly kill: (thread: number) => void,
+    private readonly serversOf: (node: NodeName) => readonly NodeName[] = (node) => [node],
+  ) {}
 
   trouble(nodes: readonly NodeName[], trouble: ClientTrouble | null): void {
-    for (const node of nodes) {
+    for (const node of new Set(nodes.flatMap((target) => this.serversOf(target)))) {
       const clients = this.#clients(node);
       clients.trouble = trouble;
       clients.died.clear();
@@ -38,8 +44,15 @@ export class ClientFaults implements ClientControl {
   }
 
   counts(node: NodeName): ClientCounts {
-    const { called, lost, copies, answeredAgain, unanswered } = this.#clients(node);
-    return { called, lost, copies, answeredAgain, unanswered: unanswered.size };
+    const all = this.serversOf(node).map((server) => this.#clients(server));
+    const sum = (of: (clients: NodeClients) => number): number => all.reduce((total, one) => total + of(one), 0);
+    return {
+      called: sum(({ called }) => called),
+      lost: sum(({ lost }) => lost),
+      copies: sum(({ copies }) => copies),
+      answeredAgain: sum(({ answeredAgain }) => answeredAgain),
+      unanswered: sum(({ unanswered }) => unanswered.size),
+    };
   }
 
   /** How a request to this node must be repeated now, if at all. */

@@ -17,6 +17,7 @@ import { DecisionCollector } from "./collect-decisions.js";
 import { createLoad } from "./listed-load.js";
 import { isLoadedModule, ModuleError, onModuleError } from "./module-errors.js";
 import { performPhases } from "./phases.js";
+import { servingIn } from "./prepare.js";
 import { noProgress, type RunObserver } from "./progress.js";
 import { Freeze, frozenNote } from "./real/freeze.js";
 import { patientCount, runPatientClients } from "./real/patient-clients.js";
@@ -188,13 +189,14 @@ export class Execution {
 
   async #phases(recorder: Recorder, driver: Driver): Promise<void> {
     const { plan, system, signal } = this.input;
-    const { nodes } = this.cluster;
+    const { servers: nodes, answering, clientsRoute, onlyLeaderServes } = servingIn(this.input);
     const [recording, runtime, freeze] = [this.#recording, this.#runtime, this.#freeze];
     const run = (this.#run = createLoad(this.input, this.#watch.groups(), recording.note));
     const loop = new RunLoop({
       driver: system.wrapDriver?.(driver, plan) ?? driver,
       recorder,
       nodes,
+      clientsRoute,
       concurrency: plan.concurrency,
       among: { firstThread: 0, threads: plan.concurrency + this.#patient },
       operationTimeoutMs: plan.operation_timeout_ms,
@@ -202,11 +204,11 @@ export class Execution {
     const nemesis = (this.#executor = this.#createExecutor(loop, recorder));
     const stopChecks = this.input.live === false ? null : this.#checkPrefixes(recorder, driver, run);
     const stopProgress = this.#reportProgress(recorder, driver, loop, nemesis);
-    const patients = { plan, driver, recorder, nodes, run };
+    const patients = { plan, driver, recorder, nodes, clientsRoute, run };
     const end = await performPhases({
       plan,
-      system,
-      nodes,
+      system: { ...system, onlyLeaderServes },
+      nodes: answering,
       groups: this.#watch.groups,
       statusOf: this.#watch.statusOf,
       recorder,

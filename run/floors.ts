@@ -1,8 +1,10 @@
 // The floors of a test: how much a run must do and see before it may be valid.
+import { servingOf } from "../cluster/index.js";
 import { kindsWith, unseatsLeader, type Fault } from "../nemesis/index.js";
 import { hasTransactions, type WorkloadOptions } from "../workloads/index.js";
+import { UsageError } from "./exit-code.js";
 import { noFloors, type Floors } from "./plan.js";
-import { floorsOfPreset } from "./preset-floors.js";
+import { floorsOfPreset, nodeIsUnknown, nodesOf } from "./preset-floors.js";
 import type { Test } from "./test.js";
 
 const maxRunnerLagMs = 2000;
@@ -23,14 +25,15 @@ export function floorsOf(test: Test, asked: WorkloadOptions, replication: number
     nemesis?.floorsBeyond !== undefined && workload.ownFaults == null && own === undefined
       ? floorsOfPreset(test, options, faults, deposingFaults)
       : null;
+  const { clientsRoute, onlyLeaderServes: onlyLeaders } = servingOf(system, nodesOf(options));
+  if (clientsRoute) refuseFloorsOfNodes(test);
   // If only leaders serve, they get their share of the load, and a node may complete nothing.
-  const onlyLeaders = system.onlyLeaderServes === true;
   const arrivals = (options.timeLimitMs / 1000) * (options.ratePerS / (onlyLeaders ? replication : 1));
   const perNode = onlyLeaders ? 0 : Math.max(1, Math.floor(arrivals / options.nodes.length / 20));
   const floors: Floors = {
     completed_operations: own?.completedOperations ?? Math.max(1, Math.floor(arrivals / 4)),
     confirmed_faults: faults.length,
-    operations_per_node: own?.operationsPerNode ?? perNode,
+    operations_per_node: clientsRoute ? 0 : (own?.operationsPerNode ?? perNode),
     max_info_share: 0.1,
     max_runner_lag_ms: maxRunnerLagMs,
     ...floorsOfLoad(test, options),
@@ -42,6 +45,15 @@ export function floorsOf(test: Test, asked: WorkloadOptions, replication: number
   const needsBursts =
     workload.ownOptions.some(({ name }) => name === "burst") && Object.keys(further?.asked ?? {}).length > 0;
   return { floors, ...(further === null ? {} : { floors_not_asked: further.notAsked }), needsBursts };
+}
+
+/** A floor that the user asks for must not go unmeasured. */
+function refuseFloorsOfNodes({ floors = {} }: Test): void {
+  const asked = (["operations_per_node", "node_share", "sent_to_deposed"] as const).find(
+    (name) => (floors[name] ?? 0) > 0,
+  );
+  if (asked !== undefined)
+    throw new UsageError(`floors.${asked} cannot be measured: ${nodeIsUnknown}`, "leave this floor out");
 }
 
 function floorsOfLoad({ system, workload }: Test, { timeLimitMs, ratePerS }: WorkloadOptions): Partial<Floors> {

@@ -34,7 +34,7 @@ export { floorNames, noFloors, type Floors, type Plan } from "./plan.js";
 export {
   demandFunctions,
   isolationOf,
-  nodeCountOf,
+  serverCountOf,
   orRefusal,
   prepare,
   scheduleLimits,

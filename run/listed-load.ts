@@ -3,7 +3,7 @@ import { keysOf } from "../checker/index.js";
 import type { GroupLayout, NodeName } from "../cluster/index.js";
 import type { HistoryEvent, JsonValue } from "../history/index.js";
 import { finalReads, getsOf, type Generator, type PlannedOperation, type WorkloadRun } from "../workloads/index.js";
-import { workloadOptionsOf } from "./prepare.js";
+import { servingIn, workloadOptionsOf } from "./prepare.js";
 import { sparingNodes } from "./spare-nodes.js";
 import type { PreparedTest } from "./test.js";
 import { withinRoom } from "./within-room.js";
@@ -79,8 +79,9 @@ export function createLoad(
   const drawn = workload.create({ ...options, own }, plan.seed);
   const operations = parseOperations(list);
   const { ratePerS, nodes } = options;
-  // A script counts on its threads.
-  const spares = workload.floors === undefined && (ratePerS === Infinity || test.system.onlyLeaderServes === true);
+  const { clientsRoute, onlyLeaderServes } = servingIn(test);
+  // A script counts on its threads. The errors of a client that routes are not those of one node.
+  const spares = workload.floors === undefined && !clientsRoute && (ratePerS === Infinity || onlyLeaderServes);
   if (operations === null) {
     const load = spares ? sparingNodes(drawn.load, { nodes, ratePerS }) : drawn.load;
     const room = { timeLimitMs: plan.time_limit_ms, onSlowed: note };

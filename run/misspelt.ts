@@ -11,7 +11,7 @@ const fieldsOf = {
     "defaults", "faults", "documentedWeaknesses", "crashPatterns", "filesToCollect", "wipedNodeMayRejoin",
     "refusesWipedNodes", "durableRanges", "noticesTruncation", "survivesRollBack", "membership", "repeatsRequests",
     "reportsClock", "electsLeaders", "onlyLeaderServes", "owesRecovery", "checker", "refuses", "launch", "setUp",
-    "status", "groupOfKey", "decisions", "connect", "wrapDriver", "deterministic",
+    "servers", "clientsRoute", "status", "groupOfKey", "decisions", "connect", "clientsAt", "wrapDriver", "deterministic",
   ] satisfies (keyof System)[],
   workload: [
     "description", "checker", "functions", "reads", "bearsKeys", "readsOf", "ownOptions", "prefers", "ownFaults",

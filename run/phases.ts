@@ -12,6 +12,7 @@ import { Settling } from "./settling.js";
 export interface PhasesOptions {
   readonly plan: Pick<Plan, "recovery_bound_ms">;
   readonly system: Pick<System, "timing" | "groupOfKey" | "onlyLeaderServes" | "owesRecovery">;
+  /** The servers that each owe an answer. */
   readonly nodes: readonly NodeName[];
   readonly groups: () => readonly GroupLayout[];
   readonly statusOf: (node: NodeName, group: number) => Pick<GroupStatus, "decidedIndex" | "leader"> | null;

@@ -1,7 +1,15 @@
 // Completes the plan of a test, and finds every reason to refuse it before anything starts.
 import { randomInt } from "node:crypto";
 import { defaultIsolation, demandChecker, isolationLevelNamed, whyNoLevel } from "../checker/index.js";
-import { capabilitiesOf, nodesOn, sparesOf, type GroupLayout, type System } from "../cluster/index.js";
+import {
+  capabilitiesOf,
+  nodesOn,
+  servingOf,
+  sparesOf,
+  type GroupLayout,
+  type Serving,
+  type System,
+} from "../cluster/index.js";
 import { messageOf } from "../history/index.js";
 import {
   builtInKinds,
@@ -33,9 +41,12 @@ export async function prepare(test: Test): Promise<PreparedTest> {
   const { nodes, replication, concurrency, seed } = numbers;
   const refusal = system.refuses(nodes, replication);
   if (refusal !== null) throw new UsageError(refusal, `nodes ${nodes}, replication ${replication}`);
-  if (concurrency < nodes) {
+  const servers = serverCountOf(test);
+  if (servers === 0 || new Set(system.servers).size < (system.servers?.length ?? 0))
+    throw new UsageError(`the servers of ${system.name} must be one or more different names`);
+  if (concurrency < servers) {
     throw new UsageError(
-      `--concurrency: ${concurrency} is less than the ${nodes} nodes`,
+      `--concurrency: ${concurrency} is less than the ${servers} nodes${servers === nodes ? "" : " that get clients"}`,
       "each node needs a thread of its own for the final reads",
     );
   }
@@ -125,8 +136,15 @@ export function orRefusal<T>(read: () => T, page = "faults", place = ""): T {
 }
 
 /** The number of a test's nodes. */
-export const nodeCountOf = ({ system, workload, nodes }: Pick<Test, "system" | "workload" | "nodes">): number =>
+const nodeCountOf = ({ system, workload, nodes }: Pick<Test, "system" | "workload" | "nodes">): number =>
   nodes ?? workload.prefers?.nodes ?? system.defaults?.nodes ?? ranges.nodes.default;
+
+/** How many of a test's nodes and other servers get clients. */
+export const serverCountOf = (test: Pick<Test, "system" | "workload" | "nodes">): number =>
+  test.system.servers?.length ?? nodeCountOf(test);
+
+/** Who gets the operations of a test. */
+export const servingIn = ({ system, on, plan }: SizedTest): Serving => servingOf(system, nodesOn(on, plan.nodes));
 
 /** The size and the load of a test, with all defaults. */
 function numbersOf(test: Test) {
@@ -141,7 +159,7 @@ function numbersOf(test: Test) {
     seed: test.seed ?? randomInt(ranges.seed.maximum),
     time_limit_ms: load.timeLimitMs ?? usual("time_limit_ms"),
     rate_per_s: load.ratePerS ?? defaults?.rate_per_s ?? ranges.rate_per_s.default,
-    concurrency: load.concurrency ?? defaults?.concurrency ?? 3 * nodes,
+    concurrency: load.concurrency ?? defaults?.concurrency ?? 3 * serverCountOf(test),
     keys: load.keys ?? prefers?.keys ?? usual("keys"),
     operation_timeout_ms: load.operationTimeoutMs ?? usual("operation_timeout_ms"),
     recovery_bound_ms: load.recoveryBoundMs ?? usual("recovery_bound_ms"),
@@ -188,9 +206,10 @@ export function expectedGroups(nodes: GroupLayout["members"], size: number, spar
 }
 
 /** The workload's view of a test. */
-export function workloadOptionsOf({ system, on, plan }: SizedTest, groups: readonly GroupLayout[]): WorkloadOptions {
+export function workloadOptionsOf(test: SizedTest, groups: readonly GroupLayout[]): WorkloadOptions {
+  const { system, plan } = test;
   return {
-    nodes: nodesOn(on, plan.nodes),
+    nodes: servingIn(test).servers,
     groups,
     groupOfKey: (key) => system.groupOfKey(key, groups),
     concurrency: plan.concurrency,

@@ -1,5 +1,6 @@
 // Tests which additional floors apply, and that each omitted one has a reason.
 import { expect, test } from "vitest";
+import { nodeNames } from "../cluster/index.js";
 import { faults, presetFloors, presetNames } from "../nemesis/index.js";
 import { workloads } from "../workloads/index.js";
 import * as further from "./preset-floors.js";
@@ -17,11 +18,13 @@ const usual = {
   electsLeaders: true,
   electionTimeoutMs: 500,
   beyondLoad: {},
+  groups: [{ group: 0, members: nodeNames(3) }],
+  roles: {},
 };
 type PresetRun = typeof usual;
 function floorsOfPreset(run: PresetRun) {
   const test = {
-    system: { electsLeaders: run.electsLeaders, timing: run },
+    system: { electsLeaders: run.electsLeaders, timing: run, ...run.roles },
     on: run,
     workload: { floorsBeyond: run.beyondLoad },
     nemesis: { floorsBeyond: run.beyondFaults },
@@ -107,4 +110,13 @@ test.each([
   const { asked, notAsked } = floorsOfPreset({ ...usual, ...change });
   expect(asked).toEqual({});
   expect(notAsked).toEqual(Object.fromEntries(every.map((name) => [name, why])));
+});
+
+test.each([
+  [{ clientsRoute: true }, ["node_share", "sent_to_deposed"]],
+  [{ servers: ["n1", "n2"] }, ["sent_to_deposed"]],
+  [{ servers: ["n1", "n2", "n3", "proxy"] }, []],
+])("a system with %j is spared only the floors %j", (roles, spared) => {
+  const { max_runner_lag_share: _, ...notAsked } = floorsOfPreset({ ...usual, roles }).notAsked;
+  expect(Object.keys(notAsked).toSorted()).toEqual(spared);
 });

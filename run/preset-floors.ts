@@ -22,10 +22,16 @@ const shareOfElectionTimeout = 0.5;
 /** The store's limit. Systems with shorter timeouts get it too. */
 const leastLagLimitMs = 250;
 
+export const nodeIsUnknown = "the clients choose their nodes by themselves";
+
+/** The nodes that faults strike. */
+export const nodesOf = ({ groups }: Pick<WorkloadOptions, "groups">) =>
+  groups.flatMap(({ members, spares = [] }) => [...members, ...spares]);
+
 /** Returns each floor, or the reason why it does not apply. `deposingFaults` force a new leader. */
 export function floorsOfPreset(
   { system, on, workload, nemesis }: Test,
-  { timeLimitMs, ratePerS }: Pick<WorkloadOptions, "timeLimitMs" | "ratePerS">,
+  { timeLimitMs, ratePerS, groups }: Pick<WorkloadOptions, "timeLimitMs" | "ratePerS" | "groups">,
   faults: readonly Pick<Fault, "kind">[],
   deposingFaults: number,
 ): { readonly asked: Partial<Floors>; readonly notAsked: FloorsBeyond } {
@@ -40,6 +46,10 @@ export function floorsOfPreset(
   };
   if (system.electsLeaders !== true)
     for (const floor of leaderFloors) why[floor] ??= "the system does not say that it elects leaders";
+  if (system.clientsRoute === true)
+    for (const floor of ["node_share", "sent_to_deposed"] as const) why[floor] ??= nodeIsUnknown;
+  if (nodesOf({ groups }).some((node) => system.servers?.includes(node) === false))
+    why.sent_to_deposed ??= "a node that gets no clients may lead";
   if (!faults.some(({ kind }) => kind === "partition"))
     why.cut_links_proved ??= "the seed drew no fault that cuts links";
   const asked = Object.entries(presetFloors).filter(([name]) => why[name as PresetFloor] === undefined);

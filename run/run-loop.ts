@@ -7,7 +7,10 @@ import { ClientFaults, deathAfterNs } from "./client-faults.js";
 export interface RunLoopOptions {
   readonly driver: Driver;
   readonly recorder: Recorder;
+  /** The servers. */
   readonly nodes: readonly NodeName[];
+  /** Each client chooses nodes by itself. It keeps its first server, and the history names none. Default: false. */
+  readonly clientsRoute?: boolean;
   /** Number of threads. Thread t is pinned to node t mod n. */
   readonly concurrency: number;
   /** For runs with several loops: this loop's first thread, and the total number of threads. */
@@ -35,14 +38,15 @@ export class RunLoop {
   readonly clients: ClientFaults;
 
   constructor(private readonly options: RunLoopOptions) {
-    const { nodes, concurrency, driver } = options;
+    const { nodes, concurrency, driver, clientsRoute = false } = options;
+    const serversOf = (node: NodeName) => (clientsRoute || !nodes.includes(node) ? nodes : [node]);
     this.clients = new ClientFaults((thread) => {
       const die = (): void => {
         if (this.clients.dies(thread)) driver.retire(thread);
       };
       if (driver.soon === undefined) driver.at(driver.now() + deathAfterNs, die);
       else driver.soon(die);
-    });
+    }, serversOf);
     if (nodes.length === 0) throw new Error("a run loop needs at least one node");
     const first = options.among?.firstThread ?? 0;
     this.#threads = Array.from({ length: concurrency }, (_, place) => {
@@ -171,8 +175,8 @@ class Drive {
     thread.open = operation;
     this.#free.splice(placeIn(this.#free, thread.thread), 1);
     const call = { called: false, ticket: null as Ticket | null };
-    const { driver, recorder, operationTimeoutMs, clients, counts } = this.loop;
-    const node = operation.node ?? thread.node;
+    const { driver, recorder, operationTimeoutMs, clients, counts, clientsRoute = false } = this.loop;
+    const node = clientsRoute ? thread.node : (operation.node ?? thread.node);
     if (node !== thread.connected) {
       driver.retire(thread.thread);
       thread.connected = node;
@@ -184,7 +188,7 @@ class Drive {
       recorder.call({
         process: thread.process,
         thread: thread.thread,
-        node,
+        node: clientsRoute ? null : node,
         function: name,
         key,
         input,

@@ -9,6 +9,10 @@ const spots = {
     topic: "replicas that lag or differ",
     sentence: "A replica that lags or differs where no client reads it: the status has no decidedIndex.",
   },
+  routing: {
+    topic: "which node answered",
+    sentence: "A node with wrong data that no client chose to ask: the clients route, so the history names no node.",
+  },
   noElection: {
     topic: "elections",
     sentence: "No leader changed during the load, so the code that replaces a leader was not tested.",
@@ -36,7 +40,7 @@ const spots = {
 export const spotsOfStatuses: readonly BlindSpot[] = Object.values(spots);
 
 export interface Evidence {
-  readonly system: Pick<System, "electsLeaders">;
+  readonly system: Pick<System, "electsLeaders" | "clientsRoute">;
   /** The kinds of the faults that took effect. */
   readonly kinds: readonly string[];
   readonly events: readonly HistoryEvent[];
@@ -60,6 +64,7 @@ export function unseenIn({ system, kinds, events, samples }: Evidence): readonly
   return [
     ...blindSpots(kinds),
     ...(samples.length > 0 && !seen.index ? [spots.replicas] : []),
+    ...(system.clientsRoute === true ? [spots.routing] : []),
     ...(hasElection || system.electsLeaders === false ? [] : [seen.leader ? spots.noElection : spots.untoldElections]),
     seen.snapshot ? spots.untoldTransfer : first.size > 0 ? spots.noSnapshot : spots.untoldSnapshots,
   ];

@@ -1,10 +1,10 @@
 // Gives the judge what a run has recorded, and the checkers of its workload, system and cluster.
 import { judge, type JudgeInput, type Verdict } from "../checker/index.js";
-import { nodesOn } from "../cluster/index.js";
 import type { History } from "../history/index.js";
 import { judgedStatuses } from "./cluster-records.js";
 import { effectiveFaults, withDocumentation } from "./documented.js";
 import type { Executed } from "./execution.js";
+import { servingIn } from "./prepare.js";
 import type { PreparedTest } from "./test.js";
 import { unseenIn } from "./unseen.js";
 
@@ -25,6 +25,7 @@ export function verdictOf(run: Executed, test: PreparedTest, history: History, m
     floors: plan.floors,
     expectedFaults: run.faults,
     ...circumstancesOf(run, test),
+    clientsRoute: system.clientsRoute ?? false,
     keys: run.workload?.keys ?? [],
     setup: run.workload?.setup,
     groups: run.groups,
@@ -41,8 +42,7 @@ export function verdictOf(run: Executed, test: PreparedTest, history: History, m
 }
 
 /** What the checkers of the answers know of a run. Its stored history keeps this too. */
-export const circumstancesOf = (run: Executed, { on, plan, system }: PreparedTest) => ({
-  nodes: nodesOn(on, plan.nodes),
-  onlyLeaderServes: system.onlyLeaderServes ?? false,
-  interrupted: run.cutShort,
-});
+export function circumstancesOf(run: Executed, test: PreparedTest) {
+  const { answering, onlyLeaderServes } = servingIn(test);
+  return { nodes: answering, onlyLeaderServes, interrupted: run.cutShort };
+}

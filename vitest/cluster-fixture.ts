@@ -13,7 +13,7 @@ import {
 } from "../run/index.js";
 import { parsePlanFile, prepareRun } from "../plan/index.js";
 import { judge } from "../checker/index.js";
-import { nodeNames, Readiness, type Cluster, type ClusterEvent, type NodeName } from "../cluster/index.js";
+import { nodesOn, Readiness, servingOf, type Cluster, type ClusterEvent, type NodeName } from "../cluster/index.js";
 import { createRandom, FileSink, Recorder, systemClock, type HistoryEvent, type Random } from "../history/index.js";
 import { TestClient } from "./test-client.js";
 
@@ -22,11 +22,14 @@ export interface ClusterFixture {
   readonly seed: number;
   /** A random generator that `seed` makes repeatable. */
   readonly random: Random;
+  /** The nodes that faults strike. */
   readonly nodes: readonly NodeName[];
+  /** Those that take clients: the nodes, unless the system names others. */
+  readonly servers: readonly NodeName[];
   /** The underlying cluster. Its faults are not confirmed: the test must check their effect. */
   readonly control: Cluster;
-  /** Creates a sequential client pinned to one node. At most 1,000 per test. */
-  client(node: string): TestClient;
+  /** Creates a sequential client of one server. It stays there, unless it routes. At most 1,000 per test. */
+  client(server: string): TestClient;
   /** Resolves when the node's process is seen to be gone. */
   kill(node: string): Promise<void>;
   /** Resolves when the node says that it is ready. */
@@ -60,7 +63,7 @@ export async function bootFixture({ plan: fields, store, seed, signal }: BootInp
   const runId = runIdOf(directory, plan.seed);
   const cluster = await on.create({
     system,
-    nodes: nodeNames(plan.nodes),
+    nodes: nodesOn(on, plan.nodes),
     replication: plan.replication,
     runId,
     directory: directory.path,
@@ -80,6 +83,7 @@ export async function bootFixture({ plan: fields, store, seed, signal }: BootInp
     sink: new FileSink(directory.historyFile),
     header: historyHeader({ ...prepared, plan }, runId, new Date()),
   });
+  const { servers, clientsRoute } = servingOf(system, cluster.nodes);
   const clients: TestClient[] = [];
   const stop = new AbortController();
 
@@ -87,17 +91,20 @@ export async function bootFixture({ plan: fields, store, seed, signal }: BootInp
     seed: plan.seed,
     random: createRandom(plan.seed, "vitest"),
     nodes: cluster.nodes,
+    servers,
     control: cluster,
     client(word) {
-      const node = nodeOf(cluster, word);
+      if (!servers.some((server) => server === word) && system.servers !== undefined)
+        throw new Error(`"${word}" gets no clients; these do: ${servers.join(", ")}`);
+      const node = nodeOf({ nodes: servers }, word);
       if (clients.length >= clientsMax) throw new Error(`more than ${clientsMax} clients in one test`);
       const client = new TestClient({
-        node,
+        node: clientsRoute ? null : node,
         thread: clients.length,
         threads: clientsMax,
         recorder,
         timeoutMs: plan.operation_timeout_ms,
-        connect: () => system.connect(cluster.clientAddress(node), stop.signal),
+        connect: () => cluster.clients?.connect(node) ?? system.connect(cluster.clientAddress(node), stop.signal),
       });
       clients.push(client);
       return client;
@@ -162,7 +169,7 @@ function troubleOf(event: ClusterEvent): readonly string[] {
   }
 }
 
-function nodeOf({ nodes }: Cluster, word: string): NodeName {
+function nodeOf({ nodes }: Pick<Cluster, "nodes">, word: string): NodeName {
   const node = nodes.find((name) => name === word);
   if (node === undefined) throw new Error(`no node is called "${word}"; there are ${nodes.join(", ")}`);
   return node;

@@ -3,7 +3,8 @@ import { invokeClient, neverCalled, type Client, type ClientReply } from "../clu
 import type { JsonValue, Recorder, Ticket } from "../history/index.js";
 
 export interface TestClientInput {
-  readonly node: string;
+  /** Null if the client routes. */
+  readonly node: string | null;
   readonly thread: number;
   /** The process number grows by this much after an unknown outcome. */
   readonly threads: number;

@@ -6,6 +6,7 @@ import type { Generator } from "./generator.js";
 
 /** Everything a workload may depend on besides the seed. */
 export interface WorkloadOptions {
+  /** Those that get clients (`System.servers`). Faults strike the members of `groups`. */
   readonly nodes: readonly NodeName[];
   readonly groups: readonly GroupLayout[];
   /** `System.groupOfKey` with these groups. */

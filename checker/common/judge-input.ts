@@ -95,8 +95,10 @@ export interface Observed {
   readonly nearFaultNs?: number;
   /** mode run: how many faults the schedule holds; each must be confirmed. */
   readonly expectedFaults?: number;
-  /** mode run: all nodes; each must be read through at the end. */
+  /** mode run: the nodes that get clients; each must be read through at the end. None if the clients route. */
   readonly nodes?: readonly string[];
+  /** mode run: the clients choose their nodes, so operations name none. One final read of each key is enough. */
+  readonly clientsRoute?: boolean;
   /** mode run: all keys. Each needs a completed write, a completed read and its final reads. */
   readonly keys?: readonly JsonValue[];
   /** mode run: what the workload began with. */

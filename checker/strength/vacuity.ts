@@ -11,7 +11,15 @@ import { isRefusedCas, keysOf, keysRead, keysWritten, type Request } from "../co
 
 export type VacuityInput = Pick<
   PackedRun,
-  "history" | "faults" | "expectedFaults" | "nodes" | "keys" | "finalReads" | "onlyLeaderServes" | "setup"
+  | "history"
+  | "faults"
+  | "expectedFaults"
+  | "nodes"
+  | "clientsRoute"
+  | "keys"
+  | "finalReads"
+  | "onlyLeaderServes"
+  | "setup"
 >;
 
 export function vacuities(input: VacuityInput): readonly UnknownReason[] {
@@ -106,20 +114,22 @@ function keyGaps({ keys = [], history, setup }: VacuityInput): UnknownReason[] {
 }
 
 /** Checks that every key was read through every node after the last heal. */
-function finalReadGaps({ history, nodes = [], keys = [], onlyLeaderServes, setup }: VacuityInput): UnknownReason[] {
-  const through = (node: string): string => (onlyLeaderServes === true ? "the leader" : node);
+function finalReadGaps(input: VacuityInput): UnknownReason[] {
+  const { history, nodes = [], keys = [], clientsRoute = false, onlyLeaderServes = false, setup } = input;
+  const through = (node: string | null): string | null =>
+    clientsRoute ? "any node" : onlyLeaderServes ? "the leader" : node;
   const requests = setup?.declared?.finalReads;
-  const asked = ({ function: name, key, input }: Request): JsonValue => [name, key, input];
+  const asked = ({ function: name, key, input: given }: Request): JsonValue => [name, key, given];
   const done = new Set<string>();
   const finalReads = [...history.where((index) => history.phase(index) === "final-read")];
   for (const operation of finalReads) {
     const { outcome, node } = operation;
-    if (outcome === "ok" && node !== null)
+    if (outcome === "ok" && (node !== null || clientsRoute))
       for (const one of requests === undefined ? keysOf(operation) : [asked(operation)])
         done.add(`${through(node)} ${canonical(one)}`);
   }
   const owed = requests?.map(asked) ?? keys;
-  const missing = [...new Set(nodes.map(through))].flatMap((node) =>
+  const missing = [...new Set((clientsRoute ? [null] : nodes).map(through))].flatMap((node) =>
     owed.filter((one) => !done.has(`${node} ${canonical(one)}`)).map((one) => `${show(one)} through ${node}`),
   );
   if (missing.length === 0) return [];

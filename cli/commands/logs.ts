@@ -119,7 +119,7 @@ async function printLogs(directory: RunDirectory, query: LogQuery, terminal: Com
   const list = terminal.json ? terminal.list("entries", { run: directory.path }) : null;
   const print = (entry: LogEntry): Promise<boolean> => {
     if (list !== null) return list(documentOf(entry));
-    terminal.out(logText(entry, terminal.colors));
+    terminal.out(logText(entry, terminal.colors, query.nodes));
     return terminal.output.drained();
   };
   for await (const entry of mergedLogs(directory, query)) {

@@ -27,7 +27,7 @@ export const clientFaults = [
     {},
     {
       description:
-        "Each client that is connected to the target dies once, soon after it sent a request. A new client takes its place, and the outcome of the request is unknown.",
+        "Each client that is connected to the target dies once, soon after it sent a request. A new client takes its place, and the outcome of the request is unknown. If the clients route, or the target gets none, all clients count as connected to it.",
       confirmedOn: "at least one client of each target died during an operation",
       confirmedOff: "each new client has got an answer",
       layer: "clients",

@@ -99,6 +99,9 @@ function columnWidth(operations: readonly Pair[], room: number): number {
   return wanted ?? columnWidths.at(-1) ?? 16;
 }
 
+/** A long name loses its middle, because services often differ only at their end. */
+const fittedName = (name: string): string => (name.length <= 12 ? name : `${name.slice(0, 5)}…${name.slice(-5)}`);
+
 function drawRow({ name, ok, lost }: Row, top: number, { most, columnPx }: RowScale, right: number): string {
   const tall = rowHeight - 5;
   const base = top + rowHeight - 2;
@@ -113,7 +116,7 @@ function drawRow({ name, ok, lost }: Row, top: number, { most, columnPx }: RowSc
     return path;
   };
   return [
-    text(left - 10, base - 2, fitted(name, left - 50, { size: 13 }), { size: 13, anchor: "end" }),
+    text(left - 10, base - 2, fittedName(name), { size: name.length > 7 ? 11 : 13, anchor: "end" }),
     `<path d="M${left},${number(base)} H${right}" stroke="${colours.line}" stroke-width="1"/>`,
     `<path d="${columns(ok, null)}" fill="${colours.get}"/>`,
     `<path d="${columns(lost, ok)}" fill="${colours.info}"/>`,

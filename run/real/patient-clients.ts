@@ -1,10 +1,11 @@
-// One patient client per node reads through every fault on the same connection. Ordinary clients
+// One patient client per server reads through every fault on the same connection. Ordinary clients
 // reconnect, but some systems serve stale values only on old connections, as ZooKeeper does after a
 // pause.
 import type { ClientRequest, Driver, NodeName } from "../../cluster/index.js";
 import type { Recorder } from "../../history/index.js";
 import { getsOf, type Generator, type WorkloadRun } from "../../workloads/index.js";
 import type { Plan } from "../plan.js";
+import { servingIn } from "../prepare.js";
 import { RunLoop } from "../run-loop.js";
 import type { PreparedTest } from "../test.js";
 
@@ -14,10 +15,12 @@ const calmEveryMs = 500;
 const quickEveryMs = 20;
 const quickForMs = 3_000;
 
-/** One per node, except in scripted, wrapped or simulated runs, which extra threads would alter. */
-export function patientCount({ plan, system, on, workload }: PreparedTest): number {
+/** One per server, except in scripted, wrapped or simulated runs, which extra threads would alter. */
+export function patientCount(test: PreparedTest): number {
+  const { system, on, workload } = test;
   if (!(workload.reads ?? ["get"]).some((name) => workload.functions.includes(name))) return 0;
-  return on.isVirtual === true || system.wrapDriver !== undefined || workload.floors !== undefined ? 0 : plan.nodes;
+  if (on.isVirtual === true || system.wrapDriver !== undefined || workload.floors !== undefined) return 0;
+  return servingIn(test).servers.length;
 }
 
 /** Generates endless reads. An answer slower than `waitedMs` means that the node has returned. */
@@ -51,12 +54,13 @@ export interface PatientOptions {
   readonly driver: Driver;
   readonly recorder: Recorder;
   readonly nodes: readonly NodeName[];
+  readonly clientsRoute?: boolean;
   readonly run: Pick<WorkloadRun, "keys" | "setup">;
 }
 
 /** Runs the clients until `signal` aborts. Open reads then get one ordinary time-out. */
 export async function runPatientClients(options: PatientOptions, signal: AbortSignal): Promise<void> {
-  const { plan, driver, recorder, nodes, run } = options;
+  const { plan, driver, recorder, nodes, clientsRoute = false, run } = options;
   const { reads = [], finalReads } = run.setup?.declared ?? {};
   const own = finalReads?.filter((request) => reads.includes(request.function));
   const { concurrency, operation_timeout_ms: waitedMs, recovery_bound_ms: boundMs } = plan;
@@ -65,6 +69,7 @@ export async function runPatientClients(options: PatientOptions, signal: AbortSi
     driver,
     recorder,
     nodes,
+    clientsRoute,
     concurrency: nodes.length,
     among: { firstThread: concurrency, threads: concurrency + nodes.length },
     operationTimeoutMs: longestFaultMs + boundMs,

@@ -94,7 +94,20 @@ export function nameStrip(chart: Chart, name: string, x: number, top: number, ta
   context.fillStyle = colours.text;
   context.font = `${weight} 12px system-ui, sans-serif`;
   context.textBaseline = "middle";
-  context.fillText(name, x, top + tall / 2);
+  drawName(context, name, x, top + tall / 2, chart.scale.left - x - 4);
+}
+
+/** Letters stay readable if they are squeezed this much. */
+const mostSqueeze = 1.2;
+
+/** Draws a name within `roomPx`. A long one loses its middle, because services often differ only at their end. */
+export function drawName(context: Pen, name: string, x: number, y: number, roomPx: number): void {
+  let shown = name;
+  for (let kept = Math.min(name.length - 1, 40); kept >= 2; kept--) {
+    if (context.measureText(shown).width <= roomPx * mostSqueeze) break;
+    shown = `${name.slice(0, Math.floor(kept / 2))}…${name.slice(-Math.ceil(kept / 2))}`;
+  }
+  context.fillText(shown, x, y, roomPx);
 }
 
 /** Adds a cross to the path. It marks a failed operation. */

@@ -273,3 +273,10 @@ test("a link restores the view, and parameters that do not fit the run are ignor
   expect(linkOf(whole, run, true)).toBe("");
   expect(viewOfLink("from=2&to=1&lanes=wild&key=nothing&op=99999999&violation=7&op=-1&constructor=1", run)).toEqual({});
 });
+
+test("the answers of clients that route count after a heal, although they name no node", () => {
+  const faults = faultSpans(run.payload.faults, run.endNs);
+  const routed = { ...operations, nodes: [], node: operations.node.map(() => -1) };
+  const firstAnswers = (of: typeof operations) => recoveries(of, faults, run.endNs).map((one) => one.firstAnswerNs);
+  expect(firstAnswers(routed)).toEqual(firstAnswers(operations));
+});

@@ -3,10 +3,16 @@ import { useMemo } from "preact/hooks";
 import { targetText } from "../faults.js";
 import { duration, seconds } from "../format.js";
 import type { Run } from "../load.js";
-import { Table } from "../parts.js";
-import { recoveries } from "./recovery.js";
+import { Table, type Column } from "../parts.js";
+import { recoveries, type Recovery } from "./recovery.js";
 
 const after = (ns: number | null): string => (ns === null ? "never" : duration(ns));
+
+const everyNode: Column<Recovery> = {
+  name: "every node after",
+  look: "number",
+  of: ({ everyNodeNs }) => after(everyNodeNs),
+};
 
 export function RecoveryTable({ run }: { readonly run: Run }) {
   const rows = useMemo(() => recoveries(run.operations, run.faults, run.endNs), [run]);
@@ -31,7 +37,7 @@ export function RecoveryTable({ run }: { readonly run: Run }) {
           },
           { name: "healed at", look: "number", of: ({ healNs }) => seconds(healNs) },
           { name: "first answer after", look: "number", of: ({ firstAnswerNs }) => after(firstAnswerNs) },
-          { name: "every node after", look: "number", of: ({ everyNodeNs }) => after(everyNodeNs) },
+          ...(run.operations.nodes.length === 0 ? [] : [everyNode]),
           {
             name: "note",
             look: "value",

@@ -26,7 +26,7 @@ function recoveryOf(
   endNs: number,
 ): Recovery {
   const ends = [...answers.values()];
-  const silent = [...answers].filter(([, ns]) => ns === Infinity).map(([node]) => operations.nodes[node] ?? "?");
+  const silent = [...answers].flatMap(([node, ns]) => (ns === Infinity ? (operations.nodes[node] ?? []) : []));
   const first = ends.reduce((least, ns) => Math.min(least, ns), Infinity);
   const last = ends.reduce((most, ns) => Math.max(most, ns), -Infinity);
   const until = Number.isFinite(last) ? last : endNs;
@@ -53,7 +53,9 @@ export function recoveries(operations: Operations, faults: readonly FaultSpan[],
   const answers = new Map<number, number>();
   for (let row = 0; row < operations.count; row++) {
     const node = operations.node[row] ?? -1;
-    if (node >= 0 && operations.outcome[row] === outcomeOk) answers.set(node, Infinity);
+    // Clients that route name no node, and then all their answers count as those of one.
+    if ((node >= 0 || operations.nodes.length === 0) && operations.outcome[row] === outcomeOk)
+      answers.set(node, Infinity);
   }
   const found = new Map<FaultSpan, Recovery>();
   let row = operations.count - 1;

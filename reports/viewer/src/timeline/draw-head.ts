@@ -1,6 +1,6 @@
 // Draws the fixed head of the timeline: the axis, phases, faults, marks and leaders.
 import type { GroupRecord, LeaderRecord, MarkRecord } from "../../../payload.js";
-import { clear, type Chart } from "../canvas.js";
+import { clear, drawName, type Chart } from "../canvas.js";
 import type { Run } from "../load.js";
 import type { Palette } from "../palette.js";
 import type { Pen } from "../pen.js";
@@ -228,7 +228,7 @@ function drawGroup(picture: Chart, group: GroupRecord, top: number, spots: Spot[
     context.font = "9.5px system-ui, sans-serif";
     context.fillStyle = colours.muted;
     context.textAlign = "right";
-    context.fillText(node, scale.left - 8, middle + 0.5, 60);
+    drawName(context, node, scale.left - 8, middle + 0.5, narrow ? scale.left - 10 : 70);
     context.textAlign = "left";
     for (const [index, record] of records.entries()) {
       const toNs = records[index + 1]?.timeNs ?? run.endNs;

@@ -2,7 +2,7 @@
 // load, with ticks for failures and unknown outcomes. The work depends on the size of the picture,
 // not of the run.
 import { outcomeFail, outcomeOk } from "../../../columns.js";
-import { cross, drawBackground, drawViolationLines, tintFaults, type Chart } from "../canvas.js";
+import { cross, drawBackground, drawViolationLines, drawName, tintFaults, type Chart } from "../canvas.js";
 import { badgeOf, coreIn, labelOf } from "../load.js";
 import { functionColour, inkOn } from "../palette.js";
 import { lowerBound, occupiedUntil, type Layout, type Row } from "./rows.js";
@@ -49,10 +49,12 @@ function laneFrames(picture: LanesPicture): void {
     const middle = top + lane.height / 2;
     context.fillStyle = colours.text;
     context.textAlign = "left";
-    context.fillText(narrow ? lane.label.replace("thread ", "t") : lane.label, 2, middle, scale.left - 30);
+    const label = narrow ? lane.label.replace("thread ", "t") : lane.label;
+    const detailPx = Math.min(context.measureText(lane.detail).width, (scale.left - 14) / 2);
+    drawName(context, label, 2, middle, scale.left - 14 - detailPx);
     context.fillStyle = colours.muted;
     context.textAlign = "right";
-    context.fillText(lane.detail, scale.left - 8, middle, 40);
+    if (detailPx > 0) drawName(context, lane.detail, scale.left - 8, middle, detailPx);
   }
   context.textAlign = "left";
 }
