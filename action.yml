@@ -1,20 +1,32 @@
 name: minos
-description: Regressions, a short search in simulation and one real run of a replicated system; red only for a violation, unknown or a crash.
+description: Tests your system under faults, and repeats its regressions; red for a violation, an unknown verdict or an error. It has no default system.
 inputs:
+  compose:
+    description: The compose file that starts your system.
+    default: ""
+  client:
+    description: The command of your client, e.g. "python client.py".
+    default: ""
+  plan:
+    description: A plan file that names your system. The other inputs override it.
+    default: ""
+  run:
+    description: Further words for `minos run`, e.g. "--time-limit 30s --set READS=consistent" or "--system ./system.mts".
+    default: ""
+  seeds:
+    description: Makes a campaign of these seeds instead of one run, e.g. "1..5".
+    default: ""
+  hunt:
+    description: Words for `minos hunt`, if your system can be simulated, e.g. "--system ./system.mts --search-time 60s".
+    default: ""
   regressions:
-    description: The folder of regressions; empty for none.
+    description: The folder of regressions; empty for none. The default folder need not exist.
     default: regressions
   budget:
-    description: Time for the regressions, the canary and simulated seeds until it ends; what would not end within it is not begun, and told.
-    default: 2m
-  hunt:
-    description: Words for `minos hunt`, e.g. "--search-time 60s --seed 1"; empty for none.
-    default: --search-time 60s
-  run:
-    description: Words for `minos run`, e.g. "--on local --time-limit 20s --seed 1"; empty for none.
-    default: --on local --time-limit 20s --seed 1
+    description: Time for the regressions; what would not end within it is not begun, and told. Empty for no limit.
+    default: ""
   store:
-    description: Where runs, reports and replay files go.
+    description: Where runs, reports and results go.
     default: store
   minos:
     description: The command.
@@ -24,10 +36,10 @@ outputs:
     description: 0 all hold, 1 a violation, 2 something is unknown, 254 a wrong word, 255 a crash.
     value: ${{ steps.minos.outputs.exit-code }}
   junit:
-    description: JUnit XML of the regressions.
+    description: A pattern for the JUnit files, one for each part.
     value: ${{ steps.minos.outputs.junit }}
   sarif:
-    description: SARIF of the regressions.
+    description: The folder of the SARIF files.
     value: ${{ steps.minos.outputs.sarif }}
 runs:
   using: composite
@@ -36,6 +48,10 @@ runs:
       shell: bash
       # Inputs come as variables and never as text of the script: nothing in them is run.
       env:
+        MINOS_ACTION_COMPOSE: ${{ inputs.compose }}
+        MINOS_ACTION_CLIENT: ${{ inputs.client }}
+        MINOS_ACTION_PLAN: ${{ inputs.plan }}
+        MINOS_ACTION_SEEDS: ${{ inputs.seeds }}
         MINOS_ACTION_REGRESSIONS: ${{ inputs.regressions }}
         MINOS_ACTION_BUDGET: ${{ inputs.budget }}
         MINOS_ACTION_HUNT: ${{ inputs.hunt }}
@@ -43,23 +59,51 @@ runs:
         MINOS_ACTION_STORE: ${{ inputs.store }}
         MINOS_ACTION_COMMAND: ${{ inputs.minos }}
       run: |
-        # What the action does: regressions, a search in simulation, one real run; each that is asked for, whatever the one before found. Its exit
+        # What the action does: regressions, a search in simulation, real runs; each that is asked for, whatever the one before found. Its exit
         # code is the worst: a violation before a crash or a wrong word before unknown. Words are split at white space and given on as they are.
         # GitHub ends a step at the first failure; here all parts run.
         set +e -uo pipefail
 
-        store=${MINOS_ACTION_STORE:-store}
-        # A line break would begin another output or a command of GitHub's.
-        if [[ $store${MINOS_ACTION_REGRESSIONS:-}${MINOS_ACTION_BUDGET:-} == *[[:cntrl:]]* ]]; then
-          echo "::error title=minos::write each of the inputs store, regressions and budget on one line, without a line break at its end"
+        refuse() {
+          echo "::error title=minos::$1"
+          printf '### minos\n\n**Nothing was tested:** %s\n' "$1" >>"${GITHUB_STEP_SUMMARY:-/dev/null}"
           echo "exit-code=254" >>"${GITHUB_OUTPUT:-/dev/null}"
           exit 254
+        }
+
+        store=${MINOS_ACTION_STORE:-store}
+        regressions=${MINOS_ACTION_REGRESSIONS:-}
+        budget=${MINOS_ACTION_BUDGET:-}
+        # A line break would begin another output or a command of GitHub's.
+        if [[ $store$regressions$budget == *[[:cntrl:]]* ]]; then
+          refuse "write each of the inputs store, regressions and budget on one line, without a line break at its end"
         fi
-        mkdir -p -- "$store"
+        results=$store/results
+        mkdir -p -- "$results"
+        rm -f -- "$results"/{ci,hunt,run,campaign}.{junit.xml,sarif}
         IFS=$' \t\r\n'
         read -d '' -ra minos <<<"${MINOS_ACTION_COMMAND:-npx --no-install minos}"
         read -d '' -ra hunt_words <<<"${MINOS_ACTION_HUNT:-}"
         read -d '' -ra run_words <<<"${MINOS_ACTION_RUN:-}"
+
+        # An input is one word, whatever it holds. Only the white space around it goes.
+        add_input() {
+          local value
+          read -d '' -r value <<<"$2"
+          if [ -n "$value" ]; then run_words+=("$1" "$value"); fi
+        }
+        add_input --plan "${MINOS_ACTION_PLAN:-}"
+        add_input --compose "${MINOS_ACTION_COMPOSE:-}"
+        add_input --client "${MINOS_ACTION_CLIENT:-}"
+        add_input --seeds "${MINOS_ACTION_SEEDS:-}"
+        if [ "$regressions" = regressions ] && [ ! -e regressions ]; then regressions=; fi
+
+        if [ -z "$regressions" ] && [ ${#hunt_words[@]} -eq 0 ] && [ ${#run_words[@]} -eq 0 ]; then
+          refuse 'nothing names a system to test. Under "with", write "compose: docker-compose.yml" and "client: python client.py", or "plan: plan.yaml" (docs/ci.md)'
+        fi
+        if [ ${#hunt_words[@]} -gt 0 ] && [[ " ${hunt_words[*]}" != *" --system"[\ =]* ]]; then
+          refuse 'the input hunt names no system to test. Add "--system ./system.mts", or remove the input (docs/ci.md)'
+        fi
         worst=0
 
         # 1 (violation) > 255, 254 and anything unheard of (crash) > 2 (unknown) > 0
@@ -76,32 +120,36 @@ runs:
           if [ "$(rank "$1")" -gt "$(rank "$worst")" ]; then worst=$1; fi
         }
 
-        # What a system answered must begin no command of GitHub's, and end no block of the summary: commands are stopped, and the text is indented.
+        # Minos writes the job's summary itself. What a system answered must begin no command of GitHub's, so commands are stopped meanwhile.
         perform() {
-          local title=$1 code=0 token
+          local part=$1 code=0 token said
           shift
           token=minos-$RANDOM$RANDOM$RANDOM
-          echo "::group::minos $title"
+          echo "::group::minos $part"
           echo "::stop-commands::$token"
-          "${minos[@]}" "$@" --store "$store" | tee "$store/$title.txt" || code=${PIPESTATUS[0]}
+          "${minos[@]}" "$part" --junit "$results/$part.junit.xml" --sarif "$results/$part.sarif" "$@" --store "$store" |
+            tee "$store/$part.txt" || code=${PIPESTATUS[0]}
           echo "::$token::"
           echo "::endgroup::"
           note "$code"
-          if [ "$code" -ne 0 ]; then echo "::error title=minos $title::exit code $code; see the job's summary and the folder $store"; fi
-          if [ -n "${GITHUB_STEP_SUMMARY:-}" ]; then
-            { printf '### minos %s: exit code %s\n\n' "$title" "$code"; head -n 40 "$store/$title.txt" | sed 's/^/    /'; echo; } >>"$GITHUB_STEP_SUMMARY"
+          if [ "$code" -ne 0 ]; then
+            said=$(head -n 12 "$store/$part.txt" | tr -d '\r' | sed 's/%/%25/g; s/^/%0A/' | tr -d '\n')
+            echo "::error title=minos $part::exit code $code; see the job's summary and the folder $store$said"
           fi
         }
 
-        if [ -n "${MINOS_ACTION_REGRESSIONS:-}" ]; then
-          "${minos[@]}" ci --regressions "$MINOS_ACTION_REGRESSIONS" --budget "${MINOS_ACTION_BUDGET:-2m}" \
-            --junit "$store/minos.junit.xml" --sarif "$store/minos.sarif" --store "$store"
+        if [ -n "$regressions" ]; then
+          "${minos[@]}" ci --junit "$results/ci.junit.xml" --sarif "$results/ci.sarif" --regressions "$regressions" \
+            ${budget:+--budget "$budget"} --store "$store"
           note $?
         fi
-        if [ ${#hunt_words[@]} -gt 0 ]; then perform hunt hunt "${hunt_words[@]}"; fi
-        if [ ${#run_words[@]} -gt 0 ]; then perform run run "${run_words[@]}"; fi
+        if [ ${#hunt_words[@]} -gt 0 ]; then perform hunt "${hunt_words[@]}"; fi
+        if [ ${#run_words[@]} -gt 0 ]; then
+          if [[ ${MINOS_ACTION_SEEDS:-} == *[![:space:]]* ]]; then part=campaign; else part=run; fi
+          perform "$part" --demand-system "${run_words[@]}"
+        fi
 
         if [ -n "${GITHUB_OUTPUT:-}" ]; then
-          { echo "exit-code=$worst"; echo "junit=$store/minos.junit.xml"; echo "sarif=$store/minos.sarif"; } >>"$GITHUB_OUTPUT"
+          { echo "exit-code=$worst"; echo "junit=$results/*.junit.xml"; echo "sarif=$results"; } >>"$GITHUB_OUTPUT"
         fi
         exit "$worst"

@@ -1,6 +1,6 @@
 // Everything that consists of many runs, and the judge of recorded histories.
 export { batch } from "./batch/batch.js";
-export { classesOf, wordOf, type RunSummary } from "./batch/run-summary.js";
+export { classesOf, withLastWords, wordOf, type RunSummary } from "./batch/run-summary.js";
 export { addRegression, type AddInput } from "./regressions/add-regression.js";
 export {
   campaignOf,
@@ -26,8 +26,11 @@ export { confidenceLines, figuresLine, sentenceOf } from "./record/summary-text.
 export { waitForJob } from "./record/wait-for-job.js";
 export { canaryLines } from "./record/canary-summary.js";
 export { canaryOfCells } from "./many-runs/canary-campaign.js";
-export { junitOf, sarifOf } from "./regressions/ci-files.js";
-export { annotationsOf, jobSummaryOf } from "./regressions/ci-github.js";
+export { junitOf, sarifOf } from "./results/files.js";
+export { annotationsOf, jobSummaryOf } from "./results/github.js";
+export { fileOfSystem, resultsOfRun, resultsOfSummary } from "./results/of-runs.js";
+export { resultsOfError, type Results } from "./results/results.js";
+export { resultsOfCi } from "./regressions/ci-results.js";
 export { againOf, bisectOf, ciLines, doubtOfCi, exitCodeOfCi, whyOf, type CiResult } from "./regressions/ci-report.js";
 export { allowedUnknown, commitHere } from "./regressions/continuous-integration.js";
 export type { Finding } from "./description/findings.js";

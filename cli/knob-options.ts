@@ -2,6 +2,7 @@
 import { basename } from "node:path";
 import type { Command } from "commander";
 import {
+  givenKnobs,
   knobs,
   parseKnob,
   readPlanFile,
@@ -12,6 +13,7 @@ import {
   type KnobValues,
   type PlanRequest,
 } from "../plan/index.js";
+import { UsageError } from "../run/index.js";
 
 function describe({ help, type, usual }: Knob): string {
   const choices = type.placeholder === "choice" ? ` [${type.allowed}]` : "";
@@ -24,6 +26,7 @@ export const withEarlier = (value: string, earlier?: string): string =>
 export interface RunWords {
   readonly plan?: string;
   readonly allowCode?: boolean;
+  readonly demandSystem?: boolean;
   readonly store: string;
   readonly explain?: boolean;
   readonly toxiproxy?: string;
@@ -40,6 +43,7 @@ export function addRunOptions(command: Command, except: readonly KnobName[] = []
     else command.option(flags, describe(knob));
   }
   return command
+    .option("--demand-system", "refuse to run if no option or plan names a system, instead of testing the store")
     .option("--store <folder>", "the folder of stored runs", "store")
     .option("--explain", "for a single run: also print how each key was judged, and the test strength")
     .option(
@@ -64,12 +68,22 @@ export function knobsFrom(words: Readonly<Record<string, unknown>>): KnobValues 
 /** Throws UsageError, also if a stored plan names code that the user did not allow. */
 export function requestFrom(words: RunWords): PlanRequest {
   const flags = knobsFrom(words);
-  if (words.plan === undefined) return { flags, file: null };
+  if (words.plan === undefined) return withSystemIfDemanded({ flags, file: null }, words);
   const file = readPlanFile(words.plan);
   // The name decides, because the user sees it. The content could pose as handwritten.
   if (basename(words.plan) === "plan.json" && words.allowCode !== true)
     refuseCode(Object.fromEntries(Object.entries(file.knobs).filter(([name]) => !(name in flags))), words.plan);
-  return { flags, file };
+  return withSystemIfDemanded({ flags, file }, words);
+}
+
+/** Throws UsageError if `--demand-system` is given, and the request would test the store by default. */
+export function withSystemIfDemanded(request: PlanRequest, { demandSystem }: RunWords): PlanRequest {
+  const { system, program, compose, client } = givenKnobs(request);
+  if (demandSystem !== true || (system ?? program ?? compose ?? client) !== undefined) return request;
+  throw new UsageError(
+    "nothing names a system to test",
+    "give compose and client, or system: in the plan file, as options, or as inputs of the Action (docs/ci.md)",
+  );
 }
 
 export function settingsFrom(words: RunWords): ClusterSettings {

@@ -10,6 +10,7 @@ import {
   openRuns,
   performRuns,
   performSession,
+  resultsOfSummary,
   runsAsked,
   runsOf,
   summarise,
@@ -30,6 +31,8 @@ import type { Terminal } from "./terminal.js";
 export interface BatchSession extends Session {
   /** Where events go; `-`: standard output. */
   readonly eventsTo?: string | undefined;
+  /** The file that describes the system, for annotations. */
+  readonly file?: string | null;
   /** Works on after the summary is written. Returns more fields for the document of `--json`. */
   after?(summary: Summary): Promise<object>;
 }
@@ -66,6 +69,7 @@ export async function performBatch(session: BatchSession, terminal: Terminal): P
   const summary = isJob(header) && !isWorker ? summaryOfFolders([folder], stopped) : summarise(record.tally, stopped);
   printSummary(summary, isWorker ? null : folder.directory, terminal);
   terminal.document({ ...summary, directory: folder.directory, ...(await session.after?.(summary)) });
+  terminal.results(resultsOfSummary(summary, session.file ?? null));
   const { valid, exit_code, counts, not_run } = summary;
   events({ type: "campaign-ended", valid, exit_code, counts, not_run, stopped });
   if (!isWorker || shard === null) {

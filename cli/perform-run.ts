@@ -1,7 +1,8 @@
 // One run with its progress on the terminal: shared by `minos run` and `minos campaign`.
 import { readFileSync } from "node:fs";
 import { relative } from "node:path";
-import { rerunOfReplay } from "../campaign/index.js";
+import { createColors } from "picocolors";
+import { rerunOfReplay, resultsOfRun } from "../campaign/index.js";
 import {
   DamagedFile,
   exitCodeOf,
@@ -88,6 +89,7 @@ export async function runAndPrint(
   words: { readonly store: string; readonly explain?: boolean },
   terminal: Terminal,
 ): Promise<ExitCode> {
+  const beganMs = performance.now();
   const result = await performRun(prepared, words.store, terminal);
   const { verdict, directory } = result;
   if (words.explain === true) explain(result, terminal);
@@ -106,7 +108,11 @@ export async function runAndPrint(
     machine: result.machine,
     figures: figuresOf(verdict),
   });
-  return exitCodeOf(verdict);
+  const [exitCode, tookMs] = [exitCodeOf(verdict), performance.now() - beganMs];
+  const { summary, violations } = verdict;
+  const ended = { exit_code: exitCode, duration_ms: tookMs, summary, violations, report: end.report, again: end.again };
+  terminal.results(resultsOfRun(prepared.plan, ended, endOfRun(end, createColors(false))));
+  return exitCode;
 }
 
 function explain({ verdict, directory }: Run, terminal: Terminal): void {

@@ -1,6 +1,7 @@
 // Reports a failed command: the error and a hint, on standard error and in the --json document.
 import { inspect } from "node:util";
 import { CommanderError } from "commander";
+import { resultsOfError, withLastWords } from "../campaign/index.js";
 import { doubt } from "../checker/index.js";
 import { messageOf } from "../history/index.js";
 import { failure, failureOf, type ExitCode, type Failure } from "../run/index.js";
@@ -38,5 +39,10 @@ export function printError(error: unknown, terminal: CommandTerminal): ExitCode 
     ? { valid: "unknown", unknown: [{ ...doubt("cut-short", message), advice: hint ?? undefined }] }
     : {};
   terminal.fail({ ...verdict, error: { code, message, hint, ...(logTail.length === 0 ? {} : { log_tail: logTail }) } });
+  try {
+    terminal.results(resultsOfError(exitCode, withLastWords(message, logTail), hint));
+  } catch (unwritten) {
+    if (messageOf(unwritten) !== message) terminal.err(messageOf(unwritten));
+  }
   return exitCode;
 }

@@ -2,7 +2,8 @@
 // respect NO_COLOR. With --json, standard output holds exactly one JSON document.
 // Control characters are spelled out here, so that no command can forget it.
 import { createColors } from "picocolors";
-import { asTyped, minosCommand } from "../run/index.js";
+import type { Results } from "../campaign/index.js";
+import { asTyped, combineExitCodes, minosCommand } from "../run/index.js";
 import { Output } from "./output.js";
 import { visible, visibleWithColors } from "./visible.js";
 
@@ -17,6 +18,8 @@ export interface Terminal {
   out(text: string): void;
   /** The one JSON document of --json, printed when the command ends; silent without. */
   document(value: object): void;
+  /** Gives the results to the tools of CI, if the command has `addResultOptions`. Throws if a file cannot be written. */
+  results(value: Results): void;
   /** Prints a value as one JSON line; silent without --json. */
   line(value: unknown): void;
   /** Progress, warnings, errors. */
@@ -35,6 +38,8 @@ export interface CommandTerminal extends Terminal {
   list(name: string, before: object): (entry: unknown) => Promise<boolean>;
   /** Adds an error to the document, and creates the document if needed. */
   fail(error: object): void;
+  /** Sets who gets the results. */
+  onResults(publish: (results: Results) => void): void;
   /** Prints the document, at most once. A command that keeps running may call this early. */
   end(): void;
 }
@@ -62,7 +67,16 @@ export function createTerminal(json: boolean, options: TerminalOptions = {}): Co
   };
   const hasColors = wantsColor(json ? process.stderr : process.stdout, environment);
   const shown = hasColors ? visibleWithColors : visible;
+  let publish: ((results: Results) => void) | null = null;
+  let before: Results | null = null;
   return {
+    onResults: (next) => void (publish = next),
+    results(value) {
+      // An uncaught error can come before or after the verdict, and neither may hide the other.
+      const exitCode = combineExitCodes([value.exitCode, before?.exitCode ?? value.exitCode]);
+      before = { ...value, exitCode, cases: [...(before?.cases ?? []), ...value.cases] };
+      publish?.(before);
+    },
     json,
     live,
     output,

@@ -13,6 +13,7 @@ function printed(strength: readonly Measure[]): readonly string[] {
     colors: createColors(false),
     live: false,
     out: (text) => lines.push(text),
+    results: () => undefined,
     document: silent,
     line: silent,
     err: silent,

@@ -11,13 +11,14 @@ test("its step runs regressions, a hunt and a real run, and says that all hold",
   cpSync("system/store/regressions/m13", join(cwd, "regressions", "m13"), { recursive: true });
   const inputs = {
     budget: "1m",
-    hunt: "--runs 4 --seed 1 --time-limit 3s --search-time 5m",
-    run: `--on local --time-limit 5s --seed 1 --nodes 3 --rate 40 ${patientPlan().join(" ")}`,
+    hunt: "--system store --runs 4 --seed 1 --time-limit 3s --search-time 5m",
+    run: `--system store --on local --time-limit 5s --seed 1 --nodes 3 --rate 40 ${patientPlan().join(" ")}`,
     minos: `${process.execPath} ${resolve("dist/cli/main.js")}`,
   };
   const { code, out, err, output, summary } = runAction(inputs, cwd);
   expect(code, `${out}\n${err}`).toBe(0);
   expect(output).toContain("exit-code=0\n");
-  expect(summary).toMatch(/HELD[^]*minos hunt: exit code 0[^]*minos run: exit code 0[^]*report/);
-  for (const file of ["minos.junit.xml", "minos.sarif"]) expect(existsSync(join(cwd, "store", file))).toBe(true);
+  expect(summary).toMatch(/HELD[^]*### minos hunt[^]*VALID[^]*### minos run[^]*report/);
+  for (const file of ["ci", "hunt", "run"].flatMap((part) => [`${part}.junit.xml`, `${part}.sarif`]))
+    expect(existsSync(join(cwd, "store", "results", file))).toBe(true);
 });

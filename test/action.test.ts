@@ -25,6 +25,8 @@ function endingAs(codes: Readonly<Record<string, number>>, cwd: string): string 
   return path;
 }
 
+const allParts = { regressions: "kept", hunt: "--system store", run: "--system store" };
+
 test.each([
   [{ ci: 0, hunt: 0, run: 0 }, 0],
   [{ ci: 2, hunt: 0, run: 0 }, 2],
@@ -33,27 +35,54 @@ test.each([
   [{ ci: 0, hunt: 137, run: 2 }, 137],
 ])("exit codes %j combine to %i, and each part runs", (codes, expected) => {
   const cwd = temporaryFolder();
-  const { code, out, output } = runAction({ minos: endingAs(codes, cwd) }, cwd);
+  const { code, out, output } = runAction({ ...allParts, minos: endingAs(codes, cwd) }, cwd);
   expect([code, output.split("\n")[0]]).toEqual([expected, `exit-code=${expected}`]);
   expect(out.match(/^(?:ci|hunt|run) --/gm)).toHaveLength(3);
 });
 
 test("inputs are never executed, and a system's output cannot start a workflow command", () => {
   const cwd = temporaryFolder();
-  const inputs = { regressions: "", run: "", hunt: "--seed $(touch pwned) ; touch pwned", minos: endingAs({}, cwd) };
-  const { code, out, summary } = runAction(inputs, cwd);
-  expect(code).toBe(0);
+  const inputs = {
+    client: "$(touch pwned)",
+    run: "--seed $(touch pwned) ; touch pwned",
+    minos: endingAs({ run: 1 }, cwd),
+  };
+  const { code, out } = runAction(inputs, cwd);
+  expect(code).toBe(1);
   expect(existsSync(join(cwd, "pwned"))).toBe(false);
-  expect(out).toContain("hunt --seed $(touch pwned) ; touch pwned --store store");
+  expect(out).toContain("--seed $(touch pwned) ; touch pwned --client $(touch pwned) --store store");
   expect(out).toMatch(/::stop-commands::(minos-\d+)\n[^]*::error::from a system\n::\1::/);
-  expect(summary).toContain("    ::error::from a system");
+  expect(out).toMatch(/^::error title=minos run::exit code 1.*%0A::error::from a system$/m);
 });
+
+test("a client's command arrives as one word, and seeds make a campaign", () => {
+  const cwd = temporaryFolder();
+  const inputs = {
+    compose: "my compose.yml",
+    client: "python3 'my client.py' *\n",
+    seeds: "1..3",
+    minos: "printf [%s]",
+  };
+  expect(runAction(inputs, cwd).out).toMatch(
+    /^\[campaign\].*\[--demand-system\]\[--compose\]\[my compose.yml\]\[--client\]\[python3 'my client.py' \*\]\[--seeds\]\[1..3\]/m,
+  );
+});
+
+test.each([{}, { hunt: "--search-time 1s" }])(
+  "the inputs %j name no system, so nothing runs and it is an error",
+  (inputs) => {
+    const cwd = temporaryFolder();
+    const { code, out, summary } = runAction({ ...inputs, minos: endingAs({}, cwd) }, cwd);
+    expect([code, out]).toEqual([254, expect.stringMatching(/^::error .*system to test.*\n$/)]);
+    expect(summary).toContain("Nothing was tested");
+  },
+);
 
 test.each(["\n", "\r\n"])("words after the line break %j reach the command", (end) => {
   const cwd = temporaryFolder();
-  const words = `--seed 1${end}--nodes 3${end}`;
+  const words = `--system a${end}--nodes 3${end}`;
   const { out } = runAction({ hunt: words, run: words, minos: `sh${end}${endingAs({}, cwd)}` }, cwd);
-  for (const command of ["hunt", "run"]) expect(out).toContain(`${command} --seed 1 --nodes 3 --store store`);
+  expect(out.match(/^(?:hunt|run) .* --system a --nodes 3 --store store$/gm)).toHaveLength(2);
 });
 
 test.each(["store", "regressions", "budget"])(
@@ -81,11 +110,12 @@ test.each(workflows)(
 );
 
 test("the action and the example workflows use only existing flags", async () => {
-  const given: (readonly [string, string])[] = [
-    ["hunt", action.inputs["hunt"]?.default ?? ""],
-    ["run", action.inputs["run"]?.default ?? ""],
-    ["ci", /\bci (--[^]*?)\n {2}note/.exec(action.runs.steps[0]?.run ?? "")?.[1] ?? ""],
-  ];
+  const cwd = temporaryFolder();
+  const inputs = { ...allParts, plan: "a", compose: "a", client: "a", budget: "1m", minos: endingAs({}, cwd) };
+  const printed = runAction(inputs, cwd).out + runAction({ seeds: "1", minos: inputs.minos }, cwd).out;
+  const given = [...printed.matchAll(/^(ci|hunt|run|campaign) (.*)$/gm)].map(
+    ([, word = "", flags = ""]) => [word, flags] as const,
+  );
   for (const { file } of workflows)
     for (const step of Object.values(file.jobs).flatMap((job) => job.steps)) {
       for (const word of ["hunt", "run"] as const)

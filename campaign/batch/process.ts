@@ -8,6 +8,8 @@ import { withLastWords, type RunSummary } from "./run-summary.js";
 export interface ProcessOrder {
   /** The options of `minos run`, without `--json`. */
   readonly words: readonly string[];
+  /** The run's working directory. Default: ours. */
+  readonly cwd?: string;
 }
 
 export interface ProcessOptions {
@@ -33,7 +35,7 @@ const tailLength = 4000;
 const fromOutside: readonly unknown[] = ["SIGKILL", "SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT"];
 
 /** Performs a command of `minos` with `--json`. The signal ends it as Ctrl-C does. */
-export function askMinos(words: readonly string[], options: ProcessOptions): Promise<Answer> {
+export function askMinos(words: readonly string[], options: ProcessOptions, cwd?: string): Promise<Answer> {
   const { program, signal, onStart, onFrozen } = options;
   // The debugger's port is already in use.
   const node =
@@ -46,6 +48,9 @@ export function askMinos(words: readonly string[], options: ProcessOptions): Pro
     const child = spawn(process.execPath, [...node, ...words, "--json"], {
       stdio: ["ignore", "pipe", "pipe", "ipc"],
       detached: true,
+      cwd,
+      // Only the command that the user started reports to GitHub.
+      env: { ...process.env, GITHUB_ACTIONS: undefined, GITHUB_STEP_SUMMARY: undefined },
     });
     let [out, err] = ["", ""];
     child.stdout?.setEncoding("utf8").on("data", (text: string) => (out += text));
@@ -74,9 +79,9 @@ function parseDocument(text: string): Answer["document"] {
 }
 
 /** Null: the signal ended the process during its start, so nothing ran. */
-export async function runInProcess({ words }: ProcessOrder, options: ProcessOptions): Promise<RunSummary | null> {
+export async function runInProcess({ words, cwd }: ProcessOrder, options: ProcessOptions): Promise<RunSummary | null> {
   const startedMs = performance.now();
-  const answer = await askMinos(["run", ...words], options);
+  const answer = await askMinos(["run", ...words], options, cwd);
   const { document } = answer;
   if (options.signal?.aborted === true && (document === null || document.error?.code === "interrupted")) return null;
   return summaryOfAnswer(answer, performance.now() - startedMs);

@@ -1,9 +1,10 @@
 // Hostile text cannot escape any output format of `minos ci`. Also tests which fault is reported.
 import { expect, test } from "vitest";
 import type { FaultEvent, HistoryEvent } from "../../history/index.js";
-import { junitOf, sarifOf } from "./ci-files.js";
-import { annotationsOf, jobSummaryOf } from "./ci-github.js";
+import { junitOf, sarifOf } from "../results/files.js";
+import { annotationsOf, jobSummaryOf } from "../results/github.js";
 import { ciLines, exitCodeOfCi, faultInForce, type CiResult } from "./ci-report.js";
+import { resultsOfCi } from "./ci-results.js";
 import type { Outcome, Trial } from "./trial.js";
 
 const hostile = 'a]]>\n::error::<b>"&\u0000\u001b[31m\ufffe\ud800`````\n## x %0A';
@@ -25,14 +26,14 @@ test("hostile text stays on its line: it begins no command, no heading, no escap
   const lines = ciLines([result(hostile)]);
   expect(lines).toHaveLength(6);
   for (const line of lines) expect(line).not.toMatch(/\p{Cc}|^::/u);
-  const summary = jobSummaryOf([result(hostile)]).split("\n");
+  const summary = jobSummaryOf("ci", resultsOfCi([result(hostile)])).split("\n");
   const fences = summary.flatMap((line, at) => (/^`{6,}(?:text)?$/.test(line) ? [at] : []));
   expect(fences).toHaveLength(2);
   expect(summary.slice((fences[1] ?? 0) + 1).filter((line) => line.startsWith("#"))).toEqual([]);
 });
 
 test("hostile text is one annotation on one line", () => {
-  const annotations = annotationsOf([result(hostile)], (path) => path);
+  const annotations = annotationsOf(resultsOfCi([result(hostile)]), (path) => path);
   expect(annotations).toHaveLength(1);
   expect(annotations[0]).not.toMatch(/[\n\r]/);
   expect(annotations[0]).toContain("%0A::error::");
@@ -40,7 +41,7 @@ test("hostile text is one annotation on one line", () => {
 });
 
 test("hostile text is text in XML, without characters that XML has no place for", () => {
-  const xml = junitOf([result(hostile)]);
+  const xml = junitOf("ci", resultsOfCi([result(hostile)]));
   expect(xml).not.toMatch(/[^\n\u0020-\u007e\u00a0-\ud7ff\ue000-\ufffd]/);
   expect(xml).not.toContain("<b>");
   expect(xml).toContain("a]]&gt;&#10;::error::&lt;b&gt;&quot;&amp;");
@@ -48,7 +49,7 @@ test("hostile text is text in XML, without characters that XML has no place for"
 });
 
 test("SARIF names files as URIs", () => {
-  const sarif = JSON.stringify(sarifOf([result(hostile)], "0", () => "a b/ü.json"));
+  const sarif = JSON.stringify(sarifOf("ci", resultsOfCi([result(hostile)]), "0", () => "a b/ü.json"));
   expect(sarif).toContain('"uri":"a%20b/%C3%BC.json"');
 });
 
@@ -100,4 +101,10 @@ test("a skipped optional trial is reported and does not count as unknown", () =>
   expect(ciLines(results).at(-1)).toBe("  one: skipped: 1.0 s of the budget are left");
   expect(exitCodeOfCi(some({ kind: "skipped", why: "" }, 1))).toBe(2);
   expect(exitCodeOfCi([])).toBe(2);
+});
+
+test("a skipped regression that makes the result unknown is an error in JUnit and SARIF", () => {
+  const results = resultsOfCi([...some(held, 1), ...some({ kind: "skipped", why: "no time" }, 1)]);
+  expect(junitOf("ci", results)).toContain('failures="0" errors="1" skipped="1"');
+  expect(JSON.stringify(sarifOf("ci", results, "0", String))).toMatch(/"executionSuccessful":false.*"level":"error"/);
 });

@@ -4,6 +4,7 @@ import { combineExitCodes, exitCodes, quoted, type ExitCode, type Plan } from ".
 import { allowingCode, type JudgedSimulation } from "../../plan/index.js";
 import type { HistoryEvent } from "../../history/index.js";
 import { scenesIn, triggersIn } from "../hunt/plan-lists.js";
+import { oneLine } from "../results/results.js";
 import { commandOfRegression } from "./regressions.js";
 import { doubtOf, parts, reasonOf, type Outcome, type Part, type TrialResult } from "./trial.js";
 
@@ -13,11 +14,6 @@ export interface CiResult extends TrialResult {
   readonly replayFile: string | null;
   /** The report of the violating run, if any. */
   readonly reportFile: string | null;
-}
-
-/** Removes control characters, so that answers cannot inject GitHub or terminal commands. */
-function oneLine(text: string): string {
-  return text.replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, " ").trim();
 }
 
 /** The actual and the allowed share without a verdict. All trials have equal weight. */
@@ -57,10 +53,6 @@ export function whyOf(outcome: Outcome): string {
   return `${isOpen ? "unknown: " : ""}${outcome.kind}: ${reason}`;
 }
 
-/** The category of a result in machine-readable output. */
-export const labelOf = (outcome: Outcome): string =>
-  outcome.kind === "violated" ? outcome.violation.class : outcome.kind;
-
 /** The command that shows a violation again; null: there is none. */
 export function againOf({ trial, outcome, replayFile }: CiResult): string | null {
   if (outcome.kind !== "violated") return null;
@@ -74,10 +66,6 @@ export function bisectOf({ outcome, replayFile, reportFile }: CiResult): string 
   if (outcome.kind !== "violated" || run === null) return null;
   return allowingCode(`minos bisect ${quoted(run)} --good LAST_GOOD_COMMIT`, outcome.good?.plan ?? {});
 }
-
-/** Whether a result gets an annotation. Passed trials and skipped optional ones do not. */
-export const needsAnnotation = ({ trial, outcome }: TrialResult): boolean =>
-  outcome.kind !== "held" && !(outcome.kind === "skipped" && trial.spare === true);
 
 const worstFirst = ["violated", "crashed", "ineffective", "undecided", "starved", "skipped", "held"] as const;
 

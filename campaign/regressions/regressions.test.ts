@@ -6,8 +6,9 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { mutants } from "../../system/store/mutants/index.js";
 import { addRegression } from "./add-regression.js";
-import { junitOf, sarifOf } from "./ci-files.js";
-import { annotationsOf } from "./ci-github.js";
+import { junitOf, sarifOf } from "../results/files.js";
+import { annotationsOf } from "../results/github.js";
+import { resultsOfCi } from "./ci-results.js";
 import { ciLines, exitCodeOfCi, type CiResult } from "./ci-report.js";
 import { regressionTrial } from "./regression-run.js";
 import { knownBadIn, readRegressions, type Regression, type ScheduleRegression } from "./regressions.js";
@@ -63,7 +64,7 @@ test("a regression holds while the system passes and its known-bad build fails",
   expect(result.outcome).toEqual({ kind: "held", why: "M13 is still convicted" });
   expect(exitCodeOfCi([result])).toBe(0);
   expect(ciLines([result])).toHaveLength(5);
-  expect(annotationsOf([result], same)).toEqual([]);
+  expect(annotationsOf(resultsOfCi([result]), same)).toEqual([]);
 });
 
 test("a known-bad build that is not convicted, one of another class, and an event that is not reached each make a regression ineffective", async () => {
@@ -95,15 +96,22 @@ test("every format shows a violation's class, sentence, faults and replay line, 
     "report   store/hunt/1/report.html",
     "bisect   minos bisect store/ci/m13.replay.json --good LAST_GOOD_COMMIT",
   ]);
-  expect(junitOf(results)).toMatch(/failures="1" errors="1" skipped="0"/);
-  expect(junitOf(results)).toContain("a &lt;reason&gt;");
-  const [first] = annotationsOf(results, same);
+  expect(junitOf("ci", resultsOfCi(results))).toMatch(/failures="1" errors="1" skipped="0"/);
+  expect(junitOf("ci", resultsOfCi(results))).toContain("a &lt;reason&gt;");
+  const [first] = annotationsOf(resultsOfCi(results), same);
   expect(first).toMatch(
     /^::error file=.*m13\/regression.json,title=m13%3A replica divergence::.*%0Aminos replay store/,
   );
-  expect(sarifOf(results, "0.1.0", same)).toMatchObject({
+  expect(sarifOf("ci", resultsOfCi(results), "0.1.0", same)).toMatchObject({
     version: "2.1.0",
-    runs: [{ results: [{ level: "warning" }, { ruleId: "replica divergence", level: "error" }] }],
+    runs: [
+      {
+        results: [
+          { ruleId: "replica divergence", level: "error" },
+          { ruleId: "ineffective", level: "error" },
+        ],
+      },
+    ],
   });
 });
 

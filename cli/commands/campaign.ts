@@ -1,6 +1,6 @@
 // minos campaign: runs the default plan once, or a matrix of workloads × nemeses × mutants × seeds.
 import { cpus } from "node:os";
-import type { Command } from "commander";
+import { Option, type Command } from "commander";
 import {
   AdaptiveParallel,
   BatchFolder,
@@ -9,6 +9,7 @@ import {
   canaryOfCells,
   cellTitle,
   demandSameBuild,
+  fileOfSystem,
   folderToResume,
   isJob,
   cellKnobs,
@@ -40,10 +41,18 @@ import {
 import { besideEvents } from "../batch-live.js";
 import type { Session } from "../cli.js";
 import { addFreezeOptions, freezeForMs, type FreezeWords } from "../freeze-options.js";
-import { addRunOptions, knobsFrom, requestFrom, settingsFrom, type RunWords } from "../knob-options.js";
+import {
+  addRunOptions,
+  knobsFrom,
+  requestFrom,
+  settingsFrom,
+  withSystemIfDemanded,
+  type RunWords,
+} from "../knob-options.js";
 import { allowCodeOption, jobOption } from "../options.js";
 import { performBatch, type BatchSession } from "../perform-batch.js";
 import { runAndPrint } from "../perform-run.js";
+import { addResultOptions } from "../result-files.js";
 import type { Terminal } from "../terminal.js";
 
 interface CampaignWords extends RunWords, FreezeWords {
@@ -83,7 +92,8 @@ export function registerCampaign(program: Command, session: Session): void {
     .addOption(jobOption())
     .option("--resume <folder>", "resume an interrupted campaign: its folder, or latest")
     .option("--events <file>", "append each event to this file, one JSON object per line; - is standard output")
-    .option("--dry-run", "only check and list the runs");
+    .addOption(new Option("--dry-run", "only check and list the runs").conflicts(["junit", "sarif"]));
+  addResultOptions(command, session.terminal);
   command.option("--canary", "add seven runs whose clients each tell one kind of lie; every lie must be found");
   addFreezeOptions(addRunOptions(command, ["canary"])).action(
     async (file: string | undefined, words: CampaignWords) => {
@@ -210,7 +220,7 @@ export function requestsOf(
   return [...kinds.values()].map((cell) => {
     const { entry = 0 } = cell;
     const file = parsePlanFile(JSON.stringify(plans[entry] ?? {}), `plan ${entry}`);
-    return { flags: cellKnobs(cell, knobsFrom(words)), file };
+    return withSystemIfDemanded({ flags: cellKnobs(cell, knobsFrom(words)), file }, words);
   });
 }
 
@@ -302,6 +312,7 @@ async function sessionOf(
     runner: campaignRunner(work, { record, program, note }),
     workers: fixed ?? new AdaptiveParallel(simulated ? roomOfSimulation : realRoom),
     eventsTo: words.events,
+    file: fileOfSystem(prepared.plan),
     untilMs: performance.now() + leftMs,
   };
 }
@@ -317,7 +328,7 @@ function parallelFrom(text: string): number | null {
 }
 
 const ownWords: ReadonlySet<string> = new Set(
-  "seeds workloads nemeses mutants parallel budget shard job resume events name json plan store".split(" "),
+  "seeds workloads nemeses mutants parallel budget shard job resume events name json junit sarif plan store".split(" "),
 );
 
 /** The options that are passed on to each run. */

@@ -1,25 +1,21 @@
 // minos ci: runs each regression on the current and the known-bad build, then the canary, then
 // simulated seeds until the budget ends.
-import { appendFileSync, writeFileSync } from "node:fs";
-import { join, relative, resolve, sep } from "node:path";
+import { join, relative, resolve } from "node:path";
 import type { Command } from "commander";
 import { messageOf } from "../../history/index.js";
 import {
   againOf,
   allowedUnknown,
-  annotationsOf,
   bisectOf,
   chosenRegressions,
   ciLines,
   commitHere,
   doubtOfCi,
   exitCodeOfCi,
-  jobSummaryOf,
-  junitOf,
   performTrials,
   readRegressions,
   replayOf,
-  sarifOf,
+  resultsOfCi,
   trialsOf,
   usualRegressions,
   whyOf,
@@ -27,21 +23,14 @@ import {
   type Part,
   type TrialResult,
 } from "../../campaign/index.js";
-import {
-  exitCodes,
-  makeStoreFolder,
-  packageInfo,
-  silentObserver,
-  UsageError,
-  writeJson,
-  type ExitCode,
-} from "../../run/index.js";
+import { exitCodes, makeStoreFolder, silentObserver, UsageError, writeJson, type ExitCode } from "../../run/index.js";
 import { systemNamed } from "../../plan/index.js";
 import type { Session } from "../cli.js";
 import { registerRegressionCommands } from "./ci-regressions.js";
 import { interruptible } from "../interrupt.js";
-import { durationOption, outputOption } from "../options.js";
+import { durationOption } from "../options.js";
 import { runReplay } from "../perform-run.js";
+import { addResultOptions } from "../result-files.js";
 import type { Terminal } from "../terminal.js";
 
 interface CiWords {
@@ -49,8 +38,6 @@ interface CiWords {
   readonly only?: string;
   readonly budget?: number;
   readonly allowUnknown?: string;
-  readonly junit?: string;
-  readonly sarif?: string;
   readonly store: string;
 }
 
@@ -70,12 +57,11 @@ export function registerCi(program: Command, session: Session): void {
       "--allow-unknown <percent>",
       "the share that may end without a verdict (default: 10 for a pull request, else 0)",
     )
-    .option("--junit <file>", "write JUnit XML")
-    .addOption(outputOption("--sarif <file>", "write SARIF 2.1.0"))
     .option("--store <folder>", "the folder of stored runs and replay files", "store")
     .action(async (words: CiWords) => {
       session.exitCode = await performCi(words, session.terminal);
     });
+  addResultOptions(ci, session.terminal);
   registerRegressionCommands(ci, session);
 }
 
@@ -108,8 +94,7 @@ async function performCi(words: CiWords, terminal: Terminal): Promise<ExitCode> 
   const exitCode = exitCodeOfCi(results, allowed);
   for (const line of ciLines(results, allowed)) terminal.out(line);
   terminal.document(documentOf(results, exitCode, allowed));
-  writeFiles(results, words);
-  reportToGitHub(results, allowed, terminal);
+  terminal.results(resultsOfCi(results, allowed));
   return exitCode;
 }
 
@@ -172,18 +157,4 @@ function documentOf(results: readonly CiResult[], exitCode: ExitCode, allowed: n
       };
     }),
   };
-}
-
-const toUri = (path: string): string => relative(process.cwd(), path).split(sep).join("/");
-
-function writeFiles(results: readonly CiResult[], { junit, sarif }: CiWords): void {
-  if (junit !== undefined) writeFileSync(junit, junitOf(results));
-  if (sarif !== undefined) writeJson(sarif, sarifOf(results, packageInfo().version, toUri));
-}
-
-/** Writes annotations and the job summary. Uses standard error, because stdout may hold JSON. */
-function reportToGitHub(results: readonly CiResult[], allowed: number, terminal: Terminal): void {
-  const { GITHUB_ACTIONS: actions, GITHUB_STEP_SUMMARY: summary } = process.env;
-  if (actions === "true") for (const line of annotationsOf(results, toUri)) terminal.err(line);
-  if (summary !== undefined && summary !== "") appendFileSync(summary, jobSummaryOf(results, allowed));
 }

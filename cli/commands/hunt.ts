@@ -26,6 +26,7 @@ import type { Session } from "../cli.js";
 import { knobsFrom, withEarlier } from "../knob-options.js";
 import { durationOption, jobOption, largestSeed, numberOption, threadsOption } from "../options.js";
 import { performBatch } from "../perform-batch.js";
+import { addResultOptions } from "../result-files.js";
 import type { Terminal } from "../terminal.js";
 
 interface HuntWords {
@@ -51,7 +52,7 @@ interface HuntWords {
 }
 
 export function registerHunt(program: Command, session: Session): void {
-  program
+  const command = program
     .command("hunt")
     .description("simulate seed after seed on all processors until a violation or a limit; write a replay file")
     .addOption(numberOption("--seed <n>", "the first seed (default: random, and printed)", [0, largestSeed]))
@@ -92,6 +93,7 @@ export function registerHunt(program: Command, session: Session): void {
     .action(async (words: HuntWords) => {
       session.exitCode = await performHunt(words, session.terminal);
     });
+  addResultOptions(command, session.terminal);
 }
 
 async function performHunt(words: HuntWords, terminal: Terminal): Promise<ExitCode> {

@@ -70,6 +70,8 @@ const reserved: Readonly<Record<string, string>> = {
   "--budget": "use --deadline",
   "--search-time": "use --deadline",
   "--resume": "a worker resumes its shard by itself",
+  "--junit": "give it to minos merge",
+  "--sarif": "give it to minos merge",
   "--dry-run": "it would run nothing",
   "--seeds": "a campaign has them in its file, and a hunt takes --seed and --runs",
 };

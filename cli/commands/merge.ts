@@ -8,6 +8,7 @@ import {
   estimatedRunMs,
   headerFile,
   isJob,
+  resultsOfSummary,
   starvedOnce,
   summaryOfFolders,
   waitForJob,
@@ -19,6 +20,7 @@ import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
 import { durationOption } from "../options.js";
 import { repeatRuns } from "../perform-batch.js";
+import { addResultOptions } from "../result-files.js";
 import type { Terminal } from "../terminal.js";
 import { resume } from "./campaign.js";
 
@@ -29,7 +31,7 @@ interface MergeWords {
 }
 
 export function registerMerge(program: Command, session: Session): void {
-  program
+  const command = program
     .command("merge")
     .description("join the shards of a campaign or a hunt into one summary; a missing shard makes it unknown")
     .argument("<parts...>", "the folder of a job, or the folder of each shard")
@@ -39,6 +41,7 @@ export function registerMerge(program: Command, session: Session): void {
     .action(async (parts: readonly string[], words: MergeWords) => {
       session.exitCode = await performMerge(parts, words, session.terminal);
     });
+  addResultOptions(command, session.terminal);
 }
 
 async function performMerge(parts: readonly string[], words: MergeWords, terminal: Terminal): Promise<ExitCode> {
@@ -59,6 +62,7 @@ async function performMerge(parts: readonly string[], words: MergeWords, termina
   const isOneJob = parts.length === 1 && folders.every(({ header }) => isJob(header));
   printSummary(summary, words.out ?? (isOneJob ? first : "."), terminal);
   terminal.document(summary);
+  terminal.results(resultsOfSummary(summary, null));
   return summary.exit_code;
 }
 

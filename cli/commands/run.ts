@@ -7,6 +7,7 @@ import { addFreezeOptions, freezeForMs, type FreezeWords } from "../freeze-optio
 import { addRunOptions, knobsFrom, requestFrom, settingsFrom, type RunWords } from "../knob-options.js";
 import { allowCodeOption, numberOption } from "../options.js";
 import { announce, runAndPrint } from "../perform-run.js";
+import { addResultOptions } from "../result-files.js";
 
 export function registerRun(program: Command, session: Session): void {
   const command = program
@@ -14,6 +15,7 @@ export function registerRun(program: Command, session: Session): void {
     .description("run one plan: start the system, inject faults, judge what clients saw, write a report")
     .option("--plan <file>", "a plan file (YAML or JSON; a stored plan.json repeats that run); flags override it")
     .addOption(allowCodeOption());
+  addResultOptions(command, session.terminal);
   addFreezeOptions(addRunOptions(command)).action(async (words: RunWords & FreezeWords) => {
     const { terminal } = session;
     const prepared = await prepareRun(requestFrom(words), settingsFrom(words));

@@ -1,4 +1,4 @@
-# Each pull request, in under five minutes: regressions, a minute of simulation, one local run.
+# Each pull request: the regressions, and three runs of your system under faults.
 name: minos
 on: pull_request
 permissions:
@@ -6,7 +6,7 @@ permissions:
 jobs:
   minos:
     runs-on: ubuntu-24.04
-    timeout-minutes: 10
+    timeout-minutes: 20
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
@@ -16,9 +16,10 @@ jobs:
       - run: npm ci
       - uses: ./node_modules/minos-suite
         with:
-          budget: 2m
-          hunt: --search-time 60s
-          run: --on local --time-limit 20s --seed 1
+          compose: docker-compose.yml
+          client: python3 client.py
+          run: --time-limit 30s
+          seeds: 1..3
       - if: always()
         uses: actions/upload-artifact@v4
         with:

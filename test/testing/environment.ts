@@ -5,6 +5,9 @@
 const certificates = process.env["NODE_EXTRA_CA_CERTS"];
 if (certificates !== undefined) process.env["MINOS_NPM_CA_CERTS"] = certificates;
 delete process.env["NODE_EXTRA_CA_CERTS"];
+// A run that a test makes must not report to the job that runs the tests.
+delete process.env["GITHUB_ACTIONS"];
+delete process.env["GITHUB_STEP_SUMMARY"];
 
 /** For npm, which may have to reach its registry. */
 export const npmEnvironment = { ...process.env, NODE_EXTRA_CA_CERTS: process.env["MINOS_NPM_CA_CERTS"] };

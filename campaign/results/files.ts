@@ -1,0 +1,81 @@
+// JUnit XML and SARIF. Messages may quote a system's answers, so they are escaped.
+import { exitCodes } from "../../run/index.js";
+import { casesOf, needsAnnotation, type Case, type Results } from "./results.js";
+
+const entities: Readonly<Record<string, string>> = {
+  "&": "&amp;",
+  "<": "&lt;",
+  ">": "&gt;",
+  '"': "&quot;",
+  "\n": "&#10;",
+};
+
+function escapeXml(text: string): string {
+  // XML forbids control characters, lone surrogates and non-characters, even when escaped.
+  const allowed = text.replaceAll(/[^\n\u0020-\u007e\u00a0-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu, " ");
+  return allowed.replaceAll(/[&<>"\n]/g, (one) => entities[one] ?? one);
+}
+
+const elements = {
+  passed: null,
+  violated: "failure",
+  failed: "error",
+  unknown: "error",
+  skipped: "skipped",
+  unneeded: "skipped",
+} as const;
+
+function testcaseOf({ group, name, tookMs, state, label, why, more }: Case): string {
+  const element = elements[state];
+  const text = escapeXml([why, ...more].join("\n"));
+  const inner =
+    element === null
+      ? ""
+      : element === "skipped"
+        ? `<skipped message="${text}"/>`
+        : `<${element} type="${escapeXml(label)}" message="${escapeXml(why)}">${text}</${element}>`;
+  const time = (tookMs / 1000).toFixed(3);
+  return `    <testcase classname="minos.${group}" name="${escapeXml(name)}" time="${time}">${inner}</testcase>`;
+}
+
+/** JUnit XML. Violations are failures; all that has no verdict is an error. */
+export function junitOf(command: string, results: Results): string {
+  const cases = casesOf(results);
+  const of = (element: string): number => cases.filter(({ state }) => elements[state] === element).length;
+  const counts = `tests="${cases.length}" failures="${of("failure")}" errors="${of("error")}" skipped="${of("skipped")}"`;
+  const suite = [`  <testsuite name="minos ${command}" ${counts}>`, ...cases.map(testcaseOf), "  </testsuite>"];
+  return ['<?xml version="1.0" encoding="UTF-8"?>', "<testsuites>", ...suite, "</testsuites>", ""].join("\n");
+}
+
+/** SARIF 2.1.0 for the cases that did not pass. `toUri` makes paths repository-relative. */
+export function sarifOf(command: string, results: Results, version: string, toUri: (path: string) => string): unknown {
+  const { exitCode } = results;
+  const failed = casesOf(results).filter(needsAnnotation);
+  const hasVerdict = exitCode === exitCodes.valid || exitCode === exitCodes.violation;
+  return {
+    $schema: "https://json.schemastore.org/sarif-2.1.0.json",
+    version: "2.1.0",
+    runs: [
+      {
+        tool: {
+          driver: {
+            name: "minos",
+            version,
+            rules: [...new Set(failed.map(({ label }) => label))].map((id) => ({ id })),
+          },
+        },
+        // GitHub takes several files of one tool only if this tells them apart.
+        automationDetails: { id: `minos-${command}/` },
+        invocations: [{ executionSuccessful: hasVerdict, exitCode }],
+        results: failed.map(({ name, file, label, why, more, fingerprint }) => ({
+          ruleId: label,
+          // A warning passes a check of code scanning.
+          level: exitCode === exitCodes.valid ? "warning" : "error",
+          message: { text: [`${name}: ${why}`, ...more].join("\n") },
+          locations: file === null ? [] : [{ physicalLocation: { artifactLocation: { uri: encodeURI(toUri(file)) } } }],
+          ...(fingerprint === undefined ? {} : { partialFingerprints: { "minos/v1": `${name}/${fingerprint}` } }),
+        })),
+      },
+    ],
+  };
+}

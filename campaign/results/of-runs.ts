@@ -1,0 +1,75 @@
+// The results of one run, and of a campaign or a hunt.
+import { exitCodes, formatDuration, type ExitCode, type Plan } from "../../run/index.js";
+import { isPath } from "../../plan/index.js";
+import { wordOf } from "../batch/run-summary.js";
+import { canaryLines } from "../record/canary-summary.js";
+import { missingShardsSentence } from "../record/shards.js";
+import { confidenceLines, sentenceOf } from "../record/summary-text.js";
+import type { Summary, SummaryRow } from "../record/summary.js";
+import { stateOf, wholeCase, type Case, type Results } from "./results.js";
+
+type Ended = Pick<SummaryRow, "exit_code" | "summary" | "violations" | "duration_ms" | "report" | "again" | "error">;
+
+function caseOf(name: string, file: string | null, run: Ended): Case {
+  const { exit_code: code, summary = "", violations: [violation] = [], report, again } = run;
+  const more = Object.entries({ report, again }).flatMap(([word, text]) => (text ? [`${word}: ${text}`] : []));
+  const common = { group: "runs", name, file, tookMs: run.duration_ms ?? 0, more };
+  if (code === null) return { ...common, state: "skipped", label: "not run", why: "it was not run" };
+  const state = code !== exitCodes.violation && run.error !== undefined ? "failed" : stateOf(code);
+  const label = violation?.class ?? wordOf[code];
+  return { ...common, state, label, why: summary, fingerprint: violation?.fingerprint };
+}
+
+/** The file that describes a plan's system, if there is one. */
+export const fileOfSystem = ({ compose, system }: Pick<Plan, "compose" | "system">): string | null =>
+  compose ?? (isPath(system) ? system : null);
+
+function adviceOf(exitCode: ExitCode): string | null {
+  if (exitCode === exitCodes.valid) return null;
+  return exitCode === exitCodes.violation
+    ? "take the folder `store` from this job's artifacts, and open the report. `minos ci add` keeps the run as a regression. Do not only run the job again: a violation stays a violation."
+    : "nothing was shown to be wrong or right. Read the reason above, and see `docs/unknown.md`.";
+}
+
+/** The name of its case lacks the seed, so that tools can follow it from commit to commit. */
+export function resultsOfRun(
+  plan: Plan,
+  run: Ended & { readonly exit_code: ExitCode },
+  lines: readonly string[],
+): Results {
+  const name = [plan.workload.name, plan.nemesis.name, plan.settings ?? []].flat().join(" ");
+  const { exit_code: exitCode } = run;
+  return { exitCode, lines, advice: adviceOf(exitCode), cases: [caseOf(name, fileOfSystem(plan), run)] };
+}
+
+/** GitHub refuses a summary of more than 1 MiB. */
+const linesMost = 50;
+
+/** A case for each run, and one for the whole: a missed lie or a missing shard is no run's fault. */
+export function resultsOfSummary(summary: Summary, file: string | null): Results {
+  const { exit_code: exitCode, canary, stopped, missing_shards: missing } = summary;
+  // The rough faults of a hunt leave many runs unknown, and that does not count against it.
+  const rows = summary.results.filter((row) => summary.hunt === null || row.valid === false || row.error !== undefined);
+  const rank = ({ exit_code: code }: SummaryRow): number => [1, 255, 254, 2, null, 0].indexOf(code);
+  const runs = rows
+    .toSorted((one, other) => rank(one) - rank(other))
+    .map((row) => caseOf(`run ${row.run} ${row.title}`, file, row));
+  const head = `${wordOf[exitCode].toUpperCase()}  ${sentenceOf(summary)}, in ${formatDuration(summary.elapsed_ms)}`;
+  const notes = [
+    ...(stopped === null ? [] : [`stopped  ${stopped}`]),
+    ...(missing.length > 0 ? [missingShardsSentence(missing)] : []),
+    ...confidenceLines(summary),
+    ...(canary === null ? [] : canaryLines(canary)),
+  ];
+  const listed = runs.filter(({ state }) => state !== "passed" && state !== "skipped").slice(0, linesMost);
+  return {
+    exitCode,
+    lines: [
+      head,
+      ...listed.flatMap(({ name, why, more }) => [`${name}: ${why}`, ...more.map((one) => `  ${one}`)]),
+      ...notes,
+    ],
+    advice: adviceOf(exitCode),
+    cases: [{ ...wholeCase(exitCode, head, notes), file }, ...runs],
+  };
+}

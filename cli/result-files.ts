@@ -1,0 +1,46 @@
+// --junit, --sarif, and GitHub's annotations and job summary: the same for each command that tests.
+import { appendFileSync } from "node:fs";
+import { dirname, relative, sep } from "node:path";
+import type { Command } from "commander";
+import { annotationsOf, jobSummaryOf, junitOf, resultsOfError, sarifOf, type Results } from "../campaign/index.js";
+import { messageOf } from "../history/index.js";
+import { exitCodes, makeFolder, packageInfo, UsageError, writeJson, writeText } from "../run/index.js";
+import { outputOption } from "./options.js";
+import type { CommandTerminal } from "./terminal.js";
+
+const toUri = (path: string): string => relative(process.cwd(), path).split(sep).join("/");
+
+/** Makes the command publish what it gives to `terminal.results`, or else its error. */
+export function addResultOptions(command: Command, terminal: CommandTerminal): Command {
+  const name = command.name();
+  const writeFiles = (results: Results): void => {
+    const { junit, sarif } = command.opts<{ readonly junit?: string; readonly sarif?: string }>();
+    try {
+      for (const path of [junit, sarif]) if (path !== undefined) makeFolder(dirname(path));
+      if (junit !== undefined) writeText(junit, junitOf(name, results));
+      if (sarif !== undefined) writeJson(sarif, sarifOf(name, results, packageInfo().version, toUri));
+    } catch (error) {
+      throw new UsageError(`the results cannot be written: ${messageOf(error)}`, "check --junit and --sarif");
+    }
+  };
+  const publish = (results: Results): void => {
+    const { GITHUB_ACTIONS: actions, GITHUB_STEP_SUMMARY: summary = "" } = process.env;
+    // Standard output may hold JSON.
+    if (actions === "true") for (const line of annotationsOf(results, toUri)) terminal.err(line);
+    writeFiles(results);
+    if (summary !== "") appendFileSync(summary, jobSummaryOf(name, results));
+  };
+  // This replaces the files of an earlier command before a wrong word or a kill can leave them standing.
+  const begin = (): void => {
+    terminal.onResults(publish);
+    writeFiles(resultsOfError(exitCodes.unknown, `minos ${name} has not ended`, "it still runs, or it was killed"));
+  };
+  return command
+    .addOption(outputOption("--junit <file>", "write JUnit XML"))
+    .addOption(outputOption("--sarif <file>", "write SARIF 2.1.0"))
+    .on("option:junit", begin)
+    .on("option:sarif", begin)
+    .hook("preAction", (_, acting) => {
+      if (acting === command) terminal.onResults(publish);
+    });
+}
