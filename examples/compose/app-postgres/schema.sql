@@ -1,0 +1,1 @@
+create table items (key text primary key, value jsonb not null);

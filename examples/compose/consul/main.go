@@ -1,0 +1,102 @@
+// A client of Consul's key-value store for Minos. It talks to one server.
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"os"
+	"time"
+
+	"github.com/hashicorp/consul/api"
+)
+
+type object = map[string]any
+
+type request struct {
+	ID        int
+	F, Key    string
+	Input     json.RawMessage
+	Node      string
+	Nodes     map[string]string
+	TimeoutMs time.Duration `json:"timeout_ms"`
+}
+
+var consul *api.Client
+
+// READS is "consistent", "default" or "stale", as Consul calls its modes.
+var mode = cmp.Or(os.Getenv("READS"), "consistent")
+var reads = &api.QueryOptions{RequireConsistent: mode == "consistent", AllowStale: mode == "stale"}
+
+// perform returns the operation's result. After an error, its outcome is unknown.
+func perform(r request) (result any, err error) {
+	switch r.F {
+	case "describe":
+		return object{"functions": []string{"get", "put", "cas", "status"}, "settings": []string{"READS"}}, nil
+	case "open":
+		client := &http.Client{Timeout: r.TimeoutMs * time.Millisecond}
+		consul, err = api.NewClient(&api.Config{Address: r.Nodes[r.Node] + ":8500", HttpClient: client})
+		return nil, err
+	case "status":
+		address, err := consul.Status().Leader()
+		if address == "" {
+			return object{"leader": nil}, err
+		}
+		host, _, err := net.SplitHostPort(address)
+		return object{"leader": host}, err
+	case "get":
+		pair, _, err := consul.KV().Get(r.Key, reads)
+		if pair == nil {
+			return nil, err
+		}
+		return json.RawMessage(pair.Value), nil
+	case "put":
+		_, err = consul.KV().Put(&api.KVPair{Key: r.Key, Value: r.Input}, nil)
+		return nil, err
+	case "cas":
+		return compareAndSet(r)
+	}
+	return nil, fmt.Errorf("no function %q", r.F)
+}
+
+// Consul compares indexes, not values. So read the value, and write only if its index still holds.
+func compareAndSet(r request) (any, error) {
+	var change struct{ Expected, New json.RawMessage }
+	if err := json.Unmarshal(r.Input, &change); err != nil {
+		return nil, err
+	}
+	for {
+		pair, _, err := consul.KV().Get(r.Key, reads)
+		if pair == nil {
+			return object{"status": "not-found"}, err
+		}
+		if string(pair.Value) != string(change.Expected) {
+			return object{"status": "mismatch", "observed": json.RawMessage(pair.Value)}, nil
+		}
+		pair.Value = change.New
+		if isSet, _, err := consul.KV().CAS(pair, nil); isSet || err != nil {
+			return object{"status": "ok"}, err
+		}
+	}
+}
+
+func main() {
+	requests, answers := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
+	for {
+		var r request
+		if err := requests.Decode(&r); err == io.EOF {
+			return
+		} else if err != nil {
+			log.Fatal(err)
+		}
+		if result, err := perform(r); err == nil {
+			answers.Encode(object{"id": r.ID, "ok": result})
+		} else {
+			answers.Encode(object{"id": r.ID, "unknown": err.Error()})
+		}
+	}
+}
