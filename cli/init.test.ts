@@ -3,6 +3,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
+import { parse } from "yaml";
 import { documentOf } from "../test/testing/minos.js";
 import { folderWith } from "./testing/perform.js";
 
@@ -28,4 +29,32 @@ test("where one of its files exists nothing is written, and the file stays", asy
   expect(ended.err).toContain("mine has client.mts already; nothing was written");
   expect(readdirSync(join(cwd, "mine"))).toEqual(["client.mts"]);
   expect(readFileSync(join(cwd, "mine", "client.mts"), "utf8")).toBe("mine");
+});
+
+test.each([
+  ["python", ["minos_client.py"], "'python3 minos_client.py'"],
+  ["go", ["minos-client/go.mod", "minos-client/main.go"], "minos-client/client"],
+])("for a compose file and %s, the workflow and the printed steps name the same test", async (language, own, client) => {
+  const { cwd, minos } = folderWith({ "my: stack.yml": "services: {}" });
+  const written = documentOf(await minos("init", "--compose", "my: stack.yml", "--language", language, "--json"));
+  expect(written["files"]).toEqual([...own, ".github/workflows/minos.yml"]);
+  expect(written["next"]).toContain(`npx minos run --compose 'my: stack.yml' --client ${client}`);
+  const read = (file: string): unknown => parse(readFileSync(file, "utf8"));
+  const given = { compose: "my: stack.yml", client: client.replaceAll("'", ""), seeds: "1..3" };
+  expect(read(join(cwd, ".github/workflows/minos.yml"))).toMatchObject({
+    jobs: { minos: { steps: expect.arrayContaining([{ uses: "./node_modules/minos-suite", with: given }]) as unknown } },
+  });
+  expect(read("action.yml")).toMatchObject({ inputs: { compose: {}, client: {}, seeds: {} } });
+});
+
+test.each([
+  [["--compose", "c.yml"], "--compose needs --language"],
+  [["--language", "go"], "--language needs --compose"],
+  [["--compose", "other.yml", "--language", "go"], "there is no file other.yml"],
+  [["--compose", "c.yml", "--language", "go"], "has .github/workflows/minos.yml already; nothing was written"],
+])("init %j is refused, and writes nothing", async (words, why) => {
+  const { cwd, minos } = folderWith({ "c.yml": "", ".github/workflows/minos.yml": "mine" });
+  const ended = await minos("init", ...words);
+  expect([ended.code, readdirSync(cwd).toSorted()]).toEqual([254, [".github", "c.yml"]]);
+  expect(ended.err).toContain(why);
 });

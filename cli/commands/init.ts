@@ -1,31 +1,34 @@
-// minos init: writes a working description, client and plan, and a toy server for users to replace.
+// minos init: writes a client for a compose file, or a working description with a toy server for users to replace.
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
-import type { Command } from "commander";
+import { Option, type Command } from "commander";
 import { isInstalledFor, makeFolder, packageInfo, quoted, UsageError } from "../../run/index.js";
 import type { Session } from "../cli.js";
+import { composeSetup, languageNames, type ComposeWords } from "./init-compose.js";
 
 export function registerInit(program: Command, session: Session): void {
   program
     .command("init")
-    .description("write the files to test your own system: a description, a client, a plan and a toy server to replace")
+    .description(
+      "write the files to test your own system: a client and a workflow for its compose file, or else a description in JavaScript with a toy server",
+    )
     .argument("[directory]", "where to write the files; existing files are never overwritten", ".")
-    .action((path: string) => {
+    .option("--compose <file>", "the compose file that starts your system; it stays unchanged")
+    .addOption(new Option("--language <name>", "with --compose: the language of the client").choices(languageNames))
+    .action((path: string, words: ComposeWords) => {
       const { terminal } = session;
       const directory = resolve(path);
       if (existsSync(directory) && !statSync(directory).isDirectory())
         throw new UsageError(`${path} is not a folder`, "name a folder; it need not exist");
-      const scaffold = scaffoldFiles();
-      const existing = [...scaffold.keys()].filter((file) => existsSync(join(directory, file)));
+      const compose = composeSetup(words, directory);
+      const setup = compose ?? moduleSetup(directory);
+      const files = new Map([...filesOf(setup.templates), ...setup.written]);
+      const existing = [...files.keys()].filter((file) => existsSync(join(directory, file)));
       if (existing.length > 0)
         throw new UsageError(
           `${path} has ${existing.join(", ")} already; nothing was written`,
           "give a directory without them",
         );
-      // Leave an existing project unchanged.
-      const isProject = existsSync(join(directory, "package.json"));
-      const isInstalled = isInstalledFor(directory);
-      const files = new Map([...scaffold, ...(isInstalled || isProject ? [] : projectFiles(directory))]);
       for (const [file, content] of files) {
         const target = join(directory, file);
         makeFolder(dirname(target));
@@ -34,28 +37,39 @@ export function registerInit(program: Command, session: Session): void {
         terminal.out(`wrote    ${join(path, file)}`);
       }
       const below = relative(process.cwd(), directory);
-      const install = isProject ? [`npm install --save-dev ${quoted(packageInfo().root)}`] : ["npm install"];
-      const steps = [
-        ...(below === "" ? [] : [`cd ${quoted(below)}`]),
-        ...(isInstalled ? [] : install),
-        "npx minos run --plan plan.yaml",
-      ];
-      terminal.out(`\ntry it   ${steps.join(" && ")}`);
-      terminal.out(
-        `then     replace server/ by your system, step by step: ${join(packageInfo().root, ownSystemGuide)}`,
-      );
+      const steps = [...(below === "" ? [] : [`cd ${quoted(below)}`]), ...setup.steps];
+      const docs = join(packageInfo().root, "docs");
+      if (compose === null) {
+        terminal.out(`\ntry it   ${steps.join(" && ")}`);
+        terminal.out(`then     replace server/ by your system, step by step: ${join(docs, "system-module.md")}`);
+      } else {
+        terminal.out(`\nfill in  the three TODOs of ${join(path, compose.source)}`);
+        for (const [at, step] of steps.entries()) terminal.out(`${(at === 0 ? "then" : "").padEnd(8)} ${step}`);
+        terminal.out(`guide    ${join(docs, "own-system.md")}`);
+      }
       terminal.document({ directory, files: [...files.keys()], next: steps });
     });
 }
 
-const ownSystemGuide = join("docs", "own-system.md");
+/** What `init` does without a compose file. It leaves an existing project unchanged. */
+function moduleSetup(directory: string) {
+  const isProject = existsSync(join(directory, "package.json"));
+  const isInstalled = isInstalledFor(directory);
+  const install = isProject ? `npm install --save-dev ${quoted(packageInfo().root)}` : "npm install";
+  return {
+    templates: "scaffold",
+    written: new Map(isInstalled || isProject ? [] : projectFiles(directory)),
+    steps: [...(isInstalled ? [] : [install]), "npx minos run --plan plan.yaml"],
+  };
+}
 
-function scaffoldFiles(): ReadonlyMap<string, string> {
-  const scaffold = join(packageInfo().root, "examples", "scaffold");
-  const files = readdirSync(scaffold, { recursive: true, withFileTypes: true })
+/** The files of a folder in `examples/`, by their paths in it. */
+function filesOf(folder: string): ReadonlyMap<string, string> {
+  const root = join(packageInfo().root, "examples", folder);
+  const files = readdirSync(root, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name));
-  return new Map(files.map((file) => [relative(scaffold, file), readFileSync(file, "utf8")]));
+  return new Map(files.map((file) => [relative(root, file), readFileSync(file, "utf8")]));
 }
 
 /** Files that make `npm install` set up `npx minos` and its types, from this copy of Minos. */

@@ -1,0 +1,42 @@
+"""A client for Minos. Fill in the three TODOs. Print logs to stderr: stdout carries the answers."""
+import json
+import sys
+
+
+class Refused(Exception):
+    """Raise this only if the operation certainly did not happen. Any other error means "unknown"."""
+
+
+def connect(host, all_hosts, timeout_s):
+    # TODO: Return a connection to host. Set the time-out, and turn off retries.
+    sys.exit("fill in connect() in minos_client.py")
+
+
+def get(db, key):
+    # TODO: Return the text that is stored under key, or None.
+    sys.exit("fill in get() in minos_client.py")
+
+
+def put(db, key, text):
+    # TODO: Store text under key.
+    sys.exit("fill in put() in minos_client.py")
+
+
+for line in sys.stdin:
+    request, answer = json.loads(line), {"ok": None}
+    try:
+        if request["f"] == "describe":
+            # If your library chooses a node by itself, set "routes" and connect to all_hosts.
+            answer["ok"] = {"functions": ["get", "put"], "routes": False}
+        elif request["f"] == "open":
+            hosts = request["nodes"]
+            db = connect(hosts.get(request["node"]), list(hosts.values()), request["timeout_ms"] / 1000)
+        elif request["f"] == "get":
+            answer["ok"] = json.loads(get(db, request["key"]) or "null")
+        elif request["f"] == "put":
+            put(db, request["key"], json.dumps(request["input"]))
+        else:
+            raise Refused(f"this client has no {request['f']}")
+    except Exception as error:
+        answer = {"fail" if isinstance(error, Refused) else "unknown": repr(error)}
+    print(json.dumps({"id": request["id"], **answer}), flush=True)
