@@ -219,3 +219,24 @@ test("times that are declared too short", () => {
     "missing: the next leader came 3.9 s after a fault, and `timing.electionTimeoutMs` is 0.5 s",
   ]);
 });
+
+test("advice for a compose file and a client command names their words, and no field of a module", () => {
+  const answered: Asked = { atS: 6, node: n1, name: "get", outcome: "ok" };
+  const timedOut: Asked = { atS: 3, node: n2, name: "put", outcome: "fail", error: "timed out", tookS: 0.5 };
+  const events = [...[...calls, answered, timedOut].flatMap(operation), ...faults];
+  const text = JSON.stringify(
+    findingsOf({
+      compose: "compose.yaml",
+      client: "python3 client.py",
+      system: { timing: { electionTimeoutMs: 500, bootTimeoutMs: 1_000 }, functions: ["get"], electsLeaders: false },
+      nodes,
+      operationTimeoutMs: 500,
+      bootMs: 800,
+      events: events.toSorted((one, other) => ("time" in one ? one.time : 0) - ("time" in other ? other.time : 0)),
+      samples: [],
+      verdict: { violations: [], unknown: [] },
+    }),
+  );
+  for (const word of ["x-minos.boot_timeout", "routes", "answer `unknown`", "has no `status`"]) expect(text).toContain(word);
+  expect(text).not.toMatch(/timing\.|`info`|`connect`|`invoke`/);
+});

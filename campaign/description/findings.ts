@@ -16,6 +16,7 @@ import {
   type HistoryEvent,
   type Operation,
 } from "../../history/index.js";
+import { adviceFor, type Advice, type Written } from "./advice.js";
 
 export interface Finding {
   /** `wrong`: runs would misjudge the system. `missing`, `unused`: they would detect less. */
@@ -24,7 +25,7 @@ export interface Finding {
   readonly advice: string;
 }
 
-export interface TriedDescription {
+export interface TriedDescription extends Written {
   readonly system: Pick<System, "timing" | "functions" | "electsLeaders" | "onlyLeaderServes">;
   /** The functions that change nothing, if the workload declares them. */
   readonly reads?: readonly string[] | undefined;
@@ -40,10 +41,12 @@ export interface TriedDescription {
 interface Seen extends TriedDescription {
   readonly operations: readonly Operation[];
   readonly faults: readonly FaultSpan[];
+  readonly advice: Advice;
 }
 
 export function findingsOf(tried: TriedDescription): readonly Finding[] {
-  const seen = { ...tried, operations: operationsOf(tried.events), faults: faultSpans(tried.events) };
+  const { events } = tried;
+  const seen = { ...tried, operations: operationsOf(events), faults: faultSpans(events), advice: adviceFor(tried) };
   const order = ["wrong", "missing", "unused"];
   return [...ofStatus(seen), ...ofGroups(seen), ...ofClients(seen), ...ofFaults(seen), ...ofTiming(seen)].toSorted(
     (one, other) => order.indexOf(one.kind) - order.indexOf(other.kind),
@@ -70,17 +73,17 @@ const isStopped = ({ kind, targets, confirmedOn, healRequested }: FaultSpan, nod
   fromNs > confirmedOn &&
   fromNs < (healRequested ?? Infinity);
 
-/** Whether no fault affects the node, and it has had time to answer. */
-const isWell = ({ faults }: Seen, node: string, timeNs: number): boolean =>
+/** Whether no fault affects the node, and it has had time to answer. A service may need any other to be healthy. */
+const isWell = ({ faults, compose }: Seen, node: string, timeNs: number): boolean =>
   faults.every(
     ({ targets, requested, confirmedOff }) =>
-      !targets.some((target) => target.split(">").includes(node)) ||
+      (compose === undefined && !targets.some((target) => target.split(">").includes(node))) ||
       timeNs < (requested ?? Infinity) ||
       timeNs > (confirmedOff ?? Infinity) + answerNs,
   );
 
 function* ofStatus(seen: Seen): Generator<Finding> {
-  const { nodes, samples, faults } = seen;
+  const { nodes, samples, faults, advice } = seen;
   for (const node of nodes) {
     const own = samples.filter((sample) => sample.node === node);
     const well = own.filter(({ time_ns }) => isWell(seen, node, time_ns));
@@ -101,12 +104,12 @@ function* ofStatus(seen: Seen): Generator<Finding> {
     if (failures.length > well.length / 10)
       yield wrong(
         `${node} gave no status ${failures.length} of ${well.length} times while nothing was done to it: ${reasons.text()}`,
-        "correct `status`: it is asked several times a second, and has a second to answer",
+        advice.noStatus,
       );
     if (ghost !== undefined)
       yield wrong(
         `${node} gave a status while it was stopped`,
-        "let `status` ask the node itself, at the address that it is given, and remember nothing between two calls",
+        advice.ghost,
       );
     if (renewed !== undefined)
       yield wrong(
@@ -117,7 +120,8 @@ function* ofStatus(seen: Seen): Generator<Finding> {
 }
 
 /** Checks the reported leaders and logs over the whole run. */
-function* ofGroups({ system, events, samples, operations, verdict, reads }: Seen): Generator<Finding> {
+function* ofGroups(seen: Seen): Generator<Finding> {
+  const { system, events, samples, operations, verdict, reads, advice, compose } = seen;
   const views = samples.flatMap(({ node, status }) => (status?.groups ?? []).map((group) => ({ node, ...group })));
   const distinct = (values: readonly unknown[]): number => new Set(values.filter((value) => value != null)).size;
   const leaders = views.map(({ leader }) => leader);
@@ -130,8 +134,13 @@ function* ofGroups({ system, events, samples, operations, verdict, reads }: Seen
   ).length;
   if (distinct(leaders) === 0 && system.electsLeaders !== false)
     yield system.electsLeaders === true
-      ? wrong("`electsLeaders` is true, and no status named a `leader`", "name the leader in each group of `status`")
+      ? wrong(advice.noLeader, advice.nameLeader)
       : unused("no status named a `leader`", "name it if there is one; otherwise set `electsLeaders: false`");
+  if (compose !== undefined && system.electsLeaders === false)
+    yield unused(
+      "the client has no `status`, so faults strike random services",
+      "if the system elects a leader, add `status` (docs/clients.md): faults then aim at it",
+    );
   if (changes > 0 && system.electsLeaders !== true)
     yield missing(
       `the leader changed ${times(changes)}, and \`electsLeaders\` is not true`,
@@ -163,16 +172,18 @@ function* ofGroups({ system, events, samples, operations, verdict, reads }: Seen
 }
 
 function* ofClients(seen: Seen): Generator<Finding> {
-  const { nodes, operations, faults, verdict, system } = seen;
-  for (const node of nodes) {
+  const { operations, faults, verdict, system, advice } = seen;
+  // Null: a client that routes.
+  for (const node of new Set(operations.map((operation) => operation.node))) {
     const own = operations.filter((operation) => operation.node === node);
     const reasons = new ReasonTally();
     for (const { error, outcome } of own) if (outcome !== "ok") reasons.add(error ?? "no reason given");
-    if (system.onlyLeaderServes !== true && own.length > 0 && own.every(({ outcome }) => outcome !== "ok"))
+    if (system.onlyLeaderServes !== true && own.every(({ outcome }) => outcome !== "ok"))
       yield wrong(
-        `no operation through ${node} was ever answered: ${reasons.text()}`,
-        "correct the client, or set `onlyLeaderServes`",
+        `no operation${node === null ? "" : ` through ${node}`} was ever answered: ${reasons.text()}`,
+        node === null ? "correct the client" : advice.neverAnswered,
       );
+    if (node === null) continue;
     const passedBy = own.filter(
       ({ outcome, callNs, returnNs }) =>
         outcome === "ok" &&
@@ -182,7 +193,7 @@ function* ofClients(seen: Seen): Generator<Finding> {
     if (passedBy > 0)
       yield wrong(
         `${plural(passedBy, "answer")} came through ${node} while it was stopped`,
-        "let the client speak to the address that `connect` is given, and to no other node",
+        advice.passedBy,
       );
   }
   for (const { outcome, reason, count } of verdict.errors ?? []) {
@@ -190,9 +201,7 @@ function* ofClients(seen: Seen): Generator<Finding> {
     if (broken !== null)
       yield wrong(
         `${reason} (${times(count)}, taken as ${outcome})`,
-        broken === "late"
-          ? "end each operation after its `timeoutMs`, with `info` if it was sent"
-          : "let `invoke` catch what goes wrong, and answer `fail` only where nothing can have happened",
+        broken === "late" ? advice.late : advice.broken,
       );
   }
   yield* ofOutcomes(seen);
@@ -201,7 +210,7 @@ function* ofClients(seen: Seen): Generator<Finding> {
 
 const aboutTime = /time[ds]?[ -]?out|deadline|socket hang up|ECONNRESET|EPIPE|closed|aborted/i;
 
-function* ofOutcomes({ operations, verdict, operationTimeoutMs: timeoutMs, reads }: Seen): Generator<Finding> {
+function* ofOutcomes({ operations, verdict, operationTimeoutMs: timeoutMs, reads, advice }: Seen): Generator<Finding> {
   const { violations, unknown } = verdict;
   const happened = violations.filter(({ class: name }) => name === "read of a failed write" || name === "G1a");
   for (const violation of happened.slice(0, 1)) {
@@ -209,7 +218,7 @@ function* ofOutcomes({ operations, verdict, operationTimeoutMs: timeoutMs, reads
     const failed = named.find((operation) => operation?.outcome === "fail");
     yield wrong(
       `an operation that the client called failed took effect: ${violation.sentence}`,
-      `answer \`info\` for ${failed?.error == null ? "it" : `\`${failed.error}\``}, unless the system has a bug: \`fail\` says that it certainly did not happen`,
+      `answer \`${advice.unknown}\` for ${failed?.error == null ? "it" : `\`${failed.error}\``}, unless the system has a bug: \`fail\` says that it certainly did not happen`,
     );
   }
   const writes = operations.filter(({ function: name }) => !(reads ?? ["get", "is-empty"]).includes(name));
@@ -225,18 +234,18 @@ function* ofOutcomes({ operations, verdict, operationTimeoutMs: timeoutMs, reads
   if (first !== undefined && happened.length === 0)
     yield wrong(
       `${plural(doubtful.length, "write")} ended in \`fail\` with an error such as \`${first.error}\``,
-      "answer `info` where a request was sent and not answered: it may still be carried out",
+      `answer \`${advice.unknown}\` where a request was sent and not answered: it may still be carried out`,
     );
   const misfit = unknown.find(({ code }) => code === "malformed");
   if (misfit !== undefined)
     yield wrong(
       `the answers do not fit the model: ${misfit.sentence}`,
-      "docs/own-system.md says what each function answers",
+      advice.answers,
     );
   if (!writes.some(({ outcome }) => outcome === "info"))
     yield unused(
-      "no write was of unknown outcome (`info`), though nodes were stopped",
-      "look whether the client answers `info` when its connection ends in mid-request, and whether it sends requests again by itself",
+      `no write was of unknown outcome (\`${advice.unknown}\`), though nodes were stopped`,
+      `look whether the client answers \`${advice.unknown}\` when its connection ends in mid-request, and whether it sends requests again by itself`,
     );
   if (!operations.some(({ outcome }) => outcome === "fail"))
     yield unused(
@@ -262,30 +271,22 @@ function* ofFunctions(operations: readonly Operation[], { functions }: Seen["sys
     yield unused("no `cas` ever reported a mismatch", 'answer `{ status: "mismatch", observed }` then, as an `ok`');
 }
 
-const adviceOf: Readonly<Record<string, string>> = {
-  kill: "let `status` say `ready` when the node serves again; `timing.bootTimeoutMs` is how long that may take",
-  terminate: "`timing.stopTimeoutMs` is how long the system may take to stop, `timing.bootTimeoutMs` to be ready again",
-  pause: "see the node's log: it has to go on, and to be `ready`, after it was stopped for a while",
-  partition:
-    "let nodes dial their peers at the addresses in `peers`, and talk all the time: a link that carries nothing shows no cut",
-};
-
-function* ofFaults({ faults, events }: Seen): Generator<Finding> {
+function* ofFaults({ faults, events, advice }: Seen): Generator<Finding> {
   for (const { kind, targets, trouble, confirmedOn } of faults)
     if (trouble !== null)
       yield wrong(
         `${kind} of ${targets.join(", ") || "its target"} was not seen to ${confirmedOn === null ? "take hold" : "end"}: ${trouble.why}`,
-        adviceOf[kind] ?? "see docs/faults.md",
+        advice.faults[kind] ?? "see docs/faults.md",
       );
   const ended = events.flatMap((event) =>
     event.type === "node" && event.what === "exited" && !event.expected ? [event.node] : [],
   );
   for (const node of new Set(ended))
-    yield wrong(`${node} ended though nothing asked it to`, `see its log, nodes/${node}/log.txt of the run`);
+    yield wrong(`${node} ended though nothing asked it to`, `see its log, nodes/${node}/log.txt of the run${advice.ended}`);
 }
 
 /** Reports times above half of the declared limit: they are unsafe on a busy machine. */
-function* ofTiming({ system: { timing }, bootMs, faults, events }: Seen): Generator<Finding> {
+function* ofTiming({ system: { timing }, bootMs, faults, events, advice }: Seen): Generator<Finding> {
   const spans = (kinds: readonly string[], from: "requested" | "healRequested", to: "confirmedOn" | "confirmedOff") =>
     faults.flatMap((fault) => {
       const [began, ended] = [fault[from], fault[to]];
@@ -294,15 +295,15 @@ function* ofTiming({ system: { timing }, bootMs, faults, events }: Seen): Genera
   const longestBootMs = Math.max(bootMs, ...spans(["kill", "terminate"], "healRequested", "confirmedOff"));
   if (longestBootMs > timing.bootTimeoutMs / 2)
     yield missing(
-      `a node took up to ${seconds(longestBootMs)} to get ready, and \`timing.bootTimeoutMs\` is ${seconds(timing.bootTimeoutMs)}`,
+      `a node took up to ${seconds(longestBootMs)} to get ready, and ${advice.bootTimeout} is ${seconds(timing.bootTimeoutMs)}`,
       "declare at least twice as much",
     );
   const { stopTimeoutMs = 10_000 } = timing;
   const longestStopMs = Math.max(0, ...spans(["terminate"], "requested", "confirmedOn"));
   if (longestStopMs > stopTimeoutMs / 2)
     yield missing(
-      `a node took ${seconds(longestStopMs)} to stop, and \`timing.stopTimeoutMs\` is ${seconds(stopTimeoutMs)}`,
-      "declare at least twice as much",
+      `a node took ${seconds(longestStopMs)} to stop, and ${advice.stopTimeout} is ${seconds(stopTimeoutMs)}`,
+      advice.slowStop,
     );
   for (const event of events) {
     if (event.type !== "node" || event.what !== "leader-change") continue;
@@ -314,7 +315,7 @@ function* ofTiming({ system: { timing }, bootMs, faults, events }: Seen): Genera
     const tookMs = (event.time - (struck?.confirmedOn ?? event.time)) / 1e6;
     if (tookMs <= 2 * timing.electionTimeoutMs + 1_000) continue;
     yield missing(
-      `the next leader came ${seconds(tookMs)} after a fault, and \`timing.electionTimeoutMs\` is ${seconds(timing.electionTimeoutMs)}`,
+      `the next leader came ${seconds(tookMs)} after a fault, and ${advice.electionTimeout} is ${seconds(timing.electionTimeoutMs)}`,
       "declare how long an election takes: faults last for at least two of them",
     );
     break;

@@ -3,8 +3,8 @@ import { prepareRun } from "../../plan/prepare.js";
 import { systemNamed } from "../../plan/systems.js";
 import { trialOf } from "./trial.js";
 
-async function planOf(flags: Parameters<typeof trialOf>[2]) {
-  const request = trialOf("store", await systemNamed("store"), { on: "simulation", ...flags });
+async function planOf(flags: Parameters<typeof trialOf>[1]) {
+  const request = trialOf(await systemNamed("store"), { system: "store", on: "simulation", ...flags });
   return (await prepareRun(request, { toxiproxy: null, baseImage: null })).plan;
 }
 

@@ -1,32 +1,38 @@
 // The trial run of a description: a few calm seconds, then one fault of each relevant kind.
 import { isTransactionModel } from "../../history/index.js";
-import { nodeNames, type System } from "../../cluster/index.js";
-import { workloadsOf, type KnobValues, type PlanRequest } from "../../plan/index.js";
+import { nodesOn, type System } from "../../cluster/index.js";
+import { backendNamed, workloadsOf, type KnobValues, type PlanRequest } from "../../plan/index.js";
 import { noFloors, UsageError } from "../../run/index.js";
 
 const calmMs = 5_000;
 
-/** Plans the trial. `name` is the user's name for the system, `flags` the other options. */
-export function trialOf(name: string, system: System, flags: KnobValues): PlanRequest {
+/** Plans the trial. `flags` are the user's options, which name `system`. */
+export function trialOf(system: System, flags: KnobValues): PlanRequest {
   const { electionTimeoutMs } = system.timing;
   // Long enough for the rules of schedules, and for the election of a new leader.
   const for_ms = Math.max(2_000, 2 * electionTimeoutMs, 3 * (system.defaults?.operation_timeout_ms ?? 0));
   const gapMs = 4 * electionTimeoutMs;
-  const leader = system.electsLeaders === true ? { by: "leader", group: 0 } : { by: "name", nodes: ["n1"] };
-  const nodes = system.refuses(3, 3) === null ? 3 : (system.defaults?.nodes ?? 3);
-  // Two followers may never talk to each other, but n1 talks to someone in its group.
-  const others = nodeNames(flags.replication ?? flags.nodes ?? nodes).slice(1);
-  const links = others.flatMap((other) => [`n1>${other}`, `${other}>n1`]);
+  const isFixed = flags.compose !== undefined || system.refuses(3, 3) !== null;
+  const nodes = isFixed ? (system.defaults?.nodes ?? 3) : 3;
+  const group = nodesOn(backendNamed(flags.on ?? "auto", system), flags.replication ?? flags.nodes ?? nodes);
+  const [first, ...others] = group;
+  const named = (node = first) => ({ by: "name", nodes: [node] });
+  // A node without clients, such as a database, has another role, and must be tried too.
+  const behind = group.find((node) => system.servers?.includes(node) === false);
+  // Two followers may never talk to each other, but the first node talks to someone in its group.
+  const links = others.flatMap((other) => [`${first}>${other}`, `${other}>${first}`]);
+  // Packet filters cannot discard the bytes of a connection, because TCP sends them again.
+  const mode = flags.compose === undefined ? "drop" : "stall";
   const faults = [
-    { kind: "kill", target: leader },
-    { kind: "terminate", target: { by: "name", nodes: [nodes === 1 ? "n1" : "n2"] } },
-    { kind: "pause", target: { by: "name", nodes: ["n1"] } },
-    ...(links.length === 0 ? [] : [{ kind: "partition", shape: "custom", mode: "drop", links }]),
+    { kind: "kill", target: system.electsLeaders === true ? { by: "leader", group: 0 } : named(behind) },
+    { kind: "terminate", target: named(others[0]) },
+    { kind: "pause", target: named() },
+    ...(links.length === 0 ? [] : [{ kind: "partition", shape: "custom", mode, links }]),
   ].map((fault, index) => ({ ...fault, at_ms: calmMs + index * (for_ms + gapMs), for_ms }));
   const workload = system.defaults?.workload ?? workloadFor(system);
   const hasTransactions = isTransactionModel(flags.workload ?? workload);
   return {
-    flags: { system: name, ...flags },
+    flags,
     file: {
       knobs: {
         name: "check-system",

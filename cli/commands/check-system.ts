@@ -1,7 +1,7 @@
 // minos check-system: tests a description on the running system, and reports its flaws.
 import type { Command } from "commander";
 import { trialOf, tryDescription, type Finding } from "../../campaign/index.js";
-import { exitCodeOf } from "../../run/index.js";
+import { exitCodeOf, UsageError } from "../../run/index.js";
 import { prepareRun, systemOfRequest } from "../../plan/index.js";
 import type { Session } from "../cli.js";
 import { requestFrom, settingsFrom, type RunWords } from "../knob-options.js";
@@ -11,30 +11,41 @@ import type { Terminal } from "../terminal.js";
 export function registerCheckSystem(program: Command, session: Session): void {
   program
     .command("check-system")
-    .description("test a system description on the running system, without faults and with one fault of each kind")
-    .argument("<system>", "the module that describes the system (docs/own-system.md), or a name from `minos systems`")
-    .option("--on <cluster>", "local or docker", "local")
+    .description("test your client, compose file or description on the running system, without faults and with one fault of each kind")
+    .argument("[system]", "the module that describes the system (docs/system-module.md), or a name from `minos systems`")
+    .option("--compose <file>", "the compose file that starts the system (docs/own-system.md)")
+    .option("--client <command>", "the command of your client (docs/clients.md)")
+    .option("--strike <services>", "the services that get faults")
+    .option("--serve <services>", "the services that get clients")
+    .option("--spare <services>", "the services that are left alone")
+    .option("--allow <words>", "how the compose file may reach beyond the run (docs/compose.md)")
+    .option("--on <cluster>", "without --compose: local or docker (default: local)")
     .option("--system-version <version>", "the version of a system from `minos systems`")
     .option("--set <settings>", "its settings, as NAME=VALUE,NAME=VALUE")
     .option("--nodes <n>", "number of nodes (default: 3, if the system allows that)")
     .option("--replication <n>", "nodes in one group (default: all)")
     .option("--workload <name>", "what clients do (default: the first workload that the system's functions allow)")
     .option("--store <directory>", "the folder of stored runs", "store")
-    .action(async (file: string, words: RunWords & { readonly nodes?: string; readonly replication?: string }) => {
+    .action(async (file: string | undefined, words: RunWords & { readonly nodes?: string; readonly replication?: string }) => {
       const { terminal } = session;
       const asked = requestFrom(words.nodes === undefined ? words : { replication: words.nodes, ...words });
-      const name = file.includes(".") && !file.includes("/") ? `./${file}` : file;
-      const system = await systemOfRequest({ ...asked, flags: { ...asked.flags, system: name } });
-      const prepared = await prepareRun(trialOf(name, system, asked.flags), settingsFrom(words));
+      const tested = file ?? asked.flags.compose;
+      if (tested === undefined)
+        throw new UsageError("nothing names a system", "give --compose FILE and --client COMMAND, or a system's module");
+      const name = file?.includes(".") === true && !file.includes("/") ? `./${file}` : file;
+      const flags = { ...asked.flags, ...(name === undefined ? {} : { system: name }) };
+      const system = await systemOfRequest({ ...asked, flags });
+      const prepared = await prepareRun(trialOf(system, flags), settingsFrom(words));
       const { plan } = prepared;
       const seconds = Math.round((plan.time_limit_ms + system.timing.bootTimeoutMs) / 1000);
       terminal.err(
-        `testing ${file} on ${plan.nodes} nodes: about ${seconds} seconds, with ${plan.nemesis.faults.length} faults`,
+        `testing ${tested} on ${plan.nodes} nodes: about ${seconds} seconds, with ${plan.nemesis.faults.length} faults`,
       );
       const result = await performRun(prepared, words.store, terminal);
       const { valid, findings } = tryDescription(prepared, result);
+      const what = (plan.client ?? plan.compose) === undefined ? "the description" : "the setup";
       for (const finding of findings) printFinding(finding, terminal);
-      terminal.out(`\n${conclusionOf(findings, valid, result.verdict.summary)}`);
+      terminal.out(`\n${conclusionOf(what, findings, valid, result.verdict.summary)}`);
       terminal.out(`report   ${result.directory.reportFile}`);
       terminal.document({ valid, findings, summary: result.verdict.summary, directory: result.directory.path });
       session.exitCode = exitCodeOf({ ...result.verdict, valid });
@@ -47,10 +58,10 @@ function printFinding({ kind, sentence, advice }: Finding, { out, colors }: Term
   out(`         → ${advice}`);
 }
 
-function conclusionOf(findings: readonly Finding[], valid: boolean | "unknown", summary: string): string {
+function conclusionOf(what: string, findings: readonly Finding[], valid: boolean | "unknown", summary: string): string {
   const count = findings.filter(({ kind }) => kind === "wrong").length;
   if (count > 0)
-    return `${count} ${count === 1 ? "thing is" : "things are"} wrong: fix the description first, or verdicts will be unreliable`;
-  if (valid !== true) return `nothing is wrong with the description, but the run was not valid: ${summary}`;
-  return "nothing is wrong with the description";
+    return `${count} ${count === 1 ? "thing is" : "things are"} wrong: fix ${what} first, or verdicts will be unreliable`;
+  if (valid !== true) return `nothing is wrong with ${what}, but the run was not valid: ${summary}`;
+  return `nothing is wrong with ${what}`;
 }
