@@ -34,18 +34,23 @@ test("where one of its files exists nothing is written, and the file stays", asy
 test.each([
   ["python", ["minos_client.py"], "'python3 minos_client.py'"],
   ["go", ["minos-client/go.mod", "minos-client/main.go"], "minos-client/client"],
-])("for a compose file and %s, the workflow and the printed steps name the same test", async (language, own, client) => {
-  const { cwd, minos } = folderWith({ "my: stack.yml": "services: {}" });
-  const written = documentOf(await minos("init", "--compose", "my: stack.yml", "--language", language, "--json"));
-  expect(written["files"]).toEqual([...own, ".github/workflows/minos.yml"]);
-  expect(written["next"]).toContain(`npx minos run --compose 'my: stack.yml' --client ${client}`);
-  const read = (file: string): unknown => parse(readFileSync(file, "utf8"));
-  const given = { compose: "my: stack.yml", client: client.replaceAll("'", ""), seeds: "1..3" };
-  expect(read(join(cwd, ".github/workflows/minos.yml"))).toMatchObject({
-    jobs: { minos: { steps: expect.arrayContaining([{ uses: "./node_modules/minos-suite", with: given }]) as unknown } },
-  });
-  expect(read("action.yml")).toMatchObject({ inputs: { compose: {}, client: {}, seeds: {} } });
-});
+])(
+  "for a compose file and %s, the workflow and the printed steps name the same test",
+  async (language, own, client) => {
+    const { cwd, minos } = folderWith({ "my: stack.yml": "services: {}" });
+    const written = documentOf(await minos("init", "--compose", "my: stack.yml", "--language", language, "--json"));
+    expect(written["files"]).toEqual([...own, ".github/workflows/minos.yml"]);
+    expect(written["next"]).toContain(`npx minos run --compose 'my: stack.yml' --client ${client}`);
+    const read = (file: string): unknown => parse(readFileSync(file, "utf8"));
+    const given = { compose: "my: stack.yml", client: client.replaceAll("'", ""), seeds: "1..3" };
+    expect(read(join(cwd, ".github/workflows/minos.yml"))).toMatchObject({
+      jobs: {
+        minos: { steps: expect.arrayContaining([{ uses: "./node_modules/minos-suite", with: given }]) as unknown },
+      },
+    });
+    expect(read("action.yml")).toMatchObject({ inputs: { compose: {}, client: {}, seeds: {} } });
+  },
+);
 
 test.each([
   [["--compose", "c.yml"], "--compose needs --language"],

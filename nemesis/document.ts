@@ -158,7 +158,7 @@ ${example}\`\`\`
   fault, so it demands no recovery unless the fault is seen off.
 - In a simulation, use only the cluster's parts: virtual time does not wait for files or sockets.
 
-For the command line, add the kind to [your system](own-system.md) as \`faults: [flood]\`. Then \`--nemesis kill,flood\` and
+For the command line, add the kind to [your system](system-module.md) as \`faults: [flood]\`. Then \`--nemesis kill,flood\` and
 plan files can name it, and \`minos run --plan RUN/plan.json --allow-code\` repeats a run.
 
 This page is made by \`tools/generated-docs.ts\`.

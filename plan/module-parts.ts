@@ -15,7 +15,7 @@ export async function systemOfModule(path: string): Promise<SystemWithParts> {
   try {
     return withParts(file, exported);
   } catch (error) {
-    throw new UsageError(`--system ${path}: ${messageOf(error)}`, "docs/own-system.md shows how a module looks");
+    throw new UsageError(`--system ${path}: ${messageOf(error)}`, "docs/system-module.md shows how a module looks");
   }
 }
 

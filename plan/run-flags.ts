@@ -30,7 +30,7 @@ const table = {
   system: knob(
     text(path, "a registered system's name or a module's path"),
     "store",
-    "the system under test: store, a name from `minos systems`, or the path of a module that describes yours (docs/own-system.md); a system may bring its own defaults for the other options",
+    "the system under test: store, a name from `minos systems`, or the path of a module that describes yours (docs/system-module.md); a system may bring its own defaults for the other options",
   ),
   program: knob(
     text(path, 'a program\'s path, or words such as "python3 node.py"'),
@@ -98,7 +98,7 @@ const table = {
   concurrency: knob(
     orPerNode(whole(ranges.concurrency)),
     null,
-    "number of client threads, each pinned to a node; at least one per node; `2n` means two per node (default: `3n`)",
+    "number of client threads, each pinned to a node; at least one per node that gets clients; `2n` means two for each (default: `3n`)",
   ),
   keys: ranged(whole, ranges.keys, "number of keys"),
   operation_timeout_ms: ranged(

@@ -6,7 +6,7 @@ import { extensions } from "./checkers.js";
 import { systemOfModule } from "./module-parts.js";
 import { realSystem, type SystemChoice } from "./real-systems.js";
 
-/** Finds a system by name, or by the path of a module (`docs/own-system.md`). */
+/** Finds a system by name, or by the path of a module (`docs/system-module.md`). */
 export async function systemNamed(name: string, choice: SystemChoice = {}): Promise<System> {
   if (name !== "store" && !isPath(name)) return realSystem(await entryNamed(name), choice);
   const lacks = (what: string): UsageError =>
@@ -43,7 +43,7 @@ export const isSimulated = ({ on }: { readonly on: string }): boolean => on === 
 /** The system's simulated nodes. Throws UsageError if it has none. */
 export async function deterministicOf(system: System): Promise<DeterministicSystem> {
   const deterministic = await system.deterministic?.();
-  if (deterministic === undefined) throw new UsageError(`${system.name} cannot be simulated`, "docs/own-system.md");
+  if (deterministic === undefined) throw new UsageError(`${system.name} cannot be simulated`, "docs/system-module.md");
   return deterministic;
 }
 

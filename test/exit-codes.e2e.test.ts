@@ -117,7 +117,7 @@ test("Ctrl-C during many histories: the document keeps the finished results, inc
   expect(ended.code).toBe(1);
 });
 
-/** The example of docs/own-system.md, whose client does something odd at its tenth operation. */
+/** The example of docs/system-module.md, whose client does something odd at its tenth operation. */
 function oddSystem(cwd: string, name: string, odd: string): string {
   const good = resolve("examples/own-system/shelf.js");
   const file = join(cwd, name);

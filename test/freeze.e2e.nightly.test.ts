@@ -1,6 +1,6 @@
 // Tests `--on-violation freeze` on processes and containers. It pauses every node, saves its data
 // and status, and prints how to inspect it. Ctrl-C releases the nodes. The system is the example
-// from docs/own-system.md, whose bug shows within a second.
+// from docs/system-module.md, whose bug shows within a second.
 import { existsSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";

@@ -1,4 +1,4 @@
-// docs/own-system.md says that one short file describes a system. freeze.e2e.nightly.test.ts finds
+// docs/system-module.md says that one short file describes a system. freeze.e2e.nightly.test.ts finds
 // the example's bug, and package.e2e.test.ts finds the fixed example valid.
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";

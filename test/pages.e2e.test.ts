@@ -12,6 +12,7 @@ import { isolateCleaning, temporaryFolder } from "./testing/minos.js";
 /** Commands that cannot run as written. tools/pages.test.ts checks their options. */
 const notRun: readonly (readonly [command: RegExp, why: string])[] = [
   [/ bisect /, "needs a history of commits: bisect-command tests"],
+  [/ --compose docker-compose\.yml/, "needs the reader's compose file and client: tests of init and of the examples"],
   [/ merge /, "needs the shards of a campaign: shards and campaign-resume tests"],
   [/ serve\b/, "runs until Ctrl-C: serve test"],
   [/ ci add store\/latest/, "needs a run of the reader's own bug: tests of regressions"],

@@ -21,7 +21,7 @@ const guides: Readonly<Record<string, string>> = {
   "minos serve": "campaigns.md#browse-the-store",
   "minos init": "own-system.md",
   "minos systems": "systems.md",
-  "minos check-system": "own-system.md#check-your-description",
+  "minos check-system": "own-system.md#4-check-the-setup-and-run",
   "minos merge": "many-machines.md",
   "minos jobs": "many-machines.md",
   "minos ci": "ci.md",

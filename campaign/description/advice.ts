@@ -56,7 +56,8 @@ const ofCompose: typeof ofModule = {
   nameLeader: "answer with the leader's name or address, or take `status` out of `functions`",
   slowStop: "let the service's first process end on its stop signal, or raise that time",
   stopTimeout: "its `stop_grace_period`",
-  ended: "; if it is a job, list it in `x-minos.spare`; if it ends by design when something fails, in `x-minos.may_exit`",
+  ended:
+    "; if it is a job, list it in `x-minos.spare`; if it ends by design when something fails, in `x-minos.may_exit`",
   faults: {
     kill: "the service must start again on its old data, and be healthy within `x-minos.boot_timeout`",
     terminate:

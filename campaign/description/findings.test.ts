@@ -237,6 +237,7 @@ test("advice for a compose file and a client command names their words, and no f
       verdict: { violations: [], unknown: [] },
     }),
   );
-  for (const word of ["x-minos.boot_timeout", "routes", "answer `unknown`", "has no `status`"]) expect(text).toContain(word);
+  for (const word of ["x-minos.boot_timeout", "routes", "answer `unknown`", "has no `status`"])
+    expect(text).toContain(word);
   expect(text).not.toMatch(/timing\.|`info`|`connect`|`invoke`/);
 });

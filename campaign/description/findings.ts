@@ -106,11 +106,7 @@ function* ofStatus(seen: Seen): Generator<Finding> {
         `${node} gave no status ${failures.length} of ${well.length} times while nothing was done to it: ${reasons.text()}`,
         advice.noStatus,
       );
-    if (ghost !== undefined)
-      yield wrong(
-        `${node} gave a status while it was stopped`,
-        advice.ghost,
-      );
+    if (ghost !== undefined) yield wrong(`${node} gave a status while it was stopped`, advice.ghost);
     if (renewed !== undefined)
       yield wrong(
         `\`incarnation\` of ${node} is ${renewed.incarnation} before and after its restart`,
@@ -191,18 +187,12 @@ function* ofClients(seen: Seen): Generator<Finding> {
         faults.some((fault) => isStopped(fault, node, callNs) && isStopped(fault, node, returnNs)),
     ).length;
     if (passedBy > 0)
-      yield wrong(
-        `${plural(passedBy, "answer")} came through ${node} while it was stopped`,
-        advice.passedBy,
-      );
+      yield wrong(`${plural(passedBy, "answer")} came through ${node} while it was stopped`, advice.passedBy);
   }
   for (const { outcome, reason, count } of verdict.errors ?? []) {
     const broken = brokenContractIn(reason);
     if (broken !== null)
-      yield wrong(
-        `${reason} (${times(count)}, taken as ${outcome})`,
-        broken === "late" ? advice.late : advice.broken,
-      );
+      yield wrong(`${reason} (${times(count)}, taken as ${outcome})`, broken === "late" ? advice.late : advice.broken);
   }
   yield* ofOutcomes(seen);
   yield* ofFunctions(operations, system);
@@ -237,11 +227,7 @@ function* ofOutcomes({ operations, verdict, operationTimeoutMs: timeoutMs, reads
       `answer \`${advice.unknown}\` where a request was sent and not answered: it may still be carried out`,
     );
   const misfit = unknown.find(({ code }) => code === "malformed");
-  if (misfit !== undefined)
-    yield wrong(
-      `the answers do not fit the model: ${misfit.sentence}`,
-      advice.answers,
-    );
+  if (misfit !== undefined) yield wrong(`the answers do not fit the model: ${misfit.sentence}`, advice.answers);
   if (!writes.some(({ outcome }) => outcome === "info"))
     yield unused(
       `no write was of unknown outcome (\`${advice.unknown}\`), though nodes were stopped`,
@@ -282,7 +268,10 @@ function* ofFaults({ faults, events, advice }: Seen): Generator<Finding> {
     event.type === "node" && event.what === "exited" && !event.expected ? [event.node] : [],
   );
   for (const node of new Set(ended))
-    yield wrong(`${node} ended though nothing asked it to`, `see its log, nodes/${node}/log.txt of the run${advice.ended}`);
+    yield wrong(
+      `${node} ended though nothing asked it to`,
+      `see its log, nodes/${node}/log.txt of the run${advice.ended}`,
+    );
 }
 
 /** Reports times above half of the declared limit: they are unsafe on a busy machine. */

@@ -16,6 +16,7 @@ export function trialOf(system: System, flags: KnobValues): PlanRequest {
   const nodes = isFixed ? (system.defaults?.nodes ?? 3) : 3;
   const group = nodesOn(backendNamed(flags.on ?? "auto", system), flags.replication ?? flags.nodes ?? nodes);
   const [first, ...others] = group;
+  if (first === undefined) throw new UsageError(`${system.name} has no node to test`);
   const named = (node = first) => ({ by: "name", nodes: [node] });
   // A node without clients, such as a database, has another role, and must be tried too.
   const behind = group.find((node) => system.servers?.includes(node) === false);

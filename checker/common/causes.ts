@@ -21,8 +21,8 @@ export const causes = {
   "client-broke-contract": [
     "malformed",
     "the client throws, gives no answer, or answers something else than an outcome",
-    "correct the client: `connect` must give a client, and `invoke` must answer ok, fail or info within its " +
-      "`timeoutMs` (docs/own-system.md); minos check-system tests that",
+    "correct the client: it must answer each operation with an outcome, within its time-out (a command: " +
+      "docs/clients.md; a module: docs/system-module.md); minos check-system tests that",
   ],
   "checker-failed": [
     "checker-threw",
@@ -71,20 +71,21 @@ export const causes = {
   "links-unused": [
     "vacuous",
     "the nodes sent nothing over the links that the faults struck",
-    "the nodes seem to bypass the proxies of Minos: let each dial the `peers` that `launch` is given, and no " +
-      "address that another node tells it (docs/own-system.md#addresses-and-ports); if they do not talk to " +
+    "the nodes of a module seem to bypass the proxies of Minos: let each dial the `peers` that `launch` is given, and no " +
+      "address that another node tells it (docs/system-module.md#addresses-and-ports); if they do not talk to " +
       "each other, use --nemesis kill,pause",
   ],
   "no-leader-known": [
     "vacuous",
     "a fault aimed at a leader, and the nodes agreed on none",
     "let `status` name the same leader on all members of a group; if the system has none, set " +
-      "`electsLeaders: false` (docs/own-system.md)",
+      "`electsLeaders: false` in its module, or take `status` out of the functions of a client command",
   ],
   "fault-not-ended": [
     "vacuous",
     "a fault was not seen to end; most often a node was not ready after its restart",
-    "minos logs shows why a node did not come back; if it only needs more time, raise `timing.bootTimeoutMs`",
+    "minos logs shows why a node did not come back; if it only needs more time, raise `x-minos.boot_timeout` " +
+      "in a compose file, or `timing.bootTimeoutMs` in a module",
   ],
   "not-settled": [
     "not-settled",
@@ -110,7 +111,8 @@ export const causes = {
   "node-serves-little": [
     "weak",
     "one node completed too few operations",
-    "minos logs --errors shows why that node serves so little; if only leaders serve, set `onlyLeaderServes`",
+    "minos logs --errors shows why that node serves so little; if only leaders serve, let the client route, " +
+      "or set `onlyLeaderServes` in a module; if it takes no clients, leave it out of `x-minos.serve`",
   ],
   "unknown-outcomes": [
     "weak",
@@ -142,7 +144,8 @@ export const causes = {
   "leader-kept": [
     "weak",
     "too few faults made a leader lose its place",
-    "let faults last longer than an election: raise `timing.electionTimeoutMs` to what the system needs to " +
+    "let faults last longer than an election: raise `x-minos.election_timeout` or " +
+      "`timing.electionTimeoutMs` to what the system needs to " +
       "replace a leader; if it never does, leave out `electsLeaders`",
   ],
   "faults-met-no-load": [

@@ -11,8 +11,13 @@ import type { Terminal } from "../terminal.js";
 export function registerCheckSystem(program: Command, session: Session): void {
   program
     .command("check-system")
-    .description("test your client, compose file or description on the running system, without faults and with one fault of each kind")
-    .argument("[system]", "the module that describes the system (docs/system-module.md), or a name from `minos systems`")
+    .description(
+      "test your client, compose file or description on the running system, without faults and with one fault of each kind",
+    )
+    .argument(
+      "[system]",
+      "the module that describes the system (docs/system-module.md), or a name from `minos systems`",
+    )
     .option("--compose <file>", "the compose file that starts the system (docs/own-system.md)")
     .option("--client <command>", "the command of your client (docs/clients.md)")
     .option("--strike <services>", "the services that get faults")
@@ -26,30 +31,38 @@ export function registerCheckSystem(program: Command, session: Session): void {
     .option("--replication <n>", "nodes in one group (default: all)")
     .option("--workload <name>", "what clients do (default: the first workload that the system's functions allow)")
     .option("--store <directory>", "the folder of stored runs", "store")
-    .action(async (file: string | undefined, words: RunWords & { readonly nodes?: string; readonly replication?: string }) => {
-      const { terminal } = session;
-      const asked = requestFrom(words.nodes === undefined ? words : { replication: words.nodes, ...words });
-      const tested = file ?? asked.flags.compose;
-      if (tested === undefined)
-        throw new UsageError("nothing names a system", "give --compose FILE and --client COMMAND, or a system's module");
-      const name = file?.includes(".") === true && !file.includes("/") ? `./${file}` : file;
-      const flags = { ...asked.flags, ...(name === undefined ? {} : { system: name }) };
-      const system = await systemOfRequest({ ...asked, flags });
-      const prepared = await prepareRun(trialOf(system, flags), settingsFrom(words));
-      const { plan } = prepared;
-      const seconds = Math.round((plan.time_limit_ms + system.timing.bootTimeoutMs) / 1000);
-      terminal.err(
-        `testing ${tested} on ${plan.nodes} nodes: about ${seconds} seconds, with ${plan.nemesis.faults.length} faults`,
-      );
-      const result = await performRun(prepared, words.store, terminal);
-      const { valid, findings } = tryDescription(prepared, result);
-      const what = (plan.client ?? plan.compose) === undefined ? "the description" : "the setup";
-      for (const finding of findings) printFinding(finding, terminal);
-      terminal.out(`\n${conclusionOf(what, findings, valid, result.verdict.summary)}`);
-      terminal.out(`report   ${result.directory.reportFile}`);
-      terminal.document({ valid, findings, summary: result.verdict.summary, directory: result.directory.path });
-      session.exitCode = exitCodeOf({ ...result.verdict, valid });
-    });
+    .action(
+      async (
+        file: string | undefined,
+        words: RunWords & { readonly nodes?: string; readonly replication?: string },
+      ) => {
+        const { terminal } = session;
+        const asked = requestFrom(words.nodes === undefined ? words : { replication: words.nodes, ...words });
+        const tested = file ?? asked.flags.compose;
+        if (tested === undefined)
+          throw new UsageError(
+            "nothing names a system",
+            "give --compose FILE and --client COMMAND, or a system's module",
+          );
+        const name = file?.includes(".") === true && !file.includes("/") ? `./${file}` : file;
+        const flags = { ...asked.flags, ...(name === undefined ? {} : { system: name }) };
+        const system = await systemOfRequest({ ...asked, flags });
+        const prepared = await prepareRun(trialOf(system, flags), settingsFrom(words));
+        const { plan } = prepared;
+        const seconds = Math.round((plan.time_limit_ms + system.timing.bootTimeoutMs) / 1000);
+        terminal.err(
+          `testing ${tested} on ${plan.nodes} nodes: about ${seconds} seconds, with ${plan.nemesis.faults.length} faults`,
+        );
+        const result = await performRun(prepared, words.store, terminal);
+        const { valid, findings } = tryDescription(prepared, result);
+        const what = (plan.client ?? plan.compose) === undefined ? "the description" : "the setup";
+        for (const finding of findings) printFinding(finding, terminal);
+        terminal.out(`\n${conclusionOf(what, findings, valid, result.verdict.summary)}`);
+        terminal.out(`report   ${result.directory.reportFile}`);
+        terminal.document({ valid, findings, summary: result.verdict.summary, directory: result.directory.path });
+        session.exitCode = exitCodeOf({ ...result.verdict, valid });
+      },
+    );
 }
 
 function printFinding({ kind, sentence, advice }: Finding, { out, colors }: Terminal): void {

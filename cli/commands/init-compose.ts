@@ -48,7 +48,8 @@ export interface ComposeWords {
 export function composeSetup({ compose, language: name }: ComposeWords, directory: string) {
   if (compose === undefined && name === undefined) return null;
   if (compose === undefined) throw new UsageError("--language needs --compose", "add --compose docker-compose.yml");
-  if (name === undefined) throw new UsageError("--compose needs --language", `add --language ${languageNames.join(" or ")}`);
+  if (name === undefined)
+    throw new UsageError("--compose needs --language", `add --language ${languageNames.join(" or ")}`);
   if (!existsSync(compose) || !statSync(compose).isFile())
     throw new UsageError(`--compose: there is no file ${compose}`, "name the compose file that starts your system");
   const language: Language = languages[name];
@@ -66,10 +67,16 @@ export function composeSetup({ compose, language: name }: ComposeWords, director
 function installSteps(directory: string): readonly string[] {
   if (isInstalledFor(directory)) return [];
   const archive = `"./$(npm pack --silent --ignore-scripts ${quoted(packageInfo().root)})"`;
-  return [...(existsSync(join(directory, "package.json")) ? [] : ["npm init --yes"]), `npm install --save-dev ${archive}`];
+  return [
+    ...(existsSync(join(directory, "package.json")) ? [] : ["npm init --yes"]),
+    `npm install --save-dev ${archive}`,
+  ];
 }
 
-const workflowOf = (file: string, { setUp, client }: Language): string => `# Tests the system of the compose file under faults. The job is green only if each run is valid.
+const workflowOf = (
+  file: string,
+  { setUp, client }: Language,
+): string => `# Tests the system of the compose file under faults. The job is green only if each run is valid.
 name: minos
 on: pull_request
 permissions:

@@ -1,4 +1,4 @@
-// Describes the bank of server.mjs to Minos. docs/own-system.md explains each field.
+// Describes the bank of server.mjs to Minos. docs/system-module.md explains each field.
 import { once } from "node:events";
 import { connect } from "node:net";
 import { createInterface } from "node:readline";
