@@ -105,6 +105,8 @@ export function judge({
   ]
     // A group is not to blame for missing answers if the machine or the client is.
     .map((result) => {
+      if (client !== null && result.violations.some((one) => ofWrongValues.has(one.class)))
+        return excused(result, "no-observation", "a broken client may have garbled a value");
       if (result.isBoundByTime !== true) return result;
       if (isStarved(strength)) return excused(result, "runner-starved", starved);
       const waits = result.violations.map(({ timeNs }) => starvedBefore(timeNs, run));
@@ -176,6 +178,7 @@ function excused(result: CheckerResult, cause: Cause, excuse: string): CheckerRe
     : { ...result, valid: "unknown", violations: [], unknown: [...result.unknown, ...doubts] };
 }
 
+const ofWrongValues: ReadonlySet<string> = new Set(["value from nowhere", "garbage", "wrong answer"]);
 const starved = "the machine had too little time to blame a group for taking long";
 const unseen = "not seen again, but the system had not settled";
 

@@ -48,7 +48,7 @@ function observerFor(terminal: Terminal): RunObserver {
 /** Says what is about to run. */
 export function announce(plan: Plan, terminal: Terminal): void {
   const tested =
-    plan.system_version === undefined && (plan.settings === undefined || plan.program !== undefined)
+    (plan.system_version ?? plan.client) === undefined && (plan.settings === undefined || plan.program !== undefined)
       ? ""
       : `${systemOfPlan(plan)}, `;
   const size = plan.program !== undefined ? `of ${plan.system}` : `in groups of ${plan.replication}`;

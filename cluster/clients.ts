@@ -1,9 +1,10 @@
 // Clients that belong to one cluster and end with it, such as the processes of a client command.
 import type { Readable, Writable } from "node:stream";
 import type { Client } from "./client.js";
-import type { ClusterEvent } from "./cluster.js";
+import type { Cluster, ClusterEvent } from "./cluster.js";
 import type { Address, NodeName } from "./names.js";
-import type { NodeStatus } from "./system.js";
+import type { Plan } from "./plan.js";
+import type { NodeStatus, System } from "./system.js";
 
 /** A client's program that has been started, on this machine or in a container. */
 export interface ClientProcess {
@@ -21,6 +22,9 @@ export type StartClient = (command: string, environment: Readonly<Record<string,
 
 /** What the clients of one cluster know of it. */
 export interface ClientSite {
+  readonly system: System;
+  /** Absent if the cluster serves no run. */
+  readonly plan?: Plan | undefined;
   readonly runId: string;
   /** The run's directory, for the clients' logs. */
   readonly directory: string;
@@ -44,4 +48,14 @@ export interface Clients {
   readonly status?: ((node: NodeName, signal: AbortSignal) => Promise<NodeStatus>) | undefined;
   /** Ends all clients. Safe to call twice. */
   close(): Promise<void>;
+}
+
+/** A new client of a node: one of the cluster's own if it has such, else the system's. */
+export function connectTo(
+  cluster: Pick<Cluster, "clients" | "clientAddress">,
+  system: Pick<System, "connect">,
+  node: NodeName,
+  signal: AbortSignal = new AbortController().signal,
+): Promise<Client> {
+  return cluster.clients?.connect(node) ?? system.connect(cluster.clientAddress(node), signal);
 }

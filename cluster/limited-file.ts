@@ -2,8 +2,6 @@
 import { appendFileSync, closeSync, openSync } from "node:fs";
 import { messageOf } from "../history/index.js";
 
-const mostBytes = 256 * 2 ** 20;
-
 export class LimitedFile {
   /** How much has been appended. */
   bytes = 0;
@@ -14,13 +12,14 @@ export class LimitedFile {
   constructor(
     readonly path: string,
     private readonly trouble: (reason: string) => void,
+    private readonly mostBytes = 256 * 2 ** 20,
   ) {}
 
   /** The first call creates the file. Returns whether the bytes were written. */
   append(bytes: Buffer): boolean {
     if (this.#isClosed) return false;
     try {
-      if (this.bytes >= mostBytes) throw new Error(`it has reached ${mostBytes / 2 ** 20} MiB`);
+      if (this.bytes >= this.mostBytes) throw new Error(`it has reached ${this.mostBytes / 2 ** 20} MiB`);
       this.#file ??= openSync(this.path, "a");
       appendFileSync(this.#file, bytes);
       this.bytes += bytes.length;

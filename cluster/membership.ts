@@ -1,5 +1,6 @@
 // Changes of members, for a system that declares `membership`. All clusters share this.
-import type { Client, ClientReply, ClientRequest } from "./client.js";
+import type { ClientReply, ClientRequest } from "./client.js";
+import { connectTo } from "./clients.js";
 import type { Cluster } from "./cluster.js";
 import { invokeClient } from "./invoke-client.js";
 import type { NodeName } from "./names.js";
@@ -34,13 +35,13 @@ export function requestFor(system: System, change: MemberChange, nodes: readonly
 /** `Members.change` for a cluster with real clients. */
 export async function askForChange(
   system: System,
-  cluster: Pick<Cluster, "nodes" | "clientAddress">,
+  cluster: Pick<Cluster, "nodes" | "clients" | "clientAddress">,
   change: MemberChange,
   through: NodeName,
   timeoutMs: number,
 ): Promise<ClientReply> {
   const invocation = { ...requestFor(system, change, cluster.nodes), timeoutMs };
-  const connecting: Promise<Client> = system.connect(cluster.clientAddress(through), new AbortController().signal);
+  const connecting = connectTo(cluster, system, through);
   const reply = await invokeClient(() => connecting, invocation, { called() {}, returned() {} });
   // The reply already tells of a client that could not connect.
   connecting.then((client) => client.close()).catch(() => undefined);

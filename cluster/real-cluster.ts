@@ -102,11 +102,11 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     private readonly refusals: Refusals,
     site: Partial<ClientSite> = {},
   ) {
-    const { system, nodes, runId, directory } = shared;
+    const { system, plan, nodes, runId, directory } = shared;
     const addresses = () => new Map(nodes.map((node) => [node, this.clientAddress(node)]));
     const emit = (event: ClusterEvent): void => this.emit(event);
     this.nodes = nodes;
-    this.clients = system.clientsAt?.({ runId, directory, nodes, addresses, emit, ...site });
+    this.clients = system.clientsAt?.({ system, plan, runId, directory, nodes, addresses, emit, ...site });
   }
 
   /**

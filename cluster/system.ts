@@ -320,6 +320,8 @@ export interface System {
   decisions?(admin: Address, group: number, from: number, signal: AbortSignal): Promise<readonly Decision[]>;
   /** Creates a client for one node. It connects lazily, so this succeeds if the node is down. */
   connect(address: Address, signal: AbortSignal): Promise<Client>;
+  /** The shell command of its clients, if they are processes. A stored plan keeps it. */
+  readonly clientCommand?: string;
   /** The clients of one cluster, in place of `connect`. It starts nothing. */
   clientsAt?(site: ClientSite): Clients;
   /**

@@ -4,6 +4,7 @@
 export const brokenContract = {
   late: "the client gave no answer",
   threw: "the client threw",
+  exited: "the client exited",
   answered: "the client answered",
 } as const;
 type BrokenContract = keyof typeof brokenContract;

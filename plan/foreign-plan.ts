@@ -9,15 +9,18 @@ import { listOption, parseOperations, planSchema, UsageError, type Plan } from "
 import { planFileOf } from "./plan-file.js";
 import { isPath } from "./systems.js";
 
-type NamesCode = Partial<Readonly<Record<"system" | "settings" | "mutant" | "program", unknown>>>;
+type NamesCode = Partial<
+  Readonly<Record<"system" | "settings" | "mutant" | "program" | "client" | "compose", unknown>>
+>;
 
-function codeOf({ system, settings, mutant, program }: NamesCode): readonly string[] {
-  if (typeof program === "string") return [program];
+function codeOf({ system, settings, mutant, program, client, compose }: NamesCode): readonly string[] {
+  const commands = [program, client, compose].filter((one) => typeof one === "string");
+  if (typeof program === "string") return commands;
   // A flag may choose another system than the file, so a patch counts whatever the system is.
-  return [system, mutant, bugOf(String(settings))].map(String).filter(isPath);
+  return [...commands, ...[system, mutant, bugOf(String(settings))].map(String).filter(isPath)];
 }
 
-/** Throws UsageError if the plan from the file at `path` names a module, a patch or a program. */
+/** Throws UsageError if the plan from the file at `path` names a module, a patch, a command or a compose file. */
 export function refuseCode(plan: NamesCode, path: string): void {
   const code = codeOf(plan);
   if (code.length > 0)

@@ -15,6 +15,7 @@ import {
   type Test,
 } from "../run/index.js";
 import { hasTransactions } from "../workloads/index.js";
+import { refuseFaultsOfRunning, systemWordOf } from "./client.js";
 import { backendNamed, workloadNamed, type ClusterSettings } from "./names.js";
 import { nemesisNamed } from "./nemeses.js";
 import { givenKnobs, type PlanRequest } from "./request.js";
@@ -37,11 +38,12 @@ export function storedTest(plan: Plan, system: System): PreparedTest {
 }
 
 /** Loads the system that the flags and the plan file name, in their version and settings. */
-export function systemOfRequest(request: PlanRequest): Promise<SystemWithParts> {
+export async function systemOfRequest(request: PlanRequest): Promise<SystemWithParts> {
   const given = givenKnobs(request);
-  return given.program === undefined
-    ? systemNamed(given.system ?? "store", given)
-    : systemOfProgram(given.program, given);
+  if (given.program === undefined) return systemNamed(systemWordOf(given), given);
+  if (given.client !== undefined)
+    throw new UsageError("--client: the clients of --program speak Maelstrom's protocol", "leave one of the two out");
+  return systemOfProgram(given.program, given);
 }
 
 /** Throws UsageError or ClusterError. */
@@ -55,6 +57,7 @@ export async function testOf(request: PlanRequest, cluster: ClusterSettings = {}
   const given = givenKnobs(request);
   const { program, client, compose, strike, serve, spare, allow, settings, canary, concurrency, nodes } = given;
   const labels = { program, client, compose, strike, serve, spare, allow, settings, canary };
+  refuseFaultsOfRunning(given);
   const system = await systemOfRequest(request);
   const workload = workloadNamed(given.workload, system);
   const why = canary === undefined ? null : whyNotApplicable(canary, workload.functions);

@@ -2,6 +2,7 @@
 import type { JsonValue } from "../history/index.js";
 import { builtInKinds } from "../nemesis/index.js";
 import type { Floors, Plan } from "../run/index.js";
+import { namesRunning } from "./client.js";
 import { backendNamed, workloadNamed } from "./names.js";
 import { nemesisNamed } from "./nemeses.js";
 import { faultsFrom } from "./plan-file.js";
@@ -40,7 +41,7 @@ export function givenKnobs({ flags, file }: PlanRequest): KnobValues {
  */
 export function refuseUnknownNames(knobs: KnobValues, place = "", faults: PlanFile["faults"] = null): void {
   const { system = "store", program, workload, nemesis, on, settings = "" } = knobs;
-  if (program !== undefined || isPath(system)) return;
+  if (program !== undefined || isPath(system) || namesRunning(knobs)) return;
   workloadNamed(workload, undefined, place);
   if (on !== undefined) backendNamed(on, undefined, {}, place);
   if (nemesis !== undefined) nemesisNamed(nemesis, undefined, place);

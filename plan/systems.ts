@@ -3,11 +3,18 @@ import type { DeterministicSystem, System } from "../cluster/index.js";
 import { catalogue, store, type CatalogueEntry } from "../system/index.js";
 import { unknownWord, UsageError, type ProgramKnobs, type SystemWithParts } from "../run/index.js";
 import { extensions } from "./checkers.js";
+import { systemWithClient } from "./client.js";
 import { systemOfModule } from "./module-parts.js";
 import { realSystem, type SystemChoice } from "./real-systems.js";
 
 /** Finds a system by name, or by the path of a module (`docs/system-module.md`). */
 export async function systemNamed(name: string, choice: SystemChoice = {}): Promise<System> {
+  const { client } = choice;
+  if (client !== undefined) return systemWithClient(name, client, choice, (rest) => systemItself(name, rest));
+  return systemItself(name, choice);
+}
+
+async function systemItself(name: string, choice: SystemChoice): Promise<System> {
   if (name !== "store" && !isPath(name)) return realSystem(await entryNamed(name), choice);
   const lacks = (what: string): UsageError =>
     new UsageError(`${name} has no ${what} to choose from`, "`minos systems` lists those that do");

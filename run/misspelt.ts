@@ -11,7 +11,8 @@ const fieldsOf = {
     "defaults", "faults", "documentedWeaknesses", "crashPatterns", "filesToCollect", "wipedNodeMayRejoin",
     "refusesWipedNodes", "durableRanges", "noticesTruncation", "survivesRollBack", "membership", "repeatsRequests",
     "reportsClock", "electsLeaders", "onlyLeaderServes", "owesRecovery", "checker", "refuses", "launch", "setUp",
-    "servers", "clientsRoute", "status", "groupOfKey", "decisions", "connect", "clientsAt", "wrapDriver", "deterministic",
+    "servers", "clientsRoute", "status", "groupOfKey", "decisions", "connect",
+    "clientCommand", "clientsAt", "wrapDriver", "deterministic",
   ] satisfies (keyof System)[],
   workload: [
     "description", "checker", "functions", "reads", "bearsKeys", "readsOf", "ownOptions", "prefers", "ownFaults",

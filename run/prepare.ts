@@ -88,9 +88,10 @@ export async function prepare(test: Test): Promise<PreparedTest> {
     name: test.name ?? workload.name,
     system: system.name,
     // A release of the catalogue has a version. The store and modules have the hash of their build.
-    ...(system.buildHash === null ? { system_version: system.version } : {}),
+    ...(system.buildHash === null && system.version !== "" ? { system_version: system.version } : {}),
     build: system.buildHash,
     ...(system.settings === undefined ? {} : { settings: system.settings }),
+    ...(system.clientCommand === undefined ? {} : { client: system.clientCommand }),
     ...labels,
     ...(onViolation === "end" ? {} : { on_violation: onViolation }),
     on: on.name,

@@ -75,7 +75,7 @@ export class Recording {
     if (event.type === "proxy-died") this.cut({ reason: `the proxy died: ${event.detail}`, cause: "infrastructure" });
     if (event.type === "error" && event.endsRun === true) this.cut({ reason: event.detail, cause: "infrastructure" });
     if (!this.isOn) return;
-    if (event.type === "error") this.note(`cluster: ${event.detail}`);
+    if (event.type === "error" && event.endsRun !== true) this.note(`cluster: ${event.detail}`);
     if (event.type === "exited" && !event.expected)
       this.note(`${event.node} exited by itself (${event.signal ?? event.code})`);
     if ((event.type !== "exited" && event.type !== "protocol-error") || event.endsRun !== true) return;

@@ -167,9 +167,9 @@ export class RunFolder {
     this.environment = describeEnvironment(this.input, report, provenance);
     writeJson(this.directory.environmentFile, this.environment);
     observer.note(`${plan.nodes} nodes up in ${(report.bootMs / 1000).toFixed(1)} s`);
-    const { nodes_run_in: image, settings, rights } = report.details;
+    const { nodes_run_in: image, settings, rights, keys } = report.details;
     if (image !== undefined) observer.note(`they run in ${image}`);
-    for (const note of [settings, rights]) if (note !== undefined) observer.note(note);
+    for (const note of [settings, rights, keys]) if (note !== undefined) observer.note(note);
   }
 
   /** The history's clock has just started. Returns where the history goes. */

@@ -5,6 +5,7 @@ import { judgedStatuses } from "./cluster-records.js";
 import { effectiveFaults, withDocumentation } from "./documented.js";
 import type { Executed } from "./execution.js";
 import { servingIn } from "./prepare.js";
+import { withResentWrites } from "./resent-writes.js";
 import type { PreparedTest } from "./test.js";
 import { unseenIn } from "./unseen.js";
 
@@ -38,7 +39,8 @@ export function verdictOf(run: Executed, test: PreparedTest, history: History, m
     cannotSee: unseen.map(({ sentence }) => sentence),
     ...more,
   });
-  return withDocumentation(verdict, system.documentedWeaknesses ?? [], faults);
+  const advised = system.clientCommand === undefined ? verdict : withResentWrites(verdict);
+  return withDocumentation(advised, system.documentedWeaknesses ?? [], faults);
 }
 
 /** What the checkers of the answers know of a run. Its stored history keeps this too. */

@@ -43,7 +43,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   simulation: { may: value("history", "checker", "cluster", "nemesis") },
   local: { may: value("cluster", "toxiproxy") },
   docker: { may: value("cluster", "toxiproxy") },
-  "command-client": { may: value("history", "cluster") },
+  "command-client": { may: value("history", "cluster", "local") },
   compose: { may: value("history", "cluster", "nemesis", "docker") },
   reports: { may: { ...value("history", "checker"), ...type("cluster", "nemesis") } },
   run: { may: value("history", "checker", "cluster", "nemesis", "workloads", "simulation", "reports") },

@@ -13,7 +13,15 @@ import {
 } from "../run/index.js";
 import { parsePlanFile, prepareRun } from "../plan/index.js";
 import { judge } from "../checker/index.js";
-import { nodesOn, Readiness, servingOf, type Cluster, type ClusterEvent, type NodeName } from "../cluster/index.js";
+import {
+  connectTo,
+  nodesOn,
+  Readiness,
+  servingOf,
+  type Cluster,
+  type ClusterEvent,
+  type NodeName,
+} from "../cluster/index.js";
 import { createRandom, FileSink, Recorder, systemClock, type HistoryEvent, type Random } from "../history/index.js";
 import { TestClient } from "./test-client.js";
 
@@ -104,7 +112,7 @@ export async function bootFixture({ plan: fields, store, seed, signal }: BootInp
         threads: clientsMax,
         recorder,
         timeoutMs: plan.operation_timeout_ms,
-        connect: () => cluster.clients?.connect(node) ?? system.connect(cluster.clientAddress(node), stop.signal),
+        connect: () => connectTo(cluster, system, node, stop.signal),
       });
       clients.push(client);
       return client;

@@ -12,7 +12,7 @@
 //
 // `register` does all of this. The other workloads add or stress one aspect.
 import { linearizable } from "../checker/index.js";
-import { generatedWorkload } from "./generated-workload.js";
+import { generatedWorkload, type Beginning } from "./generated-workload.js";
 import { burstOption, shapeOptions } from "./load-shape.js";
 import { share, wholeNumber, type OwnOption } from "./options.js";
 import { RegisterLoad, type RegisterShape } from "./register-load.js";
@@ -24,15 +24,16 @@ export const smallDomain = ["A", "B", "C"] as const;
 interface RegisterSpecification extends RegisterShape, Pick<Workload, "description" | "prefers"> {
   /** Defaults of the shares. */
   readonly reads: number;
-  readonly cas: number;
+  /** Null: it never calls cas. */
+  readonly cas: number | null;
   readonly small: number;
 }
 
 function registerWorkload(specification: RegisterSpecification): Workload {
-  const { name, description, prefers, roam, retire } = specification;
+  const { name, description, prefers, roam, retire, cas } = specification;
   const table: readonly OwnOption[] = [
     share("read_share", specification.reads, "share of gets among the operations"),
-    share("cas_share", specification.cas, "share of cas; what remains is put"),
+    ...(cas === null ? [] : [share("cas_share", cas, "share of cas; what remains is put")]),
     share("small_domain_share", specification.small, "share of keys whose values come from a small domain"),
     share("follow_up_share", 0.5, "share of gets that read a key just written, through another node"),
     ...(roam === undefined ? [] : [roam]),
@@ -40,22 +41,24 @@ function registerWorkload(specification: RegisterSpecification): Workload {
     ...shapeOptions,
     burstOption,
   ];
+  const withCas = (own: Beginning["own"]): Beginning["own"] =>
+    cas === null ? (option) => (option === "cas_share" ? 0 : own(option)) : own;
   return generatedWorkload(
     {
       name,
       description,
       checker: linearizable("cas-register"),
-      functions: ["get", "put", "cas"],
+      functions: cas === null ? ["get", "put"] : ["get", "put", "cas"],
       ...(retire === undefined ? {} : { bearsKeys: true }),
       ...(prefers === undefined ? {} : { prefers }),
     },
     table,
     (beginning) => {
-      const load = new RegisterLoad(beginning, specification);
+      const load = new RegisterLoad({ ...beginning, own: withCas(beginning.own) }, specification);
       return retire === undefined ? { load } : { load, keys: () => load.keys };
     },
     (own) =>
-      own("read_share") + own("cas_share") > 1
+      own("read_share") + withCas(own)("cas_share") > 1
         ? ["workload options read_share and cas_share are more than 1 together"]
         : [],
   );
@@ -68,6 +71,16 @@ export const register = registerWorkload({
   description:
     "Clients read, write and compare-and-set several keys, spread evenly over the groups. On some keys no value is written twice, so each read shows which write it saw. On the others cas cycles through A, B and C, so a cas that runs twice breaks the cycle. Reads often follow a write through another node, and one client of each node only reads.",
   ...standardMix,
+});
+
+export const readWrite = registerWorkload({
+  name: "read-write",
+  description:
+    "Like `register`, for a system without cas. No value is written twice, so each read shows which write it saw.",
+  ...standardMix,
+  reads: 0.6,
+  cas: null,
+  small: 0,
 });
 
 export const registerSmall = registerWorkload({

@@ -3,7 +3,7 @@ import { counter } from "./counter.js";
 import { monotonic } from "./monotonic.js";
 import { mutex } from "./mutex.js";
 import { queue } from "./queue.js";
-import { casContention, failover, mixed, register, registerSmall } from "./register.js";
+import { casContention, failover, mixed, readWrite, register, registerSmall } from "./register.js";
 import { scenario1, scenario2, scenario3 } from "./scenarios.js";
 import { set } from "./set.js";
 import { listAppend, rwRegister } from "./transactions.js";
@@ -13,6 +13,7 @@ import type { Workload } from "./workload.js";
 /** The workloads that come with Minos, by their names in camel case. docs/workloads.md describes each. */
 export const builtInWorkloads = {
   register,
+  readWrite,
   registerSmall,
   casContention,
   set,

@@ -130,7 +130,7 @@ export class BenchCluster {
   /** One operation over a connection of its own. */
   async operate(node: NodeName, functionName: string, key: JsonValue, input: JsonValue): Promise<ClientReply> {
     const asked = { function: functionName, key, input, timeoutMs: operationTimeoutMs };
-    return askOnce(this.options.system, this.cluster.clientAddress(node), asked);
+    return askOnce(this.cluster, this.options.system, node, asked);
   }
 
   /** Repeats an operation until it is answered; for operations that may be repeated. */

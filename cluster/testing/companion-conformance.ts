@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { sharingSystem } from "../../test/tiny-system/sharing.js";
-import { nodeName, type System } from "../index.js";
+import { connectTo, nodeName, type System } from "../index.js";
 import { BenchCluster, type CreateCluster } from "./bench-cluster.js";
 import { until } from "./until.js";
 
@@ -66,7 +66,7 @@ export function companionConformance(create: CreateCluster): void {
     await untilLogged("files: changed new");
 
     await bench.untilReady();
-    const client = await system.connect(cluster.clientAddress(node), new AbortController().signal);
+    const client = await connectTo(cluster, system, node);
     const hooks = { called: () => undefined, returned: () => undefined };
     await client.invoke({ function: "put", key: "k", input: 1, timeoutMs: 30_000 }, hooks);
     expect(await bench.untilExitEvent(node, since)).toMatchObject({ expected: false });

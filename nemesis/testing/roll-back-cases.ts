@@ -49,7 +49,7 @@ async function withCluster(
 async function ask(cluster: Cluster, name: "get" | "put", key: string, input: JsonValue): Promise<JsonValue> {
   const untilMs = performance.now() + 10_000;
   for (;;) {
-    const reply = await askOnce(system, cluster.clientAddress(n2), { function: name, key, input, timeoutMs: 5_000 });
+    const reply = await askOnce(cluster, system, n2, { function: name, key, input, timeoutMs: 5_000 });
     if (reply.outcome === "ok") return reply.output;
     if (performance.now() > untilMs) throw new Error(`${name} was not answered: ${JSON.stringify(reply)}`);
     await new Promise((resolve) => setTimeout(resolve, 50));

@@ -1,7 +1,7 @@
 // The runtime of every cluster on the real clock: timers, clients over sockets, and the admin ports.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { sampleStatus, type Address, type Cluster, type Runtime, type System } from "../../cluster/index.js";
+import { connectTo, sampleStatus, type Address, type Cluster, type Runtime, type System } from "../../cluster/index.js";
 import { systemClock } from "../../history/index.js";
 import { delayWithTimer } from "../../nemesis/index.js";
 import type { Recording } from "../recording.js";
@@ -30,10 +30,7 @@ export function realRuntime(cluster: Cluster, system: System, directory: string,
   let lag: ReturnType<typeof recordLag> | null = null;
   const { signal: never } = new AbortController();
   const driver = createRealDriver(
-    async (node, thread) =>
-      messages?.clientOf(node, thread) ??
-      cluster.clients?.connect(node) ??
-      system.connect(cluster.clientAddress(node), never),
+    async (node, thread) => messages?.clientOf(node, thread) ?? connectTo(cluster, system, node, never),
     () => clock(),
   );
   return {

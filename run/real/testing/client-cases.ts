@@ -7,7 +7,14 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { expect } from "vitest";
 import { check } from "../../../checker/index.js";
-import { nodeNames, type Cluster, type ClusterOptions, type Driver, type System } from "../../../cluster/index.js";
+import {
+  connectTo,
+  nodeNames,
+  type Cluster,
+  type ClusterOptions,
+  type Driver,
+  type System,
+} from "../../../cluster/index.js";
 import { createRandom, Recorder, systemClock } from "../../../history/index.js";
 import { builtInKinds, createExecutor, type Fault, type FaultRecord } from "../../../nemesis/index.js";
 import type { Generator } from "../../../workloads/index.js";
@@ -93,7 +100,7 @@ async function carryOut(
   const signal = AbortSignal.timeout(60_000);
   const header = { model: "cas-register", initial: null, keyed: true, plan: "p", run: "r", build: null, startedAt: "" };
   const recorder = new Recorder({ clock, sink: null, header: { ...header, concurrency: 6 } });
-  const real = createRealDriver((node) => system.connect(cluster.clientAddress(node), signal), clock);
+  const real = createRealDriver((node) => connectTo(cluster, system, node, signal), clock);
   const driver = change(real);
   const loop = new RunLoop({ driver, recorder, nodes, concurrency: 6, operationTimeoutMs: 30_000 });
   const records: FaultRecord[] = [];

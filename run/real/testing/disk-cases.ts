@@ -101,7 +101,7 @@ function over(cluster: Cluster, system: System, events: readonly ClusterEvent[],
       .poll(
         async () => {
           const asked = { function: name, key, input, timeoutMs: 2_000 };
-          const reply = await askOnce(system, cluster.clientAddress(reader), asked);
+          const reply = await askOnce(cluster, system, reader, asked);
           output = reply.output;
           return reply.outcome;
         },

@@ -1,0 +1,72 @@
+// A `Client` whose operations go to a process.
+import type { Client, ClientAnswer, ClientHooks, ClientInvocation, ClientRequest } from "../cluster/index.js";
+import type { JsonValue } from "../history/index.js";
+import { isRead, stepsOf, type Outputs, type Step } from "./outputs.js";
+import type { Trouble } from "./protocol.js";
+import type { Seat } from "./seat.js";
+
+export interface CommandClientOptions {
+  readonly outputs: Outputs;
+  /** Goes before each key. Histories have the keys without it. */
+  readonly prefix: string;
+  readonly onSilence: (trouble: Trouble) => void;
+}
+
+/** A client's own time-out begins a moment after that of Minos, and its answer needs time too. */
+const slackMs = 200;
+
+export class CommandClient implements Client {
+  #isInvoked = false;
+
+  constructor(
+    private readonly seat: Seat,
+    private readonly options: CommandClientOptions,
+  ) {}
+
+  async invoke(invocation: ClientInvocation, hooks: ClientHooks): Promise<ClientAnswer> {
+    if (this.#isInvoked) throw new Error("a client runs one operation at a time");
+    this.#isInvoked = true;
+    try {
+      return await this.#perform(invocation, hooks);
+    } finally {
+      this.#isInvoked = false;
+    }
+  }
+
+  close(): void {
+    this.seat.close();
+  }
+
+  async #perform(invocation: ClientInvocation, hooks: ClientHooks): Promise<ClientAnswer> {
+    const { outputs, prefix, onSilence } = this.options;
+    const { timeoutMs } = invocation;
+    const beganMs = performance.now();
+    // A request that is sent near its limit would have an unknown outcome for no reason.
+    const error = this.seat.isReady ? null : await this.seat.prepare(timeoutMs / 2);
+    if (!this.seat.isReady) return { outcome: "fail", error: `not connected: ${error ?? "closed"}`, attempts: 0 };
+    const request = prefixed(invocation, prefix);
+    const check = outputs.expect(request);
+    const limitMs = timeoutMs + slackMs - (performance.now() - beganMs);
+    hooks.called();
+    const reply = await this.seat.ask({ f: request.function, key: request.key, input: request.input }, limitMs, check);
+    if (reply.kind === "ok" || reply.kind === "fail") hooks.returned();
+    if (reply.kind === "ok") return { outcome: "ok", output: unprefixed(invocation, reply.output) };
+    if (reply.kind === "silence") onSilence(reply);
+    const hasNoEffect = reply.kind === "fail" || (reply.kind === "unknown" && isRead(request));
+    return { outcome: hasNoEffect ? "fail" : "info", error: reply.error };
+  }
+}
+
+export function prefixed(request: ClientRequest, prefix: string): ClientRequest {
+  if (prefix === "") return request;
+  const keyOf = (key: JsonValue = null): JsonValue =>
+    key === null ? null : prefix + (typeof key === "string" ? key : JSON.stringify(key));
+  const steps = stepsOf(request)?.map((step) => step.with(1, keyOf(step[1])));
+  return { function: request.function, key: keyOf(request.key), input: steps ?? request.input };
+}
+
+/** The answer to a transaction has passed its check, so it has the steps of the request. */
+function unprefixed(request: ClientRequest, output: JsonValue): JsonValue {
+  const steps = stepsOf(request);
+  return steps === null ? output : (output as readonly Step[]).map((step, at) => step.with(1, steps[at]?.[1] ?? null));
+}

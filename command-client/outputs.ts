@@ -1,0 +1,92 @@
+// Checks the form of outputs. A checker would blame the system for a value that the client has garbled.
+import type { ClientRequest } from "../cluster/index.js";
+import { canonical, fieldOf, transactionFunction, type JsonValue } from "../history/index.js";
+import type { OutputCheck } from "./conversation.js";
+import { shown } from "./protocol.js";
+
+export type Step = readonly JsonValue[];
+
+/** Limits the memory of a run whose keys come and go. Values of further keys are not checked. */
+const mostKeys = 100_000;
+const statuses: readonly JsonValue[] = ["ok", "mismatch", "not-found"];
+
+const isList = (value: JsonValue | undefined): value is readonly JsonValue[] => Array.isArray(value);
+const text = (value: JsonValue | undefined): string => shown(JSON.stringify(value ?? null), 60);
+
+/** The steps of a transaction; null for any other request. */
+export const stepsOf = ({ function: name, input }: ClientRequest): readonly Step[] | null =>
+  name === transactionFunction && isList(input) && input.every(isList) ? input : null;
+
+/** Whether a request certainly changes nothing. */
+export const isRead = (request: ClientRequest): boolean =>
+  ["get", "is-empty"].includes(request.function) || stepsOf(request)?.every(([action]) => action === "r") === true;
+
+/** A value's JSON type. A string in quotes is JSON, or Python's bytes, that the client did not decode. */
+function formOf(value: JsonValue): string {
+  if (typeof value === "string") return /^b?["']/.test(value) ? "quoted" : "string";
+  return isList(value) ? "list" : typeof value;
+}
+
+/** Knows the forms of the values that one cluster's clients have written. */
+export class Outputs {
+  /** For each key, one written value of each form. */
+  readonly #written = new Map<string, Map<string, JsonValue>>();
+  readonly #lists = new Set<string>();
+
+  /** Call this before the request is sent. A function of the user's own may answer anything. */
+  expect(request: ClientRequest): OutputCheck | undefined {
+    const { function: name, key, input } = request;
+    const steps = stepsOf(request);
+    if (steps !== null) return this.#expectSteps(steps);
+    if (name === "get" || name === "dequeue") return (output) => this.#problemOfValue(key, output);
+    if (name === "is-empty") return (output) => (typeof output === "boolean" ? null : "but is-empty answers a boolean");
+    if (name === "put" || name === "enqueue") {
+      this.#note(key, input);
+      return (output) => (typeof output === "object" && !isList(output) ? null : `but ${name} answers "ok":null`);
+    }
+    if (name !== "cas") return undefined;
+    this.#note(key, fieldOf(input, "new") ?? null);
+    return (output) =>
+      statuses.includes(fieldOf(output, "status") ?? null)
+        ? this.#problemOfValue(key, fieldOf(output, "observed") ?? null)
+        : 'but cas answers "ok":{"status":…} with "ok", "mismatch" or "not-found"';
+  }
+
+  #expectSteps(steps: readonly Step[]): OutputCheck {
+    for (const [action, key = null, value = null] of steps) {
+      if (action !== "r") this.#note(key, value);
+      if (action === "append" && this.#lists.size < mostKeys) this.#lists.add(canonical(key));
+    }
+    return (output) => {
+      if (!isList(output) || output.length !== steps.length)
+        return `but a transaction answers its ${steps.length} steps, with the value of each read filled in`;
+      return steps.map((step, at) => this.#problemOfStep(step, output[at])).find((one) => one !== null) ?? null;
+    };
+  }
+
+  #problemOfStep(step: Step, answer: JsonValue | undefined): string | null {
+    const [action, key = null] = step;
+    const kept = action === "r" ? 2 : 3;
+    if (!isList(answer) || answer.length < 3 || canonical(answer.slice(0, kept)) !== canonical(step.slice(0, kept)))
+      return `but ${text(answer)} is no answer to the step ${text(step)}; keep the steps in their order`;
+    const [, , value = null] = answer;
+    if (action !== "r" || value === null) return null;
+    if (!this.#lists.has(canonical(key))) return this.#problemOfValue(key, value);
+    if (!isList(value)) return `but ${text(key)} is a list, so its read answers a list or null`;
+    return value.map((one) => this.#problemOfValue(key, one)).find((one) => one !== null) ?? null;
+  }
+
+  #note(key: JsonValue, value: JsonValue): void {
+    const name = canonical(key);
+    const forms = this.#written.get(name) ?? new Map<string, JsonValue>();
+    if (this.#written.size < mostKeys) this.#written.set(name, forms);
+    forms.set(formOf(value), value);
+  }
+
+  #problemOfValue(key: JsonValue, value: JsonValue): string | null {
+    const forms = value === null ? undefined : this.#written.get(canonical(key));
+    if (forms === undefined || forms.has(formOf(value))) return null;
+    const [example] = forms.values();
+    return `but ${text(key)} got values such as ${text(example)}, and none such as ${text(value)}. Store each value as JSON, and decode it when you read it`;
+  }
+}

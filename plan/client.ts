@@ -1,0 +1,58 @@
+// Turns `--client` into a system: one whose client it replaces, or one that already runs.
+import type { System } from "../cluster/index.js";
+import { describeClient, runningName, runningSystem, withClient } from "../command-client/index.js";
+import { unknownWord, UsageError, type SystemWithParts } from "../run/index.js";
+import type { SystemChoice } from "./real-systems.js";
+import type { KnobValues } from "./run-flags.js";
+
+/** Whether the words ask for a system that already runs. A client alone never means the store. */
+export const namesRunning = ({ client, compose, program, system = runningName }: KnobValues): boolean =>
+  client !== undefined && compose === undefined && program === undefined && system === runningName;
+
+/** The name of the system that the words ask for. */
+export const systemWordOf = (given: KnobValues): string =>
+  given.system ?? (namesRunning(given) ? runningName : "store");
+
+/** Throws UsageError unless the user has agreed to a run without faults. */
+export function refuseFaultsOfRunning(given: KnobValues): void {
+  if (!namesRunning(given) || given.nemesis === "none") return;
+  throw new UsageError(
+    "--client names no system that Minos could start and strike",
+    "add --compose FILE or --system NAME; or add --nemesis none to load and judge a system that already runs",
+  );
+}
+
+const pairsIn = (settings = ""): readonly (readonly [string, string])[] =>
+  settings
+    .split(",")
+    .filter(Boolean)
+    .map((pair) => [pair.slice(0, pair.indexOf("=")), pair.slice(pair.indexOf("=") + 1)]);
+
+/** `load` gives the named system, with the settings that the client does not declare. Throws UsageError. */
+export async function systemWithClient(
+  name: string,
+  client: string,
+  choice: SystemChoice,
+  load: (choice: SystemChoice) => Promise<System>,
+): Promise<SystemWithParts> {
+  const { on = "auto" } = choice;
+  if (on === "simulation")
+    throw new UsageError("--client: a simulation has no addresses that a client could dial", "use --on local");
+  if (name === runningName && on !== "auto" && on !== runningName)
+    throw new UsageError(`--on ${on}: --client names no system to start there`, "add --system NAME or --compose FILE");
+  const pairs = pairsIn(choice.settings);
+  const told = await describeClient(client, { environment: Object.fromEntries(pairs) });
+  const others = pairs.filter(([setting]) => !told.settings.includes(setting));
+  const described = { ...told, environment: Object.fromEntries(pairs.filter((pair) => !others.includes(pair))) };
+  if (name !== runningName) {
+    const settings = others.length === 0 ? undefined : others.map((pair) => pair.join("=")).join(",");
+    return withClient(await load({ ...choice, settings }), described);
+  }
+  const [[stranger] = []] = others;
+  if (stranger !== undefined)
+    throw told.settings.length > 0
+      ? unknownWord("setting of the client", stranger, told.settings, "--set: ")
+      : new UsageError(`--set ${stranger}: the client declares no settings`, "list them in its answer to describe");
+  const running = runningSystem(described);
+  return { ...running.system, parts: { backends: [running.on] } };
+}
