@@ -115,6 +115,7 @@ For several faults at once you need no composition: let their times overlap.
 
 ## Rules for schedules
 
+- Presets strike groups of three or more. \`standard\`, \`crashes\`, \`partitions\` and \`gentle\` also strike one or two nodes that have no leader.
 - A fault lasts at least three operation timeouts, unless it has \`glitch: true\`.
 - At least four election timeouts separate two disturbances of one group. Faults that overlap, or
   belong to one \`series\`, count as one disturbance.

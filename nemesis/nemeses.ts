@@ -44,7 +44,7 @@ export function whyNoFaults(nemesis: Nemesis, seed: number, limits: ScheduleLimi
   const size = Math.max(0, ...groups.map(({ members }) => members.length));
   const nodes = nodeNames(3);
   return size < 3 && draws({ nodes, groups: [{ group: 0, members: nodes }], timeLimitMs: amplyMs(limits) })
-    ? `a group of ${size} is too small for them: use --nodes 3 --replication 3`
+    ? `a group of ${size} is too small for them: use --nodes 3 --replication 3, or --nemesis kill,pause`
     : "its schedule is empty on this cluster: name faults that the cluster can do (docs/faults.md)";
 }
 
@@ -138,7 +138,7 @@ function drawUntil(isGood: (drawn: Schedule) => boolean, seed: number, draw: (ra
   return draw(createRandom(seed, "nemesis"));
 }
 
-const ofPreset = (name: string, { deck, marks = [], deposes = false, floorsBeyond }: Preset): Nemesis => ({
+const ofPreset = (name: string, { deck, marks = [], deposes = false, suitsFew, floorsBeyond }: Preset): Nemesis => ({
   name,
   floorsBeyond,
   draw(seed, limits) {
@@ -147,7 +147,11 @@ const ofPreset = (name: string, { deck, marks = [], deposes = false, floorsBeyon
       ({ kind, layer }) => whyUnable(kind, limits) === null && (layer !== "clocks" || limits.areClocksUntried !== true),
     );
     // A smaller group cannot lose a member, so it gets only faults that are asked for by name.
-    const groups = limits.groups.filter(({ members }) => members.length >= 3);
+    const large = limits.groups.filter(({ members }) => members.length >= 3);
+    // A system without a leader may have no majority to keep, such as an application and its database.
+    const isFew = suitsFew === true && limits.isLeaderless === true && large.length === 0;
+    const groups = isFew ? limits.groups : large;
+    const fits = (card: Card): boolean => !isFew || (card.essential === true && kindsOn(card).length === 1);
     // A few cards may all leave the leader in its place, and such a run is too weak to be valid.
     const isStrong = (drawn: Schedule): boolean =>
       deposes && fitsFewElections(limits)
@@ -155,7 +159,7 @@ const ofPreset = (name: string, { deck, marks = [], deposes = false, floorsBeyon
         : drawn.length > 0 || name === "none";
     return drawUntil(isStrong, seed, (random) => {
       const cards = typeof deck === "function" ? deck(random.fork("features"), able) : deck;
-      return dealSchedule(playable(cards, limits), { ...limits, groups }, random);
+      return dealSchedule(playable(cards.filter(fits), limits), { ...limits, groups }, random);
     });
   },
 });

@@ -16,6 +16,8 @@ export interface Preset {
   readonly marks?: readonly string[];
   /** Even if slow elections leave room for only a few faults, one of them deposes a leader. */
   readonly deposes?: boolean;
+  /** Its essential cards of one kind also suit one or two nodes without a leader. */
+  readonly suitsFew?: true;
   readonly floorsBeyond: FloorsBeyond;
 }
 
@@ -126,12 +128,14 @@ export const presets = {
   gentle: {
     description: "One follower at a time is killed, stopped, paused or slow. A group should hardly notice.",
     deck: gentle,
+    suitsFew: true,
     floorsBeyond: { ...keepsLeaders("only followers are disturbed"), ...noLinkIsCut },
   },
-  partitions: { description: "Only the partitions of `standard`.", deck: cuts, floorsBeyond: {} },
+  partitions: { description: "Only the partitions of `standard`.", deck: cuts, suitsFew: true, floorsBeyond: {} },
   crashes: {
     description: "Only the kills and pauses of `standard`, and the system's own stop signal.",
     deck: crashes,
+    suitsFew: true,
     floorsBeyond: { sent_to_deposed: "a killed leader cannot receive requests", ...noLinkIsCut },
   },
   links: {
@@ -145,6 +149,7 @@ export const presets = {
       "Kills, pauses, partitions and latency. Long runs contain sequences around elections, such as a leader that misses two. A group loses its majority only for moments.",
     deck: [...cuts, ...stops, ...mixed],
     deposes: true,
+    suitsFew: true,
     floorsBeyond: {},
   },
   varied: {

@@ -255,6 +255,16 @@ describe("a drawn schedule", () => {
     expect(checkSchedule(killed, single)).toEqual([]);
   });
 
+  test.each([
+    [1, ["kill", "pause"]],
+    [2, ["kill", "partition", "pause"]],
+  ])("of the standard preset strikes %i nodes without a leader with %j", (nodes, kinds) => {
+    const limits = { ...limitsOf(nodes, nodes), isLeaderless: true };
+    const schedules = seeds.slice(0, 5).map((seed) => drawn({ ...limits, seed, nemesis: "standard" }));
+    expect(schedules.flatMap((faults) => checkSchedule(faults, limits))).toEqual([]);
+    expect(new Set(schedules.flat().map(({ kind }) => kind))).toEqual(new Set(kinds));
+  });
+
   test("contains every named kind, or says why it cannot", () => {
     const usual = limitsOf();
     const spares = [nodeName("spare")];
