@@ -51,6 +51,7 @@ export { faultsCarriedOut, realPlan, reproductionOf } from "./hunt/real-replay.j
 export { trialsOf } from "./regressions/regression-run.js";
 export { performTrials, type Part, type TrialResult } from "./regressions/trial.js";
 export { renewRegression, whyRenew } from "./regressions/renew-regression.js";
+export { fixedConfidence, usualRepeats } from "./regressions/repeats-regression.js";
 export { measureNames } from "./regressions/measures.js";
 export {
   chosenRegressions,

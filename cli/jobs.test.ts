@@ -114,6 +114,7 @@ test("real nodes get two processors, simulation one, and the campaign's budget i
 test.each([
   ["kubernetes night.yaml -- --on docker", "no Docker engine"],
   ["swarm docker.yaml --image own", "no Docker engine"],
+  ["swarm night.yaml --image own -- --compose c.yml --client c", "no Docker engine for a compose file"],
   ["swarm night.mjs", "lacks the module night.mjs"],
   ["swarm night.yaml -- --system ./mine.ts", "lacks the system ./mine.ts"],
   ["swarm night.yaml -- --system etcd", "lacks the system etcd"],

@@ -30,17 +30,17 @@ export function addResultOptions(command: Command, terminal: CommandTerminal): C
     writeFiles(results);
     if (summary !== "") appendFileSync(summary, jobSummaryOf(name, results));
   };
-  // This replaces the files of an earlier command before a wrong word or a kill can leave them standing.
-  const begin = (): void => {
-    terminal.onResults(publish);
-    writeFiles(resultsOfError(exitCodes.unknown, `minos ${name} has not ended`, "it still runs, or it was killed"));
-  };
+  // The options listen too, because a wrong word ends the command before its action.
+  const listen = (): void => terminal.onResults(publish);
   return command
     .addOption(outputOption("--junit <file>", "write JUnit XML"))
     .addOption(outputOption("--sarif <file>", "write SARIF 2.1.0"))
-    .on("option:junit", begin)
-    .on("option:sarif", begin)
+    .on("option:junit", listen)
+    .on("option:sarif", listen)
     .hook("preAction", (_, acting) => {
-      if (acting === command) terminal.onResults(publish);
+      if (acting !== command) return;
+      listen();
+      // A kill must not leave the files of an earlier command standing.
+      writeFiles(resultsOfError(exitCodes.unknown, `minos ${name} has not ended`, "it still runs, or it was killed"));
     });
 }

@@ -4,6 +4,7 @@ import { describeClient, runningName, runningSystem, withClient } from "../comma
 import { unknownWord, UsageError, type SystemWithParts } from "../run/index.js";
 import type { SystemChoice } from "./real-systems.js";
 import type { KnobValues } from "./run-flags.js";
+import { pairsIn } from "./settings.js";
 
 /** Whether the words ask for a system that already runs. A client alone never means the store. */
 export const namesRunning = ({ client, compose, program, system = runningName }: KnobValues): boolean =>
@@ -21,12 +22,6 @@ export function refuseFaultsOfRunning(given: KnobValues): void {
     "add --compose FILE or --system NAME; or add --nemesis none to load and judge a system that already runs",
   );
 }
-
-const pairsIn = (settings = ""): readonly (readonly [string, string])[] =>
-  settings
-    .split(",")
-    .filter(Boolean)
-    .map((pair) => [pair.slice(0, pair.indexOf("=")), pair.slice(pair.indexOf("=") + 1)]);
 
 /** `load` gives the named system, with the settings that the client does not declare. Throws UsageError. */
 export async function systemWithClient(

@@ -5,13 +5,13 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { workloadNamed } from "./names.js";
 import { testOf } from "./prepare.js";
-import type { KnobValues } from "./run-flags.js";
+import { parseKnob, type KnobValues } from "./run-flags.js";
 
-function testWith(exports: string, flags: KnobValues = {}) {
+function testWith(exports: string, flags: KnobValues = {}, made = '{ functions: ["get"], launch() {} }') {
   const folder = mkdtempSync(join(tmpdir(), "minos-parts-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const system = join(folder, "system.mjs");
-  writeFileSync(system, `export default { functions: ["get"], launch() {} };\n${exports}`);
+  writeFileSync(system, `export default ${made};\n${exports}`);
   return testOf({ flags: { system, ...flags }, file: null });
 }
 
@@ -38,4 +38,24 @@ test.each([
   ['export const backends = ["cloud"];', 'backends[0] has no function "create"'],
 ])("%s is refused", async (exports, sentence) => {
   await expect(testWith(exports)).rejects.toThrow(sentence);
+});
+
+const declared = 'export const settings = { reads: ["local", "primary"], image: "db:1" };';
+const ofSettings = '(chosen) => ({ functions: ["get"], launch() {}, version: JSON.stringify(chosen) })';
+
+test("a module gets its declared settings with their defaults, and the plan keeps those that were set", async () => {
+  const settings = parseKnob("settings", "image=host:5000/db@sha256:0f", "--set");
+  const { system, labels } = await testWith(declared, { settings }, ofSettings);
+  expect(JSON.parse(system.version)).toEqual({ reads: "local", image: "host:5000/db@sha256:0f" });
+  expect(labels).toEqual({ settings });
+});
+
+test.each([
+  [declared, "raeds=local", ofSettings, /unknown setting of .* "raeds"; use reads or image/],
+  [declared, "reads=any", ofSettings, /unknown value "any"; use local or primary/],
+  [declared, "reads=local", undefined, /must be a function that takes them/],
+  ["export const settings = { reads: 1 };", "reads=1", ofSettings, /must give each name a text/],
+  ["", "reads=local", undefined, /has no settings/],
+])("with %j, --set %s is refused", async (exports, settings, made, sentence) => {
+  await expect(testWith(exports, { settings }, made)).rejects.toThrow(sentence);
 });

@@ -1,25 +1,62 @@
-// A user's module exports a system, and may export `workloads`, `faults` and `backends` beside it.
+// A user's module exports a system, and may export `settings`, `workloads`, `faults` and `backends` beside it.
 import { resolve } from "node:path";
+import * as v from "valibot";
 import type { Backend, System } from "../cluster/index.js";
 import { messageOf } from "../history/index.js";
 import { kindsWith, type FaultDefinition } from "../nemesis/index.js";
-import { sha256Of, systemOf, UsageError, workloadOf, type SystemWithParts } from "../run/index.js";
+import { actAs, ModuleError, sha256Of, systemOf, UsageError, workloadOf, type SystemWithParts } from "../run/index.js";
 import type { Workload, WorkloadDefinition } from "../workloads/index.js";
 import { exportsOf } from "./load-module.js";
 import { backendsOf, workloadsOf } from "./names.js";
+import type { SystemChoice } from "./real-systems.js";
+import { chosenSettings, declaredSettings, pairsIn, type DeclaredSettings } from "./settings.js";
+
+type Exports = Readonly<Record<string, unknown>>;
 
 /** Rejects with ModuleError if the module throws, else with UsageError. */
-export async function systemOfModule(path: string): Promise<SystemWithParts> {
+export async function systemOfModule(path: string, choice: SystemChoice = {}): Promise<SystemWithParts> {
   const file = resolve(path);
   const exported = await exportsOf(file, `--system ${path}`);
+  const orRefusal = <T>(read: () => T): T => {
+    try {
+      return read();
+    } catch (error) {
+      throw new UsageError(`--system ${path}: ${messageOf(error)}`, "docs/system-module.md shows how a module looks");
+    }
+  };
+  const [declared, pairs] = [orRefusal(() => declaredIn(exported)), pairsIn(choice.settings)];
+  const own = pairs.filter(([name]) => Object.hasOwn(declared, name));
+  const given = await madeWith(file, exported["default"], chosenSettings(path, declared, own));
+  const system = orRefusal(() => withParts(file, { ...exported, default: given }));
+  if (own.length === pairs.length) return system;
+  // The simulated nodes of a module that draws settings get all others.
+  if (choice.on === "simulation" && (await system.deterministic?.())?.drawSettings !== undefined) return system;
+  if (Object.keys(declared).length > 0) chosenSettings(path, declared, pairs);
+  throw new UsageError(
+    `${path} has no settings to choose from`,
+    'declare them in its export "settings" (docs/system-module.md)',
+  );
+}
+
+function declaredIn({ settings = {}, default: given }: Exports): DeclaredSettings {
+  if (Array.isArray(settings) || !v.is(declaredSettings, settings))
+    throw new Error('its export "settings" must give each name a text, or a list of texts');
+  if (Object.keys(settings).length > 0 && typeof given !== "function")
+    throw new Error('it exports "settings", so its default export must be a function that takes them');
+  return settings;
+}
+
+/** Calls a default export that is a function. */
+async function madeWith(file: string, given: unknown, settings: Readonly<Record<string, string>>): Promise<unknown> {
+  if (typeof given !== "function") return given;
   try {
-    return withParts(file, exported);
+    return await actAs(file, () => Reflect.apply(given, undefined, [settings]) as unknown);
   } catch (error) {
-    throw new UsageError(`--system ${path}: ${messageOf(error)}`, "docs/system-module.md shows how a module looks");
+    throw new ModuleError(file, error);
   }
 }
 
-function withParts(file: string, exported: Readonly<Record<string, unknown>>): SystemWithParts {
+function withParts(file: string, exported: Exports): SystemWithParts {
   /** One of the `methods` tells a part from other values. */
   const listOf = (name: string, ...methods: readonly string[]): readonly unknown[] => {
     const list = exported[name] ?? [];

@@ -53,8 +53,8 @@ export function storyOf(knownBad: string): string | null {
 }
 
 /** Names the system and its bug without absolute paths, which differ between machines. */
-export function subjectOf(plan: BuildChoice): string {
-  const { system } = plan;
+export function subjectOf(plan: BuildChoice & Pick<Plan, "compose">): string {
+  const system = plan.compose ?? plan.system;
   const name = isPath(system) ? join(basename(dirname(system)), basename(system)) : system;
   const bug = knownBadOf(plan);
   return bug === null ? name : `${name} with ${basename(bug)}`;

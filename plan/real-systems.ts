@@ -4,7 +4,8 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { packageInfo, type System } from "../cluster/index.js";
 import { installedReleases, versionsFolder, type CatalogueEntry, type Release } from "../system/index.js";
-import { unknownWord, UsageError, type Plan } from "../run/index.js";
+import { UsageError, type Plan } from "../run/index.js";
+import { chosenSettings, pairsIn } from "./settings.js";
 
 /** The fields of a plan that choose a variant of a system. */
 export interface SystemChoice extends Pick<Plan, "client" | "compose" | "strike" | "serve" | "spare" | "allow"> {
@@ -13,10 +14,13 @@ export interface SystemChoice extends Pick<Plan, "client" | "compose" | "strike"
   readonly settings?: string | undefined;
 }
 
+/** The refusal of a hunt or a simulated run. `words` are the options that name the system. */
+export const notSimulated = (name: string, words: string): UsageError =>
+  new UsageError(`${name} cannot be simulated`, `search with real runs instead: minos campaign ${words} --seeds 1..20`);
+
 /** Throws UsageError for an unknown setting, or if the server or its client is missing. */
 export async function realSystem(entry: CatalogueEntry, choice: SystemChoice): Promise<System> {
-  if (choice.on === "simulation")
-    throw new UsageError(`${entry.name} cannot be simulated`, "use --on local or --on docker");
+  if (choice.on === "simulation") throw notSimulated(entry.name, `--on local --system ${entry.name}`);
   if (choice.on === "docker" && entry.server.whyOnlyLocal !== undefined)
     throw new UsageError(`${entry.name} cannot run on docker: ${entry.server.whyOnlyLocal}`, "use --on local");
   const settings = settingsOf(entry, choice.settings ?? "");
@@ -27,16 +31,8 @@ export async function realSystem(entry: CatalogueEntry, choice: SystemChoice): P
 }
 
 function settingsOf({ name: system, settings }: CatalogueEntry, text: string): Readonly<Record<string, string>> {
-  const known = new Map(Object.entries(settings));
-  const chosen = new Map([...known].map(([name, { values }]) => [name, values[0]]));
-  for (const pair of text.split(",").filter(Boolean)) {
-    const [name = "", value = ""] = pair.split("=");
-    const values = known.get(name)?.values;
-    if (values === undefined) throw unknownWord(`setting of ${system}`, name, known.keys(), "--set: ");
-    if (!values.includes(value)) throw unknownWord("value", value, values, `--set ${name}: `);
-    chosen.set(name, value);
-  }
-  return Object.fromEntries(chosen);
+  const declared = Object.entries(settings).map(([name, { values }]) => [name, values] as const);
+  return chosenSettings(system, Object.fromEntries(declared), pairsIn(text));
 }
 
 async function releaseOf(entry: CatalogueEntry, { on, system_version: wanted }: SystemChoice): Promise<Release> {

@@ -37,11 +37,11 @@ export function givenKnobs({ flags, file }: PlanRequest): KnobValues {
 
 /**
  * Checks the names without loading anything, because workers may have what this machine lacks.
- * A module or a program brings names of its own. Throws UsageError that begins with `place`.
+ * A module, a program, a compose file or a client brings names of its own. Throws UsageError that begins with `place`.
  */
 export function refuseUnknownNames(knobs: KnobValues, place = "", faults: PlanFile["faults"] = null): void {
-  const { system = "store", program, workload, nemesis, on, settings = "" } = knobs;
-  if (program !== undefined || isPath(system) || namesRunning(knobs)) return;
+  const { system = "store", program, compose, workload, nemesis, on, settings = "" } = knobs;
+  if ((program ?? compose) !== undefined || isPath(system) || namesRunning(knobs)) return;
   workloadNamed(workload, undefined, place);
   if (on !== undefined) backendNamed(on, undefined, {}, place);
   if (nemesis !== undefined) nemesisNamed(nemesis, undefined, place);
@@ -50,8 +50,13 @@ export function refuseUnknownNames(knobs: KnobValues, place = "", faults: PlanFi
 }
 
 /** What a machine needs for such a run besides Minos. `files` are in words, such as "the system etcd". */
-export function needsOf({ on, system = "store", settings = "" }: KnobValues) {
+export function needsOf({ on, system = "store", settings = "", compose, client }: KnobValues) {
   const patch = patchFileOf({ system, settings });
-  const ofStore = patch === null ? [] : [`the patch ${patch}`];
-  return { docker: on === "docker", files: system === "store" ? ofStore : [`the system ${system}`] };
+  const files = [
+    ...(compose === undefined ? [] : [`the compose file ${compose}`]),
+    ...(client === undefined ? [] : [`the client ${client}`]),
+    ...(system === "store" ? [] : [`the system ${system}`]),
+    ...(patch === null ? [] : [`the patch ${patch}`]),
+  ];
+  return { docker: on === "docker" || compose !== undefined, files };
 }

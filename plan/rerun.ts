@@ -1,5 +1,5 @@
 // Where each value of a plan came from, and the command that repeats the plan.
-import { relative } from "node:path";
+import { isAbsolute, relative, sep } from "node:path";
 import { quoted, type Origin, type Plan, type PreparedTest, type Provenance } from "../run/index.js";
 import { allowingCode } from "./foreign-plan.js";
 import { readPlanFields } from "./plan-file.js";
@@ -65,6 +65,14 @@ export function rerunOfStored(folder: string): string {
     // The command says what is wrong with its plan.
     return command;
   }
+}
+
+/** The plan for another checkout: its module and its compose file have paths from the working directory. */
+export function withRelativePaths(plan: Plan): Plan {
+  const { system, compose } = plan;
+  const fromHere = (path: string): string =>
+    isAbsolute(path) ? `./${relative(process.cwd(), path).split(sep).join("/")}` : path;
+  return { ...plan, system: fromHere(system), ...(compose === undefined ? {} : { compose: fromHere(compose) }) };
 }
 
 /** Makes a path relative if it is below the working directory. */

@@ -62,11 +62,11 @@ const table = {
   ),
   settings: knob(
     text(
-      /^(?:(?:[\w-]+=[\w.+-]+|bug=[^\0,=]{1,4096}\.json)(?:,(?!$)|$)){1,64}$/,
+      /^(?:(?:[\w-]+=[\w.+:/@-]+|bug=[^\0,=]{1,4096}\.json)(?:,(?!$)|$)){1,64}$/,
       "NAME=VALUE, or several with commas between them",
     ),
     null,
-    "a setting of the store, of a program's network, or of a system from `minos systems`, as NAME=VALUE; repeat the option or use commas for several",
+    "a setting of the system, a variable of the compose file, or a setting of a program's network, as NAME=VALUE; repeat the option or use commas for several",
   ),
   workload: knob(text(name, "a workload's name"), "register", "what the clients do"),
   isolation: knob(

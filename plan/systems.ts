@@ -1,11 +1,11 @@
 // Loads systems under test by their names.
 import type { DeterministicSystem, System } from "../cluster/index.js";
 import { catalogue, store, type CatalogueEntry } from "../system/index.js";
-import { unknownWord, UsageError, type ProgramKnobs, type SystemWithParts } from "../run/index.js";
+import { quoted, unknownWord, UsageError, type ProgramKnobs, type SystemWithParts } from "../run/index.js";
 import { extensions } from "./checkers.js";
 import { systemWithClient } from "./client.js";
 import { systemOfModule } from "./module-parts.js";
-import { realSystem, type SystemChoice } from "./real-systems.js";
+import { notSimulated, realSystem, type SystemChoice } from "./real-systems.js";
 
 /** Finds a system by name, or by the path of a module (`docs/system-module.md`). */
 export async function systemNamed(name: string, choice: SystemChoice = {}): Promise<System> {
@@ -16,16 +16,10 @@ export async function systemNamed(name: string, choice: SystemChoice = {}): Prom
 
 async function systemItself(name: string, choice: SystemChoice): Promise<System> {
   if (name !== "store" && !isPath(name)) return realSystem(await entryNamed(name), choice);
-  const lacks = (what: string): UsageError =>
-    new UsageError(`${name} has no ${what} to choose from`, "`minos systems` lists those that do");
-  if (choice.system_version !== undefined) throw lacks("versions");
+  if (choice.system_version !== undefined)
+    throw new UsageError(`${name} has no versions to choose from`, "`minos systems` lists those that do");
   if (name === "store") return store({ settings: choice.settings });
-  const system = await systemOfModule(name);
-  if (choice.settings === undefined) return system;
-  // Only simulated nodes of a module get settings, and only a module that draws them reads them.
-  if (choice.on !== "simulation" || (await system.deterministic?.())?.drawSettings === undefined)
-    throw lacks("settings");
-  return system;
+  return systemOfModule(name, choice);
 }
 
 /** Finds a real system in the catalogue. Throws UsageError for an unknown name. */
@@ -50,7 +44,7 @@ export const isSimulated = ({ on }: { readonly on: string }): boolean => on === 
 /** The system's simulated nodes. Throws UsageError if it has none. */
 export async function deterministicOf(system: System): Promise<DeterministicSystem> {
   const deterministic = await system.deterministic?.();
-  if (deterministic === undefined) throw new UsageError(`${system.name} cannot be simulated`, "docs/system-module.md");
+  if (deterministic === undefined) throw notSimulated(system.name, `--system ${quoted(system.name)}`);
   return deterministic;
 }
 

@@ -70,6 +70,7 @@ function campaignSchema(): Schema {
       nemeses: oneOrMore(nemesis),
       clusters: oneOrMore(word("on")),
       mutants: oneOrMore(word("mutant")),
+      settings: oneOrMore(word("settings")),
       seeds: { description: '"1..20", [1, 2, 7] or 7.', anyOf: [seed, seedWords, list({ anyOf: [seed, seedWords] })] },
       plan,
     },
@@ -80,6 +81,7 @@ function campaignSchema(): Schema {
     nemesis: { type: "string" },
     on: { type: "string" },
     mutant: { type: "string" },
+    settings: { type: "string" },
     seed,
   });
   return {

@@ -1,8 +1,9 @@
 // The failure to look for. A run with another failure is inconclusive: it may have ended too early.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import * as v from "valibot";
 import { readJson, readStoredVerdict, runDirectoryAt, UsageError, type Plan } from "../../run/index.js";
-import { checkedPlan } from "../../plan/index.js";
+import { checkedPlan, parseContent } from "../../plan/index.js";
 import { classesOf } from "../batch/run-summary.js";
 import { readReplayFile } from "../hunt/replay-file.js";
 
@@ -18,12 +19,16 @@ export interface RecordedFailure {
   readonly summary: string;
 }
 
+const violated = v.object({ title: v.string(), classes: v.array(v.string()) });
+
 /** Reads a replay file, or the folder of a stored run or regression. Throws UsageError. */
 export function readFailure(path: string): RecordedFailure {
   const at = (name: string): string => join(path, name);
   if (existsSync(at("regression.json"))) {
-    const { classes } = readJson(at("regression.json")) as { readonly classes: readonly string[] };
-    const { plan, summary } = readReplayFile(at("replay.json"));
+    const { classes, title } = parseContent(violated, readJson(at("regression.json")), at("regression.json"));
+    const { plan, summary } = existsSync(at("replay.json"))
+      ? readReplayFile(at("replay.json"))
+      : { plan: checkedPlan(readJson(at("plan.json")), at("plan.json")), summary: title };
     return { plan, summary, failure: { classes, fingerprints: null } };
   }
   if (existsSync(at("verdict.json"))) return ofStoredRun(path);

@@ -6,6 +6,7 @@ import { batch } from "../batch/batch.js";
 import { loadBuild, type Build } from "../batch/build.js";
 import type { Look, LookAtCommit } from "./bisect.js";
 import { plansLike } from "./other-seeds.js";
+import { runSeedsIn } from "./runs-in-checkout.js";
 import { withSystemAt, type SystemAtCommitInput } from "./system-at-commit.js";
 
 /** A simulated run takes hundredths of a second; one that takes this long hangs. */
@@ -17,13 +18,18 @@ interface LookInput extends Omit<SystemAtCommitInput, "commit"> {
   /** The plan of the recorded run. */
   readonly plan: Plan;
   readonly threads: number;
+  /** The `minos` program's file. */
+  readonly program: string;
 }
 
 /** Builds the system of a commit, runs seeds on it, and removes the build. Rejects if the signal aborts. */
 export const lookAtCommits =
   (input: LookInput): LookAtCommit =>
   (commit, look) =>
-    withSystemAt({ ...input, commit }, async (made) => ("reason" in made ? made.reason : runSeeds(made, input, look)));
+    withSystemAt({ ...input, commit }, async (made) => {
+      if ("reason" in made) return made.reason;
+      return "cwd" in made ? runSeedsIn(made, input, look) : runSeeds(made, input, look);
+    });
 
 async function runSeeds(made: Build, { plan, threads, signal }: LookInput, look: Look): Promise<string | null> {
   const build = { ...made, settings: withKnownBad(plan, null).settings };

@@ -7,7 +7,7 @@ import type { System } from "../../cluster/index.js";
 import { backendNamed, deterministicOf, isSimulated, nemesisNamed, withKnownBad } from "../../plan/index.js";
 
 /** Runs on busy machines count despite their lag. */
-const floors: Plan["floors"] = { ...noFloors, max_runner_lag_ms: 600_000 };
+export const lenientFloors: Plan["floors"] = { ...noFloors, max_runner_lag_ms: 600_000 };
 
 /**
  * Gives the plan of a seed on this system, or for null the recorded plan itself, without a planted bug.
@@ -17,7 +17,7 @@ export async function plansLike(plan: Plan, system: System): Promise<(seed: numb
   const refusal = system.refuses(plan.nodes, plan.replication);
   if (refusal !== null) throw new Error(refusal);
   const { floors_not_asked: _, ...rest } = withKnownBad(plan, null);
-  const same = { ...rest, system: system.name, build: system.buildHash, floors };
+  const same = { ...rest, system: system.name, build: system.buildHash, floors: lenientFloors };
   const deterministic = isSimulated(plan) ? await deterministicOf(system) : null;
   if (deterministic !== null && plan.nemesis.name === swarmName && plan.rate_per_s !== "max") {
     // A replay file was shrunk, so other seeds use full hunt plans again.

@@ -62,9 +62,9 @@ test("a module is rebuilt from its commit with the working copy's packages, and 
   const [commit, system] = [await made.commit("HEAD~1", "--good"), join(root, "built.js")];
   const { signal } = new AbortController();
   const build = <T>(prepare: string, use: (at: SystemAtCommit) => T): Promise<T> =>
-    withSystemAt({ repository: made, commit, system, prepare, signal }, async (at) => use(at));
+    withSystemAt({ repository: made, commit, plan: {}, system, prepare, signal }, async (at) => use(at));
   const path = await build("ls node_modules/dependency && cp src/system.txt built.js", (at) => {
-    if ("reason" in at) throw new Error(JSON.stringify(at));
+    if (!("system" in at)) throw new Error(JSON.stringify(at));
     expect(readFileSync(at.system, "utf8")).toBe("old");
     return at.system;
   });
@@ -75,6 +75,34 @@ test("a module is rebuilt from its commit with the working copy's packages, and 
     reason: expect.stringMatching(/ended with 3\nits last words/) as unknown,
   });
   expect(await build("true", (at) => at)).toEqual({ reason: "it has no built.js" });
+});
+
+test("a compose file and its client are those of the commit, in the folder where the user works", async () => {
+  const { root, git } = repository();
+  mkdirSync(join(root, "app"));
+  for (const text of ["old", "new"]) {
+    for (const name of ["compose.yml", "client.py"]) writeFileSync(join(root, "app", name), text);
+    git("add", "--all");
+    git("commit", "--quiet", "--message", text);
+  }
+  const made = await Repository.at(join(root, "app"));
+  const { signal } = new AbortController();
+  const input = {
+    repository: made,
+    commit: await made.commit("HEAD~1", "--good"),
+    system: "compose",
+    prepare: null,
+    signal,
+  };
+  const textsOf = (compose: string) =>
+    withSystemAt({ ...input, plan: { compose, client: "python3 client.py" } }, async (at) =>
+      "cwd" in at ? [at.paths.compose ?? "", join(at.cwd, "client.py")].map((path) => readFileSync(path, "utf8")) : at,
+    );
+  expect(await textsOf("compose.yml")).toEqual(["old", "old"]);
+  expect(await textsOf(join(made.root, "app", "compose.yml"))).toEqual(["old", "old"]);
+  expect(await textsOf("other.yml")).toEqual({ reason: "it has no app/other.yml" });
+  const release = { ...input, system: "etcd", plan: { system_version: "3.4.23" } };
+  await expect(withSystemAt(release, async (at) => at)).rejects.toThrow("no commit changes it");
 });
 
 test("a commit finds no package in the temporary folder, and cleaning finds the commits of dead processes", async () => {
@@ -89,7 +117,7 @@ test("a commit finds no package in the temporary folder, and cleaning finds the 
   // No process has the number of this folder, which lies beside that of our process.
   const prepare = `mkdir ../../../99999999-0; "${process.execPath}" -e 'require("of-a-stranger")'`;
   const { signal } = new AbortController();
-  const at = await withSystemAt({ repository: made, commit, system, prepare, signal }, async (one) => one);
+  const at = await withSystemAt({ repository: made, commit, plan: {}, system, prepare, signal }, async (one) => one);
   expect(JSON.stringify(at)).toContain("Cannot find module 'of-a-stranger'");
   expect(removeDeadFolders().removed).toEqual([expect.stringContaining("99999999-0")]);
 });

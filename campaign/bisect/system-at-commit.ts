@@ -1,23 +1,26 @@
 // Builds the system of a commit in a temporary folder.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdirSync, rmSync, symlinkSync } from "node:fs";
-import { dirname, join, relative, sep } from "node:path";
+import { existsSync, mkdirSync, realpathSync, rmSync, symlinkSync } from "node:fs";
+import { dirname, join, relative, resolve, sep } from "node:path";
 import { messageOf } from "../../history/index.js";
 import { projectFolder, scratchFolder, sendSignal, withLimit } from "../../cluster/index.js";
-import { UsageError } from "../../run/index.js";
+import { UsageError, type Plan } from "../../run/index.js";
 import { buildSystem } from "../../system/index.js";
 import { isPath } from "../../plan/index.js";
 import type { Build } from "../batch/build.js";
 import type { Commit, Repository } from "./repository.js";
+import type { Checkout } from "./runs-in-checkout.js";
 
 /** `reason` says why the commit does not build. */
-export type SystemAtCommit = Build | { readonly reason: string };
+export type SystemAtCommit = Build | Checkout | { readonly reason: string };
 
 export interface SystemAtCommitInput {
   readonly repository: Repository;
   readonly commit: Commit;
-  /** A name, or the absolute path of a module in the working copy. */
+  /** The plan of the recorded run. */
+  readonly plan: Pick<Plan, "compose" | "client" | "system_version">;
+  /** A name, or the path of a module in the working copy. A relative one starts at the repository's `folder`. */
   readonly system: string;
   /** A command to run in the commit's files before the module is loaded. */
   readonly prepare: string | null;
@@ -38,7 +41,7 @@ export async function withSystemAt<T>(
   use: (made: SystemAtCommit) => Promise<T>,
 ): Promise<T> {
   // The build of the store looks for no package.
-  const folder = isPath(input.system) ? projectFolder("commit") : scratchFolder("commit");
+  const folder = isOwn(input) ? projectFolder("commit") : scratchFolder("commit");
   try {
     return await use(await make(input, folder));
   } finally {
@@ -46,23 +49,42 @@ export async function withSystemAt<T>(
   }
 }
 
+const hasOwnPaths = ({ compose, client }: SystemAtCommitInput["plan"]): boolean => (compose ?? client) !== undefined;
+const isOwn = ({ system, plan }: SystemAtCommitInput): boolean => isPath(system) || hasOwnPaths(plan);
+
 async function make(input: SystemAtCommitInput, folder: string): Promise<SystemAtCommit> {
-  const { repository, commit, system, prepare, signal } = input;
+  const { repository, commit, plan, system, prepare, signal } = input;
   const tree = join(folder, "tree");
   try {
-    if (!isPath(system)) {
+    if (!isOwn(input)) {
+      if (plan.system_version !== undefined)
+        throw new UsageError(
+          `${system} is installed on this machine, and no commit changes it`,
+          "compare its releases with --system-version",
+        );
       await repository.checkOut(commit, tree, storeSources);
       const directory = join(folder, "build");
       const moved = join(tree, "store");
       await buildSystem({ sourceDirectory: existsSync(moved) ? moved : tree, outDirectory: directory });
       return { system, directory };
     }
-    const path = pathWithin(repository, system);
+    const inside = (path: string): string => pathWithin(repository, resolve(realpathSync(repository.folder), path));
+    const named = { system: isPath(system) ? system : undefined, compose: plan.compose };
+    const paths = Object.entries(named).flatMap(([field, path]) =>
+      path === undefined ? [] : [[field, inside(path)] as const],
+    );
+    const here = relative(repository.root, realpathSync(repository.folder));
     await repository.checkOut(commit, tree, null);
-    linkPackages(repository.root, tree, dirname(path));
+    for (const place of [here || ".", ...paths.map(([, path]) => dirname(path))])
+      linkPackages(repository.root, tree, place);
     if (prepare !== null) await perform(prepare, tree, signal);
-    if (!existsSync(join(tree, path))) return { reason: `it has no ${path}` };
-    return { system: join(tree, path) };
+    const lacking = [here, ...paths.map(([, path]) => path)].find((path) => !existsSync(join(tree, path)));
+    if (lacking !== undefined) return { reason: `it has no ${lacking}` };
+    if (!hasOwnPaths(plan)) return { system: join(tree, inside(system)) };
+    return {
+      cwd: join(tree, here),
+      paths: Object.fromEntries(paths.map(([field, path]) => [field, join(tree, path)])),
+    };
   } catch (error) {
     signal.throwIfAborted();
     if (error instanceof UsageError) throw error;
@@ -71,13 +93,13 @@ async function make(input: SystemAtCommitInput, folder: string): Promise<SystemA
   }
 }
 
-/** Throws UsageError if the module is outside the repository. */
+/** Throws UsageError if the module or the compose file is outside the repository. */
 function pathWithin({ root }: Pick<Repository, "root">, system: string): string {
   const path = relative(root, system);
   if (path.startsWith("..") || path === "")
     throw new UsageError(
       `the system ${system} is not in the repository ${root}`,
-      "pass --system a path inside the repository",
+      "name its repository with --repository, or pass --system a path inside of this one",
     );
   return path;
 }

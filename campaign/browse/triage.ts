@@ -5,7 +5,7 @@ import { basename } from "node:path";
 import type { Verdict } from "../../checker/index.js";
 import type { Shown } from "../bisect/rates.js";
 import type { Plan } from "../../run/index.js";
-import { subjectOf } from "../../plan/index.js";
+import { isSimulated, subjectOf, withKnownBad } from "../../plan/index.js";
 
 export interface TriagedRun {
   readonly path: string;
@@ -14,7 +14,7 @@ export interface TriagedRun {
   /** System and planted bug. */
   readonly subject: string;
   readonly build: string;
-  /** Workload, nemesis and cluster. Only runs of the same kind are compared. */
+  /** Workload, nemesis, cluster and, on real clusters, settings. Only runs of the same kind are compared. */
   readonly kind: string;
   readonly operations: number;
   readonly violations: readonly { readonly fingerprint: string; readonly sentence: string }[];
@@ -100,7 +100,15 @@ export function triagedRun(path: string, plan: Plan, { violations, counts }: Ver
     stamp: basename(path),
     subject: subjectOf(plan),
     build: plan.build ?? "",
-    kind: [plan.workload.name, plan.nemesis.name, plan.on].join(" "),
+    // Each seed of a hunt draws its own settings.
+    kind: [
+      plan.workload.name,
+      plan.nemesis.name,
+      plan.on,
+      isSimulated(plan) ? [] : (withKnownBad(plan, null).settings ?? []),
+    ]
+      .flat()
+      .join(" "),
     operations: counts.operations,
     violations: violations.map(({ fingerprint, sentence }) => ({ fingerprint, sentence })),
   };

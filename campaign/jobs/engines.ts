@@ -127,6 +127,11 @@ function refuseContainerOptions({ image, cpus, memoryGb, volume }: JobRequest): 
 }
 
 function refuseWhatImageLacks({ engine, work, words, image }: JobRequest, kinds: readonly KnobValues[]): void {
+  if (kinds.some(({ compose }) => compose !== undefined))
+    throw new UsageError(
+      `a worker of ${engine} has no Docker engine for a compose file`,
+      "use minos jobs github, or minos campaign --shard on machines with Docker (docs/many-machines.md)",
+    );
   if (kinds.some((kind) => needsOf(kind).docker))
     throw new UsageError(`a worker of ${engine} has no Docker engine for runs on docker`, "add: -- --on local");
   if (image !== undefined && image !== defaultImage) return;

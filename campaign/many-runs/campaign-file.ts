@@ -32,6 +32,8 @@ const matrixFile = object({
   nemeses: words,
   clusters: words,
   mutants: words,
+  /** Each is `NAME=VALUE,…`, and adds to the settings of the plan. */
+  settings: words,
   /** `"1..20"`, a list, or one seed. */
   seeds: v.optional(oneOrMore(v.union([v.string(), v.number()], "expected seeds"))),
   /** Overrides the campaign's plan for this matrix. */
@@ -49,7 +51,14 @@ const campaignFile = object({
   /** Skips the runs that match all fields of an entry. */
   exclude: v.optional(
     v.array(
-      object({ workload: excluded, nemesis: excluded, on: excluded, mutant: excluded, seed: excluded }),
+      object({
+        workload: excluded,
+        nemesis: excluded,
+        on: excluded,
+        mutant: excluded,
+        settings: excluded,
+        seed: excluded,
+      }),
       "expected a list of combinations",
     ),
   ),
@@ -136,10 +145,16 @@ export function campaignOf(value: unknown, place: (field: string) => string = ()
     placed(`${where}.plan`, () => planFileOf(one.plan ?? {}, `${where}.plan`));
     plans.push({ ...plan, ...one.plan });
     const { knobs, faults } = planFileOf(plans.at(-1), where);
-    const { system = "store", program, on: ofPlan = "auto" } = knobs;
-    const tested = program === undefined ? { system } : { program };
+    const { system = "store", program, compose, client, on: ofPlan = "auto" } = knobs;
+    const tested = {
+      system,
+      ...Object.fromEntries(Object.entries({ program, compose, client }).filter(([, word]) => word !== undefined)),
+    };
     placed("plan", () => refuseUnknownNames({ ...tested, on: ofPlan }, "plan: ", faults));
-    const wordsOf = (field: "workloads" | "nemeses" | "clusters" | "mutants", name: KnobName): readonly string[] => {
+    const wordsOf = (
+      field: "workloads" | "nemeses" | "clusters" | "mutants" | "settings",
+      name: KnobName,
+    ): readonly string[] => {
       const list = [one[field] ?? []].flat();
       const what = `${where}.${field}`;
       placed(what, () => {
@@ -147,10 +162,15 @@ export function campaignOf(value: unknown, place: (field: string) => string = ()
       });
       return list;
     };
+    const bugs = wordsOf("mutants", "mutant").map((bug) => settingOfMutant(program ?? system, bug));
+    const settings = wordsOf("settings", "settings");
     const request = {
       workloads: wordsOf("workloads", "workload"),
       nemeses: wordsOf("nemeses", "nemesis"),
-      settings: wordsOf("mutants", "mutant").map((bug) => settingOfMutant(program ?? system, bug)),
+      settings:
+        bugs.length === 0
+          ? settings
+          : bugs.flatMap((bug) => (settings.length === 0 ? bug : settings.map((one) => `${one},${bug}`))),
       seeds: placed(`${where}.seeds`, () =>
         [one.seeds ?? []].flat().flatMap((seeds) => parseSeeds(String(seeds), `${where}.seeds`)),
       ),

@@ -64,7 +64,7 @@ export function againOf({ trial, outcome, replayFile }: CiResult): string | null
 export function bisectOf({ outcome, replayFile, reportFile }: CiResult): string | null {
   const run = replayFile ?? (reportFile === null ? null : dirname(reportFile));
   if (outcome.kind !== "violated" || run === null) return null;
-  return allowingCode(`minos bisect ${quoted(run)} --good LAST_GOOD_COMMIT`, outcome.good?.plan ?? {});
+  return allowingCode(`minos bisect ${quoted(run)} --good LAST_GOOD_COMMIT`, outcome.good?.plan ?? outcome.plan ?? {});
 }
 
 const worstFirst = ["violated", "crashed", "ineffective", "undecided", "starved", "skipped", "held"] as const;
@@ -187,11 +187,18 @@ function greenLines(results: readonly CiResult[], count: string): readonly strin
     results.filter(({ trial, outcome }) => trial.part === part && outcome.kind === "held").length;
   const seconds = (results.reduce((sum, { tookMs }) => sum + tookMs, 0) / 1000).toFixed(1);
   const lies = held("canary") === 0 ? "" : `, and ${held("canary")} lies of clients were found`;
+  const repeated = results.filter(({ trial, outcome }) => trial.lacksKnownBad === true && outcome.kind === "held");
+  const convicting = held("regressions") - repeated.length;
+  const which =
+    repeated.length === 0
+      ? "each of these regressions still convicts its"
+      : `${convicting} regressions still convict their`;
   return [
     // We reserve "valid" for runs that meet all requirements of a verdict.
     `HELD     ${held("regressions")} regressions in ${seconds} s, no violation`,
     count,
-    `checked  each of these regressions still convicts its known-bad build${lies}`,
-    "bound    these schedules and seeds only: minos hunt and minos campaign look for what is not yet known",
+    ...(repeated.length > 0 && convicting === 0 ? [] : [`checked  ${which} known-bad build${lies}`]),
+    ...repeated.map(({ trial, outcome }) => `repeated ${trial.name}: ${reasonOf(outcome)}`),
+    `bound    these schedules and seeds only: ${convicting === 0 ? "minos campaign looks" : "minos hunt and minos campaign look"} for what is not yet known`,
   ];
 }

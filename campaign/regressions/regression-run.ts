@@ -7,6 +7,7 @@ import { performCampaignRegression } from "./campaign-regression.js";
 import type { CiSurroundings } from "./cluster-runs.js";
 import { performPerformance } from "./performance-regression.js";
 import type { Regression } from "./regressions.js";
+import { performRepeats } from "./repeats-regression.js";
 import { performSchedule } from "./schedule-regression.js";
 import { commitSeedsTrial, fixedSeedsTrial } from "./seed-trials.js";
 import type { Outcome, Part, Trial } from "./trial.js";
@@ -19,6 +20,7 @@ export function regressionTrial(regression: Regression, surroundings: CiSurround
     title,
     file: join(folder, "regression.json"),
     needMs,
+    lacksKnownBad: regression.kind === "repeats",
     perform: () => performRegression(regression, surroundings),
   };
 }
@@ -30,6 +32,8 @@ export function performRegression(regression: Regression, surroundings: CiSurrou
       return performSchedule(regression);
     case "campaign":
       return performCampaignRegression(regression, surroundings);
+    case "repeats":
+      return performRepeats(regression, surroundings);
     case "performance":
       return performPerformance(regression, surroundings);
   }

@@ -1,5 +1,5 @@
 // Regressions: a folder for each bug. `regression.json` says what to expect of the replay file
-// or plan beside it. A known-bad build shows that the regression can still detect the bug.
+// or plan beside it. A known-bad build, if it has one, shows that it can still detect the bug.
 import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import * as v from "valibot";
@@ -10,7 +10,8 @@ import { measureNames } from "./measures.js";
 
 const text = v.pipe(v.string(), v.nonEmpty());
 const strings = v.pipe(v.array(text), v.minLength(1));
-const seeds = v.pipe(v.array(v.pipe(v.number(), v.safeInteger(), v.minValue(0))), v.minLength(1));
+const whole = (least: number) => v.pipe(v.number(), v.safeInteger(), v.minValue(least));
+const seeds = v.pipe(v.array(whole(0)), v.minLength(1));
 const positive = v.pipe(v.number(), v.finite(), v.gtValue(0));
 
 const common = {
@@ -20,13 +21,17 @@ const common = {
   title: text,
   /** Processor time measured at creation, for the budget. */
   took_ms: v.pipe(v.number(), v.minValue(0)),
+};
+
+const withKnownBad = {
+  ...common,
   /** A build that must fail: a planted bug's id, or the relative path of a patch (`docs/simulation.md`) or a module. */
   known_bad: text,
 };
 
 /** A simulated schedule, in `replay.json`. */
 const schedule = v.object({
-  ...common,
+  ...withKnownBad,
   kind: v.literal("schedule"),
   /** The known-bad build must show a violation of one of these. */
   classes: strings,
@@ -36,12 +41,12 @@ const schedule = v.object({
    */
   expect: v.picklist(["valid", "no violation"]),
   /** Minimum count of each event in both builds, so that a run cannot pass by doing nothing. */
-  events: v.pipe(v.record(v.string(), v.pipe(v.number(), v.safeInteger(), v.minValue(1))), v.minEntries(1)),
+  events: v.pipe(v.record(v.string(), whole(1)), v.minEntries(1)),
 });
 
 /** Runs of `plan.json` on a real cluster. */
 const campaign = v.object({
-  ...common,
+  ...withKnownBad,
   kind: v.literal("campaign"),
   classes: strings,
   /** The current build must pass all seeds. The known-bad build must fail at least one. */
@@ -50,7 +55,7 @@ const campaign = v.object({
 
 /** The cost of operations under `plan.json`. */
 const performance = v.object({
-  ...common,
+  ...withKnownBad,
   kind: v.literal("performance"),
   measure: v.picklist(measureNames),
   /**
@@ -63,7 +68,19 @@ const performance = v.object({
   seeds,
 });
 
-const regression = v.variant("kind", [schedule, campaign, performance]);
+/** Repeats of `plan.json`, which failed on a real cluster. It has no known-bad build. */
+const repeats = v.object({
+  ...common,
+  kind: v.literal("repeats"),
+  classes: strings,
+  seed: whole(0),
+  /** How many repeats showed one of `classes` while the system had the bug. */
+  measured: v.object({ shown: whole(1), runs: whole(1) }),
+  /** The system must be valid in this many repeats. */
+  clean_repeats: whole(1),
+});
+
+const regression = v.variant("kind", [schedule, campaign, performance, repeats]);
 
 export type RegressionFile = v.InferOutput<typeof regression>;
 
@@ -74,7 +91,8 @@ interface Place {
 export type ScheduleRegression = v.InferOutput<typeof schedule> & Place & { readonly replay: ReplayFile };
 export type CampaignRegression = v.InferOutput<typeof campaign> & Place;
 export type PerformanceRegression = v.InferOutput<typeof performance> & Place;
-export type Regression = ScheduleRegression | CampaignRegression | PerformanceRegression;
+export type RepeatsRegression = v.InferOutput<typeof repeats> & Place;
+export type Regression = ScheduleRegression | CampaignRegression | PerformanceRegression | RepeatsRegression;
 
 const regressionsMax = 1_000;
 const nameForm = /^[a-z0-9][a-z0-9-]{0,79}$/;
@@ -85,7 +103,10 @@ export function readRegressions(root: string): readonly Regression[] {
   const names = entries.flatMap((entry) => (entry.isDirectory() ? [entry.name] : [])).toSorted();
   if (names.length > regressionsMax) throw new UsageError(`${root} holds more than ${regressionsMax} regressions`);
   if (names.length === 0)
-    throw new UsageError(`there are no regressions in ${root}`, "minos ci add RUN makes the first one");
+    throw new UsageError(
+      `there are no regressions in ${root}`,
+      "minos ci add RUN keeps a failing run as the first one; minos run and minos campaign look for one (docs/ci.md)",
+    );
   return names.map((name) => readRegression(root, name));
 }
 

@@ -1,5 +1,5 @@
 // Runs the trials of `minos ci` within a budget. A trial is a regression, a lie or a seed batch.
-import { failureOf, moduleErrorOf, type ExitCode } from "../../run/index.js";
+import { failureOf, moduleErrorOf, type ExitCode, type Plan } from "../../run/index.js";
 import type { Violation } from "../../checker/index.js";
 import type { JudgedSimulation } from "../../plan/index.js";
 
@@ -15,6 +15,8 @@ export interface Trial {
   readonly file: string | null;
   /** Expected processor time; 0: it uses the remaining budget. */
   readonly needMs: number;
+  /** No known-bad build shows that it can still detect its bug. */
+  readonly lacksKnownBad?: boolean;
   /** An optional trial. Skipping it is reported, but does not make the result unknown. */
   readonly spare?: boolean;
   /** `leftMs`: the remaining budget, or Infinity. */
@@ -34,6 +36,8 @@ export type Outcome =
       readonly good: JudgedSimulation | null;
       /** The command that shows it again, where no replay file can. */
       readonly again?: string;
+      /** The plan of a real run. */
+      readonly plan?: Partial<Plan>;
       /** The report of the run, where there is one already. */
       readonly report?: string;
       /** What else is known, such as how many of the runs showed it. */

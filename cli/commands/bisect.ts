@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import type { Command } from "commander";
 import { bisect, lookAtCommits, readFailure, Repository } from "../../campaign/index.js";
 import { exitCodes, type ExitCode } from "../../run/index.js";
-import { knownBadOf, refuseCode } from "../../plan/index.js";
+import { knownBadOf, refuseCode, withKnownBad } from "../../plan/index.js";
 import { bisectDocument, bisectLines, bisectProgressLine, entryLine } from "../bisect-text.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
@@ -29,7 +29,11 @@ export function registerBisect(program: Command, session: Session): void {
     .argument("<run>", "a replay file, or the folder of a stored run or regression")
     .requiredOption("--good <commit>", "a commit without the failure")
     .option("--bad <commit>", "a commit with the failure", "HEAD")
-    .option("--repository <folder>", "the git repository; the bundled store is built from its system/store folder", ".")
+    .option(
+      "--repository <folder>",
+      "a folder of the git repository; the run's relative paths start there, and the bundled store is built from its system/store",
+      ".",
+    )
     .option(
       "--system <path>",
       "the module that describes your system, at its present path (default: the recorded run's)",
@@ -49,7 +53,8 @@ export function registerBisect(program: Command, session: Session): void {
 async function performBisect(path: string, words: BisectWords, terminal: Terminal): Promise<ExitCode> {
   const recorded = readFailure(path);
   const { plan } = recorded;
-  if (words.allowCode !== true && words.system === undefined) refuseCode({ system: plan.system }, path);
+  if (words.allowCode !== true)
+    refuseCode({ ...withKnownBad(plan, null), ...(words.system === undefined ? {} : { system: null }) }, path);
   const report = await interruptible(terminal, "removing what was checked out", async (signal) => {
     try {
       const repository = await Repository.at(words.repository, signal);
@@ -64,6 +69,7 @@ async function performBisect(path: string, words: BisectWords, terminal: Termina
         lookAt: lookAtCommits({
           plan,
           threads: words.threads,
+          program: process.argv[1] ?? "",
           repository,
           system,
           prepare: words.prepare ?? null,

@@ -224,8 +224,12 @@ export function requestsOf(
   });
 }
 
+/** The first kind of run, and the builds of all kinds. */
+type PreparedRuns = PreparedRun & { readonly build: string | null };
+
 /** Validates every combination, ignoring seeds, before the first run starts. */
-async function prepareAll(words: CampaignWords, campaign: Pick<Campaign, "plans" | "cells">): Promise<PreparedRun> {
+async function prepareAll(words: CampaignWords, campaign: Pick<Campaign, "plans" | "cells">): Promise<PreparedRuns> {
+  const builds = new Set<string | undefined>();
   let first: PreparedRun | null = null;
   let failed: ModuleError | null = null;
   for (const request of requestsOf(words, campaign)) {
@@ -233,13 +237,14 @@ async function prepareAll(words: CampaignWords, campaign: Pick<Campaign, "plans"
       const prepared = await prepareRun(request, settingsFrom(words));
       freezeForMs(words, prepared.plan);
       first ??= prepared;
+      builds.add(prepared.plan.build ?? prepared.plan.system_version);
     } catch (error) {
       if (!(error instanceof ModuleError)) throw error;
       failed ??= error;
     }
   }
   if (first === null) throw failed ?? new UsageError("the campaign has no runs");
-  return first;
+  return { ...first, build: [...builds].filter(Boolean).join(",") || null };
 }
 
 async function begin(words: CampaignWords, asked: Campaign, terminal: Terminal): Promise<BatchSession> {
@@ -255,7 +260,7 @@ async function begin(words: CampaignWords, asked: Campaign, terminal: Terminal):
     lies_not_applicable: lies?.notApplicable ?? null,
     plans,
     words: runOptionsOf(words),
-    build: buildOf(prepared),
+    build: prepared.build,
   };
   const timeMs = budgetOf(words) ?? asked.timeMs;
   const folder = BatchFolder.begin(
@@ -274,7 +279,6 @@ async function begin(words: CampaignWords, asked: Campaign, terminal: Terminal):
   return sessionOf(words, new BatchRecord(folder, shard), { work, prepared, leftMs }, terminal);
 }
 
-const buildOf = ({ plan }: PreparedRun): string | null => plan.build ?? plan.system_version ?? null;
 const budgetOf = ({ budget }: CampaignWords): number | null =>
   budget === undefined ? null : parseDuration(budget, "--budget");
 
@@ -287,7 +291,7 @@ export async function resume(words: CampaignWords, word: string, terminal: Termi
     { ...work.words, store: words.store },
     { ...work, cells: work.cells.slice(0, work.runs) },
   );
-  demandSameBuild(header, buildOf(prepared));
+  demandSameBuild(header, prepared.build);
   // The time limit of a job is for its workers. A person who resumes it later starts a new clock.
   const leftMs = isJob(header)
     ? (budgetOf(words) ?? Infinity)

@@ -6,9 +6,11 @@ import {
   addRegression,
   chosenRegressions,
   commandOfRegression,
+  fixedConfidence,
   measureNames,
   readRegressions,
   renewRegression,
+  usualRepeats,
   whyRenew,
   type AddInput,
   type RegressionFile,
@@ -16,7 +18,7 @@ import {
 import { exitCodes, UsageError, type ExitCode } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
-import { allowCodeOption, durationOption } from "../options.js";
+import { allowCodeOption, durationOption, numberOption } from "../options.js";
 import type { Terminal } from "../terminal.js";
 
 /** Options of the parent command, minos ci. */
@@ -25,7 +27,7 @@ interface SharedWords {
   readonly store: string;
 }
 
-type AddWords = Pick<AddInput, "measure" | "name" | "title" | "allowCode" | "knownBad">;
+type AddWords = Pick<AddInput, "measure" | "name" | "title" | "allowCode" | "knownBad" | "repeats">;
 
 interface RenewWords {
   readonly searchTime: number;
@@ -33,11 +35,21 @@ interface RenewWords {
 
 export function registerRegressionCommands(ci: Command, session: Session): void {
   ci.command("add")
-    .description("turn a failed run into a regression, once the system passes it")
+    .description(
+      "keep a failed run as a regression: a real run before the fix, or any run with a known-bad build after it",
+    )
     .argument("<run>", "a replay file of minos hunt, or the folder of a stored run")
-    .option("--name <name>", "name of the regression's folder (default: the planted bug and the seed)")
-    .option("--title <sentence>", "what went wrong (default: the replay's summary)")
+    .option("--name <name>", "name of the regression's folder (default: the bug and the seed)")
+    .option("--title <sentence>", "what went wrong (default: the run's summary)")
     .option("--known-bad <id, patch or module>", "a build that has the bug (default: the run's planted bug)")
+    .addOption(
+      numberOption(
+        "--repeats <n>",
+        "without a known-bad build: the most repeats that measure how often the run fails",
+        [1, 1000],
+        usualRepeats,
+      ),
+    )
     .addOption(
       new Option("--measure <what>", "compare what an operation costs instead of judging its answers").choices(
         measureNames,
@@ -57,7 +69,7 @@ export function registerRegressionCommands(ci: Command, session: Session): void 
 }
 
 async function performAdd(path: string, words: AddWords & SharedWords, terminal: Terminal): Promise<ExitCode> {
-  const { folder, regression } = await interruptible(terminal, null, (signal) =>
+  const { folder, regression, notes } = await interruptible(terminal, null, (signal) =>
     addRegression({
       ...words,
       root: words.regressions,
@@ -65,12 +77,14 @@ async function performAdd(path: string, words: AddWords & SharedWords, terminal:
       program: process.argv[1] ?? "",
       storeRoot: words.store,
       signal,
+      onProgress: terminal.live ? terminal.status : terminal.err,
     }),
   );
   terminal.out(`${folder}: ${regression.title}`);
   for (const line of requirementsOf(regression)) terminal.out(line);
+  for (const note of notes) terminal.out(`note     ${note}`);
   terminal.out(`run it   ${commandOfRegression(folder)}`);
-  terminal.document({ folder: resolve(folder), regression });
+  terminal.document({ folder: resolve(folder), regression, notes });
   return exitCodes.valid;
 }
 
@@ -119,6 +133,13 @@ function requirementsOf(regression: RegressionFile): readonly string[] {
       return [
         `known bad ${regression.known_bad}: ${regression.classes.join(", ")}, seeds ${regression.seeds.join(", ")}`,
       ];
+    case "repeats": {
+      const { classes, measured, clean_repeats: needed } = regression;
+      return [
+        `fails    in ${measured.shown} of ${measured.runs} repeats now: ${classes.join(", ")}`,
+        `fixed    after ${needed} clean repeats, with ${fixedConfidence * 100} % confidence on a machine like this; until then minos ci is red`,
+      ];
+    }
     case "performance":
       return [`known bad ${regression.known_bad}: slower; more than ${regression.band * 100} % counts as a regression`];
   }

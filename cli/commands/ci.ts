@@ -44,7 +44,7 @@ interface CiWords {
 export function registerCi(program: Command, session: Session): void {
   const ci = program
     .command("ci")
-    .description("run the regressions, the canary and a set of simulated seeds")
+    .description("run the regressions; for a system with simulated regressions, also the canary and simulated seeds")
     .option("--regressions <folder>", "the folder of regressions", usualRegressions)
     .option("--only <name>", "run only this regression")
     .addOption(
@@ -77,7 +77,8 @@ async function performCi(words: CiWords, terminal: Terminal): Promise<ExitCode> 
   makeStoreFolder(words.store);
   const notice = "ending what runs (once more to leave at once)";
   const { kept: results, allowed } = await interruptible(terminal, notice, async (signal) => {
-    const surroundings = { program: process.argv[1] ?? "", storeRoot: words.store, signal };
+    const onProgress = terminal.live ? terminal.status : terminal.err;
+    const surroundings = { program: process.argv[1] ?? "", storeRoot: words.store, signal, onProgress };
     const performed = await performTrials({
       trials: await trialsOf({ regressions, parts, commit: await commitHere() }, surroundings),
       budgetMs,

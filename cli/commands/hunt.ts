@@ -20,8 +20,16 @@ import {
   type HuntWork,
   type Summary,
 } from "../../campaign/index.js";
-import { givenKnobs, knownBadOf, simulateAndJudge, type JudgedSimulation } from "../../plan/index.js";
-import { makeStoreFolder, parseDuration, UsageError, writeJson, type ExitCode, type Plan } from "../../run/index.js";
+import { givenKnobs, knownBadOf, notSimulated, simulateAndJudge, type JudgedSimulation } from "../../plan/index.js";
+import {
+  makeStoreFolder,
+  parseDuration,
+  quoted,
+  UsageError,
+  writeJson,
+  type ExitCode,
+  type Plan,
+} from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { knobsFrom, withEarlier } from "../knob-options.js";
 import { durationOption, jobOption, largestSeed, numberOption, threadsOption } from "../options.js";
@@ -38,6 +46,8 @@ interface HuntWords {
   readonly threads: number;
   readonly mutant?: string;
   readonly system: string;
+  readonly compose?: string;
+  readonly client?: string;
   readonly set?: string;
   readonly workload?: string;
   readonly isolation?: string;
@@ -64,6 +74,9 @@ export function registerHunt(program: Command, session: Session): void {
     .addOption(numberOption("--rate <n>", "mean number of operations per simulated second", [1, 100_000], 50))
     .addOption(threadsOption("number of threads"))
     .option("--system <name>", "the system under test: store, or the path of a module that describes yours", "store")
+    // Only so that the refusal can say what to use.
+    .addOption(new Option("--compose <file>").hideHelp())
+    .addOption(new Option("--client <command>").hideHelp())
     .option("--set <text>", "pin a setting of the system, as NAME=VALUE; each seed draws the others", withEarlier)
     .option("--workload <name>", "what the clients do (default: that of the system or the planted bug, else register)")
     .option("--isolation <level>", "the level that transactions must satisfy, as for minos run")
@@ -116,6 +129,10 @@ async function performHunt(words: HuntWords, terminal: Terminal): Promise<ExitCo
 
 /** What the options say about each run of a hunt. */
 export function loadOf(words: HuntWords): HuntWork["load"] {
+  const real = Object.entries({ compose: words.compose, client: words.client }).flatMap(([flag, word]) =>
+    word === undefined ? [] : [`--${flag} ${quoted(word)}`],
+  );
+  if (real.length > 0) throw notSimulated("a system with --compose or --client", real.join(" "));
   const flags = { ...knobsFrom({ mutant: words.mutant, set: words.set }), system: words.system };
   return {
     system: words.system,

@@ -84,4 +84,6 @@ export function shelf(reads) {
   };
 }
 
-export default shelf("local");
+// `--set reads=primary` chooses another value than the first.
+export const settings = { reads: ["local", "primary"] };
+export default ({ reads }) => shelf(reads);
