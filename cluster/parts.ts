@@ -39,7 +39,7 @@ export interface Links {
   heal(links: readonly DirectedLink[]): Promise<void>;
   /** All n(n-1) links. */
   observe(): Promise<readonly LinkObservation[]>;
-  /** Tries a new connection on the path from `link.from` to `link.to`. */
+  /** Tries a new connection on the path from `link.from` to `link.to`. Rejects if nothing answers. */
   attempt(link: DirectedLink): Promise<"accepted" | "refused">;
 }
 

@@ -14,7 +14,7 @@ import { ask, EngineError, engineTimeoutMs, messageOf, type EngineFacts } from "
 import { HostFiles } from "./host-files.js";
 
 /** Names a registry that does not exist, so an engine finds these images only locally. */
-const repository = "minos.local";
+export const repository = "minos.local";
 /** Short, because a registry behind a firewall may never answer, and every boot would wait. */
 const registryAnswerMs = 2_500;
 /** The engine answers only when it has read and unpacked all files. */
@@ -55,14 +55,14 @@ export class Images {
   }
 
   /** An image with these files, folders and programs of this machine, and those of the base. */
-  async fromHost(name: string, wanted: readonly string[]): Promise<string> {
+  fromHost(name: string, wanted: readonly string[]): Promise<string> {
+    return this.withOnly(name, [...wanted, process.execPath, "/bin/sh", ...(findProgram("ss") === null ? [] : ["ss"])]);
+  }
+
+  /** An image with only these, and the libraries that they need. */
+  async withOnly(name: string, wanted: readonly string[]): Promise<string> {
     this.#requireSameKind();
-    const files = await HostFiles.of([
-      ...wanted,
-      process.execPath,
-      "/bin/sh",
-      ...(findProgram("ss") === null ? [] : ["ss"]),
-    ]);
+    const files = await HostFiles.of(wanted);
     const [repo, tag] = [`${repository}/${name}`, files.hash().slice(0, 16)];
     const reference = `${repo}:${tag}`;
     if ((await this.#find(reference)) !== null) return reference;

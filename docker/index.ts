@@ -8,3 +8,18 @@ export { buildMinosImage } from "./minos-image.js";
 export type { DockerClusterOptions } from "./options.js";
 export { probePackets } from "./packet-probe.js";
 export { probeDocker, type DockerProbe, type Finding } from "./probe.js";
+
+// What `compose/` builds on.
+export { unpackArchive } from "./archive.js";
+export { ContainerNode, type ContainerNodeOptions } from "./container-node.js";
+export { ask, connectEngine, inspect, readEngine } from "./engine.js";
+export { endsContainer, EngineEvents, type ContainerEvent } from "./events.js";
+export type { RunInEngine } from "./helper-container.js";
+export { Images, repository } from "./images.js";
+export { cachedImageLabels, imageLabelsOf, label, labelsOf, nameOf, newIdentity, type RunIdentity } from "./labels.js";
+export { engineLog } from "./limits.js";
+export { ContainerLog } from "./log.js";
+export { createLoopDisks } from "./loop-disks.js";
+export { packetToolFiles } from "./packet-probe.js";
+export { removeCluster } from "./remove.js";
+export { volumeOf } from "./volumes.js";

@@ -18,7 +18,17 @@ export const label = {
 
 const currentUser = (): string => String(process.getuid?.() ?? "unknown");
 
-export type Role = "node" | "toxiproxy" | "sampler" | "disks" | "packets" | "network" | "image";
+export type Role =
+  | "node"
+  | "toxiproxy"
+  | "sampler"
+  | "disks"
+  | "packets"
+  | "filter"
+  | "service"
+  | "volume"
+  | "network"
+  | "image";
 export type Labels = Readonly<Record<string, string>>;
 
 export interface RunIdentity {
@@ -56,6 +66,10 @@ export function imageLabelsOf(identity: RunIdentity): Record<string, string> {
   const { [label.cluster]: _cluster, ...rest } = labelsOf(identity, "image");
   return rest;
 }
+
+/** The labels of an image that runs rebuild. They name a dead owner, so they leave its hash the same. */
+export const cachedImageLabels = (): Record<string, string> =>
+  imageLabelsOf({ runId: "any", cluster: "", owner: { pid: 1, startTime: "never", bootId: "none" } });
 
 /** Reads the owner from labels. Null means that the object is not ours to remove. */
 export function ownerOf(labels: Labels | null | undefined): Owner | null {

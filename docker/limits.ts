@@ -25,7 +25,7 @@ export const proxyLimits: ContainerLimits = { memoryMb: 1024, pids: 512, cpus: 2
 const openFiles = 16_384;
 
 /** The engine's own copy of a container's output; ours goes to the store as it comes. */
-const engineLog = { Type: "json-file", Config: { "max-size": "10m", "max-file": "2" } };
+export const engineLog = { Type: "json-file", Config: { "max-size": "10m", "max-file": "2" } };
 
 export function hostConfig(limits: ContainerLimits, engine: EngineFacts): Docker.HostConfig {
   const memory = Math.round(limits.memoryMb * 1024 * 1024);

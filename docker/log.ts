@@ -35,6 +35,14 @@ export class ContainerLog {
     this.attach(docker, output as unknown as Readable);
   }
 
+  /** Reads all that a started container has written, and then what it writes until its exit. */
+  async followStarted(docker: Docker, container: Docker.Container, name: string): Promise<void> {
+    const output = await ask(`read the log of ${name}`, () =>
+      container.logs({ follow: true, stdout: true, stderr: true }),
+    );
+    this.attach(docker, output as Readable);
+  }
+
   /**
    * Reads the engine's stream of stdout and stderr, interleaved as they came. One stream at a time.
    */

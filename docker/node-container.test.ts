@@ -88,7 +88,7 @@ async function makeNode(engine: Engine): Promise<{ node: NodeContainer; events: 
       () => undefined,
       () => undefined,
     ),
-    limits: { memoryMb: 64, pids: 64, cpus: 1 },
+    limits: { memoryMb: 64, cpus: 1 },
     clock: null,
     volume: null,
     emit: (event) => events.push(event),

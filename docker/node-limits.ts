@@ -18,7 +18,7 @@ export interface NodeLimitsOptions {
   readonly node: NodeName;
   readonly container: () => Docker.Container;
   /** The limits when no fault is active. */
-  readonly limits: ContainerLimits;
+  readonly limits: Pick<ContainerLimits, "memoryMb" | "cpus">;
 }
 
 export class NodeLimits {

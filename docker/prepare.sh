@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Prepares a Debian machine for Minos: Docker, Toxiproxy, ss (for byte counters) and libfaketime. It
-# is safe to run again. It installs only what is missing, and prints what it did.
+# Prepares a Debian machine for Minos: Docker, Docker Compose, Toxiproxy, ss (for byte counters) and
+# libfaketime. It is safe to run again. It installs only what is missing, and prints what it did.
 #
 #   bash docker/prepare.sh [--browser] [--systems | --system NAME] [--kubernetes] [--bin-dir DIRECTORY]
 #
@@ -143,6 +143,30 @@ prepare_engine() {
   if [ -z "$(engine_version)" ]; then start_engine; fi
 }
 
+has_compose() { docker compose version >/dev/null 2>&1; }
+
+# Debian 12 has only Compose 1, which is too old. There, conda-forge has a static build.
+prepare_compose() {
+  has_compose && return
+  local package plugins=${DOCKER_CONFIG:-$HOME/.docker}/cli-plugins
+  for package in docker-compose-plugin docker-compose-v2 docker-compose; do
+    if apt-cache show --no-all-versions "$package" 2>/dev/null | grep -qE '^Version: ([2-9]|[1-9][0-9])\.'; then
+      install_packages "$package"
+      has_compose && return
+    fi
+  done
+  if ! have micromamba; then
+    say "Docker Compose 2 or later is missing, and only --compose needs it. Install Docker's package"
+    say "docker-compose-plugin, or install micromamba and run this script again"
+    return
+  fi
+  quietly micromamba create --yes --no-deps --prefix "$work/compose" --channel conda-forge docker-compose
+  mkdir -p "$plugins"
+  install "$work/compose/bin/docker-compose" "$plugins/docker-compose"
+  has_compose || fail "docker does not find the plugin $plugins/docker-compose"
+  say "installed Docker Compose from conda-forge as $plugins/docker-compose"
+}
+
 prepare_toxiproxy() {
   local present=""
   for present in "$bin_dir/toxiproxy-server" "$(command -v toxiproxy-server || true)"; do
@@ -193,6 +217,7 @@ prepare_compilers() {
 }
 
 prepare_engine
+prepare_compose
 have ss || install_packages iproute2
 # The tests also run local clusters the way that macOS does.
 have ps || install_packages procps

@@ -7,6 +7,7 @@ export { libraryClient } from "../cluster/index.js";
 export type { Address, Backend, Cluster, JsonValue, NodeContext, NodeStatus, System } from "../cluster/index.js";
 export type { Client, ClientAnswer, ClientHooks, ClientInvocation } from "../cluster/index.js";
 export { describeClient, runningSystem, withClient, type DescribedClient } from "../command-client/index.js";
+export { compose, type ComposeOptions } from "../compose/index.js";
 export { docker } from "../docker/backend.js";
 export { local } from "../local/backend.js";
 export { defineFault, faults, schedule, type Active, type Nemesis } from "../nemesis/index.js";

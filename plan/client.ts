@@ -1,6 +1,7 @@
 // Turns `--client` into a system: one whose client it replaces, or one that already runs.
 import type { System } from "../cluster/index.js";
 import { describeClient, runningName, runningSystem, withClient } from "../command-client/index.js";
+import { composeName } from "../compose/index.js";
 import { unknownWord, UsageError, type SystemWithParts } from "../run/index.js";
 import type { SystemChoice } from "./real-systems.js";
 import type { KnobValues } from "./run-flags.js";
@@ -12,7 +13,7 @@ export const namesRunning = ({ client, compose, program, system = runningName }:
 
 /** The name of the system that the words ask for. */
 export const systemWordOf = (given: KnobValues): string =>
-  given.system ?? (namesRunning(given) ? runningName : "store");
+  given.system ?? (given.compose === undefined ? (namesRunning(given) ? runningName : "store") : composeName);
 
 /** Throws UsageError unless the user has agreed to a run without faults. */
 export function refuseFaultsOfRunning(given: KnobValues): void {

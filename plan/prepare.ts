@@ -41,6 +41,8 @@ export function storedTest(plan: Plan, system: System): PreparedTest {
 export async function systemOfRequest(request: PlanRequest): Promise<SystemWithParts> {
   const given = givenKnobs(request);
   if (given.program === undefined) return systemNamed(systemWordOf(given), given);
+  if (given.compose !== undefined)
+    throw new UsageError("--compose: Minos starts the nodes of --program itself", "leave one of the two out");
   if (given.client !== undefined)
     throw new UsageError("--client: the clients of --program speak Maelstrom's protocol", "leave one of the two out");
   return systemOfProgram(given.program, given);

@@ -4,12 +4,15 @@ import { catalogue, store, type CatalogueEntry } from "../system/index.js";
 import { quoted, unknownWord, UsageError, type ProgramKnobs, type SystemWithParts } from "../run/index.js";
 import { extensions } from "./checkers.js";
 import { systemWithClient } from "./client.js";
+import { refuseServicesWithoutCompose, systemOfCompose } from "./compose.js";
 import { systemOfModule } from "./module-parts.js";
 import { notSimulated, realSystem, type SystemChoice } from "./real-systems.js";
 
 /** Finds a system by name, or by the path of a module (`docs/system-module.md`). */
 export async function systemNamed(name: string, choice: SystemChoice = {}): Promise<System> {
-  const { client } = choice;
+  const { client, compose } = choice;
+  if (compose !== undefined) return systemOfCompose(name, compose, choice, (rest) => systemItself(name, rest));
+  refuseServicesWithoutCompose(choice);
   if (client !== undefined) return systemWithClient(name, client, choice, (rest) => systemItself(name, rest));
   return systemItself(name, choice);
 }

@@ -44,7 +44,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   local: { may: value("cluster", "toxiproxy") },
   docker: { may: value("cluster", "toxiproxy") },
   "command-client": { may: value("history", "cluster", "local") },
-  compose: { may: value("history", "cluster", "nemesis", "docker") },
+  compose: { may: value("history", "cluster", "nemesis", "docker", "run", "command-client") },
   reports: { may: { ...value("history", "checker"), ...type("cluster", "nemesis") } },
   run: { may: value("history", "checker", "cluster", "nemesis", "workloads", "simulation", "reports") },
   lies: { may: value("history", "checker", "cluster") },

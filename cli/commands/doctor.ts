@@ -13,6 +13,7 @@ import {
   nodeNames,
   type System,
 } from "../../cluster/index.js";
+import { probeCompose } from "../../compose/index.js";
 import type { HistoryEvent, JsonValue } from "../../history/index.js";
 import type { Finding as ProbeFinding } from "../../docker/index.js";
 import type { Session } from "../cli.js";
@@ -116,8 +117,8 @@ async function dockerFindings(system: System): Promise<readonly Finding[]> {
     const detail = `it did not answer within ${formatDuration(dockerLimitMs)}`;
     return [{ what: "docker: engine", works: false, detail, optional: true }];
   }
-  const found = (what: string, finding: ProbeFinding): Finding => ({
-    what: `docker: ${what}`,
+  const found = (what: string, finding: ProbeFinding, where = "docker"): Finding => ({
+    what: `${where}: ${what}`,
     works: finding.works,
     detail: finding.works ? finding.detail : finding.reason,
     optional: true,
@@ -126,7 +127,10 @@ async function dockerFindings(system: System): Promise<readonly Finding[]> {
     const engine = found("engine", probe.engine);
     return [{ ...engine, detail: `${engine.detail}${probe.hint === null ? "" : `; ${probe.hint}`}` }];
   }
-  const packets = await within(packetsLimitMs, probePackets());
+  const [packets, compose] = await Promise.all([
+    within(packetsLimitMs, probePackets()),
+    within(packetsLimitMs, probeCompose()),
+  ]);
   const late: ProbeFinding = { works: false, reason: `not found out within ${formatDuration(packetsLimitMs)}` };
   return [
     found("engine", probe.engine),
@@ -137,6 +141,8 @@ async function dockerFindings(system: System): Promise<readonly Finding[]> {
     found("limits", probe.limits),
     found("packet rules", packets ?? late),
     ...(await refusals("docker", system)),
+    found("program", compose?.program ?? late, "compose"),
+    found("packet filters", compose?.filters ?? late, "compose"),
   ];
 }
 

@@ -75,6 +75,8 @@ export interface ConformanceSettings {
    * cluster.
    */
   readonly leftovers?: (runId: string) => Promise<readonly string[]>;
+  /** A silent cut stops packets, so a new connection gets no answer. A proxy would accept it. */
+  readonly cutsPackets?: boolean;
   /** How long a link must be silent to count as cut. Default 400. */
   readonly silenceMs?: number;
 }
@@ -82,7 +84,7 @@ export interface ConformanceSettings {
 const modes: readonly CutMode[] = ["reset", "drop", "stall"];
 
 export function clusterConformance(name: string, create: CreateCluster, settings: ConformanceSettings = {}): void {
-  const { of = tinyConformance, silenceMs = 400, leftovers } = settings;
+  const { of = tinyConformance, silenceMs = 400, leftovers, cutsPackets = false } = settings;
   const { system } = of;
 
   describe(`${name} is a cluster (${system.name})`, () => {
@@ -173,7 +175,9 @@ export function clusterConformance(name: string, create: CreateCluster, settings
         else {
           const { offeredBytes } = await bench.observe(link(0, 1));
           await until("bytes are offered", async () => (await bench.observe(link(0, 1))).offeredBytes > offeredBytes);
-          expect(await partOf(cluster, "links").attempt(link(0, 1))).toBe("accepted");
+          const attempt = partOf(cluster, "links").attempt(link(0, 1));
+          if (cutsPackets) await expect(attempt).rejects.toThrow("no answer");
+          else expect(await attempt).toBe("accepted");
         }
         expect(await partOf(cluster, "links").attempt(link(1, 0))).toBe("accepted");
         const heardBefore = await heard(1, 0);

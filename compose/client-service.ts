@@ -1,0 +1,70 @@
+// Runs a client command in the image of a service, as `x-minos.client` asks.
+import { PassThrough } from "node:stream";
+import type Docker from "dockerode";
+import { ClusterError, type ClientProcess, type StartClient } from "../cluster/index.js";
+import { ask, connectEngine, newIdentity, nameOf, removeCluster } from "../docker/index.js";
+import { deriveLoneClient } from "./file/derive.js";
+import { downloadMs, type Project } from "./file/project.js";
+
+/** Plain words run without a shell, because many images have none. */
+export const wordsOf = (command: string): string[] =>
+  /^[\w./:@+-][\w./:@+,-]*(?: +[\w./:@+,=-]+)*$/.test(command.trim())
+    ? command.trim().split(/ +/)
+    : ["/bin/sh", "-c", command];
+
+/** Starts clients in a container, as soon as that runs. */
+export const startIn =
+  (running: () => Promise<{ readonly docker: Docker; readonly container: Docker.Container }>): StartClient =>
+  async (command, environment): Promise<ClientProcess> => {
+    const { docker, container } = await running();
+    const what = "start a client in its container";
+    const options = {
+      Cmd: wordsOf(command),
+      Env: Object.entries(environment).map((pair) => pair.join("=")),
+      AttachStdin: true,
+      AttachStdout: true,
+      AttachStderr: true,
+    };
+    const exec = await ask(what, (abortSignal) => container.exec({ ...options, abortSignal }));
+    const input = await ask(what, () => exec.start({ hijack: true, stdin: true }));
+    const [output, errors] = [new PassThrough(), new PassThrough()];
+    docker.modem.demuxStream(input, output, errors);
+    const facts = () => ask("inspect a client", (abortSignal) => exec.inspect({ abortSignal })).catch(() => null);
+    let isKilled = false;
+    const ended = new Promise((resolve) => input.on("error", resolve).once("end", resolve).once("close", resolve)).then(
+      async () => {
+        for (const stream of [output, errors]) stream.end();
+        return isKilled ? "SIGKILL" : `code ${(await facts())?.ExitCode ?? "unknown"}`;
+      },
+    );
+    // The engine cannot signal such a process. It ends with its input, and at last with its container.
+    const kill = (): void => {
+      isKilled = true;
+      input.destroy();
+    };
+    return { input, output, errors, ended, kill };
+  };
+
+/** Lends the client's service for one question before any run: alone, and without a network. */
+export async function withLoneClient<T>(
+  project: Project,
+  command: string,
+  use: (start: StartClient) => Promise<T>,
+): Promise<T> {
+  await project.build();
+  const [docker, identity] = [connectEngine(), newIdentity("describe")];
+  const model = deriveLoneClient({ project, identity, clientCommand: wordsOf(command) });
+  try {
+    const words = ["up", "--detach", "--no-build"];
+    const { isOk, errors } = await project.program.call({ words, model, timeoutMs: downloadMs });
+    if (!isOk)
+      throw new ClusterError(
+        `the client \`${command}\` did not start in the service ${project.roles.client}: ${errors.at(-1)}`,
+        "the command must exist in that service's image",
+      );
+    const container = docker.getContainer(nameOf(identity, "client"));
+    return await use(startIn(() => Promise.resolve({ docker, container })));
+  } finally {
+    await removeCluster(docker, identity.cluster);
+  }
+}

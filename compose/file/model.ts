@@ -1,0 +1,114 @@
+// A compose file as `docker compose config` prints it: all variables, anchors and short forms are
+// resolved, and each `$` of a value is doubled. Only the fields that Minos reads have a type.
+
+interface Open {
+  readonly [field: string]: unknown;
+}
+
+export interface Mount extends Open {
+  readonly type: string;
+  /** A key of the file's `volumes`, or a path. An anonymous volume has none. */
+  readonly source?: string;
+  readonly target: string;
+  readonly read_only?: boolean;
+}
+
+export interface Service extends Open {
+  readonly image?: string;
+  readonly build?: Open & { readonly labels?: Open };
+  readonly container_name?: string;
+  readonly depends_on?: Readonly<Record<string, Open & { readonly condition?: string }>>;
+  readonly deploy?: Open & { readonly replicas?: number };
+  readonly scale?: number;
+  readonly environment?: Open;
+  readonly expose?: readonly (string | number)[];
+  readonly ports?: readonly { readonly target: number; readonly protocol?: string }[];
+  readonly labels?: Open;
+  readonly links?: readonly string[];
+  readonly external_links?: readonly string[];
+  readonly network_mode?: string;
+  readonly networks?: Readonly<Record<string, (Open & { readonly aliases?: readonly string[] }) | null>>;
+  readonly restart?: string;
+  readonly stop_grace_period?: string;
+  readonly sysctls?: Open;
+  readonly volumes?: readonly Mount[];
+  readonly volumes_from?: readonly string[];
+}
+
+/** A network or a volume. */
+export interface Resource extends Open {
+  readonly name?: string;
+  readonly external?: unknown;
+  readonly driver?: string;
+  readonly driver_opts?: Readonly<Record<string, string>>;
+  readonly labels?: Open;
+}
+
+export interface Model extends Open {
+  readonly name: string;
+  readonly services: Readonly<Record<string, Service>>;
+  readonly networks?: Readonly<Record<string, Resource>>;
+  readonly volumes?: Readonly<Record<string, Resource>>;
+}
+
+export const mapValues = <T, U>(record: Readonly<Record<string, T>> = {}, map: (value: T, key: string) => U) =>
+  Object.fromEntries(Object.entries(record).map(([key, value]) => [key, map(value, key)]));
+
+export const without = <T extends Open>(record: T, ...fields: readonly string[]): T =>
+  Object.fromEntries(Object.entries(record).filter(([field]) => !fields.includes(field))) as T;
+
+/** Protects a value from Compose's interpolation. */
+export const literal = (text: string): string => text.replaceAll("$", "$$$$");
+
+/** The names of a service's containers: its own, or `NAME-1`, `NAME-2`, … for several replicas. */
+export function replicasOf(name: string, { deploy, scale }: Service): readonly string[] {
+  const count = deploy?.replicas ?? scale ?? 1;
+  return count === 1 ? [name] : Array.from({ length: count }, (_, index) => `${name}-${index + 1}`);
+}
+
+const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
+
+/** How long `docker stop` waits for a service before it kills it. Compose writes this as `1m30s`. */
+export const graceMsOf = ({ stop_grace_period: period = "10s" }: Service): number =>
+  [...period.matchAll(/([\d.]+)(ms|[smh])/g)].reduce(
+    (ms, [, count, unit = ""]) => ms + Number(count) * (unitMs[unit] ?? 0),
+    0,
+  );
+
+/** The first TCP port that a service publishes or exposes; 0 if it names none. */
+export function firstPortOf({ ports = [], expose = [] }: Service): number {
+  const exposed = expose.map(String).filter((port) => !port.endsWith("/udp"));
+  return ports.find(({ protocol }) => protocol !== "udp")?.target ?? (Number.parseInt(exposed[0] ?? "", 10) || 0);
+}
+
+/**
+ * Gives each replica a service of its own, so that faults can tell them apart. Each keeps all the
+ * names by which others find it. `links` become such names too.
+ */
+export function withSingleContainers(model: Model): Model {
+  const { services } = model;
+  const namesOf = (name: string) => replicasOf(name, services[name] ?? {});
+  const linked = Object.values(services).flatMap(({ links = [] }) => links.map((link) => link.split(":")));
+  const entries = Object.entries(services).flatMap(([name, service]) =>
+    namesOf(name).map((replica, index) => {
+      const aliases = [
+        name,
+        replica,
+        service.container_name ?? `${model.name}-${name}-${index + 1}`,
+        ...linked.flatMap(([target, alias]) => (target === name && alias !== undefined ? alias : [])),
+      ];
+      const needed = Object.entries(service.depends_on ?? {});
+      const single: Service = {
+        ...without(service, "scale", "links", "container_name", "profiles"),
+        deploy: without(service.deploy ?? {}, "replicas"),
+        depends_on: Object.fromEntries(needed.flatMap(([other, how]) => namesOf(other).map((one) => [one, how]))),
+        networks: mapValues(service.networks, (own) => ({
+          ...own,
+          aliases: [...new Set([...(own?.aliases ?? []), ...aliases])],
+        })),
+      };
+      return [replica, single] as const;
+    }),
+  );
+  return { ...model, services: Object.fromEntries(entries) };
+}

@@ -1,0 +1,39 @@
+// Runs a container's own health check on demand. The engine runs it only at the file's interval,
+// which may be longer than a whole fault.
+import { PassThrough } from "node:stream";
+import type Docker from "dockerode";
+import { unlessAborted } from "../cluster/index.js";
+import { ask } from "../docker/index.js";
+
+const mostQuotedCharacters = 200;
+/** A check may start a JVM, so a failed one is followed by a pause. */
+export const healthEveryMs = 200;
+
+/** The command of the health check that the file or the image gives; null if there is none. */
+export function healthCommandOf({ Config }: Docker.ContainerInspectInfo): string[] | null {
+  const [kind, ...words] = Config.Healthcheck?.Test ?? [];
+  if (kind === "CMD-SHELL") return ["/bin/sh", "-c", ...words];
+  return kind === "CMD" ? words : null;
+}
+
+/** Returns why the check fails, or null if it passes. Rejects if the container does not run. */
+export async function whyUnhealthy(
+  docker: Docker,
+  container: Docker.Container,
+  command: string[],
+  signal: AbortSignal,
+): Promise<string | null> {
+  const what = "run a health check";
+  const options = { Cmd: command, AttachStdout: true, AttachStderr: true };
+  const exec = await ask(what, (abortSignal) => container.exec({ ...options, abortSignal }), { signal });
+  const stream = await ask(what, () => exec.start({ hijack: true, stdin: false }), { signal });
+  const output = new PassThrough();
+  let printed = "";
+  output.on("data", (chunk: Buffer) => (printed = (printed + chunk.toString()).slice(-mostQuotedCharacters)));
+  docker.modem.demuxStream(stream, output, output);
+  const ended = new Promise((resolve) => stream.on("error", resolve).once("end", resolve).once("close", resolve));
+  await unlessAborted(signal, ended).finally(() => stream.destroy());
+  const { ExitCode } = await ask(what, (abortSignal) => exec.inspect({ abortSignal }), { signal });
+  const said = printed.replaceAll(/\s+/g, " ").trim();
+  return ExitCode === 0 ? null : `its health check ended with code ${ExitCode}${said === "" ? "" : `: ${said}`}`;
+}

@@ -1,0 +1,148 @@
+// A node in a container that Compose has created and started.
+import { join } from "node:path";
+import type { Readable } from "node:stream";
+import { setTimeout as elapse } from "node:timers/promises";
+import type Docker from "dockerode";
+import { ClusterError, messageOf, unlessAborted, withLimit, type LoopDisk, type RealNode } from "../cluster/index.js";
+import { ask, ContainerNode, unpackArchive, type ContainerEvent, type ContainerNodeOptions } from "../docker/index.js";
+import { healthCommandOf, healthEveryMs, whyUnhealthy } from "./health.js";
+
+export interface ServiceNodeOptions extends ContainerNodeOptions {
+  /** The container, as it was when it became ready. */
+  readonly facts: Docker.ContainerInspectInfo;
+  /** How long it may take to end after its stop signal. */
+  readonly graceMs: number;
+  readonly disk: LoopDisk | null;
+}
+
+const usualHealthLimitMs = 30_000;
+
+const unknownDisk = (): Promise<never> =>
+  Promise.reject(new ClusterError("Minos does not know the files of a service"));
+
+export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements RealNode {
+  readonly clock = null;
+  /** What Minos has done to it. Asking the engine for each status would cost too much. */
+  #state: "healthy" | "starting" | "paused" | "stopped" = "healthy";
+  #stateBeforePause: "healthy" | "starting" = "healthy";
+  #check: Promise<string | null> | null = null;
+  /** A late kill, or a later start. */
+  #timer: NodeJS.Timeout | undefined;
+  /** Counts the starts. */
+  #life = 0;
+
+  /** From now on, only Minos starts the container, so that the engine cannot hide a crash. */
+  async takeOver(): Promise<void> {
+    const { docker, facts, node } = this.options;
+    const container = docker.getContainer(facts.Id);
+    await this.adopt(container);
+    await ask(`end the restart policy of ${node}`, () => container.update({ RestartPolicy: { Name: "no" } }));
+    await this.log.followStarted(docker, container, node);
+  }
+
+  protected async beforeStart(): Promise<void> {
+    clearTimeout(this.#timer);
+    await this.options.disk?.beforeStart();
+  }
+
+  override async start(): Promise<void> {
+    await super.start();
+    this.#life += 1;
+    this.#state = "starting";
+  }
+
+  /** Any signal but SIGKILL does what `docker stop` does: the service's own signal, and a kill after its grace period. */
+  override async end(signal: string): Promise<void> {
+    const { facts, graceMs } = this.options;
+    const isKill = signal === "SIGKILL";
+    await super.end(isKill ? signal : ((facts.Config as { readonly StopSignal?: string }).StopSignal ?? "SIGTERM"));
+    if (this.#state === "stopped") return;
+    this.#state = "stopped";
+    clearTimeout(this.#timer);
+    // A program that is process 1 ignores a signal for which it has no handler.
+    if (!isKill) this.#timer = setTimeout(() => void this.#killLate(), graceMs).unref();
+  }
+
+  async #killLate(): Promise<void> {
+    const isKilled = await super.end("SIGKILL").then(
+      () => true,
+      () => false,
+    );
+    if (isKilled) this.log.note(`minos: ${this.node} did not end within its grace period, and was killed`);
+  }
+
+  override async pause(): Promise<void> {
+    await super.pause();
+    if (this.#state !== "healthy" && this.#state !== "starting") return;
+    [this.#stateBeforePause, this.#state] = [this.#state, "paused"];
+  }
+
+  override async resume(): Promise<void> {
+    await super.resume();
+    if (this.#state === "paused") this.#state = this.#stateBeforePause;
+  }
+
+  override async take(event: ContainerEvent): Promise<void> {
+    if (event.action === "die") {
+      clearTimeout(this.#timer);
+      this.#state = "stopped";
+    }
+    await super.take(event);
+  }
+
+  /** Starts it after an exit, unless Minos has done so by then. */
+  startLater(afterMs: number): void {
+    const failed = (error: unknown): void =>
+      this.options.emit({ type: "notice", detail: `${this.node} was not started again: ${messageOf(error)}` });
+    this.#timer = setTimeout(() => void this.start().catch(failed), afterMs).unref();
+  }
+
+  /** Rejects with the reason unless it runs, and has passed its health check since its last start. */
+  async demandReady(signal: AbortSignal): Promise<void> {
+    if (this.#state === "healthy") return;
+    if (this.#state !== "starting") throw new ClusterError(`${this.node} is ${this.#state}`);
+    // A slow check outlasts one question, so the next one awaits the same check.
+    this.#check ??= this.#checkHealth().finally(() => (this.#check = null));
+    const why = await unlessAborted(signal, this.#check);
+    if (why !== null) throw new ClusterError(why);
+  }
+
+  async #checkHealth(): Promise<string | null> {
+    const { docker, facts } = this.options;
+    const [command, life] = [healthCommandOf(facts), this.#life];
+    const limitMs = (facts.Config.Healthcheck?.Timeout ?? 0) / 1e6 || usualHealthLimitMs;
+    const why =
+      command === null
+        ? null
+        : await withLimit(new AbortController().signal, limitMs, (limited) =>
+            whyUnhealthy(docker, this.container(), command, limited),
+          ).catch((error: unknown) => `its health check failed: ${messageOf(error)}`);
+    if (why !== null) await elapse(healthEveryMs);
+    else if (life === this.#life && this.#state === "starting") this.#state = "healthy";
+    return why;
+  }
+
+  attachLine(): Promise<string> {
+    return this.attachLineFor("sh", "");
+  }
+
+  /** Copies the content of its volumes, each to a folder with its path. */
+  async copyVolumes(directory: string): Promise<void> {
+    for (const { Destination: path } of this.options.facts.Mounts.filter(({ RW }) => RW)) {
+      const what = `copy ${path} of ${this.node}`;
+      const archive = await ask(what, () => this.container().getArchive({ path }));
+      await ask(what, () => unpackArchive(archive as Readable, join(directory, path, "..")));
+    }
+  }
+
+  override async close(): Promise<void> {
+    clearTimeout(this.#timer);
+    await super.close();
+  }
+
+  readonly wipe = unknownDisk;
+  readonly readDisk = unknownDisk;
+  readonly writeDamage = unknownDisk;
+  readonly keepDisk = unknownDisk;
+  readonly rollBackDisk = unknownDisk;
+}

@@ -1,0 +1,304 @@
+// The processes of a node in a container: their start, signals, exit and log, as the engine shows them.
+import { constants } from "node:os";
+import { setTimeout as elapse } from "node:timers/promises";
+import type Docker from "dockerode";
+import {
+  ClusterError,
+  made,
+  type Cgroups,
+  type ClusterEvent,
+  type LogFollower,
+  type NodeName,
+  type ProcessObservation,
+} from "../cluster/index.js";
+import { ask, EngineError, inspect, startLimit } from "./engine.js";
+import { endsContainer, type ContainerEvent } from "./events.js";
+import { ContainerLog } from "./log.js";
+import { NodeLimits, type NodeLimitsOptions } from "./node-limits.js";
+import { cpuTimeOfTree, isFrozen, readCgroups, throttledTime, treeOf } from "./process.js";
+import { continueProcesses, processesOf, stopProcesses } from "./signals.js";
+
+export interface ContainerNodeOptions extends Omit<NodeLimitsOptions, "container"> {
+  readonly follower: LogFollower;
+  readonly emit: (event: ClusterEvent) => void;
+  /** Whether the engine is shutting down. Asked when a node got a signal from outside Minos. */
+  readonly isEngineStopping: () => Promise<boolean>;
+}
+
+/** The state of a container from one start to its exit. */
+class Life {
+  /** The signal that this cluster sent, or `out-of-memory`. A matching exit is not a crash. */
+  asked: string | null = null;
+  outOfMemory = false;
+  /** The engine sent an ending signal, for Minos or another client. */
+  signalled = false;
+  /** Resolves when the exit event has been emitted. */
+  readonly reported: Promise<void>;
+  readonly markReported: () => void;
+
+  constructor() {
+    let markReported = () => undefined as void;
+    this.reported = new Promise((resolve) => (markReported = resolve));
+    this.markReported = markReported;
+  }
+}
+
+/** An exit event takes about 50 ms. After this time the event stream must be lost. */
+const reportWithinMs = 2_000;
+
+const pauseAttempts = 5;
+const pauseRetryMs = 100;
+
+export abstract class ContainerNode<Options extends ContainerNodeOptions = ContainerNodeOptions> {
+  readonly node: NodeName;
+  readonly log: ContainerLog;
+  readonly limits: NodeLimits;
+  #container: Docker.Container | null = null;
+  #life: Life | null = null;
+  #closed = false;
+  /** The control groups since the last start; null if the host cannot see them. */
+  #cgroups: Cgroups | null = null;
+  /** The processes got SIGSTOP and no SIGCONT yet. */
+  #held = false;
+
+  constructor(readonly options: Options) {
+    this.node = options.node;
+    this.limits = new NodeLimits({ ...options, container: () => this.container() });
+    const { node, emit, follower } = options;
+    this.log = new ContainerLog(
+      follower.path,
+      (detail) => emit({ type: "error", detail: `${node}: ${detail}` }),
+      follower,
+    );
+  }
+
+  /** Prepares the stopped container for its next start. */
+  protected abstract beforeStart(isFirst: boolean): Promise<void>;
+
+  /** From now on the node lives in this container, which has never run. */
+  protected use(container: Docker.Container): void {
+    this.#container = container;
+    this.#life = null;
+  }
+
+  /** Takes over a container that another program has started. */
+  protected async adopt(container: Docker.Container): Promise<void> {
+    this.#container = container;
+    this.#life = new Life();
+    await this.#reportStart();
+  }
+
+  async start(): Promise<void> {
+    const { docker, node } = this.options;
+    const container = this.container();
+    const { State } = await this.inspect();
+    if (State.Running) throw new ClusterError(`${node} runs already`);
+    // Otherwise the previous exit could look like a crash after this start.
+    if (this.#life !== null) await Promise.race([this.#life.reported, elapse(reportWithinMs)]);
+    await this.beforeStart(this.#life === null);
+    await this.log.follow(docker, container, node);
+    this.#life = new Life();
+    await ask(`start ${node}`, (abortSignal) => container.start({ abortSignal }), startLimit);
+    await this.#reportStart();
+  }
+
+  async #reportStart(): Promise<void> {
+    const { pid, incarnation } = await this.observe();
+    this.#cgroups = pid === null ? null : readCgroups(pid, this.container().id);
+    if (incarnation !== null) this.options.emit({ type: "started", node: this.node, pid, incarnation });
+  }
+
+  async end(signal: string): Promise<void> {
+    const life = this.#life;
+    if (life === null) throw new ClusterError(`${this.node} has not been started`);
+    const before = life.asked;
+    life.asked = signal;
+    try {
+      await ask(`send ${signal} to ${this.node}`, () => this.container().kill({ signal }));
+    } catch (error) {
+      // It did not run, so its end was not asked for.
+      if (error instanceof EngineError && error.status === 409) life.asked = before;
+      throw error;
+    }
+  }
+
+  /** Stops all processes by signals, before `pause`. Returns false if that is not possible. */
+  async suspendNow(): Promise<boolean> {
+    const cgroups = this.#cgroups;
+    if (cgroups === null) return false;
+    this.#held = true;
+    return stopProcesses(cgroups);
+  }
+
+  async pause(): Promise<void> {
+    try {
+      await this.#pause();
+    } finally {
+      // From here on the engine holds them, so that its own `unpause` is enough to let them go.
+      if (this.#held && this.#cgroups !== null) continueProcesses(this.#cgroups);
+      this.#held = false;
+    }
+  }
+
+  /** Retries, because a busy kernel cannot always freeze all threads before the engine gives up. */
+  async #pause(): Promise<void> {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await ask(`pause ${this.node}`, () => this.container().pause());
+      } catch (error) {
+        const unfrozen = error instanceof EngineError && /unable to freeze/i.test(error.reason);
+        if (!unfrozen || attempt === pauseAttempts) throw error;
+        await elapse(pauseRetryMs);
+      }
+    }
+  }
+
+  async resume(): Promise<void> {
+    await ask(`resume ${this.node}`, () => this.container().unpause());
+  }
+
+  /** Lowers the memory limit until the kernel kills the node. Null restores the limit. */
+  async limitMemory(how: "until-killed" | null): Promise<void> {
+    if (how === null) return this.limits.restoreMemory();
+    if (this.#life === null) throw new ClusterError(`${this.node} has not been started`);
+    this.#life.asked = "out-of-memory";
+    await this.limits.exhaustMemory();
+  }
+
+  /** Resumes a paused node, or starts one that has exited or is exiting. */
+  async restore(): Promise<void> {
+    const { state } = await this.observe();
+    if (state === "paused") await this.resume();
+    await this.limits.restore();
+    const asked = this.#life?.asked === "out-of-memory" ? null : (this.#life?.asked ?? null);
+    if (asked !== null) {
+      // The signal may not have had its effect yet.
+      await ask(`wait for the end of ${this.node}`, () => this.container().wait()).catch((error: unknown) => {
+        if (!(error instanceof EngineError) || error.status !== null) throw error;
+      });
+    }
+    const now = await this.observe();
+    if (now.state !== "running") await this.start();
+    else if (asked !== null) throw new ClusterError(`${this.node} did not end after its stop signal`);
+  }
+
+  async observe(): Promise<ProcessObservation> {
+    const { Id, State } = await this.inspect();
+    const never = State.Status === "created";
+    const ended = !State.Running;
+    const pid = State.Pid > 0 ? State.Pid : null;
+    const cgroups = pid === null ? null : readCgroups(pid, Id);
+    // The kernel must confirm the engine's state, if we can see its control groups.
+    const paused = State.Paused && (cgroups === null || isFrozen(cgroups) !== false);
+    const signal = State.ExitCode > 128 ? signalName(State.ExitCode - 128) : null;
+    const engineStats = pid !== null && cgroups === null ? await this.#stats() : null;
+    return {
+      node: this.node,
+      state: never ? "never-started" : ended ? "exited" : paused ? "paused" : "running",
+      pid,
+      incarnation: never ? null : `${Id.slice(0, 12)} started ${State.StartedAt}`,
+      cpuTimeMs: pid === null ? null : cgroups === null ? (engineStats?.cpuTimeMs ?? null) : cpuTimeOfTree(pid),
+      throttledMs: cgroups === null ? (engineStats?.throttledMs ?? null) : throttledTime(cgroups),
+      outOfMemory: ended && !never && (this.#life?.outOfMemory ?? false),
+      exitCode: never || !ended || signal !== null ? null : State.ExitCode,
+      exitSignal: never || !ended ? null : signal,
+    };
+  }
+
+  async pids(how: "known" | "search"): Promise<readonly number[]> {
+    if (how === "known") return (this.#cgroups && processesOf(this.#cgroups)) ?? [];
+    const { Id, State } = await this.inspect();
+    return readCgroups(State.Pid, Id) === null ? [] : treeOf(State.Pid);
+  }
+
+  /** Asks the engine for CPU times, for hosts whose own kernel does not run the container. */
+  async #stats(): Promise<{ readonly cpuTimeMs: number; readonly throttledMs: number } | null> {
+    const options = { stream: false as const, "one-shot": true };
+    const stats = await ask(`measure ${this.node}`, () => this.container().stats(options)).catch(() => null);
+    if (stats === null) return null;
+    const { cpu_usage: usage, throttling_data: throttling } = stats.cpu_stats;
+    return { cpuTimeMs: usage.total_usage / 1e6, throttledMs: throttling.throttled_time / 1e6 };
+  }
+
+  /** Handles an engine event for this container. */
+  async take(event: ContainerEvent): Promise<void> {
+    const life = this.#life;
+    if (life === null || this.#closed || event.containerId !== this.#container?.id) return;
+    if (event.action === "oom") life.outOfMemory = true;
+    if (endsContainer(event)) life.signalled = true;
+    if (event.action !== "die") return;
+    try {
+      await this.#reportEnd(life, event.exitCode);
+    } finally {
+      life.markReported();
+    }
+  }
+
+  async #reportEnd(life: Life, code: number | null): Promise<void> {
+    const { node, emit, limits } = this.options;
+    // The kernel's OOM kill has the same exit code as our SIGKILL.
+    const state = await this.inspect().then(
+      ({ State }) => State,
+      () => null,
+    );
+    const outOfMemory = life.outOfMemory || state?.OOMKilled === true;
+    if (outOfMemory)
+      this.log.note(`minos: the kernel ended a process of ${node}: out of memory (limit ${limits.memoryMb} MB)`);
+    const signal = code !== null && code > 128 ? signalName(code - 128) : null;
+    const { asked } = life;
+    const isAsked =
+      asked === "out-of-memory" ? outOfMemory : asked === "SIGKILL" ? signal === "SIGKILL" : asked !== null;
+    emit({
+      type: "exited",
+      node,
+      code: signal === null ? code : null,
+      signal,
+      expected: isAsked || (life.signalled && (await this.options.isEngineStopping())),
+      logTail: await this.log.tail(),
+    });
+    void this.options.follower.finishLine();
+  }
+
+  /** A command that joins the container's namespaces, because `docker exec` fails while paused. */
+  protected async attachLineFor(program: string, files: string): Promise<string> {
+    const { Name, Config } = await this.inspect();
+    const name = Name.replace(/^\//, "");
+    return (
+      `docker run --rm -it --pid container:${name} --network container:${name} --cap-add SYS_PTRACE --user 0 ` +
+      `--entrypoint ${program} ${Config.Image}  (its files are below /proc/1/root${files}; ` +
+      `or docker unpause ${name} && docker exec -it ${name} ${program})`
+    );
+  }
+
+  async ending(): Promise<string> {
+    const { exitCode, exitSignal } = await this.observe();
+    return exitSignal ?? `code ${exitCode}`;
+  }
+
+  container(): Docker.Container {
+    return made(this.#container, `a container for ${this.node}`);
+  }
+
+  /** Stops reporting this container's exit. */
+  expectEnd(): void {
+    this.#closed = true;
+  }
+
+  async close(): Promise<void> {
+    this.#closed = true;
+    this.log.close();
+    await this.options.follower.stop();
+  }
+
+  protected get hasContainer(): boolean {
+    return this.#container !== null;
+  }
+
+  protected inspect(): Promise<Docker.ContainerInspectInfo> {
+    return inspect(this.container(), this.node);
+  }
+}
+
+function signalName(number: number): string | null {
+  return Object.entries(constants.signals).find(([, value]) => value === number)?.[0] ?? null;
+}
