@@ -73,7 +73,7 @@ interface RepeatsInput extends Pick<ClusterRun, "planFile"> {
 /** Measures how often the failure comes again. Throws UsageError if that is too seldom for a regression. */
 export async function makeRepeats(input: RepeatsInput, surroundings: CiSurroundings): Promise<RegressionFile> {
   const { from, planFile, recorded, most } = input;
-  const { plan, failure, summary } = recorded;
+  const { plan, failure } = recorded;
   // The recorded run does not count: it was chosen because it failed.
   const measured = { shown: 0, runs: 0 };
   let [open, longestMs] = [0, plan.time_limit_ms];
@@ -95,7 +95,8 @@ export async function makeRepeats(input: RepeatsInput, surroundings: CiSurroundi
     format: "minos-regression",
     version: 1,
     kind: "repeats",
-    title: summary,
+    // The run's own sentence names operations that no repeat has.
+    title: `The workload ${plan.workload.name} showed ${failure.classes.join(" and ")} (faults: ${plan.nemesis.name}).`,
     took_ms: needed * longestMs,
     classes: [...failure.classes],
     seed: plan.seed,
