@@ -5,7 +5,9 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
-import { triage, type TriagedRun } from "./triage.js";
+import type { Verdict } from "../../checker/index.js";
+import type { Plan } from "../../run/index.js";
+import { triage, triagedRun, type TriagedRun } from "./triage.js";
 import { StoreIndex } from "./store-index.js";
 
 let moments = 0;
@@ -40,6 +42,17 @@ describe("a violation is", () => {
     expect(states([shown, ...others])).toEqual(["x rare"]);
     expect(states([shown, ...times(50, () => run("c", [], { subject: "other" }))])).toEqual(["x new"]);
   });
+});
+
+test("a valid run with another setting says nothing about a violation", () => {
+  const subjectWith = (settings: string) => {
+    const plan = { system: "compose", compose: "compose.yml", on: "compose", settings, workload: {}, nemesis: {} };
+    return triagedRun("run", plan as Plan, { violations: [], counts: {} } as unknown as Verdict)?.subject;
+  };
+  expect(["READS=stale", "READS=fresh"].map(subjectWith)).toEqual([
+    "compose.yml (READS=stale)",
+    "compose.yml (READS=fresh)",
+  ]);
 });
 
 test("a group has its count, first time and cheapest run; new groups come first", () => {
@@ -110,7 +123,7 @@ test("runs are found at any place of a store, once each, without those of the ca
   const { runs } = await new StoreIndex(store).forTriage();
   expect(runs.map(({ stamp }) => stamp).toSorted()).toEqual([1, 3, 6, 7].map((at) => `20261123T${at}`));
   const own = runs.filter(({ stamp }) => stamp > "20261123T5").map(({ subject }) => subject);
-  expect(own).toEqual(["own-system/system.js", "own-system/system.js"]);
+  expect(own).toEqual(["own-system/system.js (bug=M14)", "own-system/system.js (bug=M14)"]);
   expect(runs.find(({ stamp }) => stamp === "20261123T1")).toMatchObject({
     subject: "store with M14",
     kind: "set none local",

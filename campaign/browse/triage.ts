@@ -11,10 +11,10 @@ export interface TriagedRun {
   readonly path: string;
   /** The start time, as a sortable string. */
   readonly stamp: string;
-  /** System and planted bug. */
+  /** System, planted bug and, on real clusters, settings. */
   readonly subject: string;
   readonly build: string;
-  /** Workload, nemesis, cluster and, on real clusters, settings. Only runs of the same kind are compared. */
+  /** Workload, nemesis and cluster. Only runs of the same kind are compared. */
   readonly kind: string;
   readonly operations: number;
   readonly violations: readonly { readonly fingerprint: string; readonly sentence: string }[];
@@ -95,20 +95,14 @@ const compare = (one: string, other: string): number => (one < other ? -1 : one 
 /** What triage needs of a run. Null for a canary run, whose violations are not the system's. */
 export function triagedRun(path: string, plan: Plan, { violations, counts }: Verdict): TriagedRun | null {
   if ((plan.canary ?? null) !== null) return null;
+  // Runs with a right setting must not resolve the violation of a wrong one. Each seed of a hunt draws its own.
+  const settings = isSimulated(plan) ? undefined : withKnownBad(plan, null).settings;
   return {
     path,
     stamp: basename(path),
-    subject: subjectOf(plan),
+    subject: subjectOf(plan) + (settings === undefined ? "" : ` (${settings})`),
     build: plan.build ?? "",
-    // Each seed of a hunt draws its own settings.
-    kind: [
-      plan.workload.name,
-      plan.nemesis.name,
-      plan.on,
-      isSimulated(plan) ? [] : (withKnownBad(plan, null).settings ?? []),
-    ]
-      .flat()
-      .join(" "),
+    kind: [plan.workload.name, plan.nemesis.name, plan.on].join(" "),
     operations: counts.operations,
     violations: violations.map(({ fingerprint, sentence }) => ({ fingerprint, sentence })),
   };
