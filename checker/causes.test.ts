@@ -250,6 +250,11 @@ test("one garbled answer makes a run unknown, but does not hide a wrong one", ()
   };
   expect(judged({ events: garbled(run.events) }).unknown[0]?.cause).toBe("client-broke-contract");
   expect(judged({ events: garbled(wholeRun({ bug: "stale-reads" }).events) }).valid).toBe(false);
+  // The client that garbles its answers may also have garbled this value.
+  const misread = run.events.map((event) =>
+    event.type === "ok" && event.function === "get" ? { ...event, output: "QQ==" } : event,
+  );
+  expect([judged({ events: misread }).valid, judged({ events: garbled(misread) }).valid]).toEqual([false, "unknown"]);
 });
 
 test.each<[string, (at: number) => string, string]>([

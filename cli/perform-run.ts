@@ -16,7 +16,7 @@ import {
   type RunDirectory,
   type RunObserver,
 } from "../run/index.js";
-import { leftoverNotes, rerunLine, storedTest, type PreparedRun } from "../plan/index.js";
+import { isOfRunning, leftoverNotes, rerunLine, storedTest, type PreparedRun } from "../plan/index.js";
 import { faultSpans } from "../checker/index.js";
 import type { System } from "../cluster/index.js";
 import type { HistoryEvent, Operation } from "../history/index.js";
@@ -52,10 +52,10 @@ export function announce(plan: Plan, terminal: Terminal): void {
       ? ""
       : `${systemOfPlan(plan)}, `;
   const size = plan.program !== undefined ? `of ${plan.system}` : `in groups of ${plan.replication}`;
-  terminal.err(
-    `${tested}${plan.workload.name} on ${plan.on}: ${plan.nodes} nodes ${size}, ${plan.time_limit_ms / 1000} s, ` +
-      `${plan.nemesis.faults.length} faults, seed ${plan.seed}`,
-  );
+  const what = isOfRunning(plan)
+    ? `${plan.workload.name} on a system that already runs, with the client "${plan.client}":`
+    : `${tested}${plan.workload.name} on ${plan.on}: ${plan.nodes} nodes ${size},`;
+  terminal.err(`${what} ${plan.time_limit_ms / 1000} s, ${plan.nemesis.faults.length} faults, seed ${plan.seed}`);
 }
 
 /** One run with its progress; Ctrl-C ends it cleanly. */

@@ -27,13 +27,14 @@ export const usualRecoveryMs = 30_000;
 const mostLogBytes = 16 * 2 ** 20;
 /** The least time for an overdue answer. A library may try several times, each with the whole time-out. */
 const leastOverdueMs = 5_000;
-const longestFailingMs = 5_000;
+/** How long a process may only fail. Its successor must have time within the recovery bound. */
+const failingMs = { least: 1_000, most: 5_000 };
 
 export class CommandClients implements Clients {
   readonly status: Clients["status"];
   readonly #pool: Pool;
   readonly #log: LimitedFile;
-  readonly #outputs = new Outputs();
+  readonly #outputs: Outputs;
   readonly #folder: string;
   readonly #timeoutMs: number;
   readonly #overdueMs: number;
@@ -58,19 +59,24 @@ export class CommandClients implements Clients {
       (reason) => site.emit({ type: "notice", detail: `the client's log ends here: ${reason}` }),
       mostLogBytes,
     );
+    this.#outputs = new Outputs(system.initialValue);
     this.#timeoutMs = plan?.operation_timeout_ms ?? usualTimeoutMs;
     this.#overdueMs = Math.max(leastOverdueMs, 3 * this.#timeoutMs);
     const openMs = (): number => Math.max(2 * this.#overdueMs, this.#isSetUp ? 0 : system.timing.bootTimeoutMs);
+    const recoveryMs = plan?.recovery_bound_ms ?? usualRecoveryMs;
     this.#pool = new Pool({
       begin: () => this.#begin(),
       openOf: (place) => this.#openOf(place),
       openMs,
       mostOverdue: Math.ceil((plan?.concurrency ?? 1) / (described.routes ? 1 : this.#servers().length)) + 1,
-      wornOutMs: Math.min(longestFailingMs, (plan?.recovery_bound_ms ?? usualRecoveryMs) / 3),
+      wornOutMs: Math.max(failingMs.least, Math.min(failingMs.most, recoveryMs / 3)),
     });
-    if (!options.givesStatus) this.status = undefined;
-    else if (described.hasStatus) this.status = new Statuses(site, this.#pool, openMs).of;
-    else this.status = async (node) => statusOf(node, nodes);
+    const statuses = new Statuses(site, this.#pool, openMs, (line) => this.#tell("leader", line));
+    // After a mistake, the boot need not wait for a status: `setUp` ends it with the sentence.
+    const asks = (): boolean => described.hasStatus && (this.#isSetUp || this.#mistake === null);
+    this.status = options.givesStatus
+      ? async (node, signal) => (asks() ? statuses.of(node, signal) : statusOf(node, nodes))
+      : undefined;
   }
 
   warmUp(threads: number): void {
@@ -95,7 +101,7 @@ export class CommandClients implements Clients {
     return new CommandClient(new Seat(this.#pool, this.described.routes ? null : node), {
       outputs: this.#outputs,
       prefix: this.options.prefix ?? "",
-      onSilence: ({ error }) => this.#isNews("late") && this.site.emit({ type: "output", line: error }),
+      onSilence: ({ error }) => this.#tell("late", error),
     });
   }
 
@@ -163,6 +169,10 @@ export class CommandClients implements Clients {
     // No run is valid after a mistake. The judge knows a client's fault by these first words.
     if (kind === "mistake") this.site.emit({ type: "error", detail: error.replace(/^the/, "a"), endsRun: true });
     else this.site.emit({ type: "error", detail: `${error}. Minos replaces such a process` });
+  }
+
+  #tell(kind: string, line: string): void {
+    if (this.#isNews(kind)) this.site.emit({ type: "output", line });
   }
 
   #isNews(kind: string): boolean {

@@ -116,6 +116,7 @@ export class Conversation {
     this.#process = process;
     const how = await process.ended;
     await within(lastOutputMs, read);
+    for (const stream of [process.input, process.output, process.errors]) stream.destroy();
     return how;
   }
 

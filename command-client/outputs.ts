@@ -6,8 +6,8 @@ import { shown } from "./protocol.js";
 
 export type Step = readonly JsonValue[];
 
-/** Limits the memory of a run whose keys come and go. Values of further keys are not checked. */
-const mostKeys = 100_000;
+/** A client that garbles values does so from its first reads on. So values are checked only this long. */
+const mostWrites = 10_000;
 const statuses: readonly JsonValue[] = ["ok", "mismatch", "not-found"];
 
 const isList = (value: JsonValue | undefined): value is readonly JsonValue[] => Array.isArray(value);
@@ -32,6 +32,13 @@ export class Outputs {
   /** For each key, one written value of each form. */
   readonly #written = new Map<string, Map<string, JsonValue>>();
   readonly #lists = new Set<string>();
+  /** A system that mixes up keys returns one of these, and that is not the client's mistake. */
+  readonly #values: Set<string>;
+  #writesLeft = mostWrites;
+
+  constructor(initialValue: JsonValue) {
+    this.#values = new Set([canonical(initialValue)]);
+  }
 
   /** Call this before the request is sent. A function of the user's own may answer anything. */
   expect(request: ClientRequest): OutputCheck | undefined {
@@ -44,7 +51,11 @@ export class Outputs {
       this.#note(key, input);
       return (output) => (typeof output === "object" && !isList(output) ? null : `but ${name} answers "ok":null`);
     }
-    if (name !== "cas") return undefined;
+    if (name !== "cas") {
+      // It may leave any value.
+      this.#writesLeft = 0;
+      return undefined;
+    }
     this.#note(key, fieldOf(input, "new") ?? null);
     return (output) =>
       statuses.includes(fieldOf(output, "status") ?? null)
@@ -55,7 +66,7 @@ export class Outputs {
   #expectSteps(steps: readonly Step[]): OutputCheck {
     for (const [action, key = null, value = null] of steps) {
       if (action !== "r") this.#note(key, value);
-      if (action === "append" && this.#lists.size < mostKeys) this.#lists.add(canonical(key));
+      if (action === "append" && this.#writesLeft > 0) this.#lists.add(canonical(key));
     }
     return (output) => {
       if (!isList(output) || output.length !== steps.length)
@@ -77,15 +88,16 @@ export class Outputs {
   }
 
   #note(key: JsonValue, value: JsonValue): void {
+    if (--this.#writesLeft <= 0) return;
     const name = canonical(key);
     const forms = this.#written.get(name) ?? new Map<string, JsonValue>();
-    if (this.#written.size < mostKeys) this.#written.set(name, forms);
-    forms.set(formOf(value), value);
+    this.#written.set(name, forms.set(formOf(value), value));
+    this.#values.add(canonical(value));
   }
 
   #problemOfValue(key: JsonValue, value: JsonValue): string | null {
-    const forms = value === null ? undefined : this.#written.get(canonical(key));
-    if (forms === undefined || forms.has(formOf(value))) return null;
+    const forms = value === null || this.#writesLeft <= 0 ? undefined : this.#written.get(canonical(key));
+    if (forms === undefined || forms.has(formOf(value)) || this.#values.has(canonical(value))) return null;
     const [example] = forms.values();
     return `but ${text(key)} got values such as ${text(example)}, and none such as ${text(value)}. Store each value as JSON, and decode it when you read it`;
   }

@@ -59,7 +59,7 @@ function clusterOf({ system, nodes, runId, directory, plan }: ClusterOptions): C
         throw signal.aborted ? new BootInterrupted() : error;
       });
       const keys = `all keys of this run begin with ${prefixOf(runId)}, and stay in the system`;
-      return { bootMs: performance.now() - beganMs, details: { keys } };
+      return { bootMs: performance.now() - beganMs, details: { started: "clients", keys } };
     },
     onEvent: (listener) => void listeners.push(listener),
     clientAddress: nowhere,

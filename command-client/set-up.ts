@@ -124,7 +124,7 @@ class Waiting {
       canonical(output) === canonical(initialValue)
         ? null
         : `but nobody wrote the key "${prefix}${probeKey}", so its get answers "ok":${JSON.stringify(initialValue)}`;
-    const ofSteps = new Outputs().expect({ function: f, key, input });
+    const ofSteps = new Outputs(initialValue).expect({ function: f, key, input });
     return { request: { f, key, input }, check: f === "get" || ofSteps === undefined ? ofAbsent : ofSteps };
   }
 }

@@ -9,14 +9,18 @@ export function demandShell(): void {
   if (process.platform === "win32") throw new UsageError("--client needs Linux or macOS", "use WSL");
 }
 
-/** Runs the command with `sh` in the working directory. `minos clean` finds it through `registry`. */
+/** Descriptor 3 closes when Minos ends in any way. The group then dies, even if the client hangs. */
+const watched = '(read -r _ <&3; kill -KILL 0) >/dev/null 2>&1 & exec /bin/sh -c "$0" 3<&-';
+
+/** Runs the command with `sh` in the working directory. `registry` finds children that leave its group. */
 export async function startHere(
   command: string,
   environment: Readonly<Record<string, string>>,
   registry?: RunProcesses,
 ): Promise<ClientProcess> {
   // In a group of its own, it gets no Ctrl-C, and one signal reaches all its processes.
-  const child = spawn("/bin/sh", ["-c", command], {
+  const child = spawn("/bin/sh", ["-c", watched, command], {
+    stdio: ["pipe", "pipe", "pipe", "pipe"],
     detached: true,
     env: { ...process.env, ...environment, ...registry?.environment() },
   });
@@ -29,6 +33,7 @@ export async function startHere(
     child.once("exit", (code, signal) => {
       kill();
       hasEnded = true;
+      child.stdio[3]?.destroy();
       resolve(signal ?? `code ${code}`);
     }),
   );

@@ -22,13 +22,15 @@ export class Statuses {
     private readonly site: ClientSite,
     private readonly pool: Pool,
     private readonly limitMs: () => number,
+    /** Gets the sentence about a leader that is no known node. */
+    private readonly onStranger: (sentence: string) => void,
   ) {}
 
-  readonly of = (node: NodeName, signal: AbortSignal): Promise<NodeStatus> => {
+  of(node: NodeName, signal: AbortSignal): Promise<NodeStatus> {
     const asked = this.#asked.get(node) ?? this.#ask(node).finally(() => this.#asked.delete(node));
     this.#asked.set(node, asked);
     return unlessAborted(signal, asked);
-  };
+  }
 
   async #ask(node: NodeName): Promise<NodeStatus> {
     const seat = this.#seats.get(node) ?? new Seat(this.pool, node);
@@ -39,8 +41,13 @@ export class Statuses {
     if (reply.kind !== "ok") throw new Error(reply.error);
     const { nodes, addresses } = this.site;
     const told = fieldOf(reply.output, "leader");
-    const leader = typeof told === "string" && told !== "" ? nodeAt(told, addresses()) : null;
-    return statusOf(node, nodes, nodes.find((one) => one === leader) ?? null);
+    if (typeof told !== "string" || told === "") return statusOf(node, nodes, null);
+    const leader = nodeAt(told, addresses());
+    if (leader !== null) return statusOf(node, nodes, nodes.includes(leader) ? leader : null);
+    const known = [...addresses()].map(([name, { host }]) => `${name} (${host})`).join(", ");
+    const sentence = `the client names the leader "${shown(told)}", which is none of ${known}`;
+    this.onStranger(sentence);
+    throw new Error(sentence);
   }
 }
 
@@ -51,14 +58,12 @@ function problemOf(output: JsonValue): string | null {
     : 'but status answers "ok":{"leader":…} with a node or null';
 }
 
-/** The node with this name, host, `host:port` or URL. Throws if there is not exactly one. */
-export function nodeAt(word: string, addresses: ReadonlyMap<NodeName, Address>): NodeName {
+/** The node with this name, host, `host:port` or URL. Null if there is none. */
+function nodeAt(word: string, addresses: ReadonlyMap<NodeName, Address>): NodeName | null {
   const [, host = word, port] = /^(?:\w+:\/\/)?\[?(.*?)\]?(?::(\d+))?\/?$/.exec(word) ?? [];
   const fitting = [...addresses].filter(([node, address]) =>
     [node, address.host].some((one) => one === host || one === word),
   );
   const [found] = fitting.length === 1 ? fitting : fitting.filter(([, address]) => address.port === Number(port));
-  if (found !== undefined) return found[0];
-  const known = [...addresses].map(([node, address]) => `${node} (${address.host})`).join(", ");
-  throw new Error(`the client names the leader "${shown(word)}", which is none of ${known}`);
+  return found?.[0] ?? null;
 }

@@ -11,6 +11,9 @@ import { pairsIn } from "./settings.js";
 export const namesRunning = ({ client, compose, program, system = runningName }: KnobValues): boolean =>
   client !== undefined && compose === undefined && program === undefined && system === runningName;
 
+/** Whether a stored plan loads a system that already runs. */
+export const isOfRunning = ({ on }: { readonly on: string }): boolean => on === runningName;
+
 /** The name of the system that the words ask for. */
 export const systemWordOf = (given: KnobValues): string =>
   given.system ?? (given.compose === undefined ? (namesRunning(given) ? runningName : "store") : composeName);

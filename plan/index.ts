@@ -7,6 +7,7 @@ export {
   modelChoices,
   modelOfChoice,
 } from "./checkers.js";
+export { isOfRunning } from "./client.js";
 export { allowingCode, checkedPlan, parseContent, refuseCode } from "./foreign-plan.js";
 export { exportsOf } from "./load-module.js";
 export {

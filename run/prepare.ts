@@ -242,8 +242,9 @@ export function isolationOf(workload: Workload, system: System, asked?: string):
 export function demandFunctions(workload: Workload, system: System): void {
   const lacking = workload.functions.filter((name) => !system.functions.includes(name));
   if (lacking.length === 0) return;
+  const lacks = system.clientCommand === undefined ? `${system.name} lacks` : "the client's answer to describe lacks";
   throw new UsageError(
-    `the workload ${workload.name} calls ${lacking.join(", ")}, which ${system.name} lacks`,
+    `the workload ${workload.name} calls ${lacking.join(", ")}, which ${lacks}`,
     `choose a workload that calls only ${system.functions.join(", ")}`,
   );
 }

@@ -39,7 +39,7 @@ export function verdictOf(run: Executed, test: PreparedTest, history: History, m
     cannotSee: unseen.map(({ sentence }) => sentence),
     ...more,
   });
-  const advised = system.clientCommand === undefined ? verdict : withResentWrites(verdict);
+  const advised = system.clientCommand === undefined ? verdict : withResentWrites(verdict, history);
   return withDocumentation(advised, system.documentedWeaknesses ?? [], faults);
 }
 

@@ -98,7 +98,8 @@ const lies: readonly (readonly [string, Partial<StoreBehaviour>])[] = [
 ];
 
 describe.each(generated.map((workload) => [workload.name, workload] as const))("the judge of %s", (_, workload) => {
-  test.each(lies)("convicts a store with %s", (_what, store) => {
+  const told = lies.filter(([what]) => !what.includes("cas") || workload.functions.includes("cas"));
+  test.each(told)("convicts a store with %s", (_what, store) => {
     const { judge, operations } = play(workload, 6, store);
     const own = judge();
     // Those without a judge of their own leave it to the model.

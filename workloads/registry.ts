@@ -13,7 +13,6 @@ import type { Workload } from "./workload.js";
 /** The workloads that come with Minos, by their names in camel case. docs/workloads.md describes each. */
 export const builtInWorkloads = {
   register,
-  readWrite,
   registerSmall,
   casContention,
   set,
@@ -26,6 +25,7 @@ export const builtInWorkloads = {
   queue,
   listAppend,
   rwRegister,
+  readWrite,
   scenario1,
   scenario2,
   scenario3,

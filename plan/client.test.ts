@@ -1,0 +1,20 @@
+import { expect, test } from "vitest";
+import { folderWith } from "../cli/testing/perform.js";
+import { exitCodes } from "../run/index.js";
+
+test.each([
+  [[], "or add --nemesis none to load and judge a system that already runs"],
+  [["--nemesis", "kill"], "add --compose FILE or --system NAME"],
+  [["--nemesis", "none", "--on", "local"], "--client names no system to start there"],
+  [["--system", "store", "--on", "simulation"], "a simulation has no addresses"],
+  [["--program", "node.py"], "the clients of --program speak Maelstrom's protocol"],
+])("--client with %j is refused before it starts", async (words, sentence) => {
+  const { code, err } = await folderWith({}).minos("run", "--client", "never-started", ...words);
+  expect([code, err]).toEqual([exitCodes.usage, expect.stringContaining(sentence)]);
+});
+
+test.each(["client", "compose"])("the %s of a stored plan is code", async (field) => {
+  const { minos } = folderWith({ "plan.json": JSON.stringify({ [field]: "theirs" }) });
+  const { code, err } = await minos("run", "--plan", "plan.json");
+  expect([code, err]).toEqual([exitCodes.usage, expect.stringContaining("would run code with your rights: theirs")]);
+});
