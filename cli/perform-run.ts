@@ -100,6 +100,7 @@ export async function runAndPrint(
     report: fromHere(directory.reportFile),
     again: prepared.rerun ?? rerunLine(prepared.plan, prepared.provenance, directory.planFile),
     isSimulated: prepared.on.isVirtual === true,
+    isOfRunning: isOfRunning(prepared.plan),
     isOfProgram: prepared.plan.program !== undefined,
   };
   for (const line of endOfRun(end, terminal.colors)) terminal.out(line);

@@ -28,6 +28,8 @@ export interface EndOfRun {
   readonly isSimulated: boolean;
   /** The nodes are programs, which have a trace of their messages, but neither disks nor a status. */
   readonly isOfProgram?: boolean;
+  /** The system already ran, so the run has no logs of nodes. */
+  readonly isOfRunning?: boolean;
 }
 
 /** Formats the closing lines. Paths and commands are not wrapped, so that they can be copied. */
@@ -64,7 +66,7 @@ function validLines({ verdict, faults, isOfProgram = false }: EndOfRun, word: st
 }
 
 function brokenLines(
-  { verdict, faults, directory, isSimulated, isOfProgram = false }: EndOfRun,
+  { verdict, faults, directory, isSimulated, isOfProgram = false, isOfRunning = false }: EndOfRun,
   word: string,
 ): readonly string[] {
   const [first, ...others] = verdict.violations;
@@ -74,7 +76,8 @@ function brokenLines(
   const folder = quoted(directory);
   // The messages of a program explain its mistakes, and its log explains a crash.
   const isTraced = isSimulated || (isOfProgram && first?.class !== "crash");
-  const look = isTraced ? `minos trace ${folder}` : `minos logs ${folder} --around violation`;
+  const inLogs = isOfRunning ? `minos check ${folder}` : `minos logs ${folder} --around violation`;
+  const look = isTraced ? `minos trace ${folder}` : inLogs;
   return [
     ...folded(word, first === undefined ? verdict.summary : `${violationTitle(first)}: ${first.sentence}${more}`),
     ...proof.map((line) => labelled("", line)),

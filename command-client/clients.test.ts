@@ -15,7 +15,10 @@ const withKey = (processes: readonly Scripted[], key: string) =>
 /** `script` gets only the operations of the test. */
 async function serving(script: Script, ...more: [Parameters<typeof clientsOf>[1]?, string?]) {
   const isOperation = (line: string): boolean => !/"open"|unwritten/.test(line);
-  const made = clientsOf((request, at) => (isOperation(JSON.stringify(request)) ? script(request, at) : undefined), ...more);
+  const made = clientsOf(
+    (request, at) => (isOperation(JSON.stringify(request)) ? script(request, at) : undefined),
+    ...more,
+  );
   await made.setUp();
   return { ...made, client: await made.clients.connect(n1) };
 }
@@ -38,7 +41,12 @@ describe("an operation", () => {
   test.each<[string, JsonValue, object | string, string]>([
     ["get", null, "debug \u001B[2J", "`debug \\u001b[2J`, which is not JSON; expected a line such as {"],
     ["get", null, "[1]", "which is not a JSON object"],
-    ["put", 1, { id: 99, fail: "no" }, 'but the request was `{"id":3,"f":"put","key":"k1","input":1}`; expected "id":3'],
+    [
+      "put",
+      1,
+      { id: 99, fail: "no" },
+      'but the request was `{"id":3,"f":"put","key":"k1","input":1}`; expected "id":3',
+    ],
     ["put", 1, {}, "exactly one of"],
     ["put", 1, { ok: null, fail: "" }, "exactly one of"],
     ["put", 1, { fail: false }, "takes the reason as a string"],
@@ -68,10 +76,13 @@ describe("an operation", () => {
     expect((await perform(client, "get")).outcome).toBe(outcome);
   });
 
-  if (isNightly) test("with a line that never ends is unknown", async () => {
-    const { client } = await serving((_, process) => (process.print("x".repeat(2 ** 24 + 1)), null));
-    expect((await perform(client, "get")).error).toMatch(/^the client answered `x{120}…`, which goes on for over 16 MiB/);
-  });
+  if (isNightly)
+    test("with a line that never ends is unknown", async () => {
+      const { client } = await serving((_, process) => (process.print("x".repeat(2 ** 24 + 1)), null));
+      expect((await perform(client, "get")).error).toMatch(
+        /^the client answered `x{120}…`, which goes on for over 16 MiB/,
+      );
+    });
 
   test("that is answered twice ends the run", async () => {
     const { client, events } = await serving(({ id }) => `{"id":${id},"fail":"no"}\n{"id":${id},"ok":null}`);
@@ -93,7 +104,9 @@ describe("an operation", () => {
 
   test("fails without a call while no process opens", async () => {
     let isDown = false;
-    const { clients, setUp, processes } = clientsOf(({ f }) => (isDown && f === "open" ? { unknown: "down" } : undefined));
+    const { clients, setUp, processes } = clientsOf(({ f }) =>
+      isDown && f === "open" ? { unknown: "down" } : undefined,
+    );
     await setUp();
     isDown = true;
     await perform(await clients.connect(n1), "put", 1, "first");
@@ -118,7 +131,9 @@ describe("an operation", () => {
 
 describe("a process", () => {
   test("gets no request while it owes an answer, and its late answer goes to no other operation", async () => {
-    const { clients, client, processes, events } = await serving(({ key }) => (key === "slow" ? null : { ok: "fresh" }));
+    const { clients, client, processes, events } = await serving(({ key }) =>
+      key === "slow" ? null : { ok: "fresh" },
+    );
     expect(await perform(client, "get", null, "slow")).toMatchObject({ outcome: "info", stamps: ["called"] });
     expect(events).toEqual([{ type: "output", line: expect.stringMatching(/no answer to .* Flush after each line/) }]);
     expect((await perform(client, "get", null, "next")).output).toBe("fresh");
@@ -175,12 +190,21 @@ describe("a process", () => {
 });
 
 describe("the set-up", () => {
-  test.each([false, true])("tells each process its node, the addresses and the time-out; routes: %s", async (routes) => {
-    const { processes } = await serving(() => undefined, { routes });
-    const known = { id: 1, f: "open", nodes: { n1: "10.0.0.1", n2: "10.0.0.2" }, ports: { n2: 80 }, timeout_ms: 1000 };
-    const opens = [n1, n2].map((node) => ({ ...known, node: routes ? null : node }));
-    expect(processes.flatMap(({ seen }) => seen.slice(0, 1))).toEqual(opens);
-  });
+  test.each([false, true])(
+    "tells each process its node, the addresses and the time-out; routes: %s",
+    async (routes) => {
+      const { processes } = await serving(() => undefined, { routes });
+      const known = {
+        id: 1,
+        f: "open",
+        nodes: { n1: "10.0.0.1", n2: "10.0.0.2" },
+        ports: { n2: 80 },
+        timeout_ms: 1000,
+      };
+      const opens = [n1, n2].map((node) => ({ ...known, node: routes ? null : node }));
+      expect(processes.flatMap(({ seen }) => seen.slice(0, 1))).toEqual(opens);
+    },
+  );
 
   test("repeats open, setup and a read until each succeeds, also after an exit", async () => {
     const failures: Record<string, number> = { open: 3, setup: 2, get: 2 };
@@ -216,7 +240,10 @@ describe("the set-up", () => {
 
 describe("a status", () => {
   const statusWith = (leader: JsonValue) => {
-    const made = clientsOf(({ f }) => (f === "status" ? { ok: { leader } } : undefined), { hasStatus: true, routes: true });
+    const made = clientsOf(({ f }) => (f === "status" ? { ok: { leader } } : undefined), {
+      hasStatus: true,
+      routes: true,
+    });
     return { ...made, asked: inVirtualTime(Promise.resolve(made.clients.status?.(n1, never))) };
   };
 

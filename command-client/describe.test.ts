@@ -17,9 +17,12 @@ test("a description tells functions from the protocol's own requests, and its pr
   expect(processes).toMatchObject([{ isAlive: false, seen: [{ id: 1, f: "describe" }] }]);
 });
 
-test.each([{ fail: "what?" }, { unknown: "what?" }, { ok: null }])("the answer %j means get and put", async (answer) => {
-  expect(await ask(() => answer).asked).toMatchObject({ functions: ["get", "put"], routes: false, note: undefined });
-});
+test.each([{ fail: "what?" }, { unknown: "what?" }, { ok: null }])(
+  "the answer %j means get and put",
+  async (answer) => {
+    expect(await ask(() => answer).asked).toMatchObject({ functions: ["get", "put"], routes: false, note: undefined });
+  },
+);
 
 test("a client that starts, but dies of describe, has get and put, and the user learns why", async () => {
   const { functions, note } = await ask((_, process) => (process.exit(1, "KeyError: 'key'"), null)).asked;
@@ -35,7 +38,7 @@ test.each<[string, Script, string]>([
   [
     "does not flush",
     (_, process) => ((process.atEnd = () => (process.print('{"id":1,"ok":null}\n'), process.exit(0))), null),
-    "within 10 s; expected a line such as {\"id\":1,\"ok\":…}. Flush after each line",
+    'within 10 s; expected a line such as {"id":1,"ok":…}. Flush after each line',
   ],
 ])("a client that %s is a usage error", async (_, script, words) => {
   const { asked, processes } = ask(script);

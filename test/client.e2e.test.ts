@@ -3,7 +3,15 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { until } from "../cluster/testing/until.js";
-import { isolateCleaning, minos, patientFloors, patientPlan, processesWith, startMinos, temporaryFolder } from "./testing/minos.js";
+import {
+  isolateCleaning,
+  minos,
+  patientFloors,
+  patientPlan,
+  processesWith,
+  startMinos,
+  temporaryFolder,
+} from "./testing/minos.js";
 
 const { operations_per_node: _, ...floors } = patientFloors;
 
