@@ -1,5 +1,6 @@
 // Where each value of a plan came from, and the command that repeats the plan.
 import { isAbsolute, relative, sep } from "node:path";
+import { composeName } from "../compose/index.js";
 import { quoted, type Origin, type Plan, type PreparedTest, type Provenance } from "../run/index.js";
 import { allowingCode } from "./foreign-plan.js";
 import { readPlanFields } from "./plan-file.js";
@@ -47,6 +48,7 @@ export function rerunLine(plan: Plan, provenance: Provenance | null, planFile: s
   const words = knobs.flatMap(({ name, flag, type }) => {
     const [value, from] = [values[name], provenance[name]?.from];
     if (value == null || (plan.program !== undefined && (name === "system" || name === "on"))) return [];
+    if (plan.compose !== undefined && (name === "on" || (name === "system" && value === composeName))) return [];
     // All other values follow from the user's in the same way again.
     if (from !== "flag" && from !== "plan" && !["on", "seed", "system_version"].includes(name)) return [];
     const word = type.wordOf(value);

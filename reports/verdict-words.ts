@@ -65,7 +65,7 @@ export function kindsOf({ valid, violations, unknown }: Verdict): readonly strin
 }
 
 /** What was tested, such as `etcd 3.5.9 (reads=serializable)`. */
-export function systemOfPlan({ system, system_version: version, settings, client }: ReportPlan): string {
+export function systemOfPlan({ system, system_version: version, settings, client, compose }: ReportPlan): string {
   const through = client === undefined ? [] : `with the client "${client}"`;
-  return [system, version ?? [], settings === undefined ? [] : `(${settings})`, through].flat().join(" ");
+  return [compose ?? system, version ?? [], settings === undefined ? [] : `(${settings})`, through].flat().join(" ");
 }
