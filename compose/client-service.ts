@@ -2,9 +2,9 @@
 import { PassThrough } from "node:stream";
 import type Docker from "dockerode";
 import { ClusterError, type ClientProcess, type StartClient } from "../cluster/index.js";
-import { ask, connectEngine, newIdentity, nameOf, removeCluster } from "../docker/index.js";
-import { deriveLoneClient } from "./file/derive.js";
-import { downloadMs, type Project } from "./file/project.js";
+import { ask, connectEngine, newIdentity, removeCluster } from "../docker/index.js";
+import { deriveLoneClient, shortNameOf } from "./file/derive.js";
+import type { Project } from "./file/project.js";
 
 /** Plain words run without a shell, because many images have none. */
 export const wordsOf = (command: string): string[] =>
@@ -56,13 +56,13 @@ export async function withLoneClient<T>(
   const model = deriveLoneClient({ project, identity, clientCommand: wordsOf(command) });
   try {
     const words = ["up", "--detach", "--no-build"];
-    const { isOk, errors } = await project.program.call({ words, model, timeoutMs: downloadMs });
+    const { isOk, errors } = await project.call(words, model);
     if (!isOk)
       throw new ClusterError(
         `the client \`${command}\` did not start in the service ${project.roles.client}: ${errors.at(-1)}`,
         "the command must exist in that service's image",
       );
-    const container = docker.getContainer(nameOf(identity, "client"));
+    const container = docker.getContainer(shortNameOf(identity, "client"));
     return await use(startIn(() => Promise.resolve({ docker, container })));
   } finally {
     await removeCluster(docker, identity.cluster);

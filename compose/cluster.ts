@@ -47,6 +47,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   #docker: Docker | null = null;
   #events: EngineEvents | null = null;
   #engineStops = false;
+  /** Ends the boot. Its reason is the failure of a node, if that is the cause. */
+  readonly #bootOver = new AbortController();
 
   constructor(private readonly options: ComposeClusterOptions) {
     const { nodes, servers, client } = options.project.roles;
@@ -63,6 +65,24 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     this.#identity = newIdentity(options.runId);
   }
 
+  /** The restart policies apply until the system serves, because many services end until what they need is up. */
+  override async boot(signal: AbortSignal): Promise<BootReport> {
+    const interrupt = (): void => this.#bootOver.abort();
+    signal.addEventListener("abort", interrupt, { once: true });
+    if (signal.aborted) interrupt();
+    try {
+      const report = await super.boot(this.#bootOver.signal);
+      await allOrFirstError([...this.realNodes.values()].map((member) => member.takeOver()));
+      return report;
+    } catch (error) {
+      await this.teardown();
+      const { reason } = this.#bootOver.signal as { readonly reason: unknown };
+      throw reason instanceof ClusterError ? reason : error;
+    } finally {
+      signal.removeEventListener("abort", interrupt);
+    }
+  }
+
   protected async launch(signal: AbortSignal): Promise<BootReport["details"]> {
     const { project, client, system, prepare = [] } = this.options;
     const identity = this.#identity;
@@ -73,11 +93,12 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     const images = new Images(docker, engine, imageLabelsOf(identity), null, signal);
     const lost = (detail: string): void => this.emit({ type: "error", detail, endsRun: true });
     this.#events = new EngineEvents(docker, identity.cluster, (event) => void this.#take(event), lost);
+    const tell = (line: string): void => this.emit({ type: "output", line });
     const hasLoopDisks = prepare.includes("power-cut");
     const [image, disks] = await allOrFirstError([
       filterImage(images),
       hasLoopDisks ? createLoopDisks(run, this.nodes, images, (event) => this.emit(event)) : Promise.resolve([]),
-      project.build(signal),
+      project.build({ signal, tell }),
       this.#events.open(),
     ]);
     for (const [node, disk] of disks) this.loopDisks.set(node, disk);
@@ -91,17 +112,17 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     });
     const directory = resolve(this.options.directory);
     const { bootTimeoutMs } = system.timing;
-    const started = await startProject({ ...run, project, derived, directory, bootTimeoutMs, signal });
+    const started = await startProject({ ...run, project, derived, directory, bootTimeoutMs, signal, tell });
     for (const name of started.services.keys()) this.#hosts.set(name, hostOf(name, started));
     this.#running.resolve({ docker, started });
     await allOrFirstError([
       this.#connectLinks(docker, started),
-      ...[...started.services].map(([name, facts]) => this.#takeOver(run, name, facts)),
+      ...[...started.services].map(([name, facts]) => this.#watch(run, name, facts)),
     ]);
     const imageOf = (node: NodeName) => `${node}: ${started.services.get(node)?.Config.Image}`;
     return {
       engine: `Docker ${engine.version} (API ${engine.apiVersion})`,
-      compose: `Docker Compose ${project.program.version}, project ${derived.name}`,
+      compose: `Docker Compose ${project.version}, project ${derived.name}`,
       node_image: this.nodes.map(imageOf).join(", "),
       image_ids: this.nodes.map((node) => `${node}: ${started.services.get(node)?.Image}`).join(", "),
       addresses: [...this.#hosts].map((pair) => pair.join(" ")).join(", "),
@@ -130,7 +151,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     this.proxies = await FilteredLinks.connect({ ends, nodes: this.nodes, probes });
   }
 
-  async #takeOver({ docker, engine }: RunInEngine, name: string, facts: Docker.ContainerInspectInfo): Promise<void> {
+  async #watch({ docker, engine }: RunInEngine, name: string, facts: Docker.ContainerInspectInfo): Promise<void> {
     const node = this.nodes.find((one) => one === name);
     if (node === undefined) {
       const trouble = (detail: string): void => this.emit({ type: "notice", detail: `${name}: ${detail}` });
@@ -152,7 +173,13 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       isEngineStopping: () => elapse(this.#engineStops ? 0 : engineStopMs).then(() => this.#engineStops),
     });
     this.realNodes.set(node, member);
-    await member.takeOver();
+    await member.watch();
+    await this.#checkBoot(member);
+  }
+
+  async #checkBoot(member: ServiceNode): Promise<void> {
+    const failure = await member.bootFailure().catch(() => null);
+    if (failure !== null) this.#bootOver.abort(failure);
   }
 
   /** Starts a node of `may_exit` again, in place of its restart policy. */
@@ -219,8 +246,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
 
   override async healEverything(): Promise<void> {
     await super.healEverything();
-    const struckLinks = this.options.prepare?.some((name) => /^(?:cut|shape|packet)-/.test(name)) === true;
-    if (!struckLinks || this.mesh().isUsed) return;
+    if (!this.mesh().isStruckInVain) return;
     const line = `the nodes sent each other nothing, so no fault of a link can be confirmed: let the service between them get faults too, or use --nemesis crashes`;
     this.emit({ type: "output", line });
   }
@@ -245,7 +271,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
 
   async #take(event: ContainerEvent): Promise<void> {
     const { role, node, action, exitCode } = event;
-    // Until Minos has taken the containers over, the wait for them notices each end.
+    // Until all services are ready, the wait for them notices each end.
     if (this.stage === "torn-down" || this.#hosts.size === 0) return;
     const fail = (detail: string): void => this.emit({ type: "error", detail, endsRun: true });
     if (role === "filter" && endsContainer(event)) {
@@ -263,8 +289,10 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
           : { type: "output", line: detail },
       );
     }
-    if (role === "node")
-      for (const member of this.realNodes.values()) if (member.node === node) await member.take(event);
+    const member = [...this.realNodes.values()].find((one) => role === "node" && one.node === node);
+    if (member === undefined) return;
+    if (this.stage !== "booting") await member.take(event);
+    else if (action === "die") await this.#checkBoot(member);
   }
 }
 

@@ -23,19 +23,7 @@ async function project(more: Parameters<typeof writeProject>[3] = {}, count = 2)
   const cwd = temporaryFolder();
   const file = await writeProject(cwd, tinySystem(), nodeNames(count), { "x-minos": quick, ...more });
   const words = (faults: readonly object[], timeLimit: string) => [
-    ...[
-      "run",
-      "--compose",
-      "compose.json",
-      "--concurrency",
-      "1n",
-      "--keys",
-      "1",
-      "--rate",
-      "40",
-      "--time-limit",
-      timeLimit,
-    ],
+    ...`run --compose compose.json --concurrency 1n --keys 1 --rate 40 --time-limit ${timeLimit}`.split(" "),
     ...patientPlan(faults.length === 0 ? { nemesis: "none" } : { faults, operation_timeout_ms: 300 }),
   ];
   return { cwd, file, words };
@@ -132,12 +120,36 @@ await describeWithCompose("minos run --compose", () => {
     );
   });
 
+  test("a node that ends once while it boots is started again by its restart policy", async () => {
+    const entrypoint = [
+      "sh",
+      "-c",
+      'if [ -e /data/tried ]; then exec "$$@"; fi; : > /data/tried; node -e "setTimeout(() => {}, 1500)"; exit 3',
+      "sh",
+    ];
+    for (const [restart, code] of [
+      ["on-failure", 0],
+      ["no", 2],
+    ] as const) {
+      const { cwd, words } = await project({ services: { n2: { entrypoint, restart } } });
+      const ended = await minos([...words([], "1s"), ...onHost], { cwd });
+      expect(ended.code, ended.out + ended.err).toBe(code);
+      if (code !== 0) expect(ended.err).toContain("n2 ended while it booted (code 3)");
+    }
+  });
+
   test("the user's volume and running project are untouched after a run, an interrupt, and a kill with minos clean", async () => {
     useOwnRegistry();
     const name = `precious-${randomUUID().slice(0, 8)}`;
     const { cwd, file, words } = await project({
       name,
-      services: { n1: { container_name: `${name}-first`, ports: ["127.0.0.1:17001:7001"], restart: "always" } },
+      services: {
+        n1: {
+          container_name: `${name}-first`,
+          ports: [{ host_ip: "127.0.0.1", published: "17001", target: 7001 }],
+          restart: "always",
+        },
+      },
       volumes: { "n1-data": { name }, "n2-data": {} },
       networks: { default: { name } },
     });

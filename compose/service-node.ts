@@ -3,9 +3,18 @@ import { join } from "node:path";
 import type { Readable } from "node:stream";
 import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
-import { ClusterError, messageOf, unlessAborted, withLimit, type LoopDisk, type RealNode } from "../cluster/index.js";
+import {
+  ClusterError,
+  messageOf,
+  type SystemFailed,
+  unlessAborted,
+  withLimit,
+  type LoopDisk,
+  type RealNode,
+} from "../cluster/index.js";
 import { ask, ContainerNode, unpackArchive, type ContainerEvent, type ContainerNodeOptions } from "../docker/index.js";
 import { healthCommandOf, healthEveryMs, whyUnhealthy } from "./health.js";
+import { endedAtBoot } from "./start.js";
 
 export interface ServiceNodeOptions extends ContainerNodeOptions {
   /** The container, as it was when it became ready. */
@@ -31,13 +40,28 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
   /** Counts the starts. */
   #life = 0;
 
+  /** Follows the log of a container that its restart policy still looks after. */
+  async watch(): Promise<void> {
+    const { docker, facts, node } = this.options;
+    this.use(docker.getContainer(facts.Id));
+    await this.log.followStarted(docker, this.container(), node);
+  }
+
+  /** Why the boot has failed, if the container has ended for good. */
+  async bootFailure(): Promise<SystemFailed | null> {
+    const { Running, ExitCode } = (await this.inspect()).State;
+    return Running ? null : endedAtBoot(this.node, ExitCode, this.log.path, await this.log.tail());
+  }
+
   /** From now on, only Minos starts the container, so that the engine cannot hide a crash. */
   async takeOver(): Promise<void> {
     const { docker, facts, node } = this.options;
-    const container = docker.getContainer(facts.Id);
-    await this.adopt(container);
+    const container = this.container();
     await ask(`end the restart policy of ${node}`, () => container.update({ RestartPolicy: { Name: "no" } }));
-    await this.log.followStarted(docker, container, node);
+    await this.adopt();
+    const { Status, ExitCode, StartedAt } = (await this.inspect()).State;
+    if (StartedAt !== facts.State.StartedAt) await this.log.followStarted(docker, container, node, StartedAt);
+    if (Status !== "running") throw endedAtBoot(node, ExitCode, this.log.path, await this.log.tail());
   }
 
   protected async beforeStart(): Promise<void> {
@@ -64,7 +88,8 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
   }
 
   async #killLate(): Promise<void> {
-    const isKilled = await super.end("SIGKILL").then(
+    // It is still the stop signal that has asked for its end.
+    const isKilled = await ask(`kill ${this.node}`, () => this.container().kill()).then(
       () => true,
       () => false,
     );

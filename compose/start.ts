@@ -6,7 +6,7 @@ import type Docker from "dockerode";
 import { allOrFirstError, ClusterError, SystemFailed, withLimit } from "../cluster/index.js";
 import { ask, ContainerLog, inspect, label, type RunInEngine } from "../docker/index.js";
 import type { Model } from "./file/model.js";
-import { downloadMs, printedLines, type Project } from "./file/project.js";
+import { printedLines, type Project } from "./file/project.js";
 import { healthCommandOf, healthEveryMs, whyUnhealthy } from "./health.js";
 
 export interface Start extends RunInEngine {
@@ -16,6 +16,7 @@ export interface Start extends RunInEngine {
   readonly directory: string;
   readonly bootTimeoutMs: number;
   readonly signal: AbortSignal;
+  readonly tell: (line: string) => void;
 }
 
 /** The containers of a project that is ready, by the names of their services. */
@@ -32,10 +33,10 @@ interface Found {
 
 /** Rejects with SystemFailed if a service ends or stays unhealthy, and else with ClusterError. */
 export async function startProject(start: Start): Promise<Started> {
-  const { project, derived, directory, signal } = start;
+  const { project, derived, directory, signal, tell } = start;
   // `--wait` would fail on a job that ends well, and would see health only at the file's interval.
   const words = ["up", "--detach", "--no-build"];
-  const { isOk, errors } = await project.program.call({ words, model: derived, signal, timeoutMs: downloadMs });
+  const { isOk, errors } = await project.call(words, derived, { signal, tell });
   writeFileSync(join(directory, "compose.log"), `${errors.join("\n")}\n`);
   signal.throwIfAborted();
   const found = await containersOf(start);
@@ -63,7 +64,6 @@ async function containersOf({ docker, identity }: RunInEngine): Promise<readonly
   }));
 }
 
-/** The restart policies still apply, because many services end until what they need is up. */
 async function untilReady(start: Start, found: Found, until: AbortSignal): Promise<Docker.ContainerInspectInfo> {
   const { roles } = start.project;
   const { name, container } = found;
@@ -73,7 +73,7 @@ async function untilReady(start: Start, found: Found, until: AbortSignal): Promi
     const facts = await inspect(container, name);
     const { Status, ExitCode } = facts.State;
     if (Status === "exited" && ExitCode === 0 && !mustRun) return facts;
-    if (Status === "exited") throw await failureOf(start, found, `ended while it booted (code ${ExitCode})`, ExitCode);
+    if (Status === "exited") throw await failureOf(start, found, ExitCode);
     const command = healthCommandOf(facts);
     if (Status === "running" && command === null) return facts;
     if (Status === "restarting") why = `it ends again and again (code ${ExitCode})`;
@@ -84,13 +84,18 @@ async function untilReady(start: Start, found: Found, until: AbortSignal): Promi
     }
     if (until.aborted) {
       start.signal.throwIfAborted();
-      throw await failureOf(start, found, `was not ready within ${start.bootTimeoutMs / 1000} s: ${why}`, null);
+      throw await failureOf(
+        start,
+        found,
+        `was not ready within ${start.bootTimeoutMs / 1000} s (x-minos.boot_timeout): ${why}`,
+      );
     }
     await elapse(healthEveryMs);
   }
 }
 
-async function failureOf(start: Start, found: Found, what: string, code: number | null): Promise<ClusterError> {
+/** `how` is the code with which it has ended, or what is wrong with it. */
+async function failureOf(start: Start, found: Found, how: number | string): Promise<ClusterError> {
   const { name, isFilter, container } = found;
   const path = serviceLog(start.directory, isFilter ? `${name}.filter` : name);
   const log = new ContainerLog(path, () => undefined);
@@ -98,17 +103,18 @@ async function failureOf(start: Start, found: Found, what: string, code: number 
   const tail = await log.tail().finally(() => log.close());
   if (isFilter)
     return new ClusterError(
-      `the packet filter of ${name} ${what}`,
+      `the packet filter of ${name} did not start`,
       "`minos doctor` says what this machine lacks",
       tail,
     );
+  if (typeof how === "number") return endedAtBoot(name, how, path, tail);
+  return new SystemFailed(`${name} ${how}`, `its log is ${path}`, tail);
+}
+
+export function endedAtBoot(name: string, code: number, log: string, tail: readonly string[]): SystemFailed {
   const advice =
-    code === 0
-      ? `if it is a job that ends by design, add --spare ${name} or list it in x-minos.spare; `
-      : code === null
-        ? "x-minos.boot_timeout gives it more time; "
-        : "";
-  return new SystemFailed(`${name} ${what}`, `${advice}its log is ${path}`, tail);
+    code === 0 ? `if it is a job that ends by design, add --spare ${name} or list it in x-minos.spare; ` : "";
+  return new SystemFailed(`${name} ended while it booted (code ${code})`, `${advice}its log is ${log}`, tail);
 }
 
 /** The log of a service that is no node, or that failed to boot. Makes its folder. */
@@ -125,9 +131,13 @@ async function explain(start: Start, found: readonly Found[], errors: readonly s
   // A dead filter is the cause of its service's failure.
   for (const { one, state } of states.toSorted((a, b) => Number(b.one.isFilter) - Number(a.one.isFilter))) {
     const { Status, ExitCode, Health } = state;
-    if (["exited", "restarting"].includes(Status) && ExitCode !== 0)
-      return failureOf(start, one, `ended while it booted (code ${ExitCode})`, ExitCode);
-    if (Health?.Status === "unhealthy") return failureOf(start, one, "stayed unhealthy while it booted", 1);
+    if (["exited", "restarting"].includes(Status) && ExitCode !== 0) return failureOf(start, one, ExitCode);
+    if (Health?.Status === "unhealthy")
+      return failureOf(
+        start,
+        one,
+        `stayed unhealthy while it booted: ${Health.Log.at(-1)?.Output.trim().slice(0, 200)}`,
+      );
   }
   const last = errors.at(-1) ?? "it gave no reason";
   const hint = /pool overlaps/i.test(last)

@@ -75,15 +75,14 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
   /** Prepares the stopped container for its next start. */
   protected abstract beforeStart(isFirst: boolean): Promise<void>;
 
-  /** From now on the node lives in this container, which has never run. */
+  /** From now on the node lives in this container. Its exits count from `start` or `adopt` on. */
   protected use(container: Docker.Container): void {
     this.#container = container;
     this.#life = null;
   }
 
-  /** Takes over a container that another program has started. */
-  protected async adopt(container: Docker.Container): Promise<void> {
-    this.#container = container;
+  /** Takes the container over from another program that has started it. */
+  protected async adopt(): Promise<void> {
     this.#life = new Life();
     await this.#reportStart();
   }

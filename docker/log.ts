@@ -35,11 +35,10 @@ export class ContainerLog {
     this.attach(docker, output as unknown as Readable);
   }
 
-  /** Reads all that a started container has written, and then what it writes until its exit. */
-  async followStarted(docker: Docker, container: Docker.Container, name: string): Promise<void> {
-    const output = await ask(`read the log of ${name}`, () =>
-      container.logs({ follow: true, stdout: true, stderr: true }),
-    );
+  /** Reads what a started container has written since that date, and then what it writes until its exit. */
+  async followStarted(docker: Docker, container: Docker.Container, name: string, since?: string): Promise<void> {
+    const options = { stdout: true, stderr: true, since: since === undefined ? 0 : Date.parse(since) / 1000 };
+    const output = await ask(`read the log of ${name}`, () => container.logs({ ...options, follow: true }));
     this.attach(docker, output as Readable);
   }
 

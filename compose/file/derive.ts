@@ -2,7 +2,7 @@
 // joins the network namespace of a filter. That container outlives the node's kills, and so do the
 // node's address, its names and the faults of its links.
 import type { NodeName } from "../../cluster/index.js";
-import { engineLog, labelsOf, nameOf, volumeOf, type RunIdentity } from "../../docker/index.js";
+import { engineLog, labelsOf, volumeOf, type RunIdentity } from "../../docker/index.js";
 import { literal, mapValues, without, type Model, type Mount, type Resource, type Service } from "./model.js";
 import type { Project } from "./project.js";
 
@@ -25,6 +25,9 @@ const ofNetwork = ["networks", "hostname", "domainname", "dns", "dns_opt", "dns_
 ]);
 const logging = { driver: engineLog.Type, options: engineLog.Config };
 const filterOf = (name: string): string => `${name}-minos-filter`;
+
+/** The engine answers a reverse lookup with the names of a container and its network, so these must be short. */
+export const shortNameOf = ({ cluster }: RunIdentity, what: string): string => `minos-${cluster}-${what}`;
 
 /** The services that get a filter. One with a `network_mode` has no namespace of its own. */
 export const filteredOf = ({ model, roles }: Derivation["project"]): readonly NodeName[] =>
@@ -50,11 +53,11 @@ export function derive(derivation: Derivation): Model {
   const { model, roles } = project;
   const filtered = filteredOf(project);
   const own = (role: "network" | "volume") => (resource: Resource | null, key: string) =>
-    Boolean(resource?.external)
+    resource?.external === true
       ? { ...resource }
       : {
           ...resource,
-          name: nameOf(identity, `${role}-${key}`),
+          name: shortNameOf(identity, `${role}-${key}`),
           labels: { ...resource?.labels, ...labelsOf(identity, role) },
         };
   const services = Object.entries(model.services).flatMap(([name, given]) => {
@@ -68,7 +71,7 @@ export function derive(derivation: Derivation): Model {
   const disks = hasLoopDisks ? roles.nodes.map((node) => volumeOf(identity, node)) : [];
   return {
     ...without(model, "x-minos"),
-    name: nameOf(identity, "compose"),
+    name: shortNameOf(identity, "compose"),
     services: Object.fromEntries(services),
     networks: mapValues(model.networks, own("network")),
     volumes: {
@@ -90,14 +93,14 @@ export function deriveLoneClient({
   const service = {
     ...without(given, ...ofNetwork, "depends_on", "volumes_from", "sysctls"),
     ...asClient(clientCommand),
-    container_name: nameOf(identity, "client"),
+    container_name: shortNameOf(identity, "client"),
     labels: labelsOf(identity, "service", name),
     network_mode: "none",
     volumes: volumes.filter(({ type }) => type !== "volume"),
   };
   return {
     ...without(model, "x-minos", "networks", "volumes"),
-    name: nameOf(identity, "compose"),
+    name: shortNameOf(identity, "compose"),
     services: { [name]: service },
   };
 }
@@ -125,7 +128,7 @@ function ownService(name: string, given: Service, derivation: Derivation): Servi
   return {
     // Fixed ports of the host would collide with the user's own project, and with other runs.
     ...without(given, ...(roles.allowed.includes("published-ports") ? [] : ["ports"])),
-    container_name: nameOf(identity, `service-${name}`),
+    container_name: shortNameOf(identity, `service-${name}`),
     labels: { ...given.labels, ...labelsOf(identity, node === undefined ? "service" : "node", name) },
     logging,
     // A terminal would merge the two outputs. Its open input keeps a shell alive.
@@ -154,7 +157,7 @@ function filterFor(name: string, service: Service, { identity, filter }: Derivat
     image: filter.image,
     pull_policy: "never",
     entrypoint: filter.command.map(literal),
-    container_name: nameOf(identity, `filter-${name}`),
+    container_name: shortNameOf(identity, `filter-${name}`),
     labels: labelsOf(identity, "filter", name),
     logging: { ...logging, options: { ...logging.options, "max-size": "1m" } },
     stdin_open: true,

@@ -22,7 +22,7 @@ export interface Service extends Open {
   readonly scale?: number;
   readonly environment?: Open;
   readonly expose?: readonly (string | number)[];
-  readonly ports?: readonly { readonly target: number; readonly protocol?: string }[];
+  readonly ports?: readonly (Open & { readonly target: number; readonly protocol?: string })[];
   readonly labels?: Open;
   readonly links?: readonly string[];
   readonly external_links?: readonly string[];
@@ -38,7 +38,7 @@ export interface Service extends Open {
 /** A network or a volume. */
 export interface Resource extends Open {
   readonly name?: string;
-  readonly external?: unknown;
+  readonly external?: boolean;
   readonly driver?: string;
   readonly driver_opts?: Readonly<Record<string, string>>;
   readonly labels?: Open;

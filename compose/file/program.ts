@@ -9,6 +9,8 @@ export interface ComposeCall {
   readonly model?: Model;
   readonly environment?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal | undefined;
+  /** Gets a line about its progress now and then. */
+  readonly tell?: ((line: string) => void) | undefined;
   /** Default: 30,000. */
   readonly timeoutMs?: number;
 }
@@ -28,6 +30,7 @@ export interface ComposeProgram {
 
 export const installCompose =
   "install Docker Compose 2 or later: Docker's package docker-compose-plugin, or `bash docker/prepare.sh`";
+const tellEveryMs = 15_000;
 const mostPrintedCharacters = 8 << 20;
 
 let found: Promise<ComposeProgram> | null = null;
@@ -55,7 +58,7 @@ async function search(): Promise<ComposeProgram> {
 }
 
 function perform([program, ...first]: readonly [string, ...string[]], call: ComposeCall): Promise<Printed> {
-  const { words, model, environment, signal, timeoutMs = 30_000 } = call;
+  const { words, model, environment, signal, tell, timeoutMs = 30_000 } = call;
   const project = model === undefined ? [] : ["--file", "-", "--project-name", model.name];
   // dockerode knows no contexts, and both must talk to the same engine.
   const engine = process.env["DOCKER_HOST"] === undefined ? { DOCKER_CONTEXT: "default" } : {};
@@ -64,8 +67,14 @@ function perform([program, ...first]: readonly [string, ...string[]], call: Comp
   const child = spawn(program, [...first, ...project, ...words], { env, detached: true });
   child.stdin.on("error", () => undefined).end(model === undefined ? "" : JSON.stringify(model));
   const printed = { stdout: "", stderr: "" };
+  let latest = "";
+  const progress = setInterval(
+    () => tell?.(`waiting for Docker Compose: ${linesOf(latest).at(-1)?.trim().slice(0, 200) ?? ""}`),
+    tellEveryMs,
+  );
   for (const name of ["stdout", "stderr"] as const)
     child[name].setEncoding("utf8").on("data", (text: string) => {
+      latest = text;
       printed[name] = (printed[name] + text).slice(-mostPrintedCharacters);
     });
   const stop = (): void => kill(child);
@@ -82,6 +91,7 @@ function perform([program, ...first]: readonly [string, ...string[]], call: Comp
     );
   }).finally(() => {
     clearTimeout(timer);
+    clearInterval(progress);
     signal?.removeEventListener("abort", stop);
   });
 }

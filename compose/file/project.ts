@@ -5,14 +5,17 @@ import { dirname, resolve } from "node:path";
 import { ClusterError, UsageError } from "../../cluster/index.js";
 import { cachedImageLabels, repository } from "../../docker/index.js";
 import { graceMsOf, mapValues, without, withSingleContainers, type Model, type Service } from "./model.js";
-import { findCompose, linesOf, type ComposeProgram } from "./program.js";
+import { findCompose, linesOf, type ComposeCall, type Printed } from "./program.js";
 import { extensionOf, rolesOf, type Roles, type ServiceChoice } from "./roles.js";
 import { refuseUnsafe } from "./safety.js";
+
+type Watch = Pick<ComposeCall, "signal" | "tell">;
 
 export interface Project {
   /** The path as the user wrote it. */
   readonly file: string;
-  readonly program: ComposeProgram;
+  /** The version of Docker Compose. */
+  readonly version: string;
   /** Each of its services has one container, and each image that it builds has a name of Minos. */
   readonly model: Model;
   readonly roles: Roles;
@@ -22,12 +25,14 @@ export interface Project {
   readonly stopTimeoutMs: number;
   /** Those of these variables that the file does not mention. */
   unused(variables: readonly string[]): Promise<readonly string[]>;
+  /** Calls Compose on a derived project, with the folder and the variables of this one. */
+  call(words: readonly string[], derived: Model, watch?: Watch): Promise<Printed>;
   /** Builds the images at the first call, so that no run tests old code. Rejects with ClusterError. */
-  build(signal?: AbortSignal): Promise<void>;
+  build(watch?: Watch): Promise<void>;
 }
 
 /** A build or a pull may download much. */
-export const downloadMs = 30 * 60_000;
+const downloadMs = 30 * 60_000;
 export const printedLines = 20;
 /** Time for the kill that follows a grace period. */
 const killMs = 5_000;
@@ -56,11 +61,20 @@ export async function readProject(
   const roles = rolesOf(given, file, choice);
   refuseUnsafe(given, file, roles.allowed);
   const model = withSingleContainers(withOwnImages(given));
+  const call: Project["call"] = (words, derived, watch) =>
+    program.call({
+      ...watch,
+      words: ["--project-directory", dirname(resolve(file)), ...words],
+      model: derived,
+      environment: variables,
+      timeoutMs: downloadMs,
+    });
   let built: Promise<void> | null = null;
   const content = JSON.stringify(without(given, "name", "networks", "volumes", "secrets", "configs"));
   return {
     file,
-    program,
+    version: program.version,
+    call,
     model,
     roles,
     hash: hashOf(content.replaceAll(dirname(resolve(file)), ".")),
@@ -72,8 +86,8 @@ export async function readProject(
       const words = ["--file", resolve(file), "config", "--no-interpolate"];
       return absentFrom((await program.call({ words, environment: variables })).output, absent);
     },
-    build: (signal) => {
-      built ??= buildImages(program, model, signal);
+    build: (watch) => {
+      built ??= buildImages(call, model, watch);
       built.catch(() => (built = null));
       return built;
     },
@@ -111,12 +125,12 @@ function withOwnImages(model: Model): Model {
   return { ...model, services };
 }
 
-async function buildImages(program: ComposeProgram, model: Model, signal?: AbortSignal): Promise<void> {
+async function buildImages(call: Project["call"], model: Model, watch?: Watch): Promise<void> {
   const all = Object.entries(model.services).filter(([, { build }]) => build !== undefined);
   const distinct = new Map(all.map(([name, { image }]) => [image, name]));
   if (distinct.size === 0) return;
   const words = ["build", ...distinct.values()];
-  const { isOk, output, errors } = await program.call({ words, model, signal, timeoutMs: downloadMs });
+  const { isOk, output, errors } = await call(words, model, watch);
   if (!isOk)
     throw new ClusterError(
       `Docker Compose could not build ${[...distinct.values()].join(", ")}`,

@@ -60,6 +60,9 @@ export function rolesOf(model: Model, file: string, choice: ServiceChoice): Role
   const own = extensionOf(model, file);
   const replicas = new Map(Object.entries(model.services).map(([name, service]) => [name, replicasOf(name, service)]));
   const all = [...replicas.values()].flat();
+  const twice = all.find((name, index) => all.indexOf(name) !== index);
+  if (twice !== undefined)
+    throw new UsageError(`${file}: ${twice} names both a service and a replica`, "rename the service");
   const resolve = (list: readonly string[] | undefined, place: string): readonly NodeName[] | undefined =>
     list?.flatMap((name) => {
       const found = replicas.get(name) ?? (all.includes(name) ? [name] : undefined);

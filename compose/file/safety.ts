@@ -33,7 +33,7 @@ export function refuseUnsafe(model: Model, file: string, allowed: readonly Allow
 
 /** A volume of another driver, or with a device, has its data outside of the engine. */
 const isOutside = ({ external, driver = "local", driver_opts: options = {} }: Resource): boolean =>
-  Boolean(external) || driver !== "local" || (Object.keys(options).length > 0 && options["type"] !== "tmpfs");
+  external === true || driver !== "local" || (Object.keys(options).length > 0 && options["type"] !== "tmpfs");
 
 function dataReached(name: string, service: Service, { volumes = {} }: Model): readonly Reach[] {
   const ownVolume = { needs: "external-volumes", instead: "use a plain named volume" } as const;
@@ -57,7 +57,7 @@ function networksReached(name: string, service: Service, { networks = {} }: Mode
   const { network_mode: mode = "", external_links: links = [] } = service;
   const instead = "use a network of the file";
   if (mode === "host") return [{ needs: "host-network", what: `${name} uses the host's network`, instead }];
-  const isShared = ({ external, driver = "bridge" }: Resource): boolean => Boolean(external) || driver !== "bridge";
+  const isShared = ({ external, driver = "bridge" }: Resource): boolean => external === true || driver !== "bridge";
   const outside = [
     ...Object.keys(service.networks ?? {}).filter((key) => isShared(networks[key] ?? {})),
     ...(mode.startsWith("container:") ? [mode] : []),

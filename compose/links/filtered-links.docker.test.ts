@@ -125,8 +125,11 @@ await describeWithCompose("the links of a compose file", () => {
     const packets = partOf(bench.cluster, "packets");
     await packets.drop([there], 50);
     await until("both kinds are counted", async () => {
-      const [{ droppedPackets = 0, offeredPackets = 0 } = {}, ...others] = await packets.observe();
-      return others.length === 0 && droppedPackets > 10 && offeredPackets > droppedPackets + 10;
+      const seen = await packets.observe();
+      return (
+        seen.length === 1 &&
+        seen.every((one) => one.droppedPackets > 10 && one.offeredPackets > one.droppedPackets + 10)
+      );
     });
     await packets.drop([there], null);
     expect(await packets.observe()).toEqual([]);

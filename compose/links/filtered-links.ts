@@ -47,7 +47,9 @@ export interface FilteredLinksOptions {
 
 export class FilteredLinks implements LinkProxies {
   readonly #links = new Map<string, LinkState>();
+  /** A node has sent a byte to another node. */
   #isUsed = false;
+  #isStruck = false;
 
   private constructor(private readonly options: FilteredLinksOptions) {
     for (const from of options.ends)
@@ -65,9 +67,9 @@ export class FilteredLinks implements LinkProxies {
     return new FilteredLinks(options);
   }
 
-  /** Whether a node has sent a byte to another node, as of the last reading. */
-  get isUsed(): boolean {
-    return this.#isUsed;
+  /** Whether faults have struck links between nodes that sent each other nothing. */
+  get isStruckInVain(): boolean {
+    return this.#isStruck && !this.#isUsed;
   }
 
   async cut(links: readonly DirectedLink[], mode: CutMode): Promise<Recreated> {
@@ -163,12 +165,16 @@ export class FilteredLinks implements LinkProxies {
       }),
     ).then((all) => all.flat());
     const isOfNodes = ({ from, to }: DirectedLink): boolean => nodes.includes(from) && nodes.includes(to);
+    this.#isStruck ||= readings.some(
+      ({ state: { link, cut, shape, loss } }) => isOfNodes(link) && (cut ?? shape ?? loss) !== null,
+    );
     // Probes must not confirm faults between nodes that talk only through something else.
     this.#isUsed ||= readings.some(({ state, counts }) => isOfNodes(state.link) && counts.offered > 0);
     // A probe is one byte, so a link that has got only the last one is still idle.
     const idle = readings.filter(({ state, counts }) => counts.offered - state.offered <= 1).map(({ state }) => state);
     for (const { state, counts } of readings) state.offered = counts.offered;
-    if (probes && this.#isUsed) await allOrFirstError(ends.map((from) => probe(from, idle)));
+    const probed = idle.filter(({ link }) => probes && (this.#isUsed || !isOfNodes(link)));
+    await allOrFirstError(ends.map((from) => probe(from, probed)));
     return readings;
   }
 
