@@ -220,6 +220,11 @@ test("times that are declared too short", () => {
   ]);
 });
 
+test("a write that timed out before it was sent may fail", () => {
+  const error = "not sent: connect timed out";
+  expect(tried({}, [{ atS: 3, node: n2, name: "put", outcome: "fail", error, tookS: 0.5 }])).toEqual([]);
+});
+
 test("advice for a compose file and a client command names their words, and no field of a module", () => {
   const answered: Asked = { atS: 6, node: n1, name: "get", outcome: "ok" };
   const timedOut: Asked = { atS: 3, node: n2, name: "put", outcome: "fail", error: "timed out", tookS: 0.5 };

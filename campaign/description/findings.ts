@@ -132,7 +132,7 @@ function* ofGroups(seen: Seen): Generator<Finding> {
     yield system.electsLeaders === true
       ? wrong(advice.noLeader, advice.nameLeader)
       : unused("no status named a `leader`", "name it if there is one; otherwise set `electsLeaders: false`");
-  if (compose !== undefined && system.electsLeaders === false)
+  if (compose !== undefined && system.electsLeaders === false && seen.nodes.length >= 3)
     yield unused(
       "the client has no `status`, so faults strike random services",
       "if the system elects a leader, add `status` (docs/clients.md): faults then aim at it",
@@ -199,6 +199,8 @@ function* ofClients(seen: Seen): Generator<Finding> {
 }
 
 const aboutTime = /time[ds]?[ -]?out|deadline|socket hang up|ECONNRESET|EPIPE|closed|aborted/i;
+/** A client may know that the time ran out before it sent the write, as while it connected. */
+const aboutUnsent = /\bnot sent\b/i;
 
 function* ofOutcomes({ operations, verdict, operationTimeoutMs: timeoutMs, reads, advice }: Seen): Generator<Finding> {
   const { violations, unknown } = verdict;
@@ -215,7 +217,7 @@ function* ofOutcomes({ operations, verdict, operationTimeoutMs: timeoutMs, reads
   // A transaction that ends before its commit is sent has failed for certain, whatever the error.
   // So has a dequeue that ends before its acknowledgement.
   const doubtful = writes
-    .filter((one) => !isTransaction(one) && one.function !== "dequeue")
+    .filter((one) => !isTransaction(one) && one.function !== "dequeue" && !aboutUnsent.test(one.error ?? ""))
     .filter(
       ({ outcome, error, callNs, returnNs }) =>
         outcome === "fail" && aboutTime.test(error ?? "") && (returnNs ?? callNs) - callNs > (timeoutMs * 1e6) / 10,
@@ -224,7 +226,7 @@ function* ofOutcomes({ operations, verdict, operationTimeoutMs: timeoutMs, reads
   if (first !== undefined && happened.length === 0)
     yield wrong(
       `${plural(doubtful.length, "write")} ended in \`fail\` with an error such as \`${first.error}\``,
-      `answer \`${advice.unknown}\` where a request was sent and not answered: it may still be carried out`,
+      `answer \`${advice.unknown}\` where a request was sent and not answered: it may still be carried out; if it was not, put "not sent" into the error`,
     );
   const misfit = unknown.find(({ code }) => code === "malformed");
   if (misfit !== undefined) yield wrong(`the answers do not fit the model: ${misfit.sentence}`, advice.answers);

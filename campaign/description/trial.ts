@@ -22,13 +22,11 @@ export function trialOf(system: System, flags: KnobValues): PlanRequest {
   const behind = group.find((node) => system.servers?.includes(node) === false);
   // Two followers may never talk to each other, but the first node talks to someone in its group.
   const links = others.flatMap((other) => [`${first}>${other}`, `${other}>${first}`]);
-  // Packet filters cannot discard the bytes of a connection, because TCP sends them again.
-  const mode = flags.compose === undefined ? "drop" : "stall";
   const faults = [
     { kind: "kill", target: system.electsLeaders === true ? { by: "leader", group: 0 } : named(behind) },
     { kind: "terminate", target: named(others[0]) },
     { kind: "pause", target: named() },
-    ...(links.length === 0 ? [] : [{ kind: "partition", shape: "custom", mode, links }]),
+    ...(links.length === 0 ? [] : [{ kind: "partition", shape: "custom", mode: "drop", links }]),
   ].map((fault, index) => ({ ...fault, at_ms: calmMs + index * (for_ms + gapMs), for_ms }));
   const workload = system.defaults?.workload ?? workloadFor(system);
   const hasTransactions = isTransactionModel(flags.workload ?? workload);

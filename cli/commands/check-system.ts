@@ -49,9 +49,9 @@ export function registerCheckSystem(program: Command, session: Session): void {
         const system = await systemOfRequest({ ...asked, flags });
         const prepared = await prepareRun(trialOf(system, flags), settingsFrom(words));
         const { plan } = prepared;
-        const seconds = Math.round((plan.time_limit_ms + system.timing.bootTimeoutMs) / 1000);
+        const seconds = Math.round(plan.time_limit_ms / 1000);
         terminal.err(
-          `testing ${tested} on ${plan.nodes} nodes: about ${seconds} seconds, with ${plan.nemesis.faults.length} faults`,
+          `testing ${tested} on ${plan.nodes} ${plan.nodes === 1 ? "node" : "nodes"}: the boot and ${seconds} seconds of load, with ${plan.nemesis.faults.length} faults`,
         );
         const result = await performRun(prepared, words.store, terminal);
         const { valid, findings } = tryDescription(prepared, result);

@@ -22,21 +22,26 @@ def put(db, key, text):
     sys.exit("fill in put() in minos_client.py")
 
 
+db = None
 for line in sys.stdin:
     request, answer = json.loads(line), {"ok": None}
     try:
+        if request["f"] == "open":
+            hosts = request["nodes"]
+            where = hosts.get(request["node"]), list(hosts.values()), request["timeout_ms"] / 1000
         if request["f"] == "describe":
             # If your library chooses a node by itself, set "routes" and connect to all_hosts.
             answer["ok"] = {"functions": ["get", "put"], "routes": False}
-        elif request["f"] == "open":
-            hosts = request["nodes"]
-            db = connect(hosts.get(request["node"]), list(hosts.values()), request["timeout_ms"] / 1000)
-        elif request["f"] == "get":
+        elif db is None:
+            db = connect(*where)
+        if request["f"] == "get":
             answer["ok"] = json.loads(get(db, request["key"]) or "null")
         elif request["f"] == "put":
             put(db, request["key"], json.dumps(request["input"]))
-        else:
+        elif request["f"] not in ("describe", "open"):
             raise Refused(f"this client has no {request['f']}")
     except Exception as error:
-        answer = {"fail" if isinstance(error, Refused) else "unknown": repr(error)}
+        outcome = "fail" if isinstance(error, Refused) else "unknown"
+        answer = {"fail": f"not sent: {error!r}"} if db is None else {outcome: repr(error)}
+        db = None  # The next request connects again.
     print(json.dumps({"id": request["id"], **answer}), flush=True)

@@ -4,6 +4,7 @@ package main
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"log"
 	"os"
 	"time"
@@ -13,7 +14,8 @@ import (
 var errRefused = errors.New("refused")
 
 func connect(host string, allHosts map[string]string, timeout time.Duration) error {
-	// TODO: Connect to host, and keep the connection in a variable. Set the time-out, and turn off retries.
+	// TODO: Connect to host, and keep the connection in a variable; close the one before.
+	// Set the time-out, and turn off retries.
 	log.Fatal("fill in connect() in minos-client/main.go")
 	return nil
 }
@@ -30,33 +32,53 @@ func put(key string, value []byte) error {
 	return nil
 }
 
+type request struct {
+	ID, Input    json.RawMessage
+	F, Key, Node string
+	Nodes        map[string]string
+	TimeoutMs    float64 `json:"timeout_ms"`
+}
+
+var opened request
+var isConnected bool
+
+func perform(r request) (json.RawMessage, error) {
+	switch r.F {
+	case "describe": // If your library chooses a node by itself, set "routes" and connect to allHosts.
+		return []byte(`{"functions": ["get", "put"], "routes": false}`), nil
+	case "open":
+		opened = r
+	}
+	if !isConnected {
+		timeout := time.Duration(opened.TimeoutMs) * time.Millisecond
+		if err := connect(opened.Nodes[opened.Node], opened.Nodes, timeout); err != nil {
+			return nil, fmt.Errorf("%w, not sent: %v", errRefused, err)
+		}
+	}
+	switch r.F {
+	case "open":
+		return nil, nil
+	case "get":
+		return get(r.Key)
+	case "put":
+		return nil, put(r.Key, r.Input)
+	}
+	return nil, fmt.Errorf("%w: this client has no %s", errRefused, r.F)
+}
+
 func main() {
 	for in, out := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout); in.More(); {
-		var request struct {
-			ID, Input    json.RawMessage
-			F, Key, Node string
-			Nodes        map[string]string
-			TimeoutMs    float64 `json:"timeout_ms"`
-		}
-		if err := in.Decode(&request); err != nil {
+		var r request
+		if err := in.Decode(&r); err != nil {
 			log.Fatal(err)
 		}
-		result, err := json.RawMessage(nil), errRefused
-		switch request.F {
-		case "describe": // If your library chooses a node by itself, set "routes" and connect to allHosts.
-			result, err = []byte(`{"functions": ["get", "put"], "routes": false}`), nil
-		case "open":
-			err = connect(request.Nodes[request.Node], request.Nodes, time.Duration(request.TimeoutMs)*time.Millisecond)
-		case "get":
-			result, err = get(request.Key)
-		case "put":
-			err = put(request.Key, request.Input)
-		}
-		answer := map[string]any{"id": request.ID, "ok": result}
+		result, err := perform(r)
+		isConnected = err == nil && r.F != "describe" // After an error, the next request connects again.
+		answer := map[string]any{"id": r.ID, "ok": result}
 		if errors.Is(err, errRefused) {
-			answer = map[string]any{"id": request.ID, "fail": err.Error()}
+			answer = map[string]any{"id": r.ID, "fail": err.Error()}
 		} else if err != nil {
-			answer = map[string]any{"id": request.ID, "unknown": err.Error()}
+			answer = map[string]any{"id": r.ID, "unknown": err.Error()}
 		}
 		if err := out.Encode(answer); err != nil {
 			log.Fatal(err)
