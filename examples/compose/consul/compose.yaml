@@ -33,4 +33,4 @@ volumes:
   consul-3:
 
 x-minos:
-  election_timeout: 3s
+  election_timeout: 2s

@@ -3,6 +3,7 @@ import json
 import sys
 
 from valkey.cluster import ClusterNode, ValkeyCluster
+from valkey.exceptions import ClusterDownError, ConnectionError
 
 cluster = None
 
@@ -37,5 +38,7 @@ for line in sys.stdin:
     try:
         answer = {"ok": perform(**request)}
     except Exception as error:
-        answer = {"unknown": f"{type(error).__name__}: {error}"}
+        is_unsent = isinstance(error, ConnectionError) and isinstance(error.__context__, ConnectionRefusedError)
+        outcome = "fail" if is_unsent or isinstance(error, ClusterDownError) else "unknown"
+        answer = {outcome: f"{type(error).__name__}: {error}"}
     print(json.dumps({"id": request["id"], **answer}), flush=True)

@@ -3,7 +3,7 @@ x-node: &node
   image: ${IMAGE_PREFIX:-}valkey/valkey:9.1.0
   restart: unless-stopped
   command: >
-    valkey-server --cluster-enabled yes --cluster-node-timeout 1000
+    valkey-server --cluster-enabled yes --cluster-node-timeout 500
     --cluster-replica-no-failover ${NO_FAILOVER:-yes} --cluster-require-full-coverage no
     --appendonly yes --appendfsync always --repl-diskless-sync-delay 0
   healthcheck:
@@ -46,4 +46,4 @@ volumes:
 
 x-minos:
   spare: [create-cluster]
-  election_timeout: 3s
+  election_timeout: 1s
