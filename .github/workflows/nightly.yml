@@ -15,6 +15,7 @@ jobs:
       - uses: actions/setup-go@v5
         with:
           go-version: "1.24"
+      - uses: mamba-org/setup-micromamba@v2
       - run: bash docker/prepare.sh --browser --systems --kubernetes
       - run: npm ci
       - run: npm run nightly
