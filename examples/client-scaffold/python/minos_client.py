@@ -43,5 +43,6 @@ for line in sys.stdin:
     except Exception as error:
         outcome = "fail" if isinstance(error, Refused) else "unknown"
         answer = {"fail": f"not sent: {error!r}"} if db is None else {outcome: repr(error)}
-        db = None  # The next request connects again.
+        if where[0] is not None:  # Connect again. A library that routes does that by itself.
+            db = None
     print(json.dumps({"id": request["id"], **answer}), flush=True)

@@ -54,6 +54,7 @@ func perform(r request) (json.RawMessage, error) {
 		if err := connect(opened.Nodes[opened.Node], opened.Nodes, timeout); err != nil {
 			return nil, fmt.Errorf("%w, not sent: %v", errRefused, err)
 		}
+		isConnected = true
 	}
 	switch r.F {
 	case "open":
@@ -73,7 +74,9 @@ func main() {
 			log.Fatal(err)
 		}
 		result, err := perform(r)
-		isConnected = err == nil && r.F != "describe" // After an error, the next request connects again.
+		if err != nil && opened.Node != "" { // Connect again. A library that routes does that by itself.
+			isConnected = false
+		}
 		answer := map[string]any{"id": r.ID, "ok": result}
 		if errors.Is(err, errRefused) {
 			answer = map[string]any{"id": r.ID, "fail": err.Error()}

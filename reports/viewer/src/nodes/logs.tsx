@@ -40,7 +40,10 @@ export function Logs({ run, onMoment }: { readonly run: Run; readonly onMoment: 
               </button>
             </p>
           )}
-          <ol class="log-lines">
+          <ol
+            class="log-lines"
+            style={{ "--name-width": `${0.62 * Math.max(0, ...logs.map(({ node }) => node.length))}em` }}
+          >
             {shown.map(({ timeNs, who, text, look }, at) => (
               <li key={first + at} class={look === "cause" ? "at-cause" : look}>
                 <button type="button" class="plain" onClick={() => onMoment(timeNs)}>
