@@ -33,7 +33,7 @@ test("where one of its files exists nothing is written, and the file stays", asy
 
 test.each([
   ["python", ["minos_client.py"], "'python3 minos_client.py'"],
-  ["go", ["minos-client/go.mod", "minos-client/main.go"], "minos-client/client"],
+  ["go", ["minos-client/go.mod", "minos-client/main.go", "minos-client/protocol.go"], "minos-client/client"],
 ])(
   "for a compose file and %s, the workflow and the printed steps name the same test",
   async (language, own, client) => {

@@ -72,7 +72,7 @@ test.each(scaffolds)("the client in $language fails a write only if it found no 
   const bodies = [...scaffold.bodies];
   const { answers, stderr } = talk(scaffold, (text) =>
     text
-      .replaceAll(/(?:sys\.exit|log\.Fatal)\("fill in .*/g, () => bodies.shift() ?? "")
+      .replaceAll(/(?:sys\.exit|fillIn)\(".*/g, () => bodies.shift() ?? "")
       .replace(/^(?:def|func) connect/m, (head) => `${scaffold.state}\n${head}`),
   );
   expect(answers, stderr).toEqual([
