@@ -4,12 +4,14 @@ package main
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"log"
 	"net"
 	"net/http"
 	"os"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/consul/api"
@@ -32,7 +34,7 @@ var consul *api.Client
 var mode = cmp.Or(os.Getenv("READS"), "consistent")
 var reads = &api.QueryOptions{RequireConsistent: mode == "consistent", AllowStale: mode == "stale"}
 
-// perform returns the operation's result. After an error, its outcome is unknown.
+// perform returns the operation's result.
 func perform(r request) (result any, err error) {
 	switch r.F {
 	case "describe":
@@ -95,6 +97,8 @@ func main() {
 		}
 		if result, err := perform(r); err == nil {
 			answers.Encode(object{"id": r.ID, "ok": result})
+		} else if errors.Is(err, syscall.ECONNREFUSED) {
+			answers.Encode(object{"id": r.ID, "fail": err.Error()})
 		} else {
 			answers.Encode(object{"id": r.ID, "unknown": err.Error()})
 		}
