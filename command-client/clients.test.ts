@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { describe, expect, test, vi } from "vitest";
 import { nodeName, SystemFailed } from "../cluster/index.js";
@@ -135,7 +136,7 @@ describe("a process", () => {
       key === "slow" ? null : { ok: "fresh" },
     );
     expect(await perform(client, "get", null, "slow")).toMatchObject({ outcome: "info", stamps: ["called"] });
-    expect(events).toEqual([{ type: "output", line: expect.stringMatching(/no answer to .* Flush after each line/) }]);
+    expect(events).toEqual([{ type: "output", line: expect.stringMatching(/no answer to .* may wait longer than/) }]);
     expect((await perform(client, "get", null, "next")).output).toBe("fresh");
     const [slow] = withKey(processes, "slow");
     expect(withKey(processes, "next")).not.toContain(slow);
@@ -153,6 +154,20 @@ describe("a process", () => {
     expect(withKey(processes, "k1").map(({ isAlive }) => isAlive)).toEqual([true, true]);
     vi.advanceTimersByTime(5_000);
     expect(withKey(processes, "k1").map(({ isAlive }) => isAlive)).toEqual([false, false]);
+  });
+
+  test("starts during the load only beside as many others as there are processors", async () => {
+    let isLoading = false;
+    const { clients, setUp, processes } = clientsOf(() => (isLoading ? null : undefined));
+    await setUp();
+    isLoading = true;
+    const most = Math.max(2, availableParallelism());
+    const seats = await Promise.all(Array.from({ length: most + 5 }, () => clients.connect(n1)));
+    const put = { function: "put", key: "k1", input: 1, timeoutMs: 1_000 };
+    const hooks = { called: () => undefined, returned: () => undefined };
+    const answers = await inVirtualTime(Promise.all(seats.map((client) => client.invoke(put, hooks))));
+    expect(processes.filter(({ seen }) => seen.at(-1)?.f === "open")).toHaveLength(most);
+    expect(answers.at(-1)).toMatchObject({ outcome: "fail", error: expect.stringMatching(/are starting/) });
   });
 
   test("serves one client after another, also after unknown and while clients roam", async () => {

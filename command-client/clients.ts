@@ -1,5 +1,6 @@
 // All clients of one cluster: their processes, their log, and what the user learns of their trouble.
 import { mkdirSync } from "node:fs";
+import { availableParallelism } from "node:os";
 import { join, resolve } from "node:path";
 import { LimitedFile, servingOf, type Client, type ClientProcess, type Clients } from "../cluster/index.js";
 import type { ClientSite, NodeName } from "../cluster/index.js";
@@ -68,6 +69,7 @@ export class CommandClients implements Clients {
       begin: () => this.#begin(),
       openOf: (place) => this.#openOf(place),
       openMs,
+      mostOpening: () => (this.#isSetUp ? Math.max(2, availableParallelism()) : Infinity),
       mostOverdue: Math.ceil((plan?.concurrency ?? 1) / (described.routes ? 1 : this.#servers().length)) + 1,
       wornOutMs: Math.max(failingMs.least, Math.min(failingMs.most, recoveryMs / 3)),
     });

@@ -24,6 +24,8 @@ export interface PoolOptions {
   readonly openMs: () => number;
   /** How many processes of one place may owe an overdue answer before it gets no new one. */
   readonly mostOverdue: number;
+  /** How many processes of one place may open at once. A storm of starts starves the nodes and the runner. */
+  readonly mostOpening: () => number;
   /** A process is replaced when its requests have failed for this long. */
   readonly wornOutMs: number;
 }
@@ -89,6 +91,8 @@ export class Pool {
   #openNew(place: Place): Member | string {
     const failed = this.#failedOpens.get(place);
     if (failed !== undefined && performance.now() < failed.untilMs) return failed.error;
+    const opening = [...this.#members].filter((one) => one.place === place && one.opening !== null);
+    if (opening.length >= this.options.mostOpening()) return "other processes of the client are starting";
     const member = this.#free().find((one) => one.place === undefined) ?? this.#start();
     member.place = place;
     member.opening = this.#open(member, place);

@@ -46,7 +46,9 @@ const usualAnswer = (id: number): string => `a line such as {"id":${id},"ok":…
 
 export function silence({ id, line }: Asked, withinMs: number): Trouble {
   const when = `within ${Math.round(withinMs / 100) / 10} s`;
-  const expected = `expected ${usualAnswer(id)}. Flush after each line, and keep to the timeout_ms of open`;
+  // A process that has answered before does flush.
+  const advice = id === 1 ? "Flush after each line" : "Its library may wait longer than the timeout_ms of open";
+  const expected = `expected ${usualAnswer(id)}. ${advice}`;
   return { kind: "silence", error: `${brokenContract.late} to \`${shown(line)}\` ${when}; ${expected}` };
 }
 
