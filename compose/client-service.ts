@@ -1,4 +1,5 @@
 // Runs a client command in the image of a service, as `x-minos.client` asks.
+import { spawnSync } from "node:child_process";
 import { PassThrough } from "node:stream";
 import type Docker from "dockerode";
 import { ClusterError, type ClientProcess, type StartClient } from "../cluster/index.js";
@@ -54,6 +55,10 @@ export async function withLoneClient<T>(
   await project.build();
   const [docker, identity] = [connectEngine(), newIdentity("describe")];
   const model = deriveLoneClient({ project, identity, clientCommand: wordsOf(command) });
+  const name = shortNameOf(identity, "client");
+  // Before a run begins, Ctrl-C ends the process at once.
+  const removeNow = (): void => void spawnSync("docker", ["rm", "--force", "--volumes", name], { timeout: 10_000 });
+  process.once("exit", removeNow);
   try {
     const words = ["up", "--detach", "--no-build"];
     const { isOk, errors } = await project.call(words, model);
@@ -62,9 +67,10 @@ export async function withLoneClient<T>(
         `the client \`${command}\` did not start in the service ${project.roles.client}: ${errors.at(-1)}`,
         "the command must exist in that service's image",
       );
-    const container = docker.getContainer(shortNameOf(identity, "client"));
+    const container = docker.getContainer(name);
     return await use(startIn(() => Promise.resolve({ docker, container })));
   } finally {
     await removeCluster(docker, identity.cluster);
+    process.off("exit", removeNow);
   }
 }

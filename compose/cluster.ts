@@ -19,7 +19,7 @@ import { filterCommand } from "./links/filter-program.js";
 import { FilteredLinks, type End } from "./links/filtered-links.js";
 import { refusalsOf } from "./refusals.js";
 import { ServiceNode } from "./service-node.js";
-import { serviceLog, startProject, type Started } from "./start.js";
+import { hostOf, serviceLog, startProject, type Started } from "./start.js";
 
 export interface ComposeClusterOptions extends ClusterOptions {
   readonly project: Project;
@@ -113,7 +113,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     const directory = resolve(this.options.directory);
     const { bootTimeoutMs } = system.timing;
     const started = await startProject({ ...run, project, derived, directory, bootTimeoutMs, signal, tell });
-    for (const name of started.services.keys()) this.#hosts.set(name, hostOf(name, started));
+    for (const name of started.services.keys()) this.#hosts.set(name, hostOf(name, started, project.roles.client));
     this.#running.resolve({ docker, started });
     await allOrFirstError([
       this.#connectLinks(docker, started),
@@ -294,15 +294,6 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     if (this.stage !== "booting") await member.take(event);
     else if (action === "die") await this.#checkBoot(member);
   }
-}
-
-/** Where this machine and the other containers reach a service. */
-function hostOf(name: string, { services, filters }: Started): string {
-  const facts = filters.get(name) ?? services.get(name);
-  const lender = /^container:(.*)/.exec(facts?.HostConfig.NetworkMode ?? "")?.[1];
-  const owner = [...filters.values(), ...services.values()].find(({ Id }) => Id === lender) ?? facts;
-  const addresses = Object.values(owner?.NetworkSettings.Networks ?? {}).map(({ IPAddress }) => IPAddress);
-  return addresses.find((address) => address !== "") ?? "127.0.0.1";
 }
 
 interface Deferred<T> {

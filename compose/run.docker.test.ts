@@ -138,6 +138,20 @@ await describeWithCompose("minos run --compose", () => {
     }
   });
 
+  test("a job that never ends fails the boot, with its name", async () => {
+    const { cwd, words } = await project({
+      services: {
+        job: { image: await nodeImage(), command: ["node", "-e", "setInterval(() => {}, 1000)"] },
+        n1: { depends_on: { job: { condition: "service_completed_successfully" } } },
+      },
+      "x-minos": { ...quick, boot_timeout: "5s" },
+    });
+    const ended = await minos([...words([], "1s"), ...onHost], { cwd });
+    expect(ended.code, ended.out + ended.err).toBe(2);
+    expect(ended.err).toContain("job did not end within 5 s");
+    expect(await leftoversOf(named.exec(ended.err)?.[1] ?? "")).toEqual([]);
+  });
+
   test("the user's volume and running project are untouched after a run, an interrupt, and a kill with minos clean", async () => {
     useOwnRegistry();
     const name = `precious-${randomUUID().slice(0, 8)}`;

@@ -28,6 +28,7 @@ export interface Started {
 interface Found {
   readonly name: string;
   readonly isFilter: boolean;
+  readonly isStarted: boolean;
   readonly container: Docker.Container;
 }
 
@@ -36,11 +37,19 @@ export async function startProject(start: Start): Promise<Started> {
   const { project, derived, directory, signal, tell } = start;
   // `--wait` would fail on a job that ends well, and would see health only at the file's interval.
   const words = ["up", "--detach", "--no-build"];
-  const { isOk, errors } = await project.call(words, derived, { signal, tell });
+  const over = new AbortController();
+  const watched = AbortSignal.any([signal, over.signal]);
+  void untilStuck(start, watched).then(
+    () => over.abort(),
+    () => undefined,
+  );
+  const { isOk, errors } = await project.call(words, derived, { signal: watched, tell });
+  const isStuck = over.signal.aborted;
+  over.abort();
   writeFileSync(join(directory, "compose.log"), `${errors.join("\n")}\n`);
   signal.throwIfAborted();
   const found = await containersOf(start);
-  if (!isOk) throw await explain(start, found, errors);
+  if (!isOk) throw await explain(start, found, errors, isStuck);
   const stop = new AbortController();
   const ready = await withLimit(signal, start.bootTimeoutMs, (limited) => {
     limited.addEventListener("abort", () => stop.abort(), { once: true });
@@ -52,14 +61,38 @@ export async function startProject(start: Start): Promise<Started> {
   return { services: of(false), filters: of(true) };
 }
 
+/** Where the clients reach a service: in a network that they share with it, if they run in the service `client`. */
+export function hostOf(name: string, { services, filters }: Started, client: string | null): string {
+  const networksOf = (service: string) => {
+    const facts = filters.get(service) ?? services.get(service);
+    const lender = /^container:(.*)/.exec(facts?.HostConfig.NetworkMode ?? "")?.[1];
+    const owner = [...filters.values(), ...services.values()].find(({ Id }) => Id === lender) ?? facts;
+    return owner?.NetworkSettings.Networks ?? {};
+  };
+  const own = Object.entries(networksOf(name)).filter(([, { IPAddress }]) => IPAddress !== "");
+  const shared = own.find(([network]) => client !== null && network in networksOf(client));
+  return (shared ?? own[0])?.[1].IPAddress ?? "127.0.0.1";
+}
+
+/** Resolves when Compose has started containers, and then none for a whole boot time-out. It would wait for ever. */
+async function untilStuck(start: Start, signal: AbortSignal): Promise<void> {
+  for (let before = 0; ; ) {
+    await elapse(start.bootTimeoutMs, undefined, { signal });
+    const started = (await containersOf(start)).filter(({ isStarted }) => isStarted).length;
+    if (started > 0 && started === before) return;
+    before = started;
+  }
+}
+
 async function containersOf({ docker, identity }: RunInEngine): Promise<readonly Found[]> {
   const filters = { label: [`${label.cluster}=${identity.cluster}`, label.node] };
   const listed = await ask("list the containers", (abortSignal) =>
     docker.listContainers({ all: true, filters, abortSignal }),
   );
-  return listed.map(({ Id, Labels }) => ({
+  return listed.map(({ Id, Labels, State }) => ({
     name: Labels[label.node] ?? "",
     isFilter: Labels[label.role] === "filter",
+    isStarted: State !== "created",
     container: docker.getContainer(Id),
   }));
 }
@@ -124,7 +157,7 @@ export function serviceLog(directory: string, name: string): string {
 }
 
 /** Compose names only the container that it waited for, and not its log. */
-async function explain(start: Start, found: readonly Found[], errors: readonly string[]): Promise<ClusterError> {
+async function explain(start: Start, found: readonly Found[], errors: readonly string[], isStuck: boolean): Promise<ClusterError> {
   const states = await allOrFirstError(
     found.map(async (one) => ({ one, state: (await inspect(one.container, one.name)).State })),
   );
@@ -138,6 +171,14 @@ async function explain(start: Start, found: readonly Found[], errors: readonly s
         one,
         `stayed unhealthy while it booted: ${Health.Log.at(-1)?.Output.trim().slice(0, 200)}`,
       );
+  }
+  const awaited = Object.values(start.derived.services).flatMap(({ depends_on: needed = {} }) => Object.entries(needed));
+  for (const { one, state } of states.filter((both) => isStuck && both.state.Running && !both.one.isFilter)) {
+    const isAwaited = (how: string) => awaited.some(([name, { condition }]) => name === one.name && condition === how);
+    const late = `within ${start.bootTimeoutMs / 1000} s (x-minos.boot_timeout), and other services wait for that`;
+    if (isAwaited("service_completed_successfully")) return failureOf(start, one, `did not end ${late}`);
+    if (isAwaited("service_healthy") && state.Health?.Status === "starting")
+      return failureOf(start, one, `did not get healthy ${late}`);
   }
   const last = errors.at(-1) ?? "it gave no reason";
   const hint = /pool overlaps/i.test(last)

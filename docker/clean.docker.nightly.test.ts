@@ -121,8 +121,10 @@ await describeWithDocker("cleaning up after dead runs", () => {
     const labels = imageLabelsOf({ runId, cluster: runId, owner: dead });
     const ours = await importImage(`${runId}-ours`, labels);
     const theirs = await importImage(`${runId}-theirs`, { ...labels, ...stranger });
+    // A tag that a user gave to our image is the user's.
+    await engine.getImage(ours).tag({ repo: runId, tag: "kept" });
     onTestFinished(async () => {
-      await Promise.allSettled([ours, theirs].map((name) => engine.getImage(name).remove()));
+      await Promise.allSettled([ours, theirs, `${runId}:kept`].map((name) => engine.getImage(name).remove()));
     });
     const makeRun = async (what: string, owner: typeof dead, user: Labels) => {
       const cluster = `${runId}-${what}`;

@@ -3,6 +3,7 @@
 import type Docker from "dockerode";
 import { ownerLives, type CleanReport, type Owner } from "../cluster/index.js";
 import { ask, connectEngine, EngineError, messageOf, readEngine } from "./engine.js";
+import { repository } from "./images.js";
 import { isForeign, label, ownerOf, runOf, type Labels } from "./labels.js";
 import { listAll, removeCluster } from "./remove.js";
 
@@ -82,7 +83,8 @@ async function removeImages(docker: Docker, removed: string[], failed: string[])
   for (const image of dead.sort((a, b) => b.Created - a.Created || (b.ParentId === a.Id ? -1 : 1))) {
     // Some engines list an untagged image as `<none>:<none>`, others without a name.
     const names = (image.RepoTags ?? []).filter((name) => name !== "<none>:<none>");
-    for (const name of names.length > 0 ? names : [image.Id]) {
+    // A user's tag of such an image has its labels too, and so has an image that builds on it.
+    for (const name of names.length > 0 ? names.filter((one) => one.startsWith(`${repository}/`)) : [image.Id]) {
       try {
         await ask(`remove the image ${name}`, (abortSignal) =>
           docker.getImage(name).remove({ abortSignal } as Docker.ImageRemoveOptions),

@@ -57,6 +57,8 @@ export function derive(derivation: Derivation): Model {
       ? { ...resource }
       : {
           ...resource,
+          // A bridge with a fixed name may be one that the host has already.
+          driver_opts: without(resource?.driver_opts ?? {}, "com.docker.network.bridge.name"),
           name: shortNameOf(identity, `${role}-${key}`),
           labels: { ...resource?.labels, ...labelsOf(identity, role) },
         };

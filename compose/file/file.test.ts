@@ -60,6 +60,13 @@ describe("roles", () => {
   ])("x-minos %j is refused", (own, message) => {
     expect(() => rolesWith(own)).toThrow(message);
   });
+
+  test.each([
+    [{ _db: {} }, /cannot use the name _db/],
+    [{ db: { network_mode: "none" } }, /no client can reach db/],
+  ])("the services %j are refused", (given, message) => {
+    expect(() => rolesOf(modelOf(given), "c.yml", {})).toThrow(message);
+  });
 });
 
 describe("safety", () => {
@@ -79,6 +86,7 @@ describe("safety", () => {
     ["external-networks", { networks: { outer: null } }],
     ["external-networks", { networks: { lan: null } }],
     ["external-networks", { network_mode: "container:other" }],
+    ["external-networks", { network_mode: "shop_default" }],
     ["host-network", { network_mode: "host" }],
   ] as const)("only %s allows %j", (word, service) => {
     const model = modelOf({ db: service }, { volumes, networks });
@@ -90,7 +98,9 @@ describe("safety", () => {
 
   test("a run shares no name and no port with the user's project, and all that it makes has its labels", () => {
     const db = { ...data("kept"), container_name: "db", ports: [{ target: 5432, published: "5432" }] };
-    const made = derived(modelOf({ db }, { volumes: { kept: { name: "precious" } } }));
+    const bridge = { name: "precious", driver_opts: { "com.docker.network.bridge.name": "precious" } };
+    const made = derived(modelOf({ db }, { volumes: { kept: { name: "precious" } }, networks: { default: bridge } }));
+    expect(JSON.stringify(made)).not.toContain("precious");
     const things = [made.services, made.networks ?? {}, made.volumes ?? {}].flatMap(
       (all) => Object.values(all) as Service[],
     );

@@ -83,6 +83,7 @@ function perform([program, ...first]: readonly [string, ...string[]], call: Comp
     stop();
   }, timeoutMs);
   signal?.addEventListener("abort", stop, { once: true });
+  process.once("exit", stop);
   if (signal?.aborted === true) stop();
   return new Promise<Printed>((resolve, reject) => {
     child.once("error", (error) => reject(new ClusterError(`${program} did not start: ${error.message}`)));
@@ -92,6 +93,7 @@ function perform([program, ...first]: readonly [string, ...string[]], call: Comp
   }).finally(() => {
     clearTimeout(timer);
     clearInterval(progress);
+    process.off("exit", stop);
     signal?.removeEventListener("abort", stop);
   });
 }

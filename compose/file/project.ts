@@ -111,7 +111,7 @@ function withService(active: Model, whole: Model, name: string): Model {
   return { ...whole, services: Object.fromEntries(Object.entries(whole.services).filter(([one]) => wanted.has(one))) };
 }
 
-/** A build must not move a tag of the user's. Equal builds share one image, which later runs reuse. */
+/** A build must not move a tag or fill a cache of the user's. Equal builds share one image, which later runs reuse. */
 function withOwnImages(model: Model): Model {
   const imageOf = ({ build }: Service): string => `${repository}/compose:${hashOf(JSON.stringify(build)).slice(0, 16)}`;
   const builders = Object.values(model.services).filter(({ build }) => build !== undefined);
@@ -119,7 +119,7 @@ function withOwnImages(model: Model): Model {
     const builder = service.build === undefined ? builders.find(({ image }) => image === service.image) : service;
     if (builder?.build === undefined) return service;
     const labels = { ...builder.build.labels, ...cachedImageLabels() };
-    const build = { ...without(builder.build, "tags"), labels };
+    const build = { ...without(builder.build, "tags", "cache_to", "x-bake"), labels };
     return { ...service, image: imageOf(builder), build, pull_policy: "never" };
   });
   return { ...model, services };

@@ -1,7 +1,7 @@
 // Which services get faults, which get clients, and which are left alone: `x-minos`, and the options
 // that replace its lists.
 import * as v from "valibot";
-import { either, nodeName, unknownWord, UsageError, type NodeName } from "../../cluster/index.js";
+import { either, nodeName, nodeNamePattern, unknownWord, UsageError, type NodeName } from "../../cluster/index.js";
 import { parseDuration } from "../../run/index.js";
 import { replicasOf, type Model } from "./model.js";
 import { allowances, type Allowance } from "./safety.js";
@@ -63,6 +63,12 @@ export function rolesOf(model: Model, file: string, choice: ServiceChoice): Role
   const twice = all.find((name, index) => all.indexOf(name) !== index);
   if (twice !== undefined)
     throw new UsageError(`${file}: ${twice} names both a service and a replica`, "rename the service");
+  const odd = all.find((name) => !new RegExp(`^${nodeNamePattern}$`).test(name));
+  if (odd !== undefined)
+    throw new UsageError(
+      `${file}: Minos cannot use the name ${odd}`,
+      "rename the service: begin with a letter or a digit, and use at most 63 characters",
+    );
   const resolve = (list: readonly string[] | undefined, place: string): readonly NodeName[] | undefined =>
     list?.flatMap((name) => {
       const found = replicas.get(name) ?? (all.includes(name) ? [name] : undefined);
@@ -86,6 +92,10 @@ export function rolesOf(model: Model, file: string, choice: ServiceChoice): Role
   const servers = [...new Set(listOf("serve", "serve") ?? nodes)];
   if (nodes.length === 0 || servers.length === 0)
     throw new UsageError(`${file}: no service gets ${nodes.length === 0 ? "faults" : "clients"}`, hint);
+  // Its clients would dial this machine, where the user's own project may listen.
+  const hidden = servers.find((name) => client === null && model.services[name]?.network_mode === "none");
+  if (hidden !== undefined)
+    throw new UsageError(`${file}: no client can reach ${hidden}, which has no network`, "name others with --serve");
   const msOf = (field: "election_timeout" | "boot_timeout" | "recovery_bound"): number | undefined => {
     const ms = own[field] === undefined ? undefined : parseDuration(own[field], `${file}: x-minos.${field}`);
     if (ms !== undefined && (ms < 100 || ms > 600_000))

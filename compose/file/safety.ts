@@ -60,7 +60,8 @@ function networksReached(name: string, service: Service, { networks = {} }: Mode
   const isShared = ({ external, driver = "bridge" }: Resource): boolean => external === true || driver !== "bridge";
   const outside = [
     ...Object.keys(service.networks ?? {}).filter((key) => isShared(networks[key] ?? {})),
-    ...(mode.startsWith("container:") ? [mode] : []),
+    // Any other mode names a container or a network that exists already.
+    ...(/^(?:|none|bridge|default|service:.*)$/.test(mode) ? [] : [mode]),
     ...links,
   ];
   return outside.map((one) => ({

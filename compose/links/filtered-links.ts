@@ -35,6 +35,8 @@ interface LinkState {
   offered: number;
 }
 
+type LinkKind = "of-nodes" | "of-clients";
+
 const nothingRecreated: Recreated = { recreated: [] };
 
 export interface FilteredLinksOptions {
@@ -47,8 +49,8 @@ export interface FilteredLinksOptions {
 
 export class FilteredLinks implements LinkProxies {
   readonly #links = new Map<string, LinkState>();
-  /** A node has sent a byte to another node. */
-  #isUsed = false;
+  /** The kinds of links on which a service has sent a byte. Faults of the others change nothing. */
+  readonly #used = new Set<LinkKind>();
   #isStruck = false;
 
   private constructor(private readonly options: FilteredLinksOptions) {
@@ -69,7 +71,7 @@ export class FilteredLinks implements LinkProxies {
 
   /** Whether faults have struck links between nodes that sent each other nothing. */
   get isStruckInVain(): boolean {
-    return this.#isStruck && !this.#isUsed;
+    return this.#isStruck && !this.#used.has("of-nodes");
   }
 
   async cut(links: readonly DirectedLink[], mode: CutMode): Promise<Recreated> {
@@ -104,10 +106,12 @@ export class FilteredLinks implements LinkProxies {
     }));
   }
 
-  /** Rejects if nothing answers, because the packets are held or dropped. */
+  /** Rejects if nothing answers, because the packets are held or dropped, or if a refusal would prove nothing. */
   async attempt(link: DirectedLink): Promise<"accepted" | "refused"> {
     const state = this.#stateOf(link);
     const address = addressFor(state);
+    if (state.cut === "reset" && !(await this.#isAnyPathCut(this.#kindOf(link))))
+      throw new ClusterError("the services do not talk over the links that are cut");
     // Without a common network there is no path that could disagree with the rule.
     if (address === null) return state.cut === "reset" ? "refused" : "accepted";
     const [answer] = await state.from.filter.ask("dial", address);
@@ -134,6 +138,11 @@ export class FilteredLinks implements LinkProxies {
       ),
   };
 
+  async #isAnyPathCut(kind: LinkKind): Promise<boolean> {
+    if (!this.#used.has(kind)) await this.#read();
+    return this.#used.has(kind) && [...this.#links.values()].some((one) => one.cut !== null && addressFor(one) !== null);
+  }
+
   async #change(links: readonly DirectedLink[], change: Partial<Pick<LinkState, "cut" | "shape" | "loss">>) {
     const states = links.map((link) => this.#stateOf(link));
     for (const state of states) Object.assign(state, change);
@@ -151,7 +160,7 @@ export class FilteredLinks implements LinkProxies {
   }
 
   async #read() {
-    const { ends, nodes, probes } = this.options;
+    const { ends, probes } = this.options;
     const readings = await allOrFirstError(
       ends.map(async (to) => {
         const startedMs = performance.now();
@@ -164,16 +173,15 @@ export class FilteredLinks implements LinkProxies {
         );
       }),
     ).then((all) => all.flat());
-    const isOfNodes = ({ from, to }: DirectedLink): boolean => nodes.includes(from) && nodes.includes(to);
     this.#isStruck ||= readings.some(
-      ({ state: { link, cut, shape, loss } }) => isOfNodes(link) && (cut ?? shape ?? loss) !== null,
+      ({ state: { link, cut, shape, loss } }) => this.#kindOf(link) === "of-nodes" && (cut ?? shape ?? loss) !== null,
     );
-    // Probes must not confirm faults between nodes that talk only through something else.
-    this.#isUsed ||= readings.some(({ state, counts }) => isOfNodes(state.link) && counts.offered > 0);
+    // Probes must not confirm faults between services that talk only through something else.
+    for (const { state, counts } of readings) if (counts.offered > 0) this.#used.add(this.#kindOf(state.link));
     // A probe is one byte, so a link that has got only the last one is still idle.
     const idle = readings.filter(({ state, counts }) => counts.offered - state.offered <= 1).map(({ state }) => state);
     for (const { state, counts } of readings) state.offered = counts.offered;
-    const probed = idle.filter(({ link }) => probes && (this.#isUsed || !isOfNodes(link)));
+    const probed = idle.filter(({ link }) => probes && this.#used.has(this.#kindOf(link)));
     await allOrFirstError(ends.map((from) => probe(from, probed)));
     return readings;
   }
@@ -182,6 +190,10 @@ export class FilteredLinks implements LinkProxies {
     const state = this.#links.get(linkName(link));
     if (state === undefined) throw new ClusterError(`the cluster has no link ${linkName(link)}`);
     return state;
+  }
+
+  #kindOf({ from, to }: DirectedLink): LinkKind {
+    return [from, to].every((end) => this.options.nodes.includes(end)) ? "of-nodes" : "of-clients";
   }
 
   #reverseOf({ link }: LinkState): LinkState {
