@@ -132,8 +132,9 @@ describe("the derived project", () => {
     for (const name of ["db", "side"]) expect(services[name]?.network_mode).toBe("service:db-minos-filter");
   });
 
-  test("who depends on a service depends on each of its replicas", () => {
-    const { services } = withSingleContainers(modelOf({ db: { scale: 2 }, app: { depends_on: { db: {} } } }));
+  test("who depends on a service depends on each of its replicas, and on no inactive service", () => {
+    const app = { depends_on: { db: {}, inactive: { required: false } } };
+    const { services } = withSingleContainers(modelOf({ db: { scale: 2 }, app }));
     expect(Object.keys(services["app"]?.depends_on ?? {})).toEqual(["db-1", "db-2"]);
     expect(services["db-2"]?.networks).toEqual({ default: { aliases: ["db", "db-2", "shop-db-2"] } });
   });

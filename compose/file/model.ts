@@ -97,7 +97,8 @@ export function withSingleContainers(model: Model): Model {
         service.container_name ?? `${model.name}-${name}-${index + 1}`,
         ...linked.flatMap(([target, alias]) => (target === name && alias !== undefined ? alias : [])),
       ];
-      const needed = Object.entries(service.depends_on ?? {});
+      // A dependency that is not `required` may be a service of an inactive profile.
+      const needed = Object.entries(service.depends_on ?? {}).filter(([other]) => other in services);
       const single: Service = {
         ...without(service, "scale", "links", "container_name", "profiles"),
         deploy: without(service.deploy ?? {}, "replicas"),
