@@ -76,7 +76,7 @@ export function hostOf(name: string, { services, filters }: Started, client: str
 
 /** Resolves when Compose has started containers, and then none for a whole boot time-out. It would wait for ever. */
 async function untilStuck(start: Start, signal: AbortSignal): Promise<void> {
-  for (let before = 0; ; ) {
+  for (let before = 0; ;) {
     await elapse(start.bootTimeoutMs, undefined, { signal });
     const started = (await containersOf(start)).filter(({ isStarted }) => isStarted).length;
     if (started > 0 && started === before) return;
@@ -157,13 +157,23 @@ export function serviceLog(directory: string, name: string): string {
 }
 
 /** Compose names only the container that it waited for, and not its log. */
-async function explain(start: Start, found: readonly Found[], errors: readonly string[], isStuck: boolean): Promise<ClusterError> {
+async function explain(
+  start: Start,
+  found: readonly Found[],
+  errors: readonly string[],
+  isStuck: boolean,
+): Promise<ClusterError> {
   const states = await allOrFirstError(
     found.map(async (one) => ({ one, state: (await inspect(one.container, one.name)).State })),
   );
   // A dead filter is the cause of its service's failure.
   for (const { one, state } of states.toSorted((a, b) => Number(b.one.isFilter) - Number(a.one.isFilter))) {
-    const { Status, ExitCode, Health } = state;
+    const { Status, ExitCode, Health, Error: refusal } = state;
+    if (Status === "created" && refusal !== "")
+      return new ClusterError(
+        `the engine could not start ${one.name}: ${refusal}`,
+        `check it in ${start.project.file}`,
+      );
     if (["exited", "restarting"].includes(Status) && ExitCode !== 0) return failureOf(start, one, ExitCode);
     if (Health?.Status === "unhealthy")
       return failureOf(
@@ -172,7 +182,9 @@ async function explain(start: Start, found: readonly Found[], errors: readonly s
         `stayed unhealthy while it booted: ${Health.Log.at(-1)?.Output.trim().slice(0, 200)}`,
       );
   }
-  const awaited = Object.values(start.derived.services).flatMap(({ depends_on: needed = {} }) => Object.entries(needed));
+  const awaited = Object.values(start.derived.services).flatMap(({ depends_on: needed = {} }) =>
+    Object.entries(needed),
+  );
   for (const { one, state } of states.filter((both) => isStuck && both.state.Running && !both.one.isFilter)) {
     const isAwaited = (how: string) => awaited.some(([name, { condition }]) => name === one.name && condition === how);
     const late = `within ${start.bootTimeoutMs / 1000} s (x-minos.boot_timeout), and other services wait for that`;
@@ -184,7 +196,7 @@ async function explain(start: Start, found: readonly Found[], errors: readonly s
   const hint = /pool overlaps/i.test(last)
     ? "the file fixes a subnet, so only one project or run can use it at a time"
     : `its whole output is in ${join(start.directory, "compose.log")}`;
-  const notes = errors.filter((line) => /error|denied|unknown|no such/i.test(line) && line !== last);
+  const notes = errors.filter((line) => /error|denied|unknown|no such/i.test(line) && !line.includes(last));
   return new ClusterError(
     `Docker Compose could not start ${start.project.file}: ${last}`,
     hint,

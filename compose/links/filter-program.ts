@@ -93,7 +93,8 @@ sub lose { my ($peer, $id, $bytes) = @_; $peer->{lost} += $bytes; verdict(0, $id
 sub deliver {
   my ($peer, $id, $bytes, $flow, $end) = @_;
   $peer->{delivered} += $bytes;
-  $flow->{expected} = $end if $flow && ($end - $flow->{expected}) % 2**32 < 2**31;
+  # An empty segment may follow bytes that were lost, and a reset needs the exact number.
+  $flow->{expected} = $end if $flow && $bytes && ($end - $flow->{expected}) % 2**32 < 2**31;
   verdict(1, $id);
 }
 sub release { my ($peer, $how) = @_; my (undef, @packet) = @{shift @{$peer->{held}}}; $held--; $how->($peer, @packet) }
@@ -110,9 +111,10 @@ sub judge {
     $end = ($sequence + $bytes + ($flags & $SYN ? 1 : 0)) % 2**32;
     $key = pack "a4a4nn", $there, $here, $their_port, $our_port;
     return verdict(1, $id) if $flags & $RST && $identification == $OURS;
-    if ($their_port != $port && $our_port != $port && !($flags & $RST)) {
+    # The last acknowledgement of a closed connection is no new one.
+    if ($their_port != $port && $our_port != $port && !($flags & $RST) && ($flows{$key} || $bytes || $flags & $SYN)) {
       delete $flows{$key} if $flags & $SYN;
-      $flow = $flows{$key} //= { expected => $sequence, is_theirs => $flags & $SYN ? !($flags & $ACK) : $our_port < $their_port };
+      $flow = $flows{$key} //= { expected => ($end - $bytes) % 2**32, is_theirs => $flags & $SYN ? !($flags & $ACK) : $our_port < $their_port };
       $flow->{acknowledged} = $acknowledged if $flags & $ACK;
       $peer->{accepted}++ if $flags & $ACK && !$flow->{is_open}++ && $flow->{is_theirs} && $peer;
     }

@@ -112,6 +112,19 @@ await describeWithCompose("the links of a compose file", () => {
     },
   );
 
+  test("a connection that has lost bytes ends with the cut, also if its other direction is busy", async () => {
+    const endsAtB = async () => {
+      const answer = await fetch(`http://${bench.cluster.clientAddress(b).host}:5002/ends`);
+      return Number(await answer.text());
+    };
+    await untilHears(b, 30_000);
+    await links().cut([there], "drop");
+    await untilHears(a, 30_000);
+    const before = await endsAtB();
+    await links().heal([there]);
+    await until("it ends", async () => (await endsAtB()) > before);
+  });
+
   test("held datagrams arrive when a stall ends", async () => {
     await links().cut([there], "stall");
     const [before, { offeredBytes }] = [await heardBy(b), await bench.observe(there)];

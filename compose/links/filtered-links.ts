@@ -140,7 +140,9 @@ export class FilteredLinks implements LinkProxies {
 
   async #isAnyPathCut(kind: LinkKind): Promise<boolean> {
     if (!this.#used.has(kind)) await this.#read();
-    return this.#used.has(kind) && [...this.#links.values()].some((one) => one.cut !== null && addressFor(one) !== null);
+    return (
+      this.#used.has(kind) && [...this.#links.values()].some((one) => one.cut !== null && addressFor(one) !== null)
+    );
   }
 
   async #change(links: readonly DirectedLink[], change: Partial<Pick<LinkState, "cut" | "shape" | "loss">>) {

@@ -11,16 +11,21 @@ udp.bind(5000);
 createServer((socket) =>
   socket.on("data", (bytes) => (heard.bytes += bytes.length)).on("error", () => undefined),
 ).listen(5001);
-createHttpServer((_, answer) => answer.end(JSON.stringify(heard))).listen(5002);
+/** On port 5003 both ends send. This counts the ends of such connections that it has accepted. */
+let ends = 0;
+createServer((socket) => talk(socket, () => ends++)).listen(5003);
+createHttpServer(({ url }, answer) => answer.end(JSON.stringify(url === "/ends" ? ends : heard))).listen(5002);
 
-function dial(host) {
-  const socket = connect(5001, host).on("error", () => undefined);
+function talk(socket, ended) {
   const timer = setInterval(() => socket.write("x".repeat(1000)), 5);
-  socket.resume().once("close", () => {
+  socket.on("error", () => undefined).resume();
+  socket.once("close", () => {
     clearInterval(timer);
-    setTimeout(() => dial(host), 20);
+    ended();
   });
 }
+
+const dial = (host, port) => talk(connect(port, host), () => setTimeout(() => dial(host, port), 20));
 
 async function addressOf(peer) {
   for (;;) {
@@ -33,5 +38,5 @@ async function addressOf(peer) {
 for (const peer of process.argv.slice(2)) {
   const host = await addressOf(peer);
   setInterval(() => udp.send("x", 5000, host, (error) => error !== null && heard.sendErrors++), 5);
-  dial(host);
+  for (const port of [5001, 5003]) dial(host, port);
 }
