@@ -239,6 +239,28 @@ test("errors alone leave a run valid that has shown enough", () => {
   expect(judged({ ...change, floors: {} }).valid).toBe(true);
 });
 
+test("a run whose every cas fails is not valid", () => {
+  const change = failing(
+    (call) => call.function === "cas",
+    () => "no such command",
+  );
+  expect(judged(change).unknown).toContainEqual(
+    expect.objectContaining({ cause: "function-fails", sentence: expect.stringContaining("no cas succeeded") }),
+  );
+});
+
+test.each([
+  ["connection refused", false],
+  ["the client exited (code 1) without an answer to `open`", "unknown"],
+  ["the client had no free process: it has not answered open yet", "unknown"],
+])("if all operations after the faults end with `%s`, the verdict is %s", (error, valid) => {
+  const change = failing(
+    (_, at) => !inLoad(at),
+    () => error,
+  );
+  expect(judged(waitedOut(change)).valid).toBe(valid);
+});
+
 test("one garbled answer makes a run unknown, but does not hide a wrong one", () => {
   const garbled = (events: readonly HistoryEvent[]): readonly HistoryEvent[] => {
     const call = { time: 1e15, process: 5e6, function: "get", key: "k0" };

@@ -77,6 +77,14 @@ describe("an operation", () => {
     expect((await perform(client, "get")).outcome).toBe(outcome);
   });
 
+  test.each([
+    [null, { status: "mismatch" }],
+    [3, { status: "mismatch", observed: 3 }],
+  ])("whose cas has observed %j gives %j", async (observed, output) => {
+    const { client } = await serving(() => ({ ok: { status: "mismatch", observed } }));
+    expect((await perform(client, "cas", { expected: 1, new: 2 })).output).toEqual(output);
+  });
+
   if (isNightly)
     test("with a line that never ends is unknown", async () => {
       const { client } = await serving((_, process) => (process.print("x".repeat(2 ** 24 + 1)), null));
@@ -112,7 +120,7 @@ describe("an operation", () => {
     isDown = true;
     await perform(await clients.connect(n1), "put", 1, "first");
     const reply = await perform(await clients.connect(n1), "put", 1);
-    expect(reply).toMatchObject({ outcome: "fail", error: "not connected: open: down", stamps: [] });
+    expect(reply).toMatchObject({ outcome: "fail", error: "open: down", stamps: [] });
     expect(withKey(processes, "k1")).toEqual([]);
   });
 
@@ -135,8 +143,8 @@ describe("a process", () => {
     const { clients, client, processes, events } = await serving(({ key }) =>
       key === "slow" ? null : { ok: "fresh" },
     );
-    expect(await perform(client, "get", null, "slow")).toMatchObject({ outcome: "info", stamps: ["called"] });
-    expect(events).toEqual([{ type: "output", line: expect.stringMatching(/no answer to .* may wait longer than/) }]);
+    const error = "timed out: no answer within 1.2 s";
+    expect(await perform(client, "get", null, "slow")).toMatchObject({ outcome: "info", error, stamps: ["called"] });
     expect((await perform(client, "get", null, "next")).output).toBe("fresh");
     const [slow] = withKey(processes, "slow");
     expect(withKey(processes, "next")).not.toContain(slow);
@@ -144,16 +152,31 @@ describe("a process", () => {
     await inVirtualTime(Promise.resolve());
     expect((await perform(await clients.connect(n1), "get", null, "again")).output).toBe("fresh");
     expect(withKey(processes, "again")).toEqual([slow]);
+    // A library's own time-out may end after that of Minos.
+    expect(events).toEqual([]);
   });
 
   test("that stays silent is killed, and a node that hangs gets only so many", async () => {
-    const { client, processes } = await serving(() => null);
+    const { client, processes, events } = await serving(() => null);
     const outcomes = [];
     for (let count = 0; count < 3; count++) outcomes.push((await perform(client, "put", 1)).outcome);
     expect(outcomes).toEqual(["info", "info", "fail"]);
     expect(withKey(processes, "k1").map(({ isAlive }) => isAlive)).toEqual([true, true]);
     vi.advanceTimersByTime(5_000);
     expect(withKey(processes, "k1").map(({ isAlive }) => isAlive)).toEqual([false, false]);
+    const sentence = /no answer to `.*"put".*` within 6.2 s; expected a line such as .* the timeout_ms of open/;
+    expect(events).toEqual([{ type: "output", line: expect.stringMatching(sentence) }]);
+  });
+
+  test.each([
+    [0, 0],
+    [2_000, 1],
+  ])("that is overdue by %d ms at the end of the run gets %d sentences", async (overdueMs, sentences) => {
+    const { client, clients, events } = await serving(() => null);
+    await perform(client, "put", 1);
+    vi.advanceTimersByTime(overdueMs);
+    await inVirtualTime(clients.close());
+    expect(events).toHaveLength(sentences);
   });
 
   test("starts during the load only beside as many others as there are processors", async () => {
@@ -243,12 +266,17 @@ describe("the set-up", () => {
     expect(events).toEqual([{ type: "output", line: "the system does not serve yet: open: no such host" }]);
   });
 
-  test("fails at once if an absent key has a value", async () => {
-    const { setUp } = clientsOf(({ f }) => (f === "get" ? { ok: "" } : undefined));
+  test.each<[string, JsonValue, string]>([
+    ["get", "", 'nobody wrote the key "unwritten", so its read gives null'],
+    ["transaction", [["r", "unwritten", 0]], 'nobody wrote the key "unwritten", so its read gives null'],
+    ["open", { functions: ["get", "put", "cas"] }, 'Give it as the answer to {"id":1,"f":"describe"}'],
+    ["open", { routes: true }, 'Give it as the answer to {"id":1,"f":"describe"}'],
+  ])("fails at once if %s answers %j", async (name, ok, words) => {
+    const { setUp } = clientsOf(({ f }) => (f === name ? { ok } : undefined), { functions: [name, "put"] });
     const beganMs = performance.now();
     const error: unknown = await setUp().catch((thrown: unknown) => thrown);
     expect(error).toBeInstanceOf(SystemFailed);
-    expect(String(error)).toContain('nobody wrote the key "unwritten", so its get answers "ok":null');
+    expect(String(error)).toContain(words);
     expect(performance.now() - beganMs).toBeLessThan(5_000);
   });
 });

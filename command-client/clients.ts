@@ -73,7 +73,9 @@ export class CommandClients implements Clients {
       mostOverdue: Math.ceil((plan?.concurrency ?? 1) / (described.routes ? 1 : this.#servers().length)) + 1,
       wornOutMs: Math.max(failingMs.least, Math.min(failingMs.most, recoveryMs / 3)),
     });
-    const statuses = new Statuses(site, this.#pool, openMs, (line) => this.#tell("leader", line));
+    const statuses = new Statuses(site, this.#pool, openMs, (line) => {
+      if (this.#isNews("leader")) site.emit({ type: "output", line });
+    });
     // After a mistake, the boot need not wait for a status: `setUp` ends it with the sentence.
     const asks = (): boolean => described.hasStatus && (this.#isSetUp || this.#mistake === null);
     this.status = options.givesStatus
@@ -103,7 +105,6 @@ export class CommandClients implements Clients {
     return new CommandClient(new Seat(this.#pool, this.described.routes ? null : node), {
       outputs: this.#outputs,
       prefix: this.options.prefix ?? "",
-      onSilence: ({ error }) => this.#tell("late", error),
     });
   }
 
@@ -170,11 +171,8 @@ export class CommandClients implements Clients {
     if (!this.#isSetUp || !this.#isNews(kind)) return;
     // No run is valid after a mistake. The judge knows a client's fault by these first words.
     if (kind === "mistake") this.site.emit({ type: "error", detail: error.replace(/^the/, "a"), endsRun: true });
+    else if (kind === "silence") this.site.emit({ type: "output", line: error });
     else this.site.emit({ type: "error", detail: `${error}. Minos replaces such a process` });
-  }
-
-  #tell(kind: string, line: string): void {
-    if (this.#isNews(kind)) this.site.emit({ type: "output", line });
   }
 
   #isNews(kind: string): boolean {

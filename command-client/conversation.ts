@@ -19,6 +19,8 @@ export type OutputCheck = (output: JsonValue) => string | null;
 interface Open extends Asked {
   readonly check: OutputCheck | undefined;
   readonly resolve: (reply: Reply) => void;
+  readonly limitMs: number;
+  readonly askedMs: number;
   timer: NodeJS.Timeout;
 }
 
@@ -79,7 +81,7 @@ export class Conversation {
         open.timer = setTimeout(() => this.#lose(silence(open, limitMs + overdueMs)), overdueMs);
         resolve(silence(open, limitMs));
       };
-      const open: Open = { id, line, check, resolve, timer: setTimeout(onLimit, limitMs) };
+      const open: Open = { id, line, check, resolve, limitMs, askedMs: performance.now(), timer: setTimeout(onLimit, limitMs) };
       this.#open = open;
       this.#withProcess(({ input }) => input.write(`${line}\n`));
     });
@@ -92,7 +94,11 @@ export class Conversation {
 
   /** Ends the process: at once if it is busy. An open request gets an unknown outcome. */
   async close(): Promise<void> {
-    const waitMs = this.isBusy ? 0 : farewellMs;
+    const open = this.#open;
+    const waitMs = open === null ? farewellMs : 0;
+    // A short run may end before a silent process is due to be killed. A library's own time-outs are over by now.
+    const silentMs = performance.now() - (open?.askedMs ?? Infinity);
+    if (open !== null && silentMs > 2 * open.limitMs) this.#lose(silence(open, silentMs));
     this.#isOver = true;
     this.#settle({ kind: "unknown", error: "the client was closed" });
     this.endInput();

@@ -18,9 +18,10 @@ test("a description tells functions from the protocol's own requests, and its pr
 });
 
 test.each([{ fail: "what?" }, { unknown: "what?" }, { ok: null }])(
-  "the answer %j means get and put",
+  "the answer %j means get and put, and the user learns that",
   async (answer) => {
-    expect(await ask(() => answer).asked).toMatchObject({ functions: ["get", "put"], routes: false, note: undefined });
+    const note = expect.stringContaining("no setup, no status and no routing");
+    expect(await ask(() => answer).asked).toMatchObject({ functions: ["get", "put"], routes: false, note });
   },
 );
 

@@ -1,7 +1,7 @@
 // Asks a client what it can do. A plan needs that before any node runs.
 import * as v from "valibot";
 import { UsageError, type StartClient } from "../cluster/index.js";
-import type { JsonValue } from "../history/index.js";
+import { fieldOf, type JsonValue } from "../history/index.js";
 import { Conversation, within } from "./conversation.js";
 import { seeProtocol, shown, type Reply } from "./protocol.js";
 import { demandShell, startHere } from "./start.js";
@@ -80,12 +80,23 @@ export async function describeClient(command: string, options: DescribeOptions =
       hasStatus: functions.includes("status"),
       workload: workload ?? undefined,
       isolation: isolation ?? undefined,
-      note: reply.kind === "exit" ? `Minos assumes only get and put, because ${reply.error}` : undefined,
+      note: reply.kind === "ok" && reply.output !== null ? undefined : noteOn(reply),
     };
   } finally {
     await Promise.all(begun.map((conversation) => conversation.close()));
   }
 }
+
+function noteOn(reply: Reply): string {
+  const why = reply.kind === "exit" ? reply.error : "the client does not know describe";
+  return `Minos assumes only get and put, no setup, no status and no routing (${seeProtocol}), because ${why}`;
+}
+
+/** The plan is made before `open`, so a declaration there comes too late. It must not go unnoticed. */
+export const problemOfOpen = (output: JsonValue): string | null =>
+  Object.keys(answerSchema.wrapped.entries).some((field) => fieldOf(output, field) !== undefined)
+    ? 'but Minos needs this before open. Give it as the answer to {"id":1,"f":"describe"}, and answer open with "ok":null'
+    : null;
 
 async function firstReply(begin: () => Conversation): Promise<Reply> {
   const first = begin();

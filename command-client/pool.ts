@@ -1,6 +1,8 @@
 // The processes of one cluster's clients. Starts are slow, so a process serves one client after another.
 import type { NodeName } from "../cluster/index.js";
+import { noProcess } from "../history/index.js";
 import type { Conversation } from "./conversation.js";
+import { problemOfOpen } from "./describe.js";
 import type { Request } from "./protocol.js";
 
 /** The node for which a process is opened; null for a client that routes. */
@@ -53,7 +55,7 @@ export class Pool {
     const member =
       own.find(({ conversation, opening }) => opening === null && !conversation.isBusy) ??
       own.find(({ opening }) => opening !== null) ??
-      (own.length < this.options.mostOverdue ? this.#openNew(place) : "all its processes still owe an answer");
+      (own.length < this.options.mostOverdue ? this.#openNew(place) : `${noProcess}: all still owe an answer`);
     if (typeof member !== "string") member.isTaken = true;
     return member;
   }
@@ -102,7 +104,7 @@ export class Pool {
 
   async #open(member: Member, place: Place): Promise<string | null> {
     const { conversation } = member;
-    const reply = await conversation.ask(this.options.openOf(place), this.options.openMs());
+    const reply = await conversation.ask(this.options.openOf(place), this.options.openMs(), problemOfOpen);
     member.opening = null;
     if (reply.kind === "ok") return null;
     member.place = undefined;

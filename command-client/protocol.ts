@@ -45,12 +45,16 @@ export function mistake(line: string, what: string): Trouble {
 const usualAnswer = (id: number): string => `a line such as {"id":${id},"ok":…}`;
 
 export function silence({ id, line }: Asked, withinMs: number): Trouble {
-  const when = `within ${Math.round(withinMs / 100) / 10} s`;
   // A process that has answered before does flush.
-  const advice = id === 1 ? "Flush after each line" : "Its library may wait longer than the timeout_ms of open";
+  const advice = id === 1 ? "Flush after each line" : "Give each call of the library the timeout_ms of open";
   const expected = `expected ${usualAnswer(id)}. ${advice}`;
-  return { kind: "silence", error: `${brokenContract.late} to \`${shown(line)}\` ${when}; ${expected}` };
+  return { kind: "silence", error: `${brokenContract.late} to \`${shown(line)}\` ${inTime(withinMs)}; ${expected}` };
 }
+
+/** The error of an operation whose answer is overdue. A correct client can be late too, so it blames nobody. */
+export const timedOut = (withinMs: number): string => `timed out: no answer ${inTime(withinMs)}`;
+
+const inTime = (ms: number): string => `within ${Math.round(ms / 100) / 10} s`;
 
 /** `errors` are the last lines of its standard error. */
 export function exit(how: string, asked: Asked | null, errors: readonly string[]): Trouble {

@@ -1,4 +1,5 @@
 // One client's hold on a process of the pool. It keeps its process, so that it keeps its session.
+import { noProcess } from "../history/index.js";
 import { within, type OutputCheck } from "./conversation.js";
 import type { Member, Place, Pool } from "./pool.js";
 import type { Reply, Request } from "./protocol.js";
@@ -37,7 +38,7 @@ export class Seat {
     if (opened?.error === null && this.isReady) return null;
     // Another process may be free sooner.
     this.#leave();
-    return opened === null ? "its process has not answered open yet" : (opened.error ?? closed);
+    return opened === null ? `${noProcess}: it has not answered open yet` : (opened.error ?? closed);
   }
 
   /** Writes the request at once. The seat must be ready. */

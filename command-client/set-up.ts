@@ -11,7 +11,7 @@ import { canonical, transactionFunction, type JsonValue } from "../history/index
 import { prefixed } from "./client.js";
 import type { OutputCheck } from "./conversation.js";
 import type { DescribedClient } from "./describe.js";
-import { Outputs } from "./outputs.js";
+import { Outputs, type Step } from "./outputs.js";
 import type { Place, Pool } from "./pool.js";
 import { seeProtocol, type Request } from "./protocol.js";
 import { Seat } from "./seat.js";
@@ -120,11 +120,13 @@ class Waiting {
     if (read === undefined) return null;
     const { function: f, key, input } = prefixed(read, prefix);
     const { initialValue } = site.system;
-    const ofAbsent = (output: JsonValue): string | null =>
-      canonical(output) === canonical(initialValue)
+    const ofForm = new Outputs(initialValue).expect({ function: f, key, input });
+    // A client that knows only lists may read an empty one.
+    const absent = (f === "get" ? [initialValue] : [initialValue, null, []]).map((one) => canonical(one));
+    const ofValue = (output: JsonValue): string | null =>
+      absent.includes(canonical(f === "get" ? output : ((output as readonly Step[])[0]?.[2] ?? null)))
         ? null
-        : `but nobody wrote the key "${prefix}${probeKey}", so its get answers "ok":${JSON.stringify(initialValue)}`;
-    const ofSteps = new Outputs(initialValue).expect({ function: f, key, input });
-    return { request: { f, key, input }, check: f === "get" || ofSteps === undefined ? ofAbsent : ofSteps };
+        : `but nobody wrote the key "${prefix}${probeKey}", so its read gives ${JSON.stringify(initialValue)}`;
+    return { request: { f, key, input }, check: (output) => ofForm?.(output) ?? ofValue(output) };
   }
 }

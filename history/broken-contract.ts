@@ -14,3 +14,6 @@ export function brokenContractIn(error: string): BrokenContract | null {
   const kinds = Object.keys(brokenContract) as BrokenContract[];
   return kinds.find((kind) => error.startsWith(brokenContract[kind])) ?? null;
 }
+
+/** Begins the error of an operation that was not sent, because the client's processes were starting or busy. */
+export const noProcess = "the client had no free process";

@@ -37,5 +37,5 @@ export { stepWords } from "./transactions/step-words.js";
 export * from "./transactions/transaction-history.js";
 export { startWorker } from "./worker-file.js";
 export { syncToDisk, writeWhole } from "./write-whole.js";
-export { brokenContract, brokenContractIn } from "./broken-contract.js";
+export { brokenContract, brokenContractIn, noProcess } from "./broken-contract.js";
 export { digestOf } from "./digest.js";

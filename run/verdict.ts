@@ -5,7 +5,7 @@ import { judgedStatuses } from "./cluster-records.js";
 import { effectiveFaults, withDocumentation } from "./documented.js";
 import type { Executed } from "./execution.js";
 import { servingIn } from "./prepare.js";
-import { withResentWrites } from "./resent-writes.js";
+import { withClientCauses } from "./client-causes.js";
 import type { PreparedTest } from "./test.js";
 import { unseenIn } from "./unseen.js";
 
@@ -39,7 +39,7 @@ export function verdictOf(run: Executed, test: PreparedTest, history: History, m
     cannotSee: unseen.map(({ sentence }) => sentence),
     ...more,
   });
-  const advised = system.clientCommand === undefined ? verdict : withResentWrites(verdict, history);
+  const advised = system.clientCommand === undefined ? verdict : withClientCauses(verdict, history);
   return withDocumentation(advised, system.documentedWeaknesses ?? [], faults);
 }
 

@@ -3,7 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { ownResult, type History } from "./testing/own-result.js";
 import { nodeNames } from "../cluster/index.js";
-import type { FaultStage, HistoryEvent, JsonValue, Operation } from "../history/index.js";
+import { fieldOf, type FaultStage, type HistoryEvent, type JsonValue, type Operation } from "../history/index.js";
 import { scenario1, scenario2, scenario3 } from "./scenarios.js";
 import { simulate, type StoreBehaviour } from "./testing/simulated-store.js";
 import type { Workload, WorkloadOptions } from "./workload.js";
@@ -44,6 +44,15 @@ const forged = (operations: readonly Operation[], name: string, key: string, out
   operations.map((operation) =>
     operation.function === name && operation.key === key ? { ...operation, output } : operation,
   );
+
+test("a cas need not tell the value that it observed, but may not tell a wrong one", () => {
+  const { operations, judge } = play(scenario2);
+  const telling = (more: object) =>
+    operations.map((one) =>
+      one.function === "cas" ? { ...one, output: { status: fieldOf(one.output, "status") ?? null, ...more } } : one,
+    );
+  expect([{}, { observed: -1 }].map((more) => judge({ operations: telling(more) }).valid)).toEqual([true, false]);
+});
 
 describe("scenario 1", () => {
   test("keys 0 to 10 start as key + 10 and get returns that", () => {

@@ -19,12 +19,14 @@ import type { Workload, WorkloadOptions } from "./workload.js";
 const range = (first: number, last: number): readonly number[] =>
   Array.from({ length: last - first + 1 }, (_, offset) => first + offset);
 
-/** Compares the expected fields, and ignores any others in the answer. */
+/** Compares the expected fields, and ignores any others in the answer. A client need not tell `observed`. */
 function agrees(expected: JsonValue, actual: JsonValue): boolean {
   if (expected === null || typeof expected !== "object" || Array.isArray(expected)) return expected === actual;
   if (actual === null || typeof actual !== "object" || Array.isArray(actual)) return false;
   const answer = actual as { readonly [name: string]: JsonValue };
-  return Object.entries(expected).every(([name, value]) => agrees(value, answer[name] ?? null));
+  return Object.entries(expected).every(
+    ([name, value]) => (name === "observed" && !(name in answer)) || agrees(value, answer[name] ?? null),
+  );
 }
 
 const put = (key: string, value: number): ScriptStep => ({ function: "put", key, input: value, expected: {} });

@@ -1,8 +1,9 @@
 // Availability: after all faults are healed, each group answers within the bound. This checker also
 // measures the longest gap between answers, and the recovery time after each fault.
-import { transactionFunction, type History, type JsonValue, type TimeNs } from "../../history/index.js";
+import { brokenContractIn, noProcess, transactionFunction } from "../../history/index.js";
+import type { History, JsonValue, TimeNs } from "../../history/index.js";
 import { doubt } from "../common/causes.js";
-import { withCommonestError } from "../common/errors.js";
+import { commonestError, withCommonestError } from "../common/errors.js";
 import { dueNs, startOfPhase } from "../common/events.js";
 import type { FaultSpan } from "../common/faults.js";
 import { secondsOf } from "../explain/moments.js";
@@ -54,7 +55,13 @@ export function checkAvailability(input: AvailabilityInput): CheckerResult {
     }
     const [healed = "", firstAnswer = ""] = secondsOf(since, first ?? since);
     const how = first === null ? `served nothing` : `served nothing until ${firstAnswer}`;
-    const errors = withCommonestError(history.where((index) => isOwn(index) && history.callNs(index) < answered));
+    const unserved = () => history.where((index) => isOwn(index) && history.callNs(index) < answered);
+    const errors = withCommonestError(unserved());
+    const reason = commonestError(unserved())?.reason ?? "";
+    if (brokenContractIn(reason) === "exited" || reason.startsWith(noProcess)) {
+      unknown.push(doubt("client-broke-contract", `group ${group} ${how}, but it may not have been asked${errors}`));
+      continue;
+    }
     const named: number[] = [];
     for (let index = 0; index < history.length && named.length < 20; index++) if (isOwn(index)) named.push(index);
     violations.push({

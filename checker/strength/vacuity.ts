@@ -66,9 +66,13 @@ function withTrouble(cause: Cause, sentence: string, { trouble }: FaultSpan): Un
   return trouble === null ? vacuous(cause, sentence) : reasonWith(cause, sentence, trouble.why);
 }
 
-/** Nothing else would notice that a function of a user's workload always fails. */
+/** Fewer may all meet a fault. */
+const enoughCas = 20;
+
+/** Nothing else would notice that cas, or a function of a user's workload, always fails. */
 function functionGaps({ setup, history }: VacuityInput): UnknownReason[] {
-  return (setup?.declared?.functions ?? []).flatMap((name) => {
+  const hasCas = history.count((index) => history.function(index) === "cas") >= enoughCas;
+  return (setup?.declared?.functions ?? (hasCas ? ["cas"] : [])).flatMap((name) => {
     const own = () => history.where((index) => history.function(index) === name);
     if (hasOne(own(), ({ outcome }) => outcome === "ok")) return [];
     return vacuous(

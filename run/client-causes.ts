@@ -1,10 +1,11 @@
-// A client's library may send a write again by itself. Minos cannot see that, so it names it as a possible cause.
+// A client may send a write twice, or not at all. Minos cannot see that, so it names it as a possible cause.
 import type { Verdict, Violation } from "../checker/index.js";
-import { canonical, fieldOf, type History, type JsonValue, type Operation } from "../history/index.js";
+import { canonical, fieldOf, hasOne, type History, type JsonValue, type Operation } from "../history/index.js";
 
 /** A second copy of a write can cause each of these. A copy that is refused hides the first one's effect. */
 const ofCopies: ReadonlySet<string> = new Set(["resurrected write", "duplicate", "read of a failed write", "G1a"]);
-const advice = "Possible cause: the client's library sent a write again by itself. Turn its retries off to find out.";
+const ifResent = "Possible cause: the client's library sent a write again by itself. Turn its retries off to find out.";
+const ifNeverSeen = "Possible cause: the client does not write or commit, or it reads elsewhere. No get saw a value.";
 /** Each costs a pass over the history. */
 const advisedAtMost = 10;
 
@@ -25,12 +26,18 @@ function mayBeWrittenAgain({ claims = [], key, timeNs }: Violation, history: His
   });
 }
 
+function sawNoValue(history: History): boolean {
+  const gets = () => history.where((index) => history.function(index) === "get" && history.outcome(index) === "ok");
+  return hasOne(gets(), () => true) && !hasOne(gets(), ({ output }) => output !== null);
+}
+
 /** Adds the advice to the first violations, where it fits. */
-export function withResentWrites(verdict: Verdict, history: History): Verdict {
-  const violations = verdict.violations.map((one, at) =>
-    at < advisedAtMost && (ofCopies.has(one.class) || mayBeWrittenAgain(one, history))
-      ? { ...one, sentence: `${one.sentence} ${advice}` }
-      : one,
-  );
+export function withClientCauses(verdict: Verdict, history: History): Verdict {
+  const violations = verdict.violations.map((one, at) => {
+    if (at >= advisedAtMost) return one;
+    if (one.key !== null && sawNoValue(history)) return { ...one, sentence: `${one.sentence} ${ifNeverSeen}` };
+    const fits = ofCopies.has(one.class) || mayBeWrittenAgain(one, history);
+    return fits ? { ...one, sentence: `${one.sentence} ${ifResent}` } : one;
+  });
   return { ...verdict, violations };
 }

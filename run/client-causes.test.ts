@@ -1,17 +1,19 @@
 import { expect, test } from "vitest";
 import { judge, linearizable } from "../checker/index.js";
 import { History, type HistoryEvent, type JsonValue } from "../history/index.js";
-import { withResentWrites } from "./resent-writes.js";
+import { withClientCauses } from "./client-causes.js";
 
 /** Reads see 7, 8 and 7 again. The put of 7 ends at `endMs`, and that of 8 begins at 10 ms. */
-function sentenceIfPutEndsAt(endMs: number): string | undefined {
-  const operations: readonly (readonly [name: string, value: JsonValue, fromMs: number, toMs: number])[] = [
+const sentenceIfPutEndsAt = (endMs: number) =>
+  sentenceOf([
     ["put", 7, 0, endMs],
     ["get", 7, 2, 3],
     ["put", 8, 10, 11],
     ["get", 8, 12, 13],
     ["get", 7, 30, 31],
-  ];
+  ]);
+
+function sentenceOf(operations: readonly (readonly [name: string, value: JsonValue, fromMs: number, toMs: number])[]) {
   const events = operations.flatMap(([name, value, fromMs, toMs], process) => {
     const [input, output] = name === "put" ? [value, null] : [null, value];
     const common = { process, function: name, key: "k0" };
@@ -22,10 +24,19 @@ function sentenceIfPutEndsAt(endMs: number): string | undefined {
   });
   const history = History.of(events.toSorted((one, other) => one.time - other.time));
   const verdict = judge({ mode: "history", events: history, checker: linearizable("cas-register"), initial: null });
-  return withResentWrites(verdict, history).violations[0]?.sentence;
+  return withClientCauses(verdict, history).violations[0]?.sentence;
 }
 
 test("a value that returns may be a resent write only if that write was still under way", () => {
   expect(sentenceIfPutEndsAt(20)).toMatch(/had replaced 7.* Possible cause: the client's library sent a write again/);
   expect(sentenceIfPutEndsAt(5)).toMatch(/had replaced 7(?!.*Possible cause)/);
+});
+
+test("if no get ever saw a value, the client may not write at all", () => {
+  expect(
+    sentenceOf([
+      ["put", 7, 0, 1],
+      ["get", null, 2, 3],
+    ]),
+  ).toContain("Possible cause: the client does not write or commit");
 });
