@@ -179,6 +179,23 @@ describe("a process", () => {
     expect(events).toHaveLength(sentences);
   });
 
+  test("that opens while the system is down gives other operations the system's error", async () => {
+    let answer: object | null | undefined;
+    const { clients, setUp } = clientsOf(({ f }) => (f === "open" ? answer : undefined));
+    await setUp();
+    const put = async () => (await perform(await clients.connect(n1), "put", 1)).error;
+    answer = { unknown: "down" };
+    await put();
+    await put();
+    answer = null;
+    vi.advanceTimersByTime(1_000);
+    const seats = await Promise.all(Array.from({ length: availableParallelism() + 2 }, () => clients.connect(n1)));
+    const request = { function: "put", key: "k1", input: 1, timeoutMs: 1_000 };
+    const hooks = { called: () => undefined, returned: () => undefined };
+    const answers = await inVirtualTime(Promise.all(seats.map((client) => client.invoke(request, hooks))));
+    expect(answers.at(-1)?.error).toBe("open: down");
+  });
+
   test("starts during the load only beside as many others as there are processors", async () => {
     let isLoading = false;
     const { clients, setUp, processes } = clientsOf(() => (isLoading ? null : undefined));

@@ -32,12 +32,19 @@ export interface PoolOptions {
   readonly wornOutMs: number;
 }
 
+interface FailedOpen {
+  readonly error: string;
+  /** The client itself gave the error. */
+  readonly isAnswer: boolean;
+  readonly untilMs: number;
+}
+
 /** Keeps a client that dies in `open` from being started for each operation. */
 const afterFailedOpenMs = 200;
 
 export class Pool {
   readonly #members = new Set<Member>();
-  readonly #failedOpens = new Map<Place, { readonly error: string; readonly untilMs: number }>();
+  readonly #failedOpens = new Map<Place, FailedOpen>();
   #isClosed = false;
 
   constructor(private readonly options: PoolOptions) {}
@@ -94,7 +101,9 @@ export class Pool {
     const failed = this.#failedOpens.get(place);
     if (failed !== undefined && performance.now() < failed.untilMs) return failed.error;
     const opening = [...this.#members].filter((one) => one.place === place && one.opening !== null);
-    if (opening.length >= this.options.mostOpening()) return "other processes of the client are starting";
+    if (opening.length >= this.options.mostOpening())
+      // If the last one could not connect, these probably wait for the system too.
+      return failed?.isAnswer === true ? failed.error : `${noProcess}: others are starting`;
     const member = this.#free().find((one) => one.place === undefined) ?? this.#start();
     member.place = place;
     member.opening = this.#open(member, place);
@@ -106,12 +115,14 @@ export class Pool {
     const { conversation } = member;
     const reply = await conversation.ask(this.options.openOf(place), this.options.openMs(), problemOfOpen);
     member.opening = null;
+    this.#failedOpens.delete(place);
     if (reply.kind === "ok") return null;
     member.place = undefined;
     if (reply.kind === "silence") void conversation.close();
     else this.tally(member, false);
-    const error = reply.kind === "fail" || reply.kind === "unknown" ? `open: ${reply.error}` : reply.error;
-    this.#failedOpens.set(place, { error, untilMs: performance.now() + afterFailedOpenMs });
+    const isAnswer = reply.kind === "fail" || reply.kind === "unknown";
+    const error = isAnswer ? `open: ${reply.error}` : reply.error;
+    this.#failedOpens.set(place, { error, isAnswer, untilMs: performance.now() + afterFailedOpenMs });
     return error;
   }
 }
