@@ -51,10 +51,11 @@ export function announce(plan: Plan, terminal: Terminal): void {
     (plan.system_version ?? plan.client) === undefined && (plan.settings === undefined || plan.program !== undefined)
       ? ""
       : `${systemOfPlan(plan)}, `;
-  const size = plan.program !== undefined ? `of ${plan.system}` : `in groups of ${plan.replication}`;
+  const groups = plan.compose === undefined ? ` in groups of ${plan.replication}` : "";
+  const size = plan.program !== undefined ? ` of ${plan.system}` : groups;
   const what = isOfRunning(plan)
     ? `${plan.workload.name} on a system that already runs, with the client "${plan.client}":`
-    : `${tested}${plan.workload.name} on ${plan.on}: ${plan.nodes} nodes ${size},`;
+    : `${tested}${plan.workload.name} on ${plan.on}: ${plan.nodes} nodes${size},`;
   terminal.err(`${what} ${plan.time_limit_ms / 1000} s, ${plan.nemesis.faults.length} faults, seed ${plan.seed}`);
 }
 

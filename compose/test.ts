@@ -72,6 +72,10 @@ function describe(project: Project, command: string, environment: Settings): Pro
   return withLoneClient(project, command, (start) => describeClient(command, { environment, start }));
 }
 
+/** Three disturbances of the preset `standard` fit, and so at least one partition. */
+export const usualTimeLimitMs = (electionTimeoutMs: number): number =>
+  Math.max(30_000, 5_000 * Math.ceil((14 * electionTimeoutMs) / 5_000 + 1));
+
 /** The file decides the nodes, and `x-minos` the times. */
 function onServices(system: System, project: Project, settings: Settings): System {
   const { nodes, servers, client, recoveryBoundMs, ...times } = project.roles;
@@ -84,6 +88,7 @@ function onServices(system: System, project: Project, settings: Settings): Syste
     servers,
     timing: { ...system.timing, electionTimeoutMs, bootTimeoutMs, stopTimeoutMs: project.stopTimeoutMs },
     defaults: {
+      time_limit_ms: usualTimeLimitMs(electionTimeoutMs),
       ...system.defaults,
       nodes: nodes.length,
       replication: nodes.length,

@@ -68,8 +68,8 @@ export function faultTableSection(): string {
   const rows = faultTable().map(({ kind, cells }) => [`\`${kind}\``, cells.simulation, cells.local, cells.docker]);
   return `## Faults and clusters
 
-This table is about the store; [the real systems](systems.md#faults-by-system) take fewer kinds. If a plan
-has a fault that is refused, the run does not start, and Minos gives the reason.
+This table is about the store; [the real systems](systems.md#faults-by-system) and
+[compose files](compose.md#faults) take fewer kinds. If a plan has a fault that is refused, the run does not start, and Minos gives the reason.
 
 ${table(["kind", "simulation", "local", "docker"], rows)}
 

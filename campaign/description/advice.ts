@@ -34,8 +34,7 @@ const ofModule = {
   ghost: "let `status` ask the node itself, at the address that it is given, and remember nothing between two calls",
   noLeader: "`electsLeaders` is true, and no status named a `leader`",
   nameLeader: "name the leader in each group of `status`",
-  slowStop: "declare at least twice as much",
-  stopTimeout: "`timing.stopTimeoutMs`",
+  stopTimeout: "`timing.stopTimeoutMs`" as string | null,
   ended: "",
   faults: {
     kill: "let `status` say `ready` when the node serves again; `timing.bootTimeoutMs` is how long that may take",
@@ -54,8 +53,8 @@ const ofCompose: typeof ofModule = {
   ghost: "let the client's `status` ask the node of `open`, and no other",
   noLeader: "the client has `status`, and it never named a `leader`",
   nameLeader: "answer with the leader's name or address, or take `status` out of `functions`",
-  slowStop: "let the service's first process end on its stop signal, or raise that time",
-  stopTimeout: "its `stop_grace_period`",
+  // A slow stop does no harm, because a kill follows it.
+  stopTimeout: null,
   ended:
     "; if it is a job, list it in `x-minos.spare`; if it ends by design when something fails, in `x-minos.may_exit`",
   faults: {

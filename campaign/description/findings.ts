@@ -192,7 +192,10 @@ function* ofClients(seen: Seen): Generator<Finding> {
   for (const { outcome, reason, count } of verdict.errors ?? []) {
     const broken = brokenContractIn(reason);
     if (broken !== null)
-      yield wrong(`${reason} (${times(count)}, taken as ${outcome})`, broken === "late" ? advice.late : advice.broken);
+      yield wrong(
+        `${reason} (${times(count)}, taken as ${outcome === "info" ? advice.unknown : outcome})`,
+        broken === "late" ? advice.late : advice.broken,
+      );
   }
   yield* ofOutcomes(seen);
   yield* ofFunctions(operations, system);
@@ -291,10 +294,10 @@ function* ofTiming({ system: { timing }, bootMs, faults, events, advice }: Seen)
     );
   const { stopTimeoutMs = 10_000 } = timing;
   const longestStopMs = Math.max(0, ...spans(["terminate"], "requested", "confirmedOn"));
-  if (longestStopMs > stopTimeoutMs / 2)
+  if (advice.stopTimeout !== null && longestStopMs > stopTimeoutMs / 2)
     yield missing(
       `a node took ${seconds(longestStopMs)} to stop, and ${advice.stopTimeout} is ${seconds(stopTimeoutMs)}`,
-      advice.slowStop,
+      "declare at least twice as much",
     );
   for (const event of events) {
     if (event.type !== "node" || event.what !== "leader-change") continue;
