@@ -16,7 +16,7 @@ const { values: flags } = parseArgs({
   options: { rounds: { type: "string", default: "5" }, write: { type: "boolean", default: false } },
 });
 const { root } = packageInfo();
-const clients = { consul: "go run .", valkey: "python client.py", "app-postgres": "python client.py" };
+const clients = { consul: "./client", valkey: ".venv/bin/python client.py", "app-postgres": "python client.py" };
 const limitMs = 300_000;
 
 function upMs(cwd: string): number {
