@@ -5,7 +5,7 @@ import { refusalsOf } from "../refusals.js";
 import { derive } from "./derive.js";
 import { firstPortOf, graceMsOf, withSingleContainers, type Model, type Service } from "./model.js";
 import { rolesOf, type ServiceChoice } from "./roles.js";
-import { refuseUnsafe } from "./safety.js";
+import { allowances, refuseUnsafe } from "./safety.js";
 
 const plain: Service = { image: "db", networks: { default: null } };
 const modelOf = (services: Readonly<Record<string, Service>>, more: object = {}): Model => ({
@@ -83,6 +83,7 @@ describe("safety", () => {
     ["external-volumes", data("device")],
     ["external-volumes", data("nfs")],
     ["external-volumes", { volumes_from: ["container:other"] }],
+    ["external-volumes", { ipc: "container:other" }],
     ["external-networks", { networks: { outer: null } }],
     ["external-networks", { networks: { lan: null } }],
     ["external-networks", { network_mode: "container:other" }],
@@ -94,6 +95,11 @@ describe("safety", () => {
       expect.objectContaining({ hint: expect.stringContaining(`--allow ${word}`) as unknown }),
     );
     refuseUnsafe(model, "c.yml", [word]);
+  });
+
+  test("nothing allows a service of a provider", () => {
+    const model = modelOf({ db: { provider: { type: "cloud" } } });
+    expect(() => refuseUnsafe(model, "c.yml", allowances)).toThrow(/a provider makes db/);
   });
 
   test("a run shares no name and no port with the user's project, and all that it makes has its labels", () => {

@@ -20,6 +20,12 @@ interface Reach {
 
 /** Throws UsageError with each way in which the services reach beyond the run without leave. */
 export function refuseUnsafe(model: Model, file: string, allowed: readonly Allowance[]): void {
+  const provided = Object.keys(model.services).find((name) => model.services[name]?.["provider"] !== undefined);
+  if (provided !== undefined)
+    throw new UsageError(
+      `${file}: a provider makes ${provided} outside of the engine, and Minos could not remove it`,
+      "give the service an image, or a profile that keeps it out",
+    );
   const found = Object.entries(model.services)
     .flatMap(([name, service]) => [...dataReached(name, service, model), ...networksReached(name, service, model)])
     .filter(({ needs }) => !allowed.includes(needs));
@@ -49,7 +55,8 @@ function dataReached(name: string, service: Service, { volumes = {} }: Model): r
     const isExternal = type === "volume" && isOutside(volumes[source] ?? {});
     return isExternal ? [{ ...ownVolume, what: `${name} uses the external volume ${source}` }] : [];
   });
-  const lenders = (service.volumes_from ?? []).filter((from) => from.startsWith("container:"));
+  // With `ipc` comes the other container's /dev/shm.
+  const lenders = [...(service.volumes_from ?? []), service.ipc ?? ""].filter((from) => from.startsWith("container:"));
   return [...mounts, ...lenders.map((from) => ({ ...ownVolume, what: `${name} uses the volumes of ${from}` }))];
 }
 
