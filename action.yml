@@ -120,6 +120,13 @@ runs:
           if [ "$(rank "$1")" -gt "$(rank "$worst")" ]; then worst=$1; fi
         }
 
+        # A command can end with 0 and test nothing, as with --help. It then leaves no results.
+        demand_results() {
+          if [ -e "$results/$1.junit.xml" ] || [ -e "$results/$1.sarif" ]; then return; fi
+          echo "::error title=minos $1::it ended without a verdict, so nothing was tested; check the inputs run, hunt and minos"
+          note 254
+        }
+
         # Minos writes the job's summary itself. What a system answered must begin no command of GitHub's, so commands are stopped meanwhile.
         perform() {
           local part=$1 code=0 token said
@@ -135,13 +142,16 @@ runs:
           if [ "$code" -ne 0 ]; then
             said=$(head -n 12 "$store/$part.txt" | tr -d '\r' | sed 's/%/%25/g; s/^/%0A/' | tr -d '\n')
             echo "::error title=minos $part::exit code $code; see the job's summary and the folder $store$said"
+          else
+            demand_results "$part"
           fi
         }
 
         if [ -n "$regressions" ]; then
           "${minos[@]}" ci --junit "$results/ci.junit.xml" --sarif "$results/ci.sarif" --regressions "$regressions" \
             ${budget:+--budget "$budget"} --store "$store"
-          note $?
+          code=$?
+          if [ "$code" -eq 0 ]; then demand_results ci; else note "$code"; fi
         fi
         if [ ${#hunt_words[@]} -gt 0 ]; then perform hunt "${hunt_words[@]}"; fi
         if [ ${#run_words[@]} -gt 0 ]; then

@@ -19,7 +19,15 @@ function endingAs(codes: Readonly<Record<string, number>>, cwd: string): string 
   const cases = Object.entries(codes).map(([word, code]) => `  ${word}) exit ${code} ;;`);
   writeFileSync(
     path,
-    ["#!/bin/sh", 'echo "$@"', "echo '::error::from a system'", 'case "$1" in', ...cases, "esac"].join("\n"),
+    [
+      "#!/bin/sh",
+      'echo "$@"',
+      "echo '::error::from a system'",
+      '[ "$2" != --junit ] || : >"$3"',
+      'case "$1" in',
+      ...cases,
+      "esac",
+    ].join("\n"),
   );
   chmodSync(path, 0o755);
   return path;
@@ -38,6 +46,11 @@ test.each([
   const { code, out, output } = runAction({ ...allParts, minos: endingAs(codes, cwd) }, cwd);
   expect([code, output.split("\n")[0]]).toEqual([expected, `exit-code=${expected}`]);
   expect(out.match(/^(?:ci|hunt|run) --/gm)).toHaveLength(3);
+});
+
+test.each(Object.entries(allParts))("%s that ends with 0 and no results is an error", (input, words) => {
+  const { code, out } = runAction({ [input]: words, minos: "true" }, temporaryFolder());
+  expect([code, out]).toEqual([254, expect.stringContaining("nothing was tested")]);
 });
 
 test("inputs are never executed, and a system's output cannot start a workflow command", () => {
