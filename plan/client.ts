@@ -3,6 +3,7 @@ import type { System } from "../cluster/index.js";
 import { describeClient, runningName, runningSystem, withClient } from "../command-client/index.js";
 import { composeName } from "../compose/index.js";
 import { unknownWord, UsageError, type SystemWithParts } from "../run/index.js";
+import { password } from "../system/index.js";
 import type { SystemChoice } from "./real-systems.js";
 import type { KnobValues } from "./run-flags.js";
 import { pairsIn } from "./settings.js";
@@ -45,7 +46,8 @@ export async function systemWithClient(
   const described = { ...told, environment: Object.fromEntries(pairs.filter((pair) => !others.includes(pair))) };
   if (name !== runningName) {
     const settings = others.length === 0 ? undefined : others.map((pair) => pair.join("=")).join(",");
-    return withClient(await load({ ...choice, settings }), described);
+    const environment = { ...described.environment, MINOS_PASSWORD: password };
+    return withClient(await load({ ...choice, settings }), { ...described, environment });
   }
   const [[stranger] = []] = others;
   if (stranger !== undefined)

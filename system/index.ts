@@ -2,6 +2,7 @@
 export * from "./store/index.js";
 export * from "./common/as-registers.js";
 export * from "./common/entry.js";
+export { password } from "./common/password.js";
 export * from "./common/releases.js";
 export * from "./faults.js";
 export { catalogue } from "./catalogue.js";

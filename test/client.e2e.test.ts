@@ -45,6 +45,16 @@ test("a client that prints to standard output makes the run unknown, and the ter
   expect(err).toMatch(/the run ends early: a client answered `writing minos-\w+-k0`, which is not JSON/);
 });
 
+test("a client of a system that Minos starts gets the password of its nodes", async () => {
+  const { cwd } = project();
+  const describe = `read l; case $l in *describe*) echo '{"id":1,"ok":null}' ;; *) echo "length \${#MINOS_PASSWORD}" ;; esac`;
+  const size = ["--nodes", "1", "--replication", "1", "--concurrency", "1", "--nemesis", "none"];
+  const { out, err } = await minos(["run", "--system", "store", "--on", "local", ...size, "--client", describe], {
+    cwd,
+  });
+  expect(out + err).toContain("the client answered `length 32`");
+});
+
 test("a command that does not exist is a usage error with the shell's words", async () => {
   const { cwd, words } = project();
   const { code, err } = await minos([...words, "--client", "no-such-client"], { cwd });
