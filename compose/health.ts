@@ -1,4 +1,4 @@
-// Runs a container's own health check on demand. The engine runs it only at the file's interval,
+// Runs a container's own health check on demand. The engine would run it only at the file's interval,
 // which may be longer than a whole fault.
 import { PassThrough } from "node:stream";
 import type Docker from "dockerode";

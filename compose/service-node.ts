@@ -25,6 +25,7 @@ export interface ServiceNodeOptions extends ContainerNodeOptions {
 }
 
 const usualHealthLimitMs = 30_000;
+const checkStartsWithinMs = 2_000;
 
 const unknownDisk = (): Promise<never> =>
   Promise.reject(new ClusterError("Minos does not know the files of a service"));
@@ -97,9 +98,14 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
   }
 
   override async pause(): Promise<void> {
-    await super.pause();
-    if (this.#state !== "healthy" && this.#state !== "starting") return;
-    [this.#stateBeforePause, this.#state] = [this.#state, "paused"];
+    const before = this.#state;
+    if (before === "healthy" || before === "starting") [this.#stateBeforePause, this.#state] = [before, "paused"];
+    // A check that is just starting must not freeze with the container.
+    if (this.#check !== null) await Promise.race([this.#check, elapse(checkStartsWithinMs)]);
+    await super.pause().catch((error: unknown) => {
+      if (this.#state === "paused") this.#state = before;
+      throw error;
+    });
   }
 
   override async resume(): Promise<void> {

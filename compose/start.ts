@@ -1,11 +1,12 @@
 // Starts the derived project, and waits until its services are ready.
-import { mkdirSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
-import { allOrFirstError, ClusterError, SystemFailed, withLimit } from "../cluster/index.js";
+import { allOrFirstError, ClusterError, made, SystemFailed, withLimit } from "../cluster/index.js";
 import { ask, ContainerLog, inspect, label, type RunInEngine } from "../docker/index.js";
 import type { Model } from "./file/model.js";
+import { allAwaited, keyOf, nextWave } from "./file/order.js";
 import { printedLines, type Project } from "./file/project.js";
 import { healthCommandOf, healthEveryMs, whyUnhealthy } from "./health.js";
 
@@ -28,37 +29,57 @@ export interface Started {
 interface Found {
   readonly name: string;
   readonly isFilter: boolean;
-  readonly isStarted: boolean;
   readonly container: Docker.Container;
 }
 
 /** Rejects with SystemFailed if a service ends or stays unhealthy, and else with ClusterError. */
-export async function startProject(start: Start): Promise<Started> {
+export async function startProject(given: Start): Promise<Started> {
+  const failed = new AbortController();
+  const start = { ...given, signal: AbortSignal.any([given.signal, failed.signal]) };
+  try {
+    await startInOrder(start);
+    const found = await containersOf(start);
+    const ready = await Promise.all(found.map(async (one) => ({ ...one, facts: await until(start, one, "ready") })));
+    const of = (isFilter: boolean) =>
+      new Map(ready.flatMap((one) => (one.isFilter === isFilter ? [[one.name, one.facts] as const] : [])));
+    return { services: of(false), filters: of(true) };
+  } finally {
+    // One failure ends the other waits.
+    failed.abort();
+  }
+}
+
+async function startInOrder(start: Start): Promise<void> {
+  const { derived } = start;
+  const [started, met] = [new Set<string>(), new Set<string>()];
+  const waits = new Map<string, Promise<unknown>>();
+  while (started.size < Object.keys(derived.services).length) {
+    const wave = nextWave(derived, started, met);
+    if (wave.length === 0) {
+      await Promise.race([...waits].flatMap(([key, wait]) => (met.has(key) ? [] : wait)));
+      continue;
+    }
+    await up(start, wave);
+    for (const name of wave) started.add(name);
+    const found = await containersOf(start);
+    for (const awaited of allAwaited(derived).filter(({ name }) => wave.includes(name))) {
+      const one = found.find(({ name, isFilter }) => name === awaited.name && !isFilter);
+      const goal = awaited.condition === "service_healthy" ? "ready" : "done";
+      const wait = until(start, made(one, `a container for ${awaited.name}`), goal).then(() => met.add(keyOf(awaited)));
+      // It may fail while Compose starts other services. The race above then reports it.
+      wait.catch(() => undefined);
+      waits.set(keyOf(awaited), wait);
+    }
+  }
+}
+
+async function up(start: Start, services: readonly string[]): Promise<void> {
   const { project, derived, directory, signal, tell } = start;
-  // `--wait` would fail on a job that ends well, and would see health only at the file's interval.
-  const words = ["up", "--detach", "--no-build"];
-  const over = new AbortController();
-  const watched = AbortSignal.any([signal, over.signal]);
-  void untilStuck(start, watched).then(
-    () => over.abort(),
-    () => undefined,
-  );
-  const { isOk, errors } = await project.call(words, derived, { signal: watched, tell });
-  const isStuck = over.signal.aborted;
-  over.abort();
-  writeFileSync(join(directory, "compose.log"), `${errors.join("\n")}\n`);
+  const words = ["up", "--detach", "--no-build", "--no-recreate", "--no-deps", ...services];
+  const { isOk, errors } = await project.call(words, derived, { signal, tell });
+  appendFileSync(join(directory, "compose.log"), `${errors.join("\n")}\n`);
   signal.throwIfAborted();
-  const found = await containersOf(start);
-  if (!isOk) throw await explain(start, found, errors, isStuck);
-  const stop = new AbortController();
-  const ready = await withLimit(signal, start.bootTimeoutMs, (limited) => {
-    limited.addEventListener("abort", () => stop.abort(), { once: true });
-    return Promise.all(found.map(async (one) => ({ ...one, facts: await untilReady(start, one, stop.signal) })));
-    // One failure ends the wait for the others.
-  }).finally(() => stop.abort());
-  const of = (isFilter: boolean) =>
-    new Map(ready.flatMap((one) => (one.isFilter === isFilter ? [[one.name, one.facts] as const] : [])));
-  return { services: of(false), filters: of(true) };
+  if (!isOk) throw await explain(start, errors);
 }
 
 /** Where the clients reach a service: in a network that they share with it, if they run in the service `client`. */
@@ -74,57 +95,44 @@ export function hostOf(name: string, { services, filters }: Started, client: str
   return (shared ?? own[0])?.[1].IPAddress ?? "127.0.0.1";
 }
 
-/** Resolves when Compose has started containers, and then none for a whole boot time-out. It would wait for ever. */
-async function untilStuck(start: Start, signal: AbortSignal): Promise<void> {
-  for (let before = 0; ;) {
-    await elapse(start.bootTimeoutMs, undefined, { signal });
-    const started = (await containersOf(start)).filter(({ isStarted }) => isStarted).length;
-    if (started > 0 && started === before) return;
-    before = started;
-  }
-}
-
 async function containersOf({ docker, identity }: RunInEngine): Promise<readonly Found[]> {
   const filters = { label: [`${label.cluster}=${identity.cluster}`, label.node] };
   const listed = await ask("list the containers", (abortSignal) =>
     docker.listContainers({ all: true, filters, abortSignal }),
   );
-  return listed.map(({ Id, Labels, State }) => ({
+  return listed.map(({ Id, Labels }) => ({
     name: Labels[label.node] ?? "",
     isFilter: Labels[label.role] === "filter",
-    isStarted: State !== "created",
     container: docker.getContainer(Id),
   }));
 }
 
-async function untilReady(start: Start, found: Found, until: AbortSignal): Promise<Docker.ContainerInspectInfo> {
-  const { roles } = start.project;
+/** Waits until a container is healthy, or until a job has ended well. A spare service may end instead of being ready. */
+function until(start: Start, found: Found, goal: "ready" | "done"): Promise<Docker.ContainerInspectInfo> {
+  const { docker, project, bootTimeoutMs, signal } = start;
+  const { nodes, servers, client } = project.roles;
   const { name, container } = found;
-  const mustRun = found.isFilter || [...roles.nodes, ...roles.servers, roles.client].some((one) => one === name);
-  let why = "it does not run";
-  for (;;) {
-    const facts = await inspect(container, name);
-    const { Status, ExitCode } = facts.State;
-    if (Status === "exited" && ExitCode === 0 && !mustRun) return facts;
-    if (Status === "exited") throw await failureOf(start, found, ExitCode);
-    const command = healthCommandOf(facts);
-    if (Status === "running" && command === null) return facts;
-    if (Status === "restarting") why = `it ends again and again (code ${ExitCode})`;
-    else if (command !== null) {
-      const answer = await whyUnhealthy(start.docker, container, command, until).catch(() => why);
-      if (answer === null) return facts;
-      why = answer;
+  const mustRun = goal === "ready" && (found.isFilter || [...nodes, ...servers, client].some((one) => one === name));
+  return withLimit(signal, bootTimeoutMs, async (limited) => {
+    let why = goal === "ready" ? "it does not run" : "other services wait for that";
+    for (;;) {
+      const facts = await inspect(container, name);
+      const { Status, ExitCode } = facts.State;
+      if (Status === "exited" && ExitCode === 0 && !mustRun) return facts;
+      if (Status === "exited") throw await failureOf(start, found, ExitCode);
+      if (Status === "restarting") why = `it ends again and again (code ${ExitCode})`;
+      else if (Status === "running" && goal === "ready") {
+        const command = healthCommandOf(facts);
+        const answer = command && (await whyUnhealthy(docker, container, command, limited).catch(() => why));
+        if (answer === null) return facts;
+        why = answer;
+      }
+      signal.throwIfAborted();
+      const late = `${goal === "ready" ? "was not ready" : "did not end"} within ${bootTimeoutMs / 1000} s`;
+      if (limited.aborted) throw await failureOf(start, found, `${late} (x-minos.boot_timeout): ${why}`);
+      await elapse(healthEveryMs);
     }
-    if (until.aborted) {
-      start.signal.throwIfAborted();
-      throw await failureOf(
-        start,
-        found,
-        `was not ready within ${start.bootTimeoutMs / 1000} s (x-minos.boot_timeout): ${why}`,
-      );
-    }
-    await elapse(healthEveryMs);
-  }
+  });
 }
 
 /** `how` is the code with which it has ended, or what is wrong with it. */
@@ -156,41 +164,20 @@ export function serviceLog(directory: string, name: string): string {
   return join(directory, "services", `${name}.txt`);
 }
 
-/** Compose names only the container that it waited for, and not its log. */
-async function explain(
-  start: Start,
-  found: readonly Found[],
-  errors: readonly string[],
-  isStuck: boolean,
-): Promise<ClusterError> {
+/** Compose names no log, and for some errors no service. */
+async function explain(start: Start, errors: readonly string[]): Promise<ClusterError> {
   const states = await allOrFirstError(
-    found.map(async (one) => ({ one, state: (await inspect(one.container, one.name)).State })),
+    (await containersOf(start)).map(async (one) => ({ one, state: (await inspect(one.container, one.name)).State })),
   );
   // A dead filter is the cause of its service's failure.
   for (const { one, state } of states.toSorted((a, b) => Number(b.one.isFilter) - Number(a.one.isFilter))) {
-    const { Status, ExitCode, Health, Error: refusal } = state;
+    const { Status, ExitCode, Error: refusal } = state;
     if (Status === "created" && refusal !== "")
       return new ClusterError(
         `the engine could not start ${one.name}: ${refusal}`,
         `check it in ${start.project.file}`,
       );
-    if (["exited", "restarting"].includes(Status) && ExitCode !== 0) return failureOf(start, one, ExitCode);
-    if (Health?.Status === "unhealthy")
-      return failureOf(
-        start,
-        one,
-        `stayed unhealthy while it booted: ${Health.Log.at(-1)?.Output.trim().slice(0, 200)}`,
-      );
-  }
-  const awaited = Object.values(start.derived.services).flatMap(({ depends_on: needed = {} }) =>
-    Object.entries(needed),
-  );
-  for (const { one, state } of states.filter((both) => isStuck && both.state.Running && !both.one.isFilter)) {
-    const isAwaited = (how: string) => awaited.some(([name, { condition }]) => name === one.name && condition === how);
-    const late = `within ${start.bootTimeoutMs / 1000} s (x-minos.boot_timeout), and other services wait for that`;
-    if (isAwaited("service_completed_successfully")) return failureOf(start, one, `did not end ${late}`);
-    if (isAwaited("service_healthy") && state.Health?.Status === "starting")
-      return failureOf(start, one, `did not get healthy ${late}`);
+    if (Status === "exited" && ExitCode !== 0) return failureOf(start, one, ExitCode);
   }
   const last = errors.at(-1) ?? "it gave no reason";
   const hint = /pool overlaps/i.test(last)

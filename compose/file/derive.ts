@@ -120,6 +120,13 @@ const asClient = (command: readonly string[] | null): Service =>
         healthcheck: { disable: true },
       };
 
+/**
+ * Keeps a node's health check, but only Minos runs it. With the engine's own checks on, Docker 20.10.24
+ * at times gave no answer about a paused container until the check's time-out.
+ */
+const dormant = (check: Service["healthcheck"] = {}) =>
+  check["disable"] === true ? check : { ...without(check, "start_period", "start_interval"), interval: "240h" };
+
 function ownService(name: string, given: Service, derivation: Derivation): Service {
   const { project, identity, clientCommand, hasLoopDisks } = derivation;
   const { model, roles } = project;
@@ -139,6 +146,7 @@ function ownService(name: string, given: Service, derivation: Derivation): Servi
     volumes: (given.volumes ?? []).map((mount) =>
       mount === data && node !== undefined ? { ...mount, source: volumeOf(identity, node) } : mount,
     ),
+    ...(node === undefined ? {} : { healthcheck: dormant(given.healthcheck) }),
     ...(name === roles.client ? asClient(clientCommand) : {}),
   };
 }

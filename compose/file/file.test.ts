@@ -4,6 +4,7 @@ import { tinySystem } from "../../test/tiny-system/description.js";
 import { refusalsOf } from "../refusals.js";
 import { derive } from "./derive.js";
 import { firstPortOf, graceMsOf, withSingleContainers, type Model, type Service } from "./model.js";
+import { allAwaited, keyOf, nextWave } from "./order.js";
 import { rolesOf, type ServiceChoice } from "./roles.js";
 import { allowances, refuseUnsafe } from "./safety.js";
 
@@ -143,6 +144,32 @@ describe("the derived project", () => {
     const { services } = withSingleContainers(modelOf({ db: { scale: 2 }, app }));
     expect(Object.keys(services["app"]?.depends_on ?? {})).toEqual(["db-1", "db-2"]);
     expect(services["db-2"]?.networks).toEqual({ default: { aliases: ["db", "db-2", "shop-db-2"] } });
+  });
+
+  test("the engine never runs the health check of a node, but keeps its command", () => {
+    const healthcheck = { test: ["CMD", "ping"], interval: "1s", start_period: "1m" };
+    const { services } = derived(
+      modelOf({ db: { healthcheck }, ui: { healthcheck } }, { "x-minos": { spare: ["ui"] } }),
+    );
+    expect(services["db"]?.healthcheck).toEqual({ test: ["CMD", "ping"], interval: "240h" });
+    expect(services["ui"]?.healthcheck).toEqual(healthcheck);
+  });
+
+  test("a service starts with those that it needs started, and after those that it needs healthy or done", () => {
+    const needs = (name: string, condition: string) => ({ depends_on: { [name]: { condition } } });
+    const model = modelOf({
+      ui: needs("app", "service_started"),
+      app: needs("job", "service_completed_successfully"),
+      job: needs("db", "service_healthy"),
+      db: {},
+      log: needs("db", "service_started"),
+    });
+    const met = allAwaited(model).map(keyOf).toReversed();
+    const wave = (started: string[], count: number) => nextWave(model, new Set(started), new Set(met.slice(0, count)));
+    expect(wave([], 0)).toEqual(["db", "log"]);
+    expect(wave(["db", "log"], 0)).toEqual([]);
+    expect(wave(["db", "log"], 1)).toEqual(["job"]);
+    expect(wave(["db", "log", "job"], 2)).toEqual(["ui", "app"]);
   });
 
   test("for power cuts, a node's volume is its loop disk", () => {

@@ -23,6 +23,7 @@ export interface Service extends Open {
   readonly environment?: Open;
   readonly expose?: readonly (string | number)[];
   readonly ports?: readonly (Open & { readonly target: number; readonly protocol?: string })[];
+  readonly healthcheck?: Open;
   readonly ipc?: string;
   readonly labels?: Open;
   readonly links?: readonly string[];
